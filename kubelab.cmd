@@ -12,7 +12,7 @@ if errorlevel 1 (
   exit /b 127
 )
 
-rem The container sees the checkout if you work in it, and otherwise your directory: cli/src/shared-directory.ts.
+rem The container sees the checkout if you work in it, and otherwise your directory: cli/src/command-line/shared-directory.ts.
 for %%d in ("%~dp0.") do set "checkout=%%~fd"
 set "shared=%CD%"
 set "below="

@@ -32,7 +32,7 @@ const programs = {
   'etcd-raft-restore': 'services/etcd-raft/dist/src/restore-main.js',
   health: 'packages/component/dist/src/health-main.js',
   kubelab: 'cli/dist/src/main.js',
-  library: 'cli/dist/src/index.js',
+  library: 'library/dist/src/index.js',
   'log-writer': 'services/kubelet/dist/src/log-writer-main.js',
   sleep: 'packages/component/dist/src/sleep-main.js',
 };

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const from = join(root, 'cli/dist/src');
+const from = join(root, 'library/dist/src');
 const output = join(root, 'dist/types');
 
 rmSync(output, { recursive: true, force: true });

@@ -21,11 +21,11 @@ const comment = /^\s*(\/\/|\/?\*)(?!.*https?:)(?! *\|| {2,})/;
 const ranks = [
   [/^packages\/(world|topology)$/, 0],
   [/^packages\/telemetry$/, 1],
-  [/^packages\/wire$/, 2],
+  [/^packages\/(wire|terminal)$/, 2],
   [/^packages\/(store|pki|api|chaos|history|registry|launcher)$/, 3],
   [/^packages\/(client|component|checker|network-policy)$/, 4],
   [/^services\//, 5],
-  [/^sim$/, 6],
+  [/^(sim|kubectl|library|supervisor)$/, 6],
   [/^cli$/, 7],
   [/^tab$/, 8],
   [/^e2e$/, 9],
@@ -33,10 +33,11 @@ const ranks = [
 ];
 
 /**
- * The folders of a service in their order: a folder may import those before it. Files beside the folders put
+ * The folders of a program in their order: a folder may import those before it. Files beside the folders put
  * everything together, and may import all of them.
  */
 const layers = {
+  'supervisor/src/': ['cluster', 'control', 'reshape', 'service', 'processes', 'containers', 'rootless'],
   'services/apiserver/src/': [
     'request',
     'storage',
@@ -94,7 +95,9 @@ const sources = new Map();
 const places = ['packages', 'services'].flatMap((top) =>
   readdirSync(join(root, top)).map((name) => `${top}/${name}`),
 );
-for (const place of [...places, 'cli', 'sim', 'tab', 'bench', 'compare', 'conformance', 'e2e']) {
+const { workspaces } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const topWorkspaces = workspaces.filter((name) => !name.includes('/'));
+for (const place of [...places, ...topWorkspaces]) {
   if (!existsSync(join(root, place, 'package.json'))) continue;
   checkPlace(place);
 }
@@ -141,10 +144,8 @@ function filesBelow(folder) {
 
 /** The docs name files and functions, so that readers find their way. The changelog may name earlier ones. */
 function checkDocs() {
-  const folders = ['docs', 'examples', 'deploy', 'images', 'packages', 'services', 'cli', 'sim', 'bench'];
-  const files = [...folders, 'tab', 'compare', 'conformance', 'e2e'].flatMap((folder) =>
-    filesBelow(join(root, folder)),
-  );
+  const folders = ['docs', 'examples', 'deploy', 'images', 'packages', 'services', ...topWorkspaces];
+  const files = folders.flatMap((folder) => filesBelow(join(root, folder)));
   const pages = files.filter((path) => path.endsWith('.md'));
   for (const name of ['README.md', 'CONTRIBUTING.md', 'SECURITY.md']) pages.push(join(root, name));
   for (const page of pages) {
@@ -217,9 +218,9 @@ function checkWorld(name, lines) {
 
 function checkImports(place, name, lines) {
   lines.forEach((line, index) => {
-    const target = /from '(?:@kubelab\/([\w-]+)|(kubelab))/.exec(line);
+    const target = /(?:from |import\()'(?:@kubelab\/([\w-]+)|(kubelab))/.exec(line);
     if (target === null) return;
-    const imported = target[2] === undefined ? placeOf(target[1]) : 'cli';
+    const imported = target[2] === undefined ? placeOf(target[1]) : 'library';
     if (imported === place || name.includes('/test/')) return;
     const mine = rank(place);
     const theirs = rank(imported);

@@ -73,7 +73,7 @@ function argumentsOrUsage() {
  */
 function partOf(file) {
   const [, part, path] =
-    /^((?:packages|services)\/[^/]+|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(file) ?? [];
+    /^((?:packages|services)\/[^/]+|kubectl|library|supervisor|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(file) ?? [];
   if (part === undefined || isLong(file) || path.startsWith('runtime-suite/')) return undefined;
   const source = readFileSync(join(root, part, 'test', `${path}.ts`), 'utf8');
   return /^\/\/ Own process: /m.test(source) ? undefined : part;
@@ -84,7 +84,8 @@ function testFiles() {
   const places = ['packages', 'services'].flatMap((top) =>
     readdirSync(join(root, top)).map((name) => join(top, name)),
   );
-  return [...places, 'cli', 'sim', 'tab', 'compare', 'e2e', 'examples/operator'].flatMap((place) => {
+  const programs = ['kubectl', 'library', 'supervisor', 'cli'];
+  return [...places, ...programs, 'sim', 'tab', 'compare', 'e2e', 'examples/operator'].flatMap((place) => {
     const folder = join(root, place, 'test');
     if (!existsSync(folder)) return [];
     return readdirSync(folder, { recursive: true })

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createEnvironment, until } from 'kubelab/envtest-driver';
+import { createEnvironment, until } from '@kubelab/cli/envtest-driver';
 import { machine } from './machine.js';
 import { median } from './median.js';
 

@@ -6,14 +6,14 @@ import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { createTelemetry } from '@kubelab/telemetry';
+import { terminalLine, UsageError } from '@kubelab/terminal';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld, DiskError, NetworkError, UserFileError } from '@kubelab/world';
-import type { CommandHost } from './command-host.js';
+import { defaultDataDirectory } from './cluster/data-directory.js';
+import type { CommandHost } from './command-line/command-host.js';
+import { mountPoint, sharedPath } from './command-line/shared-directory.js';
 import { keepOwner } from './commands/compose/owner.adapter.js';
-import { defaultDataDirectory } from './data-directory.js';
-import { terminalLine, UsageError } from './output.js';
 import { createProgram } from './program.js';
-import { mountPoint, sharedPath } from './shared-directory.js';
 
 const noLog = { level: 'silent', destination: { write: () => undefined } } as const;
 const entry = fileURLToPath(import.meta.url);

@@ -1,10 +1,20 @@
+import { clusterPaths, type OciRuntimeName, ociRuntimeNames } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { addAddons } from './addons/command.js';
 import { addBackup } from './backup/command.js';
 import { addByHand } from './by-hand/command.js';
 import { type FaultKind, faultKinds } from './check/plan.js';
-import { clusterPaths } from './cluster-file.js';
-import type { CommandHost } from './command-host.js';
+import {
+  clusterOptionsFirst,
+  isClusterName,
+  namedDataDirectory,
+  stateDirectory,
+  withOwnCommands,
+} from './cluster/data-directory.js';
+import type { CommandHost } from './command-line/command-host.js';
+import { examples, outputOption, pointToHelp, withPlainHelp } from './command-line/help.js';
+import { duration, wholeNumber } from './command-line/option-values.js';
 import type { DashboardOptions } from './commands/access/dashboard.js';
 import { addServices } from './commands/access/services-command.js';
 import { addStatus } from './commands/cluster/status-command.js';
@@ -22,25 +32,14 @@ import { addMetrics } from './commands/observe/metrics-command.js';
 import { addRoles } from './commands/observe/roles-command.js';
 import { addTrace } from './commands/trace/trace-command.js';
 import { addWhy } from './commands/why/why-command.js';
-import {
-  clusterOptionsFirst,
-  isClusterName,
-  namedDataDirectory,
-  stateDirectory,
-  withOwnCommands,
-} from './data-directory.js';
 import { addEnvtest } from './envtest/command.js';
 import { addExercise } from './exercise/with-backup.js';
-import { examples, outputOption, pointToHelp, withPlainHelp } from './help.js';
 import { addJoin } from './join/command.js';
-import { duration, wholeNumber } from './option-values.js';
-import { UsageError } from './output.js';
 import { addReshape } from './reshape/command.js';
 import { addShake } from './shake/command.js';
 import { addSite } from './site/command.js';
 import { addTest } from './test-run/command.js';
 import { refuseTestsInContainer } from './test-run/not-in-container.js';
-import { type OciRuntimeName, ociRuntimeNames } from './topology.js';
 
 /**
  * Creates the command line. Commands are in the order in which users need them. run() returns the exit code.
@@ -230,7 +229,7 @@ function addCommandsInNamespaces(program: Command, host: CommandHost, data: () =
     .command('inside', { hidden: true })
     .description("run a cluster in this user's namespaces")
     .action(async () => {
-      const { runInside } = await import('./rootless/inside.js');
+      const { runInside } = await import('@kubelab/supervisor/inside');
       await runInside(host, data());
     });
   program

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { tarHeader } from '@kubelab/kubelet/backup';
+import { withSettledMembers } from '@kubelab/supervisor/service';
 import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { adapt, requireOwnKeys } from '../src/backup/adapt.js';
@@ -10,7 +11,6 @@ import { readArchive, writeArchive } from '../src/backup/archive.js';
 import { type OpenFile, writeWhole } from '../src/backup/files.adapter.js';
 import { carryOut, nextRevision, type Site } from '../src/backup/steps.js';
 import type { Keys } from '../src/backup/stored-objects.js';
-import { withSettledMembers } from '../src/backup/supervisor-methods.js';
 import { storeMembers, targetOf } from '../src/backup/target.js';
 
 const world = createRealWorld({ host: 'test' });

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { ensurePki } from '@kubelab/pki';
+import { kubectlAddress } from '@kubelab/supervisor/cluster';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { certificateDefect } from '../src/by-hand/certificate-defect.js';
@@ -16,7 +17,6 @@ import {
 import { factsOf, obstacleOf, problemsOf, staticObstacleOf } from '../src/by-hand/problems.js';
 import { componentProcesses } from '../src/by-hand/processes.adapter.js';
 import { progressOf, steps } from '../src/by-hand/steps.js';
-import { kubectlAddress } from '../src/topology.js';
 
 const world = createRealWorld({ host: 'test' });
 const empty = emptyCluster(10_443, '/checkout/.kubelab-hand');

@@ -1,6 +1,6 @@
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { lockCluster } from '../src/cluster-lock.js';
+import { lockCluster } from '../src/cluster/cluster-lock.js';
 
 t.test('a file system without locks is reported to the user', async (t) => {
   const world = createRealWorld({ host: 'cluster-lock-test' });

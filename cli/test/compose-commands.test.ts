@@ -3,26 +3,29 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import {
+  addressesOf,
+  defaultPort,
+  type KnownCluster,
+  knownCluster,
+  local,
+  nodePortAddress,
+  portSpan,
+  ports,
+  preparePki,
+  publishedPort,
+  supervisorAddress,
+  writeCluster,
+} from '@kubelab/supervisor/cluster';
+import type { TargetGroup } from '@kubelab/supervisor/containers';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { parse } from 'yaml';
-import { writeCluster } from '../src/cluster-file.js';
-import { chosenCluster, type KnownCluster, knownCluster, preparePki } from '../src/cluster-pki.js';
+import { withOwnCommands, withWrapper } from '../src/cluster/data-directory.js';
+import { chosenCluster } from '../src/cluster/running-cluster.js';
 import { pathOnMachine } from '../src/commands/access/env.js';
-import { publishedPort } from '../src/containers/published-ports.js';
-import { withOwnCommands, withWrapper } from '../src/data-directory.js';
-import type { TargetGroup } from '../src/prometheus-config.js';
-import {
-  addressesOf,
-  defaultPort,
-  local,
-  nodePortAddress,
-  portSpan,
-  ports,
-  supervisorAddress,
-} from '../src/topology.js';
 
 t.setTimeout(120_000);
 

@@ -2,25 +2,26 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { type ClusterOptions, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
+import {
+  chooseInstances,
+  containerMachinery,
+  prepareContainerPki,
+  shapeOfFile,
+  shapeText,
+  WatchedContainers,
+} from '@kubelab/supervisor/containers';
+import { type Change, NoSupervisor } from '@kubelab/supervisor/control';
+import { begin, finish } from '@kubelab/supervisor/reshape';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld, NetworkError } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
-import { readCluster, writeCluster } from '../src/cluster-file.js';
-import type { ClusterOptions } from '../src/cluster-options.js';
-import { prepareContainerPki } from '../src/containers/certificates.js';
 import { componentServices } from '../src/containers/compose-components.js';
 import { envAddition } from '../src/containers/compose-env.js';
-import { shapeOfFile, shapeText } from '../src/containers/file-shape.js';
-import { chooseInstances } from '../src/containers/set-up-shape.js';
 import { servicesIn, shapeFile } from '../src/containers/shape-file.js';
-import type { Change } from '../src/reshape/contract.js';
 import { dockerStepsFor } from '../src/reshape/docker-steps.js';
-import { begin, finish } from '../src/reshape/shape.js';
-import { containerMachinery } from '../src/supervisor/container-machinery.js';
-import { NoSupervisor } from '../src/supervisor/control.js';
-import { WatchedContainers } from '../src/supervisor/watched-container.js';
 
 /* e2e/containers/reshape.ts tests the same with Docker. */
 

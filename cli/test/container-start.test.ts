@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { allocatorSettings, memoryFlags } from '@kubelab/supervisor/processes';
 import t from 'tap';
 import { containerStart } from '../src/containers/start-script.js';
-import { allocatorSettings, memoryFlags } from '../src/supervisor/process-settings.js';
 
 const folder = t.testdir();
 const start = join(folder, 'start');

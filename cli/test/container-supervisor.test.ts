@@ -6,19 +6,27 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { holdPortOffset } from '@kubelab/component';
 import { ensurePki, reissueCertificate } from '@kubelab/pki';
+import {
+  type ClusterOptions,
+  type ComponentKind,
+  type ComponentSpec,
+  local,
+  operatorTls,
+} from '@kubelab/supervisor/cluster';
+import { startContainerSupervisor } from '@kubelab/supervisor/containers';
+import {
+  type ComponentStatus,
+  type ControlAction,
+  connectSupervisor,
+  dockerAdvice,
+} from '@kubelab/supervisor/control';
+import { ManagedProcess } from '@kubelab/supervisor/processes';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { type ConnectOptions, createRealWorld, NetworkError } from '@kubelab/world';
 import t from 'tap';
-import { operatorTls } from '../src/cluster-pki.js';
 import { containerFindings } from '../src/commands/cluster/doctor-containers.js';
 import { waitingLines } from '../src/commands/compose/supervise-containers.js';
-import { startContainerSupervisor } from '../src/supervisor/container-supervisor.js';
-import type { ComponentStatus, ControlAction } from '../src/supervisor/contract.js';
-import { connectSupervisor } from '../src/supervisor/control.js';
-import { dockerAdvice } from '../src/supervisor/docker-advice.js';
-import { ManagedProcess } from '../src/supervisor/managed-process.js';
-import { type ClusterOptions, type ComponentKind, type ComponentSpec, local } from '../src/topology.js';
 
 /* The components are real processes without a function. ManagedProcess restarts them in place of Docker. */
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { defaultDataDirectory } from '../src/data-directory.js';
+import { defaultDataDirectory } from '../src/cluster/data-directory.js';
 
 const cases: [root: string, files: string[], expected: string][] = [
   ['/home/ann/kubelab', [], '/home/ann/kubelab/.kubelab'],

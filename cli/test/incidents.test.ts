@@ -1,16 +1,16 @@
 import type { Incident, IncidentStep } from '@kubelab/history/incidents';
 import { storyRows } from '@kubelab/history/story';
 import type { AskHistory } from '@kubelab/history/story-handover';
+import type { ComponentStatus } from '@kubelab/supervisor/control';
+import type { Terminal } from '@kubelab/terminal';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { NoHistoryError } from '../src/history-client.js';
+import { NoHistoryError } from '../src/cluster/history-client.js';
 import { followIncident, nextIncident } from '../src/incidents/follow.js';
 import { latestKillReport } from '../src/incidents/kill-report.js';
 import { incidentEntries } from '../src/incidents/recorded-incidents.js';
 import { lastEndMs, lookAtIncident, lookAtStatus } from '../src/incidents/recovery.js';
 import { closingLines, listLines, rowLines } from '../src/incidents/story-lines.js';
-import type { Terminal } from '../src/output.js';
-import type { ComponentStatus } from '../src/supervisor/contract.js';
 
 const startMs = Date.UTC(2026, 2, 1, 14, 5, 9);
 const victim = 'component/etcd-raft-2';

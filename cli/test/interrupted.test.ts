@@ -3,7 +3,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire } from '@kubelab/wire';
 import { createSimulation, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
-import type { CommandHost } from '../src/command-host.js';
+import type { CommandHost } from '../src/command-line/command-host.js';
 import { runScenario } from '../src/commands/faults/scenario.js';
 import { verdict } from '../src/commands/faults/verdict.js';
 

@@ -1,8 +1,8 @@
 import type { Node } from '@kubelab/api';
+import { type ClusterOptions, components } from '@kubelab/supervisor/cluster';
 import t from 'tap';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../src/join/advertise.js';
 import { containerSite, networkCommands, processSite } from '../src/join/site.js';
-import { type ClusterOptions, components } from '../src/topology.js';
 
 const cluster: ClusterOptions = {
   port: 6443,

@@ -1,11 +1,11 @@
 import type { LogAnswer, LogFilter, LogLine, LogQuery } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
+import { UsageError } from '@kubelab/terminal';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { NoHistoryError } from '../src/history-client.js';
+import { NoHistoryError } from '../src/cluster/history-client.js';
 import { filterOf, type Selection } from '../src/logs/filter.js';
 import { printLogs } from '../src/logs/logs.js';
-import { UsageError } from '../src/output.js';
 
 const nowMs = Date.parse('2026-01-31T12:00:00Z');
 const selected = (selection: Selection) => JSON.parse(JSON.stringify(filterOf(selection, nowMs)));

@@ -1,4 +1,5 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { type Placement, placementOf } from '@kubelab/supervisor/cluster';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import type { ContainerFacts } from '../src/machine/facts.js';
@@ -6,7 +7,6 @@ import { findingsOf } from '../src/machine/findings.js';
 import { fingerprint } from '../src/machine/fingerprint.adapter.js';
 import { keepOutcomes, readOutcomes } from '../src/machine/kept-proofs.js';
 import { type MachineChecks, searchContainers } from '../src/machine/search.js';
-import { type Placement, placementOf } from '../src/placement.js';
 
 interface Faults {
   readonly network?: string;
@@ -79,7 +79,7 @@ t.test('proofs are kept until a program or a script changes', async (t) => {
   const now = () => fingerprint({ root, node: `${root}/node`, version: '1' }, root);
   const outcomes = new Map([['machine crun', '']]);
   mkdirSync(`${root}/dist`);
-  for (const file of ['node', 'dist/kubelet.mjs', 'cli/assets/init.sh']) {
+  for (const file of ['node', 'dist/kubelet.mjs', 'supervisor/assets/init.sh']) {
     await keepOutcomes(disk, path, now(), outcomes);
     t.same(await readOutcomes(disk, path, now()), outcomes);
     writeFileSync(`${root}/${file}`, 'changed');

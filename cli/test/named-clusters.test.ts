@@ -6,7 +6,7 @@ import {
   isClusterName,
   namedDataDirectory,
   withClusterFlag,
-} from '../src/data-directory.js';
+} from '../src/cluster/data-directory.js';
 
 const usual = '/home/ann/shop/.kubelab';
 

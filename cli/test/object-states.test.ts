@@ -1,11 +1,11 @@
 import type { ChangeRecord } from '@kubelab/history/changes';
 import type { KeyValue } from '@kubelab/store';
 import type { SpanRecord } from '@kubelab/telemetry';
+import type { Terminal } from '@kubelab/terminal';
 import t from 'tap';
 import { historyLines, historyOf } from '../src/commands/trace/object-history.js';
 import { statesOf } from '../src/commands/trace/object-states.js';
 import { wayToRevision } from '../src/commands/trace/trace-object.js';
-import type { Terminal } from '../src/output.js';
 
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const traceId = 'a'.repeat(32);

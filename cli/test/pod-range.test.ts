@@ -1,8 +1,8 @@
 import { nodeNames } from '@kubelab/kubelet';
+import { type ClusterOptions, defaultPort } from '@kubelab/supervisor/cluster';
 import { createRealWorld, type World } from '@kubelab/world';
 import t from 'tap';
-import { requireOwnPodRange } from '../src/supervisor/preflight.js';
-import { type ClusterOptions, defaultPort } from '../src/topology.js';
+import { requireOwnPodRange } from '../src/machine/preflight.js';
 
 const real = createRealWorld({ host: 'pod-range-test' });
 const cluster: ClusterOptions = {

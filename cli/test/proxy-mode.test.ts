@@ -1,8 +1,13 @@
+import {
+  type ClusterOptions,
+  components,
+  defaultPort,
+  readCluster,
+  writeCluster,
+} from '@kubelab/supervisor/cluster';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { readCluster, writeCluster } from '../src/cluster-file.js';
-import { requireFittingRuntime } from '../src/supervisor/preflight.js';
-import { type ClusterOptions, components, defaultPort } from '../src/topology.js';
+import { requireFittingRuntime } from '../src/machine/preflight.js';
 
 const world = createRealWorld({ host: 'proxy-mode-test' });
 const cluster: ClusterOptions = {

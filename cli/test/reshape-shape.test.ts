@@ -1,13 +1,18 @@
+import { type ClusterOptions, components, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
+import {
+  begin,
+  finish,
+  namesIn,
+  scalableKinds,
+  withNumbers,
+  withoutKinds,
+} from '@kubelab/supervisor/reshape';
+import { reshapeMethods } from '@kubelab/supervisor/service';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { readCluster, writeCluster } from '../src/cluster-file.js';
 import { parseClusterConfig } from '../src/reshape/config-file.js';
-import { scalableKinds } from '../src/reshape/kinds.js';
 import { additionOf } from '../src/reshape/requests.js';
-import { begin, finish, namesIn, withNumbers, withoutKinds } from '../src/reshape/shape.js';
-import { reshapeMethods } from '../src/reshape/wire-methods.js';
 import { withConfig } from '../src/reshape/with-config.js';
-import { type ClusterOptions, components } from '../src/topology.js';
 
 const plain: ClusterOptions = { port: 6443, nodes: 2, hollowNodes: 0, dataDirectory: '/d' };
 

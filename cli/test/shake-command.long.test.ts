@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { shellQuote } from '@kubelab/terminal';
 import t from 'tap';
-import { shellQuote } from '../src/output.js';
 import type { Report } from '../src/shake/contract.js';
 
 const examples = fileURLToPath(new URL('../../../examples/shake', import.meta.url));

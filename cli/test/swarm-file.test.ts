@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
+import { swarmAddresses, swarmContainers, swarmShape } from '@kubelab/supervisor/containers';
 import { descriptions, instancesOf } from '@kubelab/topology';
 import t from 'tap';
 import { parse } from 'yaml';
 import { swarmFile } from '../src/containers/swarm-file.js';
-import { swarmAddresses, swarmContainers, swarmShape } from '../src/containers/swarm-layout.js';
 
 const containers = swarmContainers(swarmShape);
 const machines = [1, 2, 3];

@@ -1,11 +1,16 @@
+import {
+  type ClusterOptions,
+  components,
+  readCluster,
+  shapeOf,
+  writeCluster,
+} from '@kubelab/supervisor/cluster';
+import { inSwarm } from '@kubelab/supervisor/containers';
 import { createSimulation } from '@kubelab/world';
 import { Command } from 'commander';
 import t from 'tap';
-import { readCluster, writeCluster } from '../src/cluster-file.js';
 import { composeFile } from '../src/containers/compose-file.js';
 import { swarmFile } from '../src/containers/swarm-file.js';
-import { inSwarm } from '../src/containers/swarm-layout.js';
-import { type ClusterOptions, components, shapeOf } from '../src/topology.js';
 import {
   addTuningOptions,
   chooseTuning,
@@ -13,7 +18,7 @@ import {
   requireUsableVariables,
   type TuningFlags,
   tuningArguments,
-} from '../src/tuning.js';
+} from '../src/settings/tuning.js';
 
 const plain = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
 

@@ -1,5 +1,5 @@
+import { shapeOf } from '@kubelab/supervisor/cluster';
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
-import { shapeOf } from 'kubelab/topology';
 import { ask, credentialsOf } from '../src/direct.js';
 import { curlLoad, type Load, namesOf, outageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';

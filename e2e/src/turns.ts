@@ -1,6 +1,7 @@
 import { createServer, type Server } from 'node:net';
+import { subnetOf } from '@kubelab/supervisor/cluster';
+import { subnetClaimAddress } from '@kubelab/topology';
 import type { Address } from '@kubelab/world';
-import { subnetClaimAddress, subnetOf } from 'kubelab/topology';
 import { until } from './run.js';
 
 /** Test files run side by side. With these functions, they take turns where they would collide. */

@@ -12,7 +12,8 @@ import {
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { subnetClaimAddress, subnetOf } from 'kubelab/topology';
+import { subnetOf } from '@kubelab/supervisor/cluster';
+import { subnetClaimAddress } from '@kubelab/topology';
 import t, { type Test } from 'tap';
 import { guideSteps, takeStep } from '../src/by-hand-guide.js';
 import { root } from '../src/cluster.js';

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
+import { readSiteFiles } from '@kubelab/cli/site';
 import type { ShellEvent, Site } from '@kubelab/dashboard/tab';
 import { createRealWorld } from '@kubelab/world';
-import { readSiteFiles } from 'kubelab/site';
 import type { Input } from '../src/run/inputs.js';
 import { encodeMoment } from '../src/run/moment.js';
 import { Run } from '../src/run/run.js';

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { allocatorSettings, memoryFlags, ownAllocatorSettings } from 'kubelab/process-settings';
+import { allocatorSettings, memoryFlags, ownAllocatorSettings } from '@kubelab/supervisor/processes';
 import { flagArgs } from '../flags.js';
 
 export const storePort = 19_510;

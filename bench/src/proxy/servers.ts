@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { ensurePki, groups } from '@kubelab/pki';
+import { allocatorSettings, memoryFlags } from '@kubelab/supervisor/processes';
 import { createRealWorld } from '@kubelab/world';
-import { allocatorSettings, memoryFlags } from 'kubelab/process-settings';
 import { flagArgs } from '../flags.js';
 
 const startTimeoutMs = 10_000;

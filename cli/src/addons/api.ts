@@ -1,12 +1,11 @@
 import { ApiError, type KubeObject, type Pod, podKind } from '@kubelab/api';
 import { Client, connectApiserver, isNotFound } from '@kubelab/client';
-import { requireCluster } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { kindOf } from '../library/apply.js';
-import { ManifestError } from '../library/errors.js';
-import { UsageError } from '../output.js';
-import { requireRunning } from '../running-cluster.js';
-import { addressesOf } from '../topology.js';
+import { addressesOf } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+import { ManifestError } from 'kubelab';
+import { kindOf } from 'kubelab/for-commands';
+import { requireCluster, requireRunning } from '../cluster/running-cluster.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { type AddonName, addonLabel, addonNamespace } from './contract.js';
 
 const lookEveryMs = 500;

@@ -1,7 +1,7 @@
 import { Argument, Option } from 'commander';
-import type { AddCommands } from '../command-host.js';
-import { examples, outputOption } from '../help.js';
-import { duration } from '../option-values.js';
+import type { AddCommands } from '../command-line/command-host.js';
+import { examples, outputOption } from '../command-line/help.js';
+import { duration } from '../command-line/option-values.js';
 import { type AddonName, addonNames, type DisableOptions, type EnableOptions } from './contract.js';
 
 const nameArgument = () => new Argument('<name>', 'the add-on').choices(addonNames);

@@ -1,10 +1,10 @@
 import { definitionKind, type KubeObject } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
-import type { CommandHost } from '../command-host.js';
+import { findCustomKind } from '@kubelab/client';
+import { UsageError } from '@kubelab/terminal';
+import { kindOf } from 'kubelab/for-commands';
+import type { CommandHost } from '../command-line/command-host.js';
 import { tellingWait } from '../commands/telling-wait.js';
-import { findCustomKind } from '../custom-kinds.js';
-import { kindOf } from '../library/apply.js';
-import { UsageError } from '../output.js';
 import { existing, holdsWithin, ifNotFound, podsOf, withApi } from './api.js';
 import { catalogue, objectsOf } from './catalogue.js';
 import { type AddonName, addonLabel, type DisableOptions } from './contract.js';

@@ -8,12 +8,12 @@ import {
 } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { createHttp, proxySettings } from '@kubelab/registry';
-import type { CommandHost } from '../command-host.js';
+import { UsageError } from '@kubelab/terminal';
+import { applyAll } from 'kubelab/for-commands';
+import type { CommandHost } from '../command-line/command-host.js';
 import { serviceUrls } from '../commands/access/service-urls.js';
 import { readManifestFile } from '../commands/manifest-file.js';
 import { tellingWait } from '../commands/telling-wait.js';
-import { applyAll } from '../library/apply.js';
-import { UsageError } from '../output.js';
 import { existing, holdsWithin, podsOf, withApi } from './api.js';
 import { catalogue, objectsOf } from './catalogue.js';
 import { type AddonName, addonLabel, addonNamespace, type EnableOptions } from './contract.js';

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { type KubeObject, parseManifests } from '@kubelab/api';
 import type { Http } from '@kubelab/registry';
+import { UsageError } from '@kubelab/terminal';
 import { parseUserFile } from '@kubelab/world';
-import { isDefinition } from '../library/manifest-files.js';
-import { UsageError } from '../output.js';
+import { isDefinition } from 'kubelab/for-commands';
 
 /*
  * The definitions of the Gateway API belong to another project, so kubelab ships only their checksums. The

@@ -1,6 +1,6 @@
 import type { Client } from '@kubelab/client';
-import type { CommandHost } from '../command-host.js';
-import { columns } from '../output.js';
+import { columns } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 import { existing, podsOf, withApi } from './api.js';
 import { catalogue, objectsOf } from './catalogue.js';
 import { type AddonName, addonNames } from './contract.js';

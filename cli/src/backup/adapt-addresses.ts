@@ -9,7 +9,7 @@ import {
   type ServiceCIDR,
   sizeOfCidr,
 } from '@kubelab/api';
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
 import { counted } from './claims.js';
 import { editObjects, type Keys, objectsIn } from './stored-objects.js';
 import type { Target } from './target.js';

@@ -1,7 +1,7 @@
 import { mergePatch, type Node, type PersistentVolume, type Pod } from '@kubelab/api';
+import { givenLabelsPatch } from '@kubelab/supervisor/reshape';
+import { UsageError } from '@kubelab/terminal';
 import { instanceNamed } from '@kubelab/topology';
-import { UsageError } from '../output.js';
-import { givenLabelsPatch } from '../reshape/given-labels.js';
 import { archivePathOf, counted, nodeRequirements } from './claims.js';
 import { editObjects, type Keys } from './stored-objects.js';
 import type { Target } from './target.js';

@@ -1,6 +1,6 @@
 import type { ConfigMap, Secret } from '@kubelab/api';
+import { UsageError } from '@kubelab/terminal';
 import { DamagedDocumentError, decodeDocument, NewerFormatError } from '@kubelab/world';
-import { UsageError } from '../output.js';
 import { adaptServices } from './adapt-addresses.js';
 import { adaptNodes } from './adapt-nodes.js';
 import { deleteKeys, editObjects, type Keys, objectsIn } from './stored-objects.js';

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import type { SnapshotSource } from '@kubelab/etcd-raft/backup';
 import { blockBytes, EntryOrder, isVolumePath, padding, tarHeader } from '@kubelab/kubelet/backup';
 import { readTar, shown, TarError } from '@kubelab/registry';
+import { UsageError } from '@kubelab/terminal';
 import { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from '@kubelab/world';
-import { UsageError } from '../output.js';
 import type { OpenFile } from './files.adapter.js';
 
 const format = 1;

@@ -1,7 +1,6 @@
+import { components, type KnownCluster, supervisorAddress } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { dialWire, type Message, noBytes, type WireClient, type WireContext, WireError } from '@kubelab/wire';
-import type { KnownCluster } from '../cluster-pki.js';
-import { UsageError } from '../output.js';
-import { components, supervisorAddress } from '../topology.js';
 
 const connectMs = 10_000;
 /** A member needs about a minute to load and write the largest store. */

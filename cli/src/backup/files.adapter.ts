@@ -3,7 +3,7 @@ import { constants } from 'node:fs';
 import { type FileHandle, open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { isatty } from 'node:tty';
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
 
 /** A file that stays open, so that all passes read the same one. */
 export interface OpenFile {

@@ -1,4 +1,4 @@
-import type { CommandHost } from '../command-host.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { openFile } from './files.adapter.js';
 import { backupName, loadBackup, type PlanOptions, planRestore } from './plan.js';
 import { carryOut } from './steps.js';

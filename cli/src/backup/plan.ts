@@ -1,8 +1,8 @@
 import type { PersistentVolume } from '@kubelab/api';
 import { BoltError, SavedKeys } from '@kubelab/etcd-raft/backup';
+import type { ClusterOptions } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
-import { UsageError } from '../output.js';
-import type { ClusterOptions } from '../topology.js';
 import { adapt, requireOwnKeys } from './adapt.js';
 import { type Archive, readArchive } from './archive.js';
 import { archivePathOf, counted, nodeOf } from './claims.js';

@@ -1,10 +1,10 @@
-import { lockCluster } from '../cluster-lock.js';
-import { chosenCluster, isRunning, type KnownCluster } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { stateDirectory } from '../data-directory.js';
-import { UsageError } from '../output.js';
-import { NoSupervisor } from '../supervisor/control.js';
-import { containersAreDown } from '../supervisor/docker-advice.js';
+import type { KnownCluster } from '@kubelab/supervisor/cluster';
+import { containersAreDown, NoSupervisor } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
+import { lockCluster } from '../cluster/cluster-lock.js';
+import { stateDirectory } from '../cluster/data-directory.js';
+import { chosenCluster, isRunning } from '../cluster/running-cluster.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { chunksOf } from './archive.js';
 import { backupPath } from './backup.js';
 import { hasTerminal, type OpenFile, openFile, writeWhole } from './files.adapter.js';

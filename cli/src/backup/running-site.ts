@@ -1,16 +1,15 @@
 import { backupMethods, fencedRole, type RestorableMember } from '@kubelab/etcd-raft/backup';
 import { volumeMethods } from '@kubelab/kubelet/backup';
+import type { KnownCluster } from '@kubelab/supervisor/cluster';
+import { type ComponentStatus, connectSupervisor, type SupervisorClient } from '@kubelab/supervisor/control';
+import { namesIn } from '@kubelab/supervisor/reshape';
+import { type RestoreAction, restoreMethod } from '@kubelab/supervisor/service';
+import { UsageError } from '@kubelab/terminal';
 import { descriptionOf } from '@kubelab/topology';
-import type { KnownCluster } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { namesIn } from '../reshape/shape.js';
-import type { ComponentStatus } from '../supervisor/contract.js';
-import { connectSupervisor, type SupervisorClient } from '../supervisor/control.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { Calls, onEach } from './calls.js';
 import type { Site } from './steps.js';
 import { localMember } from './stopped-site.js';
-import { type RestoreAction, restoreMethod } from './supervisor-methods.js';
 import { storeMembers } from './target.js';
 
 const waitMs = 120_000;

@@ -1,7 +1,7 @@
 import type { RestorableMember, SavedKeys } from '@kubelab/etcd-raft/backup';
 import type { VolumeFolders } from '@kubelab/kubelet/backup';
+import { UsageError } from '@kubelab/terminal';
 import type { Address, World } from '@kubelab/world';
-import { UsageError } from '../output.js';
 import { onEach } from './calls.js';
 import { counted } from './claims.js';
 

@@ -1,12 +1,10 @@
 import { MemberFolder, type RestorableMember } from '@kubelab/etcd-raft/backup';
 import { stopAllPods } from '@kubelab/kubelet';
-import { writeCluster } from '../cluster-file.js';
-import type { CommandHost } from '../command-host.js';
-import { placementOf } from '../placement.js';
-import { namesIn } from '../reshape/shape.js';
-import type { ClusterOptions } from '../topology.js';
+import { type ClusterOptions, placementOf, writeCluster } from '@kubelab/supervisor/cluster';
+import { namesIn } from '@kubelab/supervisor/reshape';
+import { withSettledMembers } from '@kubelab/supervisor/service';
+import type { CommandHost } from '../command-line/command-host.js';
 import type { Site } from './steps.js';
-import { withSettledMembers } from './supervisor-methods.js';
 import { localVolumes, volumesInside } from './volumes-inside.adapter.js';
 
 /** A member whose supervisor was killed ends within this time. */

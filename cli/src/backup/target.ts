@@ -1,9 +1,14 @@
+import {
+  type ClusterOptions,
+  components,
+  containerAddress,
+  containerRanges,
+  processDeployment,
+  shapeOf,
+} from '@kubelab/supervisor/cluster';
+import { namesIn } from '@kubelab/supervisor/reshape';
 import { type Deployment, instancesOf, type Network } from '@kubelab/topology';
 import type { Address } from '@kubelab/world';
-import { containerAddress, containerRanges } from '../containers/deployment.js';
-import { processDeployment } from '../process-deployment.js';
-import { namesIn } from '../reshape/shape.js';
-import { type ClusterOptions, components, shapeOf } from '../topology.js';
 
 /** The properties of a cluster that the restored objects must agree with. */
 export interface Target {

@@ -1,8 +1,7 @@
 import { type VolumeFolders, volumeFolders } from '@kubelab/kubelet/backup';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { enter } from '../rootless/enter.adapter.js';
-import { availableIds } from '../rootless/ids.adapter.js';
+import { availableIds, enter } from '@kubelab/supervisor/rootless';
+import { UsageError } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 
 /*
  * The files in the volumes of an ordinary user's cluster belong to ids of its user namespace. While no

@@ -1,5 +1,5 @@
-import type { CommandHost } from '../command-host.js';
-import type { ClusterOptions } from '../topology.js';
+import type { ClusterOptions } from '@kubelab/supervisor/cluster';
+import type { CommandHost } from '../command-line/command-host.js';
 
 /** Returns the names under which a backup waits in a folder for the first start of its cluster. */
 export function waitingPaths(dataDirectory: string) {

@@ -1,7 +1,7 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
+import { UsageError } from '@kubelab/terminal';
 import { stringify } from 'yaml';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { requireKind, withApi } from './observe.js';
 import { firstNode } from './plan.js';
 

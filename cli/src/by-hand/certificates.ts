@@ -1,14 +1,19 @@
 import { ensurePki } from '@kubelab/pki';
+import {
+  type ClusterOptions,
+  certificatesOf,
+  clusterPaths,
+  subnetOf,
+  writeCluster,
+} from '@kubelab/supervisor/cluster';
+import { columns, UsageError } from '@kubelab/terminal';
+import { subnetClaimAddress } from '@kubelab/topology';
 import { DiskError } from '@kubelab/world';
-import { clusterPaths, writeCluster } from '../cluster-file.js';
-import { certificatesOf } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { portForNewCluster } from '../commands/cluster/clusters.js';
+import { isPortInUse } from '../machine/port.adapter.js';
+import { requireUsableOptions } from '../machine/preflight.js';
 import { hasNodeAddresses } from '../machine/system.js';
-import { columns, UsageError } from '../output.js';
-import { isPortInUse } from '../supervisor/port.adapter.js';
-import { requireUsableOptions } from '../supervisor/preflight.js';
-import { type ClusterOptions, subnetClaimAddress, subnetOf } from '../topology.js';
 import { changeCluster, clusterByHand } from './folder.js';
 import { takenPort } from './observe.js';
 import { completeCluster, emptyCluster, possibleInstances, shortPath } from './plan.js';

@@ -1,5 +1,5 @@
-import type { CommandHost } from '../command-host.js';
-import { columns, styled } from '../output.js';
+import { columns, styled } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 import type { ComponentFacts } from './contract.js';
 import { printHint, requireByHand } from './folder.js';
 import { observe } from './observe.js';

@@ -1,6 +1,6 @@
+import { shellQuote, styled, type Terminal } from '@kubelab/terminal';
 import { type Instance, programOf } from '@kubelab/topology';
-import type { CommandHost } from '../command-host.js';
-import { shellQuote, styled, type Terminal } from '../output.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { type Flag, flagWord } from './plan.js';
 
 const helpMsMax = 60_000;

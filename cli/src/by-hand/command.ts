@@ -1,8 +1,8 @@
+import { UsageError } from '@kubelab/terminal';
 import type { Command } from 'commander';
-import type { AddCommands, CommandHost } from '../command-host.js';
-import { examples } from '../help.js';
-import { numberWithin, wholeNumber } from '../option-values.js';
-import { UsageError } from '../output.js';
+import type { AddCommands, CommandHost } from '../command-line/command-host.js';
+import { examples } from '../command-line/help.js';
+import { numberWithin, wholeNumber } from '../command-line/option-values.js';
 
 const inGuide = (...lines: readonly string[]) =>
   examples(...lines.map((line) => `kubelab --name hand by-hand ${line}`));

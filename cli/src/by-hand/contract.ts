@@ -5,7 +5,7 @@
  * web page know exactly these. Everything else is observed anew by each command: a component runs if a
  * process of its program uses its certificate, whoever started that process.
  */
-import type { ComponentKind } from '../topology.js';
+import type { ComponentKind } from '@kubelab/supervisor/cluster';
 
 export interface Facts {
   /** All components that the cluster can have, in the order of their kinds. */

@@ -1,7 +1,7 @@
+import { UsageError } from '@kubelab/terminal';
 import { instanceNamed, stopStageOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { requireByHand } from './folder.js';
 import { firstNode, manifestPath, requireInstance, shortPath } from './plan.js';
 import { type ComponentProcess, componentProcesses } from './processes.adapter.js';

@@ -1,11 +1,15 @@
-import { clusterPaths, readCluster, writeCluster } from '../cluster-file.js';
-import { lockCluster } from '../cluster-lock.js';
-import { writeKubeconfig } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { stateDirectory, withOwnCommands } from '../data-directory.js';
-import { UsageError } from '../output.js';
-import { writePeerFiles } from '../peer-files.js';
-import type { ClusterOptions } from '../topology.js';
+import {
+  type ClusterOptions,
+  clusterPaths,
+  readCluster,
+  writeCluster,
+  writeKubeconfig,
+  writePeerFiles,
+} from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+import { lockCluster } from '../cluster/cluster-lock.js';
+import { stateDirectory, withOwnCommands } from '../cluster/data-directory.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { deploymentOf } from './plan.js';
 
 /** Returns the folder's by-hand cluster, if any. Throws UsageError if it has another type of cluster. */

@@ -1,6 +1,6 @@
 import { formatLogLine } from '@kubelab/telemetry';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 import { linesOf, logPaths, requireByHand } from './folder.js';
 import { firstNode, manifestPath, requireInstance, shortPath } from './plan.js';
 

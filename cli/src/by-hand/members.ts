@@ -1,10 +1,9 @@
+import { addressText, type ClusterOptions, components } from '@kubelab/supervisor/cluster';
+import { connectMembers, type StoreMembers, withPhase, withRunningStore } from '@kubelab/supervisor/reshape';
+import { UsageError } from '@kubelab/terminal';
 import type { Instance } from '@kubelab/topology';
 import { WireError } from '@kubelab/wire';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { connectMembers, type StoreMembers } from '../reshape/members.js';
-import { withPhase, withRunningStore } from '../reshape/shape.js';
-import { addressText, type ClusterOptions, components } from '../topology.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { changeCluster, printHint } from './folder.js';
 import { observeMachine, requireKind, tlsOf } from './observe.js';
 import { isAdded, requireInstance, withInstance } from './plan.js';

@@ -1,14 +1,21 @@
 import { ApiError, deploymentKind, nodeKind, type Pod, podKind } from '@kubelab/api';
 import { Client, connectApiserver } from '@kubelab/client';
 import { adminName } from '@kubelab/pki/files';
+import {
+  addressesOf,
+  type ClusterOptions,
+  certificatesOf,
+  clusterPaths,
+  isRecord,
+  local,
+  operatorTls,
+  reachableAddress,
+} from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { type Instance, instanceNamed, localPort } from '@kubelab/topology';
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import { clusterPaths, isRecord } from '../cluster-file.js';
-import { certificatesOf, operatorTls } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { addressesOf, type ClusterOptions, local, reachableAddress } from '../topology.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { certificateDefect } from './certificate-defect.js';
 import type { Answer, ComponentFacts, Facts } from './contract.js';
 import { linesOf, logPaths, requireByHand } from './folder.js';

@@ -1,9 +1,14 @@
 import { relative } from 'node:path';
+import {
+  type ClusterOptions,
+  defaultMembers,
+  defaultNodes,
+  processDeployment,
+  shapeOf,
+} from '@kubelab/supervisor/cluster';
+import { numbersIn, withNumbers } from '@kubelab/supervisor/reshape';
+import { UsageError } from '@kubelab/terminal';
 import { componentKinds, type Deployment, flagsOf, type Instance, instancesOf } from '@kubelab/topology';
-import { UsageError } from '../output.js';
-import { processDeployment } from '../process-deployment.js';
-import { numbersIn, withNumbers } from '../reshape/shape.js';
-import { type ClusterOptions, defaultMembers, defaultNodes, shapeOf } from '../topology.js';
 
 /** The node that runs the control plane as static pods. */
 export const firstNode = 'node-1';

@@ -1,8 +1,8 @@
+import { addressText, type ClusterOptions, kubectlAddress } from '@kubelab/supervisor/cluster';
+import { environmentOf } from '@kubelab/supervisor/processes';
+import { styled, UsageError } from '@kubelab/terminal';
 import { type Instance, programOf } from '@kubelab/topology';
-import type { CommandHost } from '../command-host.js';
-import { styled, UsageError } from '../output.js';
-import { environmentOf } from '../supervisor/process-settings.js';
-import { addressText, type ClusterOptions, kubectlAddress } from '../topology.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { explainedLines, flagMeanings, shellLines } from './command-line.js';
 import type { Facts } from './contract.js';
 import { changeCluster, linesOf, logPaths, printHint, requireByHand } from './folder.js';

@@ -1,9 +1,9 @@
 import type { Pod } from '@kubelab/api';
+import type { ClusterOptions } from '@kubelab/supervisor/cluster';
+import { styled, UsageError } from '@kubelab/terminal';
 import { flagsOf, type Instance } from '@kubelab/topology';
 import { stringify } from 'yaml';
-import type { CommandHost } from '../command-host.js';
-import { styled, UsageError } from '../output.js';
-import type { ClusterOptions } from '../topology.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { stopComponents } from './end.js';
 import { requireByHand } from './folder.js';
 import { observeMachine } from './observe.js';

@@ -1,7 +1,7 @@
 import { connectStore, prefixEnd, type Store, StoreError } from '@kubelab/store';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { addressesOf } from '../topology.js';
+import { addressesOf } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 import { requireKind, tlsOf } from './observe.js';
 
 const keysMax = 2_000;

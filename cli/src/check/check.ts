@@ -8,12 +8,12 @@ import {
   workloadDefault,
 } from '@kubelab/checker';
 import { connectStore, prefixEnd, type Store, StoreError } from '@kubelab/store';
+import { type ComponentSpec, components } from '@kubelab/supervisor/cluster';
+import { connectSupervisor, type SupervisorClient } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
 import { createSimulation, type TlsMaterial, type World } from '@kubelab/world';
-import { requireCluster } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { connectSupervisor, type SupervisorClient } from '../supervisor/control.js';
-import { type ComponentSpec, components } from '../topology.js';
+import { requireCluster } from '../cluster/running-cluster.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { type CheckReport, reportLines, reportOf } from './figures.js';
 import { Injector } from './injector.js';
 import { type FaultKind, planFaults } from './plan.js';

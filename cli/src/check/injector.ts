@@ -1,8 +1,8 @@
+import type { ComponentSpec } from '@kubelab/supervisor/cluster';
+import type { SupervisorClient } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, type WireClient, type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial, World } from '@kubelab/world';
-import { UsageError } from '../output.js';
-import type { SupervisorClient } from '../supervisor/control.js';
-import type { ComponentSpec } from '../topology.js';
 import type { PlannedFault } from './plan.js';
 
 const linkDeadlineMs = 2_000;

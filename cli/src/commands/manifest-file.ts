@@ -1,6 +1,6 @@
 import { type KubeObject, parseManifests } from '@kubelab/api';
 import { parseUserFile } from '@kubelab/world';
-import type { CommandHost } from '../command-host.js';
+import type { CommandHost } from '../command-line/command-host.js';
 
 /** Reads the objects of `-f FILE`, where `-` is standard input. Rejects with DiskError or UserFileError. */
 export async function readManifestFile(host: CommandHost, file: string): Promise<KubeObject[]> {

@@ -1,4 +1,4 @@
-import type { CommandHost } from '../command-host.js';
+import type { CommandHost } from '../command-line/command-host.js';
 
 /** A command is silent for this long before it says what it waits for. */
 const silentMs = 2_000;

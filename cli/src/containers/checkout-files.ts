@@ -1,6 +1,6 @@
-import type { CommandHost } from '../command-host.js';
+import { shellQuote } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 import { giveToOwnerOf } from '../commands/compose/owner.adapter.js';
-import { shellQuote } from '../output.js';
 import {
   envAddition,
   portPrefixes,

@@ -1,4 +1,14 @@
 import {
+  addressText,
+  composeDeployment,
+  fixedIp,
+  machineIp,
+  machineName,
+  netExpression,
+  publishedPorts,
+  supervisorContainer,
+} from '@kubelab/supervisor/cluster';
+import {
   type Deployment,
   dependentsOf,
   descriptions,
@@ -11,37 +21,24 @@ import {
   programOf,
   type Shape,
 } from '@kubelab/topology';
-import { addressText } from '../addresses.js';
-import { tuningExpressions } from '../tuning.js';
+import { tuningExpressions } from '../settings/tuning.js';
 import { admitted, fieldsOnMachine, machineService, nodeSettings } from './compose-nodes.js';
-import { containerDeployment, fixedIp, machineIp, machineName, supervisorContainer } from './deployment.js';
-import { portExpression, publishedPorts } from './published-ports.js';
 import type { Service } from './yaml-text.js';
 
-/** The first three numbers of the containers' addresses. */
-export const netExpression = `\${KUBELAB_NET:-172.30.64}`;
-
-export function composeDeployment(shape: Shape): Deployment {
-  const inContainers = containerDeployment(shape, {
-    ownIp: (instance) => fixedIp(netExpression, instance),
-    nodeIp: (node) => machineIp(netExpression, node),
-    settings: {
-      ...nodeSettings,
-      ...tuningExpressions,
-      containerSupervisor: addressText(supervisorContainer),
-      proxyMode: `\${KUBELAB_PROXY_MODE:-userspace}`,
-      dnsUpstream: `\${KUBELAB_DNS_UPSTREAM:-}`,
-    },
-  });
-  return { ...inContainers, peersIn: 'file', published: (port) => `127.0.0.1:${portExpression(port)}` };
-}
+const settings = {
+  ...nodeSettings,
+  ...tuningExpressions,
+  containerSupervisor: addressText(supervisorContainer),
+  proxyMode: `\${KUBELAB_PROXY_MODE:-userspace}`,
+  dnsUpstream: `\${KUBELAB_DNS_UPSTREAM:-}`,
+};
 
 /**
  * Returns a service for each component, and one for each node's machine before its first component. No
  * service depends on which others exist, so that Compose leaves it alone when the shape changes.
  */
 export function componentServices(shape: Shape): Service[] {
-  const deployment = composeDeployment(shape);
+  const deployment = composeDeployment(shape, settings);
   const all = instancesOf(shape);
   const on = (node: number | undefined) => all.filter((instance) => machineOf(instance) === node);
   const serviceOf = (instance: Instance) => componentService(deployment, instance);

@@ -1,7 +1,8 @@
-import { componentServices, netExpression } from './compose-components.js';
+import { netExpression } from '@kubelab/supervisor/cluster';
+import { type FileShape, shapeOfFile } from '@kubelab/supervisor/containers';
+import { componentServices } from './compose-components.js';
 import { profileServices } from './compose-profiles.js';
 import { toolServices } from './compose-tools.js';
-import { type FileShape, shapeOfFile } from './file-shape.js';
 import { type Service, servicesText } from './yaml-text.js';
 
 const head = `# A kubelab cluster with a container for each component: \`docker compose up --build\`. Nothing is privileged.

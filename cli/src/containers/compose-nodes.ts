@@ -1,5 +1,5 @@
+import { containerRanges, machineName } from '@kubelab/supervisor/cluster';
 import type { Instance, Settings } from '@kubelab/topology';
-import { containerRanges, machineName } from './deployment.js';
 import type { Service } from './yaml-text.js';
 
 /** The volume `nodes` has the locks of machines, and the name of the cluster's runtime. */

@@ -1,4 +1,4 @@
-import { portExpression } from './published-ports.js';
+import { portExpression } from '@kubelab/supervisor/cluster';
 import type { Service } from './yaml-text.js';
 
 const published = (port: number, variable: string) => [`127.0.0.1:${portExpression(port, variable)}:${port}`];

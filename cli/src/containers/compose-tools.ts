@@ -1,12 +1,20 @@
+import {
+  addressExpression,
+  defaultPort,
+  netExpression,
+  portExpression,
+  supervisorContainer,
+} from '@kubelab/supervisor/cluster';
+import {
+  type FileShape,
+  fileShapeVariable,
+  identityFiles,
+  shapeOfFile,
+  shapeText,
+} from '@kubelab/supervisor/containers';
 import { instancesOf, localPort, programOf, type Shape } from '@kubelab/topology';
-import { defaultPort } from '../cluster-options.js';
-import { tuningEnvironment } from '../tuning.js';
-import { netExpression } from './compose-components.js';
+import { tuningEnvironment } from '../settings/tuning.js';
 import { nodesFolder, nodesVolume, runtimeExpression } from './compose-nodes.js';
-import { supervisorContainer } from './deployment.js';
-import { type FileShape, fileShapeVariable, shapeOfFile, shapeText } from './file-shape.js';
-import { identityFiles } from './identities.js';
-import { addressExpression, portExpression } from './published-ports.js';
 import type { Service } from './yaml-text.js';
 
 /** The folder of the machine in which the kubeconfig appears. */

@@ -1,5 +1,5 @@
+import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { decodeDocument, encodeDocument, type World } from '@kubelab/world';
-import type { ClusterOptions } from '../cluster-options.js';
 
 /**
  * The services whose containers Docker has yet to start or remove. The note is a file beside the machine's

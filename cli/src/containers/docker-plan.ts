@@ -1,7 +1,7 @@
+import { machineName, supervisorContainer } from '@kubelab/supervisor/cluster';
+import type { Instances } from '@kubelab/supervisor/containers';
 import { instanceNamed, machineOf, namesOnNode } from '@kubelab/topology';
-import { machineName, supervisorContainer } from './deployment.js';
 import type { DockerNote } from './docker-note.js';
-import type { Instances } from './file-shape.js';
 
 /** Adds to a note what Docker has to do, so that the services `before` become the services `now`. */
 export function withDifference(

@@ -1,9 +1,9 @@
+import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
+import { swarmShape } from '@kubelab/supervisor/containers';
 import { defaultNodePorts, rangeText } from '@kubelab/topology';
-import { defaultMembers, defaultNodes } from '../cluster-options.js';
 import { composeFile } from './compose-file.js';
-import { prometheusFile } from './prometheus-targets.js';
+import { prometheusFile } from './prometheus-config.js';
 import { swarmFile } from './swarm-file.js';
-import { swarmShape } from './swarm-layout.js';
 
 /** Returns the texts of the files that `npm run generate` writes, by their paths. */
 export function generatedFiles(): Record<string, string> {

@@ -1,9 +1,8 @@
 import type { ImageFile, ImageListing, ImageManager } from '@kubelab/registry';
+import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, type WireClient, WireError, type WireStream } from '@kubelab/wire';
-import type { KnownCluster } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { components } from '../topology.js';
+import type { CommandHost } from '../command-line/command-host.js';
 
 const answerMs = 3_000;
 const workMs = 3_600_000;

@@ -1,7 +1,6 @@
-import { readCluster } from '../cluster-file.js';
-import type { ProxyMode, RuntimeName } from '../cluster-options.js';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
+import { type ProxyMode, type RuntimeName, readCluster } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 import { runtimeFileName } from './compose-nodes.js';
 
 export interface NodeOptions {

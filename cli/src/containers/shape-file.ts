@@ -1,7 +1,3 @@
-import type { Shape } from '@kubelab/topology';
-import { componentServices } from './compose-components.js';
-import { anchors, volumeNames, volumesText } from './compose-file.js';
-import { identityVolume } from './compose-tools.js';
 import {
   asFounders,
   changedShapeVariable,
@@ -9,7 +5,11 @@ import {
   type Instances,
   shapeOfFile,
   shapeText,
-} from './file-shape.js';
+} from '@kubelab/supervisor/containers';
+import type { Shape } from '@kubelab/topology';
+import { componentServices } from './compose-components.js';
+import { anchors, volumeNames, volumesText } from './compose-file.js';
+import { identityVolume } from './compose-tools.js';
 import { type Service, servicesText } from './yaml-text.js';
 
 const head = `# The differences between the compose file and the cluster after \`./kubelab add\` and \`remove\`, which write this file.

@@ -1,5 +1,5 @@
+import { allocatorSettings, memoryFlags, ownAllocatorSettings } from '@kubelab/supervisor/processes';
 import { componentKinds } from '@kubelab/topology';
-import { allocatorSettings, memoryFlags, ownAllocatorSettings } from '../supervisor/process-settings.js';
 
 /**
  * Returns the entry point of the containers' image, a shell script: `start dist/NAME.mjs FLAG...`

@@ -1,5 +1,5 @@
+import { swarmContainers, swarmPrefixLength } from '@kubelab/supervisor/containers';
 import type { Shape } from '@kubelab/topology';
-import { swarmContainers, swarmPrefixLength } from './swarm-layout.js';
 import { keyFilesOf, secretName, swarmServices, volumeOwner } from './swarm-services.js';
 import { servicesText } from './yaml-text.js';
 

@@ -1,8 +1,7 @@
+import { containerDeployment, containerRanges, defaultPort } from '@kubelab/supervisor/cluster';
+import { type SwarmContainer, swarmContainers } from '@kubelab/supervisor/containers';
 import { type Deployment, flagsOf, type Instance, localPort, programOf, type Shape } from '@kubelab/topology';
-import { defaultPort } from '../cluster-options.js';
-import { tuningExpressions } from '../tuning.js';
-import { containerDeployment, containerRanges } from './deployment.js';
-import { type SwarmContainer, swarmContainers } from './swarm-layout.js';
+import { tuningExpressions } from '../settings/tuning.js';
 import type { Service } from './yaml-text.js';
 
 /** deploy/swarm/run.sh replaces it with the container's address. */

@@ -1,9 +1,8 @@
-import { isRecord } from '../cluster-file.js';
-import type { CommandHost } from '../command-host.js';
-import { findOnPath } from '../find-on-path.js';
-import { UsageError } from '../output.js';
-import { containersAreDown } from '../supervisor/docker-advice.js';
-import { type ClusterOptions, components, supervisorAddress } from '../topology.js';
+import { type ClusterOptions, components, isRecord, supervisorAddress } from '@kubelab/supervisor/cluster';
+import { containersAreDown } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
+import { findOnPath } from '../machine/find-on-path.js';
 
 const dockerMsMax = 60_000;
 const outputBytesMax = 2 ** 20;

@@ -1,4 +1,4 @@
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
 import type { ApiserverFlag, Warn } from './contract.js';
 import type { GoFlags } from './go-flags.js';
 

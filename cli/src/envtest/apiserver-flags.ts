@@ -10,10 +10,10 @@ import {
 } from '@kubelab/apiserver';
 import { parseFlags } from '@kubelab/component';
 import { serviceAccountKeys } from '@kubelab/pki/tokens';
+import { UsageError } from '@kubelab/terminal';
 import { parsePortRange } from '@kubelab/topology';
 import { readPemFile, type TlsMaterial, type World } from '@kubelab/world';
-import type { LogLevel } from '../library/options.js';
-import { UsageError } from '../output.js';
+import type { LogLevel } from 'kubelab';
 import { readPlugins } from './admission-flags.js';
 import type { ApiserverFlag, Warn } from './contract.js';
 import type { GoFlags } from './go-flags.js';

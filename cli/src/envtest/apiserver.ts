@@ -51,7 +51,7 @@ export async function startKubeApiserver(
 }
 
 async function startWithComponents(components: Components, parts: ApiserverParts): Promise<Server> {
-  const { startAdaptedCluster } = await import('../library/host.adapter.js');
+  const { startAdaptedCluster } = await import('kubelab/adapted-cluster');
   const { config, logLevel, certificate, clientCaPem } = parts.settings;
   return startAdaptedCluster(
     { ...components, logLevel, readyTimeoutMs, port: config.secureListen.port },

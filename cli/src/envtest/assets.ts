@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { isAbsolute, join } from 'node:path';
+import { columns, shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError } from '@kubelab/world';
-import type { CommandHost } from '../command-host.js';
-import { columns, shellQuote, UsageError } from '../output.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { apiserverFlags, etcdFlags, type Flag } from './contract.js';
 import { readVariables } from './variables.js';
 

@@ -1,4 +1,4 @@
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
 import type { Flag, Warn } from './contract.js';
 
 /**

@@ -1,7 +1,7 @@
-import type { CommandHost } from '../command-host.js';
+import { UsageError } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 import { runBuiltInKubectl } from '../commands/access/kubectl.js';
 import { readKubeconfig } from '../kubeconfig/read.js';
-import { UsageError } from '../output.js';
 
 /** Runs the built-in kubectl with `--kubeconfig`, which envtest passes, or else with KUBECONFIG. */
 export async function suiteKubectl(host: CommandHost, args: readonly string[]): Promise<number> {

@@ -1,4 +1,4 @@
-import { terminalLine, UsageError } from '../output.js';
+import { terminalLine, UsageError } from '@kubelab/terminal';
 import type { Server, Warn } from './contract.js';
 
 const parentPollMs = 500;

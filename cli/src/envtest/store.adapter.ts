@@ -3,8 +3,8 @@ import { isAbsolute, join } from 'node:path';
 import { type ApiserverConfig, openStore, readStoreFlags } from '@kubelab/apiserver';
 import { openSoloStore } from '@kubelab/etcd-raft/solo';
 import type { Store } from '@kubelab/store';
+import { UsageError } from '@kubelab/terminal';
 import { DiskError, type World } from '@kubelab/world';
-import { UsageError } from '../output.js';
 import { type ApiserverFlag, dataDirectoryHeader } from './contract.js';
 import type { GoFlags } from './go-flags.js';
 

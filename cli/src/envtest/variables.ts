@@ -1,5 +1,6 @@
-import { type StartOptions, simulatedNodesMax } from '../library/options.js';
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
+import type { StartOptions } from 'kubelab';
+import { simulatedNodesMax } from 'kubelab/for-commands';
 import type { Environment } from './contract.js';
 
 /** The components that run beside the apiserver. Each is false or 0 unless a variable asks for it. */

@@ -1,8 +1,8 @@
 import type { ExerciseCaller } from '@kubelab/chaos';
-import type { AddCommands } from '../command-host.js';
-import { examples, outputOption } from '../help.js';
+import type { AddCommands } from '../command-line/command-host.js';
+import { examples, outputOption } from '../command-line/help.js';
+import { duration } from '../command-line/option-values.js';
 import type { ActionHost } from '../in-tab/action-host.js';
-import { duration } from '../option-values.js';
 import type { OutputOptions } from './exercise.js';
 
 const startNote = `

@@ -1,9 +1,9 @@
 import { type ExerciseList, exerciseMethods, type OpenExercise } from '@kubelab/chaos';
+import { styled } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
-import type { CommandHost } from '../command-host.js';
+import { withWrapper } from '../cluster/data-directory.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { ask, withEngine } from '../commands/faults/chaos.js';
-import { withWrapper } from '../data-directory.js';
-import { styled } from '../output.js';
 import { checkLines, listLines, proseLines } from './lines.js';
 
 const checkEveryMs = 1_000;

@@ -8,13 +8,13 @@ import {
 } from '@kubelab/chaos';
 import { readExerciseFile } from '@kubelab/chaos-engine';
 import { type ApiTransport, connectApiserver } from '@kubelab/client';
+import { addressesOf } from '@kubelab/supervisor/cluster';
+import { LiveLine, styled, UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
-import { clusterOf } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
+import { clusterOf } from '../cluster/running-cluster.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { ask, withEngine } from '../commands/faults/chaos.js';
-import { LiveLine, styled, UsageError } from '../output.js';
-import { addressesOf } from '../topology.js';
 import { proseLines } from './lines.js';
 
 /** `kubelab exercise start`. If it is interrupted, chaos-0 undoes the set-up. */

@@ -1,4 +1,4 @@
-import type { AddCommands } from '../command-host.js';
+import type { AddCommands } from '../command-line/command-host.js';
 import { exerciseCommands } from './command.js';
 
 /** Adds `kubelab exercise` with the one part that needs Node.js. */

@@ -1,4 +1,4 @@
-import type { CommandHost } from '../command-host.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import type * as actions from './actions.js';
 
 /**

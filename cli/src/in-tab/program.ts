@@ -1,7 +1,9 @@
+import { defaultNodes, defaultPort } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { type Address, DiskError, NetworkError, type TlsMaterial, UserFileError } from '@kubelab/world';
 import { Command, CommanderError } from 'commander';
-import { defaultNodes, defaultPort } from '../cluster-options.js';
-import type { CommandHost } from '../command-host.js';
+import type { CommandHost } from '../command-line/command-host.js';
+import { pointToHelp, withPlainHelp } from '../command-line/help.js';
 import { addStatus } from '../commands/cluster/status-command.js';
 import { addChaos } from '../commands/faults/chaos-command.js';
 import { addControl, addWhich } from '../commands/faults/control-command.js';
@@ -12,8 +14,6 @@ import { addLogs } from '../commands/observe/logs-command.js';
 import { addMetrics } from '../commands/observe/metrics-command.js';
 import { addWhy } from '../commands/why/why-command.js';
 import { exerciseCommands } from '../exercise/command.js';
-import { pointToHelp, withPlainHelp } from '../help.js';
-import { UsageError } from '../output.js';
 import type { ActionHost } from './action-host.js';
 import * as actions from './actions.js';
 

@@ -1,5 +1,5 @@
 import type { AskHistory } from '@kubelab/history/story-handover';
-import type { HistoryClient } from '../history-client.js';
+import type { HistoryClient } from '../cluster/history-client.js';
 
 const deadlineMs = 5_000;
 

@@ -1,7 +1,7 @@
 import type { Incident, IncidentList, IncidentStep } from '@kubelab/history/incidents';
 import { type StoryRow, storyRows } from '@kubelab/history/story';
-import type { CommandHost } from '../command-host.js';
-import { type HistoryClient, NoHistoryError } from '../history-client.js';
+import { type HistoryClient, NoHistoryError } from '../cluster/history-client.js';
+import type { CommandHost } from '../command-line/command-host.js';
 
 const pollMs = 250;
 /** history-0 corrects the time of a step by at most this much, when it learns more. */

@@ -2,10 +2,10 @@ import { dirname } from 'node:path';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import { storyRows } from '@kubelab/history/story';
 import { storyFile } from '@kubelab/history/story-file';
-import type { CommandHost } from '../command-host.js';
-import { withOwnCommands } from '../data-directory.js';
-import { type HistoryClient, withHistory } from '../history-client.js';
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
+import { withOwnCommands } from '../cluster/data-directory.js';
+import { type HistoryClient, withHistory } from '../cluster/history-client.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { followIncident, nextIncident } from './follow.js';
 import { closingLines, headLines, listLines, rowLines, stepLines } from './story-lines.js';
 

@@ -7,8 +7,8 @@ import {
   seconds,
   successionText,
 } from '@kubelab/history/story-handover';
-import { NoHistoryError } from '../history-client.js';
-import type { ComponentStatus } from '../supervisor/contract.js';
+import type { ComponentStatus } from '@kubelab/supervisor/control';
+import { NoHistoryError } from '../cluster/history-client.js';
 
 /** If history-0 has no incident this long after a kill, it has missed it. */
 const noticeMaxMs = 5_000;

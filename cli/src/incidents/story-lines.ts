@@ -21,7 +21,8 @@ import {
   waitText,
 } from '@kubelab/history/story-words';
 import { printable } from '@kubelab/telemetry';
-import { columns, componentName, shellQuote, styled, type Terminal } from '../output.js';
+import { columns, shellQuote, styled, type Terminal } from '@kubelab/terminal';
+import { componentName } from '../command-line/component-text.js';
 
 const stateStyles = { ongoing: 'red', recovered: 'yellow', resolved: 'green', unknown: 'yellow' } as const;
 /** Fits `controller-manager-0`, because --follow does not know the later steps. */

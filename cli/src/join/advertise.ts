@@ -1,9 +1,8 @@
+import { type ClusterOptions, placementOf } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { NetworkError } from '@kubelab/world';
-import type { ClusterOptions } from '../cluster-options.js';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { placementOf } from '../placement.js';
-import { isPortInUse } from '../supervisor/port.adapter.js';
+import type { CommandHost } from '../command-line/command-host.js';
+import { isPortInUse } from '../machine/port.adapter.js';
 
 /** Returns the address of this start: from the flag, otherwise from the last start. */
 export function chooseAdvertiseAddress(

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
-import type { AddCommands } from '../command-host.js';
-import { examples, outputOption } from '../help.js';
+import type { AddCommands } from '../command-line/command-host.js';
+import { examples, outputOption } from '../command-line/help.js';
 import type { JoinOptions } from './join-command.js';
 
 const minuteMs = 60_000;

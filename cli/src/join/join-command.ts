@@ -11,14 +11,18 @@ import {
   nodeKind,
 } from '@kubelab/api';
 import { Client, connectApiserver } from '@kubelab/client';
+import {
+  addressesOf,
+  type ClusterOptions,
+  containerAddress,
+  fixedIp,
+  shapeOf,
+} from '@kubelab/supervisor/cluster';
+import { type Terminal, UsageError } from '@kubelab/terminal';
 import { instancesOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
-import { requireCluster } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { containerAddress, fixedIp } from '../containers/deployment.js';
-import { type Terminal, UsageError } from '../output.js';
-import { requireRunning } from '../running-cluster.js';
-import { addressesOf, type ClusterOptions, shapeOf } from '../topology.js';
+import { requireCluster, requireRunning } from '../cluster/running-cluster.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { requireMachineNetwork } from './advertise.js';
 import { type BootstrapToken, clusterInfo, derivedObjects, editableObjects, tokenSecret } from './objects.js';
 import { containerSite, type JoinSite, networkCommands, processSite } from './site.js';

@@ -1,7 +1,5 @@
 import { containsCidr, hasForeignKubelet, type Node, parseCidr } from '@kubelab/api';
-import { networkOf } from '../addresses.js';
-import type { ClusterOptions } from '../cluster-options.js';
-import { containerRanges } from '../containers/deployment.js';
+import { type ClusterOptions, containerRanges, networkOf } from '@kubelab/supervisor/cluster';
 
 /** The cluster as a node on another machine sees it. */
 export interface JoinSite {

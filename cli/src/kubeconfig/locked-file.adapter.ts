@@ -1,6 +1,6 @@
 import { chown, open, readFile, realpath, rm, stat } from 'node:fs/promises';
+import { UsageError } from '@kubelab/terminal';
 import { parseUserFile, UserFileError, type World } from '@kubelab/world';
-import { UsageError } from '../output.js';
 
 const lockTries = 40;
 const lockRetryMs = 50;

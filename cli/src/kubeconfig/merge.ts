@@ -1,7 +1,7 @@
 import { parseYaml } from '@kubelab/api';
+import { isRecord } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { type Document, isMap, isSeq, parseDocument, type YAMLMap } from 'yaml';
-import { isRecord } from '../cluster-file.js';
-import { UsageError } from '../output.js';
 
 /** The name of the cluster, the user and the context in the user's kubeconfig, as kind does it. */
 export interface Entry {

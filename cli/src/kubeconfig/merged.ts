@@ -1,10 +1,9 @@
 import { dirname, join } from 'node:path';
+import { type ClusterOptions, clusterPaths } from '@kubelab/supervisor/cluster';
+import { shellQuote, UsageError } from '@kubelab/terminal';
 import { decodeDocument, encodeDocument } from '@kubelab/world';
-import { clusterPaths } from '../cluster-file.js';
-import type { CommandHost } from '../command-host.js';
-import { clusterNameOf } from '../data-directory.js';
-import { shellQuote, UsageError } from '../output.js';
-import type { ClusterOptions } from '../topology.js';
+import { clusterNameOf } from '../cluster/data-directory.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { changeKubeconfig } from './locked-file.adapter.js';
 import {
   type Added,

@@ -1,8 +1,8 @@
 import { parseFirstDocument } from '@kubelab/api';
+import { isRecord } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { parseUserFile, type TlsMaterial } from '@kubelab/world';
-import { isRecord } from '../cluster-file.js';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
+import type { CommandHost } from '../command-line/command-host.js';
 
 /** Reads a kubeconfig as kubelab and envtest write it: one cluster, one user, embedded certificates. */
 export async function readKubeconfig(

@@ -1,9 +1,9 @@
 import { findResourceByName } from '@kubelab/api';
 import { parseDuration } from '@kubelab/chaos';
 import type { LogFilter } from '@kubelab/history/logs';
+import { UsageError } from '@kubelab/terminal';
 import { componentKinds, instanceNamed } from '@kubelab/topology';
-import { parseObjectName } from '../named-object.js';
-import { UsageError } from '../output.js';
+import { parseObjectName } from '../cluster/named-object.js';
 
 /** The arguments of `kubelab logs` that select lines. */
 export interface Selection {

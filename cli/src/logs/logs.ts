@@ -1,11 +1,11 @@
 import { SeenGaps, withGaps } from '@kubelab/history/log-gaps';
 import type { LogAnswer, LogFilter } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
-import { clusterOf } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { withHistory } from '../history-client.js';
-import { UsageError } from '../output.js';
-import { components } from '../topology.js';
+import { components } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+import { withHistory } from '../cluster/history-client.js';
+import { clusterOf } from '../cluster/running-cluster.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { filterOf, type Selection } from './filter.js';
 import { explainNoLines } from './no-lines.js';
 import { type AskLogs, newPages, storedPages } from './pages.js';

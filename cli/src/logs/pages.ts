@@ -1,9 +1,9 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { LogAnswer, LogFilter, LogQuery } from '@kubelab/history/logs';
+import { UsageError } from '@kubelab/terminal';
 import { WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
-import { NoHistoryError } from '../history-client.js';
-import { UsageError } from '../output.js';
+import { NoHistoryError } from '../cluster/history-client.js';
 
 export type AskLogs = (query: LogQuery) => Promise<LogAnswer>;
 

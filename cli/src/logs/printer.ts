@@ -1,7 +1,7 @@
 import { gapText, type LogEntry } from '@kubelab/history/log-gaps';
 import type { LogLine } from '@kubelab/history/logs';
 import { formatLogLine, printable } from '@kubelab/telemetry';
-import { styled, type Terminal, terminalLine } from '../output.js';
+import { styled, type Terminal, terminalLine } from '@kubelab/terminal';
 
 export type LogFormat = 'text' | 'raw' | 'json';
 

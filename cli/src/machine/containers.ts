@@ -1,8 +1,8 @@
 import { findOciRuntimes, installOciRuntime, missingFor, missingPrograms } from '@kubelab/kubelet';
-import type { CommandHost } from '../command-host.js';
-import { placementOf } from '../placement.js';
-import { type Containers, note } from '../runtime-choice.js';
-import type { ClusterOptions, OciRuntimeName } from '../topology.js';
+import { type ClusterOptions, type OciRuntimeName, placementOf } from '@kubelab/supervisor/cluster';
+import { note } from '@kubelab/supervisor/processes';
+import type { CommandHost } from '../command-line/command-host.js';
+import type { Containers } from '../settings/runtime-choice.js';
 import { fingerprint } from './fingerprint.adapter.js';
 import { keepOutcomes, readOutcomes } from './kept-proofs.js';
 import { prove } from './proof.adapter.js';

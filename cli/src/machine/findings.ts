@@ -1,6 +1,6 @@
 import { installOciRuntime } from '@kubelab/kubelet';
 import { packetFilterCondition } from '@kubelab/network-policy';
-import type { Placement } from '../placement.js';
+import type { Placement } from '@kubelab/supervisor/cluster';
 import type { ContainerFacts, Facts } from './facts.js';
 
 /** A line of `kubelab doctor`. */

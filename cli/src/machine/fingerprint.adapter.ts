@@ -2,14 +2,13 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { arch, release, version } from 'node:os';
 import { neededPrograms } from '@kubelab/kubelet';
-import type { CommandHost } from '../command-host.js';
-import { ownUnshare, systemPath } from '../rootless/contract.js';
-import { thisUser } from '../rootless/ids.adapter.js';
+import { ownUnshare, systemPath, thisUser } from '@kubelab/supervisor/rootless';
+import type { CommandHost } from '../command-line/command-host.js';
 
 const programs = [...neededPrograms, 'sh', 'crun', 'runc', 'newuidmap', 'newgidmap', 'nft', 'iptables'];
 /** kubelab's programs that are involved in starting a container. Each file contains a hash of its bundle. */
 const ownPrograms = ['dist/kubelab.mjs', 'dist/kubelet.mjs'];
-const ownScripts = ['cli/assets', 'services/kubelet/assets'];
+const ownScripts = ['supervisor/assets', 'services/kubelet/assets'];
 const settings = [
   '/etc/subuid',
   '/etc/subgid',

@@ -1,3 +1,4 @@
+import { isRecord } from '@kubelab/supervisor/cluster';
 import {
   DamagedDocumentError,
   type Disk,
@@ -5,7 +6,6 @@ import {
   encodeDocument,
   NewerFormatError,
 } from '@kubelab/world';
-import { isRecord } from '../cluster-file.js';
 
 const format = 1;
 

@@ -1,11 +1,15 @@
 import type { ChildProcess } from 'node:child_process';
 import { type NodeAbilities, proveContainers } from '@kubelab/kubelet';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { groupOfPods, removeLeftGroup } from '../rootless/control-groups.adapter.js';
-import { removeWithAllOwners } from '../rootless/remove.js';
-import { lastLine, startInNamespaces } from '../rootless/start-in-namespaces.js';
-import type { OciRuntimeName } from '../topology.js';
+import type { OciRuntimeName } from '@kubelab/supervisor/cluster';
+import {
+  groupOfPods,
+  lastLine,
+  removeLeftGroup,
+  removeWithAllOwners,
+  startInNamespaces,
+} from '@kubelab/supervisor/rootless';
+import { UsageError } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 import type { Attempt } from './search.js';
 
 /**

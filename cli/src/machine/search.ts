@@ -1,5 +1,4 @@
-import type { Placement } from '../placement.js';
-import type { OciRuntimeName } from '../topology.js';
+import type { OciRuntimeName, Placement } from '@kubelab/supervisor/cluster';
 
 export interface Attempt {
   readonly placement: Placement;

@@ -1,8 +1,8 @@
+import { UsageError } from '@kubelab/terminal';
+import { addressesInSubnet } from '@kubelab/topology';
 import { NetworkError } from '@kubelab/world';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import { isPortInUse } from '../supervisor/port.adapter.js';
-import { addressesInSubnet } from '../topology.js';
+import type { CommandHost } from '../command-line/command-host.js';
+import { isPortInUse } from './port.adapter.js';
 
 const address = addressesInSubnet(0).node(1);
 

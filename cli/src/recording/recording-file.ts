@@ -1,7 +1,7 @@
 import { constants, createGunzip, createGzip } from 'node:zlib';
 import { type Recording, RecordingError, RecordingReader, recordingBytesMax } from '@kubelab/telemetry';
+import { UsageError } from '@kubelab/terminal';
 import type { Disk, DiskFile } from '@kubelab/world';
-import { UsageError } from '../output.js';
 
 const readBytes = 2 ** 20;
 /**

@@ -1,17 +1,19 @@
+import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
+import {
+  type Change,
+  connectSupervisor,
+  NoSupervisor,
+  type SupervisorClient,
+} from '@kubelab/supervisor/control';
+import { begin, scalingOf } from '@kubelab/supervisor/reshape';
+import { UsageError } from '@kubelab/terminal';
 import { instanceNamed } from '@kubelab/topology';
-import { type KnownCluster, requireCluster } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
-import { withOwnCommands } from '../data-directory.js';
-import { UsageError } from '../output.js';
-import { requireRunning } from '../running-cluster.js';
-import { connectSupervisor, NoSupervisor, type SupervisorClient } from '../supervisor/control.js';
-import { isPortInUse } from '../supervisor/port.adapter.js';
-import { components } from '../topology.js';
-import type { Change } from './contract.js';
+import { withOwnCommands } from '../cluster/data-directory.js';
+import { requireCluster, requireRunning } from '../cluster/running-cluster.js';
+import type { CommandHost } from '../command-line/command-host.js';
+import { isPortInUse } from '../machine/port.adapter.js';
 import type { DockerSteps } from './docker-steps.js';
-import { scalingOf } from './kinds.js';
 import { checkProgram } from './program.js';
-import { begin } from './shape.js';
 
 const pollMs = 100;
 /** A step's reason for waiting is printed when it has lasted this long. */

@@ -1,8 +1,8 @@
+import type { Change } from '@kubelab/supervisor/control';
+import { addableWords, scalableKinds } from '@kubelab/supervisor/reshape';
 import { Argument } from 'commander';
-import type { AddCommands } from '../command-host.js';
-import { examples } from '../help.js';
-import type { Change } from './contract.js';
-import { addableWords, scalableKinds } from './kinds.js';
+import type { AddCommands } from '../command-line/command-host.js';
+import { examples } from '../command-line/help.js';
 import type { AddFlags } from './requests.js';
 
 const repeated = (text: string, before: readonly string[] = []) => [...before, text];

@@ -1,8 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import { type YamlMap, type YamlNode, yamlNodes } from '@kubelab/api';
+import { optionalKinds, type Scaling, scalableKinds } from '@kubelab/supervisor/reshape';
 import type { OwnSettings } from '@kubelab/topology';
 import { type Disk, parseUserFile, UserFileError } from '@kubelab/world';
-import { optionalKinds, type Scaling, scalableKinds } from './kinds.js';
 import { nodeSettingsOf } from './node-settings.js';
 
 /** The fields that stand for the options of `kubelab up` with the same names. */

@@ -10,14 +10,30 @@
  *   resume TEXT          the value of KUBELAB_RESUME for `kubelab finish`
  */
 import { isDeepStrictEqual } from 'node:util';
+import {
+  type ClusterOptions,
+  clusterPaths,
+  type KnownCluster,
+  readCluster,
+  supervisorContainer,
+  writeCluster,
+} from '@kubelab/supervisor/cluster';
+import {
+  type FileShape,
+  fileShapeRecord,
+  fileShapeVariable,
+  instancesIn,
+  shapeIn,
+  shapeOfFile,
+} from '@kubelab/supervisor/containers';
+import { NoSupervisor } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
-import { clusterPaths, readCluster, writeCluster } from '../cluster-file.js';
-import type { ClusterOptions } from '../cluster-options.js';
-import { isRunning, type KnownCluster } from '../cluster-pki.js';
-import type { CommandHost } from '../command-host.js';
+import { isListening, isRunning } from '../cluster/running-cluster.js';
+import type { CommandHost } from '../command-line/command-host.js';
+import { mountPoint } from '../command-line/shared-directory.js';
 import { giveToOwnerOf } from '../commands/compose/owner.adapter.js';
 import { CheckoutFiles } from '../containers/checkout-files.js';
-import { supervisorContainer } from '../containers/deployment.js';
 import {
   type DockerNote,
   emptyNote,
@@ -33,19 +49,7 @@ import {
   projectIn,
   withDifference,
 } from '../containers/docker-plan.js';
-import {
-  type FileShape,
-  fileShapeVariable,
-  instancesIn,
-  shapeIn,
-  shapeOfFile,
-} from '../containers/file-shape.js';
-import { fileShapeRecord } from '../containers/set-up-shape.js';
 import { serviceNames, servicesIn, shapeFile } from '../containers/shape-file.js';
-import { UsageError } from '../output.js';
-import { isListening } from '../running-cluster.js';
-import { mountPoint } from '../shared-directory.js';
-import { NoSupervisor } from '../supervisor/control.js';
 
 const pollMs = 200;
 const supervisorStartMsMax = 120_000;

@@ -1,9 +1,9 @@
 import { basename, isAbsolute } from 'node:path';
 import { isNodeScript } from '@kubelab/client/program';
+import type { ClusterOptions } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import type { Program } from '@kubelab/topology';
-import type { ClusterOptions } from '../cluster-options.js';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { inspectFile } from './program-file.adapter.js';
 
 /** Kubernetes' servers, and the kind in whose place each can run. */

@@ -1,7 +1,7 @@
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
-import type { Change } from './contract.js';
-import { scalingOf } from './kinds.js';
+import type { Change } from '@kubelab/supervisor/control';
+import { scalingOf } from '@kubelab/supervisor/reshape';
+import { UsageError } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
 import { nodeSettingsOf } from './node-settings.js';
 import { programPath } from './program.js';
 

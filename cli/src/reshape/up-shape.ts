@@ -1,10 +1,10 @@
+import { type ClusterOptions, defaultNodes, nodesMax } from '@kubelab/supervisor/cluster';
+import { namesIn, resized, type Shaped, withNumbers, withoutKinds } from '@kubelab/supervisor/reshape';
+import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 import { type Command, InvalidArgumentError } from 'commander';
-import { type ClusterOptions, defaultNodes, nodesMax } from '../cluster-options.js';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import type { ClusterConfig } from './config-file.js';
-import { namesIn, resized, type Shaped, withNumbers, withoutKinds } from './shape.js';
 import { withConfig } from './with-config.js';
 
 export interface ShapeFlags {

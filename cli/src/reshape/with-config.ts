@@ -1,18 +1,19 @@
-import { descriptionOf, nameOf, type OwnSettings } from '@kubelab/topology';
-import { defaultMembers, defaultNodes } from '../cluster-options.js';
-import type { ClusterConfig } from './config-file.js';
-import { optionalKinds, scalableKinds } from './kinds.js';
+import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
 import {
   numbersIn,
+  optionalKinds,
   resized,
   type Shaped,
+  scalableKinds,
   withKind,
   withNumbers,
   withOwn,
   withoutKinds,
   withPhase,
   withRunningStore,
-} from './shape.js';
+} from '@kubelab/supervisor/reshape';
+import { descriptionOf, nameOf, type OwnSettings } from '@kubelab/topology';
+import type { ClusterConfig } from './config-file.js';
 
 const usual: Shaped = { nodes: defaultNodes, members: defaultMembers };
 

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import type { AddCommands } from '../command-host.js';
-import { examples, outputOption } from '../help.js';
-import { duration, numberWithin, wholeNumber } from '../option-values.js';
+import type { AddCommands } from '../command-line/command-host.js';
+import { examples, outputOption } from '../command-line/help.js';
+import { duration, numberWithin, wholeNumber } from '../command-line/option-values.js';
 import { addClusterFlags } from '../test-run/cluster-flags.js';
 import { type Plan, type PlanKind, planKinds } from './contract.js';
 import { parsePlan } from './plan-text.js';

@@ -1,5 +1,5 @@
 import { printable } from '@kubelab/telemetry';
-import { columns } from '../output.js';
+import { columns } from '@kubelab/terminal';
 import { type Finding, type Outcome, outcomes, type PlanResult, planKinds, type Report } from './contract.js';
 
 export const outcomeWords: Readonly<Record<Outcome, string>> = {

@@ -3,13 +3,10 @@ import { type ClientObserver, createInProcessTransport } from '@kubelab/apiserve
 import { formatDuration } from '@kubelab/chaos';
 import type { Step } from '@kubelab/chaos-engine/scenario';
 import { Client, isNotFound } from '@kubelab/client';
+import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
-import { hasServiceAccount } from '../library/apply.js';
-import type { Cluster } from '../library/contract.js';
-import { ManifestError } from '../library/errors.js';
-import { apiFaultsOf } from '../library/faults.js';
-import { internalsOf } from '../library/internals.js';
-import { UsageError } from '../output.js';
+import { type Cluster, ManifestError } from 'kubelab';
+import { apiFaultsOf, hasServiceAccount, internalsOf } from 'kubelab/for-commands';
 import type { Baseline } from './baseline.js';
 import type { Difference, Run, Stage } from './contract.js';
 import type { Ignore } from './ignores.js';

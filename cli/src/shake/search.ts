@@ -1,4 +1,4 @@
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
 import { Baseline } from './baseline.js';
 import type { Finding, Outcome, Plan, PlanKind, PlanResult, Report, Run, Stage } from './contract.js';
 import { byLength, commonDifferences, type Failure, storyOf, symptomOf } from './findings.js';

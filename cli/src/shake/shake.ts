@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
 import { readScenarioFile } from '@kubelab/chaos-engine/scenario';
+import { shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError, UserFileError } from '@kubelab/world';
-import type { CommandHost } from '../command-host.js';
-import { startCluster } from '../library/start-cluster.adapter.js';
-import { shellQuote, UsageError } from '../output.js';
+import { startCluster } from 'kubelab';
+import type { CommandHost } from '../command-line/command-host.js';
 import { type ClusterFlags, rethrowStartError, startOptionsOf } from '../test-run/cluster-flags.js';
 import { type Plan, type PlanKind, planKinds } from './contract.js';
 import { onHangUp } from './hang-up.adapter.js';

@@ -1,6 +1,6 @@
 import type { Step } from '@kubelab/chaos-engine/scenario';
+import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
-import { UsageError } from '../output.js';
 import type { Stage } from './contract.js';
 
 export function changesObjects(step: Step): boolean {

@@ -7,9 +7,8 @@ import {
   type Seen,
   type Step,
 } from '@kubelab/chaos-engine/scenario';
-import { type Client, isNotFound } from '@kubelab/client';
-import { findCustomKind } from '../custom-kinds.js';
-import { type ApplyTools, applyAll, kindOf } from '../library/apply.js';
+import { type Client, findCustomKind, isNotFound } from '@kubelab/client';
+import { type ApplyTools, applyAll, kindOf } from 'kubelab/for-commands';
 import type { Identity } from './contract.js';
 import { resourceOf } from './store-changes.js';
 

@@ -1,7 +1,7 @@
 import { dirname, join, posix } from 'node:path';
 import { listExercises, readExerciseFile, readScenarioFile } from '@kubelab/chaos-engine';
+import { UsageError } from '@kubelab/terminal';
 import { type Disk, readUserFile } from '@kubelab/world';
-import { UsageError } from '../output.js';
 
 /** Limit for all labs, exercises and manifests together, because every visitor downloads them. */
 const filesBytesMax = 4 * 2 ** 20;

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import type { Site } from '@kubelab/dashboard/tab';
+import { UsageError } from '@kubelab/terminal';
 import { type Disk, readUserFile } from '@kubelab/world';
-import type { CommandHost } from '../command-host.js';
+import type { CommandHost } from '../command-line/command-host.js';
 import { giveToOwnerOf } from '../commands/compose/owner.adapter.js';
-import { UsageError } from '../output.js';
 import { type OwnFolders, readSiteFiles } from './site-files.js';
 
 const licensesFile = 'THIRD_PARTY_LICENSES.txt';

@@ -1,14 +1,15 @@
+import { UsageError } from '@kubelab/terminal';
 import { type Command, Option } from 'commander';
-import { ClusterOptionError, ClusterTimeoutError, ManifestError, PortInUseError } from '../library/errors.js';
 import {
+  ClusterOptionError,
+  ClusterTimeoutError,
   type LogLevel,
-  logLevels,
-  nodesMax,
+  ManifestError,
+  PortInUseError,
   type StartOptions,
-  simulatedNodesMax,
-} from '../library/options.js';
-import { duration, numberWithin } from '../option-values.js';
-import { UsageError } from '../output.js';
+} from 'kubelab';
+import { logLevels, nodesMax, simulatedNodesMax } from 'kubelab/for-commands';
+import { duration, numberWithin } from '../command-line/option-values.js';
 
 /** The values of the flags that addClusterFlags() adds. */
 export interface ClusterFlags {

@@ -1,6 +1,6 @@
-import type { AddCommands } from '../command-host.js';
-import { examples } from '../help.js';
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
+import type { AddCommands } from '../command-line/command-host.js';
+import { examples } from '../command-line/help.js';
 import { addClusterFlags } from './cluster-flags.js';
 import type { TestFlags } from './run.adapter.js';
 

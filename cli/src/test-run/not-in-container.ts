@@ -1,6 +1,6 @@
+import { UsageError } from '@kubelab/terminal';
 import type { Command } from 'commander';
-import type { CommandHost } from '../command-host.js';
-import { UsageError } from '../output.js';
+import type { CommandHost } from '../command-line/command-host.js';
 
 const withUsersPrograms = ['test', 'envtest', 'shake'];
 

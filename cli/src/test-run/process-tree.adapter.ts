@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UsageError } from '../output.js';
+import { UsageError } from '@kubelab/terminal';
 import { findTree, isOutOfReach } from './process-table.adapter.js';
 
 export interface ProcessTreeOptions {

@@ -1,8 +1,7 @@
 import { resolve } from 'node:path';
 import { isatty } from 'node:tty';
-import type { CommandHost } from '../command-host.js';
-import type { Cluster } from '../library/contract.js';
-import { startCluster } from '../library/start-cluster.adapter.js';
+import { type Cluster, startCluster } from 'kubelab';
+import type { CommandHost } from '../command-line/command-host.js';
 import { type ClusterFlags, rethrowStartError, startOptionsOf } from './cluster-flags.js';
 import { exitCodeOfSignal, type ProcessTree, startProcessTree } from './process-tree.adapter.js';
 

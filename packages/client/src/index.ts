@@ -15,6 +15,7 @@ export {
   type ControllerRun,
   runControllers,
 } from './controllers.js';
+export { findCustomKind } from './custom-kinds.js';
 export { type EventInput, EventRecorder } from './events.js';
 export { type Health, HealthChecks, type OpenProbe, wireProbes } from './health-checks.js';
 export { type Index, Informer, type InformerHandlers, keyOf, splitKey } from './informer.js';

@@ -5,3 +5,4 @@ export * from './instances.js';
 export * from './kinds.js';
 export * from './node-ports.js';
 export { mountedPathOf } from './program.js';
+export * from './subnets.js';

@@ -1,16 +1,10 @@
 import { type RunningComponent, recordCrash, sampleUsage, withLifeSteps } from '@kubelab/component';
 import { wireAddressOf } from '@kubelab/sim/control-plane';
+import type { ComponentStatus, ProcessState } from '@kubelab/supervisor/control';
+import { recordExit, recordRestart, restartDelayMs, steadyMs } from '@kubelab/supervisor/processes';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { WireContext } from '@kubelab/wire';
 import type { Simulation, Timer, World } from '@kubelab/world';
-import {
-  type ComponentStatus,
-  type ProcessState,
-  recordExit,
-  recordRestart,
-  restartDelayMs,
-  steadyMs,
-} from 'kubelab/supervisor';
 import type { ComponentDefinition } from './components.js';
 import { processParts } from './process-parts.js';
 import type { ViewingNetwork } from './viewing-network.js';

@@ -1,12 +1,8 @@
 import { journalMethod, journalStream, operatorsGroup, requireOperator } from '@kubelab/component';
 import { tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
+import { type ClusterStatus, type ControlAction, supervisorMethods } from '@kubelab/supervisor/control';
+import { controlHandler } from '@kubelab/supervisor/service';
 import { noBytes, serveWire, type WireServer } from '@kubelab/wire';
-import {
-  type ClusterStatus,
-  type ControlAction,
-  controlHandler,
-  supervisorMethods,
-} from 'kubelab/supervisor';
 import type { SimulatedPods } from '../pods/index.js';
 import type { Machine, SimulatedProcess } from './simulated-process.js';
 

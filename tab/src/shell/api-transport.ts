@@ -1,7 +1,7 @@
 import { type ApiTransport, connectApiserver } from '@kubelab/client';
+import { ConnectionError } from '@kubelab/kubectl';
 import type { WireContext } from '@kubelab/wire';
 import { type Address, NetworkError, type TlsMaterial } from '@kubelab/world';
-import { ConnectionError } from 'kubelab/in-tab';
 
 const connectMs = 2_000;
 const normalClosure = 1000;

@@ -1,6 +1,7 @@
 import { ApiError, findResourceByName, kinds } from '@kubelab/api';
+import { wordsAfter } from '@kubelab/cli/in-tab';
 import { type ApiTransport, Client } from '@kubelab/client';
-import { commonFlags, titleOf, verbs, wordsAfter } from 'kubelab/in-tab';
+import { commonFlags, titleOf, verbs } from '@kubelab/kubectl';
 import { imageNames } from '../pods/images/catalogue.js';
 import { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';

@@ -1,5 +1,5 @@
+import { builtInKubectl, KubectlError, type ServerLink, userFiles } from '@kubelab/kubectl';
 import { dialWire, type WireContext } from '@kubelab/wire';
-import { builtInKubectl, KubectlError, type ServerLink, userFiles } from 'kubelab/in-tab';
 import type { ShellContext } from '../contract.js';
 import type { Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';

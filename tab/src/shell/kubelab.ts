@@ -1,5 +1,5 @@
+import { kubelabInTab, type TabHost } from '@kubelab/cli/in-tab';
 import type { World } from '@kubelab/world';
-import { kubelabInTab, type TabHost } from 'kubelab/in-tab';
 import type { Task } from '../pods/system/contract.js';
 import { linesOf } from '../pods/system/pipe.js';
 import { onAbort, pathOf } from '../pods/system/task.js';

@@ -1,6 +1,6 @@
 import { channelHead, channels, isObject, type Status } from '@kubelab/api';
+import { ConnectionError, isStatus, refusal, type StreamRequest } from '@kubelab/kubectl';
 import { noBytes, type WireClient, WireError, type WireStream } from '@kubelab/wire';
-import { ConnectionError, isStatus, refusal, type StreamRequest } from 'kubelab/in-tab';
 import type { Task } from '../pods/system/contract.js';
 import { wholeText } from '../pods/system/pipe.js';
 

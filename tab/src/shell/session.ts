@@ -1,4 +1,4 @@
-import { type Terminal, terminalLine } from 'kubelab/in-tab';
+import { type Terminal, terminalLine } from '@kubelab/terminal';
 import type { CommandIo, ShellContext } from '../contract.js';
 import type { SimulatedPods } from '../pods/index.js';
 import type { Task } from '../pods/system/contract.js';

@@ -1,6 +1,6 @@
 import { request } from 'node:https';
+import { UsageError } from '@kubelab/terminal';
 import type { TlsMaterial } from '@kubelab/world';
-import { UsageError } from '../../output.js';
 
 const timeoutMs = 15_000;
 const plainTimeoutMs = 2_000;

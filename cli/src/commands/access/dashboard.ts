@@ -1,11 +1,17 @@
+import {
+  addressesOf,
+  addressText,
+  type KnownCluster,
+  machineAddress,
+  ports,
+  reachableAddress,
+} from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { descriptionOf } from '@kubelab/topology';
-import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { machineAddress } from '../../containers/published-ports.js';
-import { stateDirectory } from '../../data-directory.js';
+import { stateDirectory } from '../../cluster/data-directory.js';
+import { requireCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { readKubeconfig } from '../../kubeconfig/read.js';
-import { UsageError } from '../../output.js';
-import { addressesOf, addressText, ports, reachableAddress } from '../../topology.js';
 import { dashboardToken, hasPlainPage } from './dashboard-token.adapter.js';
 
 export interface DashboardOptions {

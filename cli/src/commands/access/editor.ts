@@ -1,5 +1,5 @@
-import type { CommandHost } from '../../command-host.js';
-import { KubectlError } from '../../kubectl/contract.js';
+import { KubectlError } from '@kubelab/kubectl';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 /** Runs `KUBE_EDITOR` or `EDITOR`. Only the user can read the file, because it may hold a Secret. */
 export async function editInTerminal(host: CommandHost, name: string, text: string): Promise<Uint8Array> {

@@ -1,9 +1,9 @@
-import { requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { machineAddress } from '../../containers/published-ports.js';
-import { UsageError } from '../../output.js';
-import { prometheusConfig, targetsByJob } from '../../prometheus-config.js';
-import { shapeOf } from '../../topology.js';
+import { machineAddress, shapeOf } from '@kubelab/supervisor/cluster';
+import { targetsByJob } from '@kubelab/supervisor/containers';
+import { UsageError } from '@kubelab/terminal';
+import { requireCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { prometheusConfig } from '../../containers/prometheus-config.js';
 import { placeOnMachine } from './env.js';
 
 /** Prints a prometheus.yml for a Prometheus on the user's machine, also if this runs in a container. */

@@ -1,11 +1,16 @@
 import { posix } from 'node:path';
+import {
+  addressText,
+  type ClusterOptions,
+  clusterPaths,
+  isAmongContainers,
+  machineAddress,
+  shapeOf,
+} from '@kubelab/supervisor/cluster';
+import { shellQuote } from '@kubelab/terminal';
 import { instancesOf } from '@kubelab/topology';
-import { clusterPaths } from '../../cluster-file.js';
-import { requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { machineAddress } from '../../containers/published-ports.js';
-import { shellQuote } from '../../output.js';
-import { addressText, type ClusterOptions, isAmongContainers, shapeOf } from '../../topology.js';
+import { requireCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 /** Prints shell exports for `eval "$(kubelab env)"`. The values are for the machine, not for a container. */
 export async function env(

@@ -1,12 +1,16 @@
+import type { Server } from '@kubelab/kubectl';
+import { builtInKubectl, overHttps, userFiles } from '@kubelab/kubectl';
+import {
+  clusterPaths,
+  type KnownCluster,
+  kubectlAddress,
+  reachableAddress,
+} from '@kubelab/supervisor/cluster';
+import { connectFailure } from '@kubelab/supervisor/control';
 import { descriptionOf } from '@kubelab/topology';
-import { clusterPaths } from '../../cluster-file.js';
-import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { findOnPath } from '../../find-on-path.js';
-import type { Server } from '../../kubectl/https.adapter.js';
-import { builtInKubectl, overHttps, userFiles } from '../../kubectl/index.js';
-import { connectFailure } from '../../supervisor/connect-failure.js';
-import { kubectlAddress, reachableAddress } from '../../topology.js';
+import { requireCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { findOnPath } from '../../machine/find-on-path.js';
 import { editInTerminal } from './editor.js';
 
 /**

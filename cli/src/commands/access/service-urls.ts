@@ -1,6 +1,6 @@
 import type { Ingress, Service, ServicePort } from '@kubelab/api';
 import { publishedAddress } from '@kubelab/kube-proxy';
-import { publishedAddresses } from '../../rootless/published-services.js';
+import { publishedAddresses } from '@kubelab/supervisor/rootless';
 
 /** A URL at which this machine reaches a port of a Service, or to a host and path of an Ingress. */
 export interface ServiceUrl {

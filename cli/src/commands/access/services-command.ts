@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { CommandHost } from '../../command-host.js';
-import { examples, outputOption } from '../../help.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { examples, outputOption } from '../../command-line/help.js';
 import type { ServicesOptions } from './services.js';
 
 export function addServices(

@@ -1,10 +1,10 @@
 import { ApiError, type Ingress, type KubeObject, type Service, serviceKind } from '@kubelab/api';
 import { Client, connectApiserver, keyOf } from '@kubelab/client';
 import { ingressKind, ingressServiceKey } from '@kubelab/cloud-controller-manager';
-import { requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { columns, UsageError } from '../../output.js';
-import { addressesOf } from '../../topology.js';
+import { addressesOf } from '@kubelab/supervisor/cluster';
+import { columns, UsageError } from '@kubelab/terminal';
+import { requireCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { type ServiceUrl, serviceUrls } from './service-urls.js';
 
 export interface ServicesOptions {

@@ -1,11 +1,18 @@
 import { basename, dirname, join } from 'node:path';
+import {
+  apiUrl,
+  type ClusterOptions,
+  clusterPaths,
+  defaultPort,
+  isAmongContainers,
+  loadOperatorTls,
+  readCluster,
+} from '@kubelab/supervisor/cluster';
+import { columns, styled, UsageError } from '@kubelab/terminal';
 import { componentProcesses } from '../../by-hand/processes.adapter.js';
-import { clusterPaths, readCluster } from '../../cluster-file.js';
-import { isRunning, loadOperatorTls } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { clusterFlag, clusterNameOf } from '../../data-directory.js';
-import { columns, styled, UsageError } from '../../output.js';
-import { apiUrl, type ClusterOptions, defaultPort, isAmongContainers } from '../../topology.js';
+import { clusterFlag, clusterNameOf } from '../../cluster/data-directory.js';
+import { isRunning } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 /** Distance between the ports of named clusters. A cluster uses fewer than 200. */
 const portStep = 1_000;

@@ -1,8 +1,8 @@
-import { requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
+import type { ClusterOptions } from '@kubelab/supervisor/cluster';
+import type { ClusterStatus, ComponentStatus } from '@kubelab/supervisor/control';
+import { requireCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import type { Finding } from '../../machine/findings.js';
-import type { ClusterStatus, ComponentStatus } from '../../supervisor/contract.js';
-import type { ClusterOptions } from '../../topology.js';
 import { clusterStatus } from './status.js';
 
 /** Returns the lines of `kubelab doctor` for the cluster of docker compose. */

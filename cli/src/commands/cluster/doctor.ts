@@ -1,8 +1,8 @@
-import type { CommandHost } from '../../command-host.js';
-import { stateDirectory } from '../../data-directory.js';
+import { styled } from '@kubelab/terminal';
+import { stateDirectory } from '../../cluster/data-directory.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { examine } from '../../machine/facts.js';
 import { findingsOf } from '../../machine/findings.js';
-import { styled } from '../../output.js';
 import { examineContainers } from './doctor-containers.js';
 
 /**

@@ -1,17 +1,21 @@
 import { stopAllPods } from '@kubelab/kubelet';
-import { clusterPaths, DamagedClusterFile, readCluster } from '../../cluster-file.js';
-import { lockCluster } from '../../cluster-lock.js';
-import { loadOperatorTls, runningInCompose } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { stateDirectory } from '../../data-directory.js';
+import {
+  type ClusterOptions,
+  clusterPaths,
+  DamagedClusterFile,
+  loadOperatorTls,
+  placementOf,
+  readCluster,
+  registryConfigOf,
+} from '@kubelab/supervisor/cluster';
+import { connectSupervisor, onlyDockerEnds, onlyDockerWipes } from '@kubelab/supervisor/control';
+import { removeLeftGroup, removeWithAllOwners } from '@kubelab/supervisor/rootless';
+import { UsageError } from '@kubelab/terminal';
+import { lockCluster } from '../../cluster/cluster-lock.js';
+import { stateDirectory } from '../../cluster/data-directory.js';
+import { runningInCompose } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { unmergeKubeconfig } from '../../kubeconfig/merged.js';
-import { UsageError } from '../../output.js';
-import { placementOf } from '../../placement.js';
-import { removeLeftGroup } from '../../rootless/control-groups.adapter.js';
-import { removeWithAllOwners } from '../../rootless/remove.js';
-import { connectSupervisor } from '../../supervisor/control.js';
-import { onlyDockerEnds, onlyDockerWipes } from '../../supervisor/docker-advice.js';
-import { type ClusterOptions, registryConfigOf } from '../../topology.js';
 
 const endDeadlineMs = 20_000;
 const pollMs = 50;

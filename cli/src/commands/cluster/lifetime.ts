@@ -1,5 +1,5 @@
+import type { RunningCluster } from '@kubelab/supervisor/processes';
 import type { ProcessReference, World } from '@kubelab/world';
-import type { RunningCluster } from '../../supervisor/supervisor.js';
 
 const lookMs = 500;
 

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { outputOption } from '../../help.js';
+import { outputOption } from '../../command-line/help.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
 
 export function addStatus(

@@ -1,14 +1,27 @@
+import {
+  addressText,
+  apiUrl,
+  components,
+  isAmongContainers,
+  type KnownCluster,
+} from '@kubelab/supervisor/cluster';
+import {
+  type ClusterStatus,
+  type ComponentStatus,
+  componentStatus,
+  connectSupervisor,
+  containersAreDown,
+  NoSupervisor,
+  supervisorIsDown,
+  unfinishedChange,
+} from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
 import { dialWire } from '@kubelab/wire';
-import { clusterOf, type KnownCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
+import { withOwnCommands } from '../../cluster/data-directory.js';
+import { clusterOf } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { statusTable } from '../../command-line/component-text.js';
 import { hasNote } from '../../containers/docker-note.js';
-import { withOwnCommands } from '../../data-directory.js';
-import { statusTable, UsageError } from '../../output.js';
-import { componentStatus } from '../../supervisor/component-status.js';
-import type { ClusterStatus, ComponentStatus } from '../../supervisor/contract.js';
-import { connectSupervisor, NoSupervisor } from '../../supervisor/control.js';
-import { containersAreDown, supervisorIsDown, unfinishedChange } from '../../supervisor/docker-advice.js';
-import { addressText, apiUrl, components, isAmongContainers } from '../../topology.js';
 
 /** Prints the state of every component. The exit code is 1 while the cluster is not ready. */
 export async function status(
@@ -64,7 +77,7 @@ async function withoutSupervisor(
   const context = host.wireContext('kubelab');
   const specs = components(cluster);
   if (isAmongContainers(cluster)) {
-    const { WatchedContainers } = await import('../../supervisor/watched-container.js');
+    const { WatchedContainers } = await import('@kubelab/supervisor/watched-container');
     return Promise.all(
       new WatchedContainers(context, tls, specs).all.map((container) =>
         container.status().finally(() => container.client.close()),
@@ -82,7 +95,7 @@ async function withoutSupervisor(
 /** Shows the pids that `ps` and `kill` use, also if the cluster runs in a pid namespace of its own. */
 async function withPidsOutside({ pidNamespace, ...status }: ClusterStatus): Promise<ClusterStatus> {
   if (pidNamespace === undefined) return status;
-  const { pidsOutside } = await import('../../rootless/pids.adapter.js');
+  const { pidsOutside } = await import('@kubelab/supervisor/pids');
   const outside = await pidsOutside(pidNamespace);
   const components = status.components.map((component) => ({
     ...component,

@@ -1,7 +1,7 @@
+import type { ClusterStatus, ComponentStatus } from '@kubelab/supervisor/control';
+import type { RunningCluster } from '@kubelab/supervisor/processes';
+import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
-import { styled, type Terminal, UsageError } from '../../output.js';
-import type { ClusterStatus, ComponentStatus } from '../../supervisor/contract.js';
-import type { RunningCluster } from '../../supervisor/supervisor.js';
 
 const readyDeadlineMs = 120_000;
 /** Delay before the next poll if nothing has changed, or if the supervisor does not answer yet. */

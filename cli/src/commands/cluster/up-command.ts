@@ -1,14 +1,19 @@
+import {
+  defaultNodes,
+  ipFamilyChoices,
+  ociRuntimeNames,
+  placements,
+  proxyModes,
+  runtimeNames,
+} from '@kubelab/supervisor/cluster';
+import { optionalKinds } from '@kubelab/supervisor/reshape';
+import { UsageError } from '@kubelab/terminal';
 import { type Command, Option } from 'commander';
-import type { CommandHost } from '../../command-host.js';
-import { stateDirectory } from '../../data-directory.js';
-import { examples } from '../../help.js';
-import { ipFamilyChoices } from '../../ip-families.js';
-import { wholeNumber } from '../../option-values.js';
-import { UsageError } from '../../output.js';
-import { placements } from '../../placement.js';
-import { optionalKinds } from '../../reshape/kinds.js';
-import { defaultNodes, ociRuntimeNames, proxyModes, runtimeNames } from '../../topology.js';
-import { addTuningOptions } from '../../tuning.js';
+import { stateDirectory } from '../../cluster/data-directory.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { examples } from '../../command-line/help.js';
+import { wholeNumber } from '../../command-line/option-values.js';
+import { addTuningOptions } from '../../settings/tuning.js';
 import type { UpFlags } from './up-options.js';
 
 const defaultsNote =

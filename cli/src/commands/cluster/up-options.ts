@@ -1,26 +1,26 @@
 import { missingForNamespaces } from '@kubelab/kubelet';
-import { readCluster } from '../../cluster-file.js';
-import type { CommandHost } from '../../command-host.js';
-import { clusterNameOf } from '../../data-directory.js';
-import { chooseIpFamilies } from '../../family-choice.js';
-import type { IpFamilies } from '../../ip-families.js';
-import { chooseAdvertiseAddress, requireAdvertisable } from '../../join/advertise.js';
-import { chooseContainers } from '../../machine/containers.js';
-import { requireNodeAddresses, requireSystem } from '../../machine/system.js';
-import type { Placement } from '../../placement.js';
-import { checkProgram } from '../../reshape/program.js';
-import { chooseShape, type ShapeFlags } from '../../reshape/up-shape.js';
-import { type Containers, runtimeFor } from '../../runtime-choice.js';
-import { NoSupervisor } from '../../supervisor/control.js';
-import { requireFittingRuntime, requireUsableOptions } from '../../supervisor/preflight.js';
 import {
   type ClusterOptions,
   defaultPort,
+  type IpFamilies,
   type OciRuntimeName,
+  type Placement,
   type ProxyMode,
   type RuntimeName,
-} from '../../topology.js';
-import { chooseTuning, type TuningFlags } from '../../tuning.js';
+  readCluster,
+} from '@kubelab/supervisor/cluster';
+import { NoSupervisor } from '@kubelab/supervisor/control';
+import { clusterNameOf } from '../../cluster/data-directory.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { chooseAdvertiseAddress, requireAdvertisable } from '../../join/advertise.js';
+import { chooseContainers } from '../../machine/containers.js';
+import { requireFittingRuntime, requireUsableOptions } from '../../machine/preflight.js';
+import { requireNodeAddresses, requireSystem } from '../../machine/system.js';
+import { checkProgram } from '../../reshape/program.js';
+import { chooseShape, type ShapeFlags } from '../../reshape/up-shape.js';
+import { chooseIpFamilies } from '../../settings/family-choice.js';
+import { type Containers, runtimeFor } from '../../settings/runtime-choice.js';
+import { chooseTuning, type TuningFlags } from '../../settings/tuning.js';
 
 export interface UpFlags extends TuningFlags, ShapeFlags {
   /** `up --detach` has checked the machine for this process, and passes on all that it chose. */

@@ -1,21 +1,31 @@
+import {
+  type ClusterOptions,
+  clusterPaths,
+  type KnownCluster,
+  loadOperatorTls,
+  placementOf,
+  preparePki,
+  writeCluster,
+} from '@kubelab/supervisor/cluster';
+import { connectSupervisor } from '@kubelab/supervisor/control';
+import {
+  allocatorSettings,
+  note,
+  type RunningCluster,
+  startSupervisor,
+  supervisorFlags,
+} from '@kubelab/supervisor/processes';
+import { startInside } from '@kubelab/supervisor/rootless';
+import { shellQuote, UsageError } from '@kubelab/terminal';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { restoreIfWaiting } from '../../backup/waiting.js';
-import { clusterPaths, writeCluster } from '../../cluster-file.js';
-import { lockCluster } from '../../cluster-lock.js';
-import { type KnownCluster, loadOperatorTls, preparePki, runningInCompose } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { clusterFlag } from '../../data-directory.js';
+import { lockCluster } from '../../cluster/cluster-lock.js';
+import { clusterFlag } from '../../cluster/data-directory.js';
+import { runningInCompose } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../../kubeconfig/merged.js';
-import { shellQuote, UsageError } from '../../output.js';
-import { placementOf } from '../../placement.js';
-import { startInside } from '../../rootless/outside.js';
-import { note } from '../../runtime-choice.js';
-import { connectSupervisor } from '../../supervisor/control.js';
-import { claimAddresses, requireFreePorts, requireOwnPodRange } from '../../supervisor/preflight.js';
-import { allocatorSettings, supervisorFlags } from '../../supervisor/process-settings.js';
-import { type RunningCluster, startSupervisor } from '../../supervisor/supervisor.js';
-import type { ClusterOptions } from '../../topology.js';
-import { tuningArguments } from '../../tuning.js';
+import { claimAddresses, requireFreePorts, requireOwnPodRange } from '../../machine/preflight.js';
+import { tuningArguments } from '../../settings/tuning.js';
 import { endWith, type Lifetime } from './lifetime.js';
 import { untilReady } from './until-ready.js';
 import { type Attempt, hasPage, printWelcome, storeAttempts } from './welcome.js';

@@ -1,6 +1,5 @@
-import type { KnownCluster } from '../../cluster-pki.js';
-import { styled, type Terminal, UsageError } from '../../output.js';
-import { apiUrl, type ClusterOptions, components } from '../../topology.js';
+import { apiUrl, type ClusterOptions, components, type KnownCluster } from '@kubelab/supervisor/cluster';
+import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { dashboardLink } from '../access/dashboard.js';
 
 export type Attempt = readonly [command: string, about: string];

@@ -1,10 +1,10 @@
+import { defaultMembers, defaultNodes, membersMax, nodesMax } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { defaultNodePorts, type PortRange, parsePortRange, rangeText } from '@kubelab/topology';
 import type { Command } from 'commander';
-import type { CommandHost } from '../../command-host.js';
-import { examples } from '../../help.js';
-import { wholeNumber } from '../../option-values.js';
-import { UsageError } from '../../output.js';
-import { defaultMembers, defaultNodes, membersMax, nodesMax } from '../../topology.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { examples } from '../../command-line/help.js';
+import { wholeNumber } from '../../command-line/option-values.js';
 import type { ShapeChoices } from './compose-file-shape.js';
 
 /** The ports that an apiserver allows as NodePorts. */

@@ -1,10 +1,10 @@
+import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
+import { type Instances, instancesIn } from '@kubelab/supervisor/containers';
+import { withoutKinds } from '@kubelab/supervisor/reshape';
+import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
-import { defaultMembers, defaultNodes } from '../../cluster-options.js';
-import type { CommandHost } from '../../command-host.js';
-import { type Instances, instancesIn } from '../../containers/file-shape.js';
-import { UsageError } from '../../output.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { type ClusterConfig, readClusterConfig } from '../../reshape/config-file.js';
-import { withoutKinds } from '../../reshape/shape.js';
 import { withConfig } from '../../reshape/with-config.js';
 
 export interface ShapeChoices {

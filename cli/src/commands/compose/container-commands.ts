@@ -1,7 +1,7 @@
+import { defaultMembers, defaultNodes, proxyModes, runtimeNames } from '@kubelab/supervisor/cluster';
 import { type Command, Option } from 'commander';
-import type { CommandHost } from '../../command-host.js';
-import { wholeNumber } from '../../option-values.js';
-import { defaultMembers, defaultNodes, proxyModes, runtimeNames } from '../../topology.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { wholeNumber } from '../../command-line/option-values.js';
 import type { ContainerOptions } from './set-up-containers.js';
 import type { SuperviseOptions } from './supervise-containers.js';
 

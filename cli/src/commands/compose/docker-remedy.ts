@@ -1,11 +1,11 @@
 import { ApiError } from '@kubelab/api';
 import { StoreError } from '@kubelab/store';
+import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
+import type { ComponentStatus } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
 import { WireError } from '@kubelab/wire';
-import { chosenCluster, type KnownCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { UsageError } from '../../output.js';
-import type { ComponentStatus } from '../../supervisor/contract.js';
-import { components } from '../../topology.js';
+import { chosenCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { clusterStatus } from '../cluster/status.js';
 
 /**

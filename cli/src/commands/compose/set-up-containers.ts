@@ -1,19 +1,30 @@
 import { dirname } from 'node:path';
 import { adminName, kubeconfig } from '@kubelab/pki/files';
+import {
+  apiUrl,
+  type ClusterOptions,
+  clusterPaths,
+  registryConfigOf,
+  shapeOf,
+  writeCluster,
+} from '@kubelab/supervisor/cluster';
+import {
+  chooseInstances,
+  copyKeys,
+  everyAddress,
+  fileShapeRecord,
+  fileShapeVariable,
+  handOut,
+  identityFiles,
+  inSwarm,
+  prepareContainerPki,
+} from '@kubelab/supervisor/containers';
 import { DiskError, type World } from '@kubelab/world';
-import { clusterPaths, writeCluster } from '../../cluster-file.js';
-import { lockCluster } from '../../cluster-lock.js';
-import type { CommandHost } from '../../command-host.js';
-import { everyAddress, prepareContainerPki } from '../../containers/certificates.js';
+import { lockCluster } from '../../cluster/cluster-lock.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { noteFile } from '../../containers/docker-note.js';
-import { fileShapeVariable } from '../../containers/file-shape.js';
-import { handOut } from '../../containers/hand-out.js';
-import { copyKeys, identityFiles } from '../../containers/identities.js';
 import { chooseRuntime, handOutRuntime, type NodeOptions } from '../../containers/node-runtime.js';
-import { chooseInstances, fileShapeRecord } from '../../containers/set-up-shape.js';
-import { inSwarm } from '../../containers/swarm-layout.js';
-import { apiUrl, type ClusterOptions, registryConfigOf, shapeOf } from '../../topology.js';
-import { requireUsableAuditVariable, requireUsableVariables } from '../../tuning.js';
+import { requireUsableAuditVariable, requireUsableVariables } from '../../settings/tuning.js';
 import { giveToOwnerOf } from './owner.adapter.js';
 
 export interface ContainerOptions extends NodeOptions {

@@ -1,18 +1,24 @@
 import { keepHealthFiles } from '@kubelab/component';
-import { clusterPaths } from '../../cluster-file.js';
-import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { renewContainerCertificate } from '../../containers/certificates.js';
-import { supervisorContainer } from '../../containers/deployment.js';
+import {
+  apiUrl,
+  clusterPaths,
+  components,
+  type KnownCluster,
+  supervisorContainer,
+} from '@kubelab/supervisor/cluster';
+import {
+  containerMachinery,
+  copyKeys,
+  hasMoved,
+  isReshaped,
+  renewContainerCertificate,
+  startContainerSupervisor,
+} from '@kubelab/supervisor/containers';
+import type { ClusterStatus } from '@kubelab/supervisor/control';
+import { type Reshaper, startReshaper } from '@kubelab/supervisor/reshape';
+import { requireCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { joiningServices } from '../../containers/docker-plan.js';
-import { copyKeys } from '../../containers/identities.js';
-import { isReshaped } from '../../containers/set-up-shape.js';
-import { type Reshaper, startReshaper } from '../../reshape/reshaper.js';
-import { containerMachinery } from '../../supervisor/container-machinery.js';
-import { startContainerSupervisor } from '../../supervisor/container-supervisor.js';
-import type { ClusterStatus } from '../../supervisor/contract.js';
-import { hasMoved } from '../../supervisor/moved.adapter.js';
-import { apiUrl, components } from '../../topology.js';
 import { pathOnMachine } from '../access/env.js';
 import { type Attempt, printWelcome, storeAttempts } from '../cluster/welcome.js';
 

@@ -1,8 +1,10 @@
 import { incidentAbout, referenceText, seconds } from '@kubelab/history/story-handover';
 import { connectStore } from '@kubelab/store';
-import type { KnownCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { withHistory } from '../../history-client.js';
+import { type ComponentSpec, components, type KnownCluster } from '@kubelab/supervisor/cluster';
+import type { ComponentStatus, SupervisorClient } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
+import { withHistory } from '../../cluster/history-client.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { askingBriefly } from '../../incidents/asking-briefly.js';
 import {
   type Look,
@@ -11,10 +13,6 @@ import {
   lookAtStatus,
   type Recovery,
 } from '../../incidents/recovery.js';
-import { UsageError } from '../../output.js';
-import type { ComponentStatus } from '../../supervisor/contract.js';
-import type { SupervisorClient } from '../../supervisor/control.js';
-import { type ComponentSpec, components } from '../../topology.js';
 import { type ProbedWrites, WriteProbe } from './write-probe.js';
 
 const pollMs = 100;

@@ -1,5 +1,5 @@
 import { apiEffects, type Fault, FaultError, faultKinds, parseFault } from '@kubelab/chaos';
-import { UsageError } from '../../output.js';
+import { UsageError } from '@kubelab/terminal';
 
 /** The options as the user typed them. */
 export interface FaultOptions {

@@ -1,12 +1,12 @@
 import { chaosMethods, type FailoverReport, type FaultRecord } from '@kubelab/chaos';
 import { dateText } from '@kubelab/history/story-words';
+import { UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
-import type { CommandHost } from '../../command-host.js';
-import { withOwnCommands } from '../../data-directory.js';
-import { withHistory } from '../../history-client.js';
+import { withOwnCommands } from '../../cluster/data-directory.js';
+import { withHistory } from '../../cluster/history-client.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { askingBriefly } from '../../incidents/asking-briefly.js';
 import { type KillReport, latestKillReport } from '../../incidents/kill-report.js';
-import { UsageError } from '../../output.js';
 import { type EngineOptions, lasts, withEngine } from './chaos.js';
 import { reportLines } from './verdict.js';
 

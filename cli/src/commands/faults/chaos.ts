@@ -7,13 +7,12 @@ import {
   type HealAnswer,
   isTrafficFault,
 } from '@kubelab/chaos';
+import { addressesOf, isRecord } from '@kubelab/supervisor/cluster';
+import { columns, styled, UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { type Address, parseUserFile, type TlsMaterial } from '@kubelab/world';
-import { isRecord } from '../../cluster-file.js';
-import { clusterOf } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { columns, styled, UsageError } from '../../output.js';
-import { addressesOf } from '../../topology.js';
+import { clusterOf } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 const deadlineMs = 60_000;
 

@@ -1,8 +1,8 @@
+import type { ControlAction } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
 import type { Command } from 'commander';
-import { examples } from '../../help.js';
+import { examples } from '../../command-line/help.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
-import { UsageError } from '../../output.js';
-import type { ControlAction } from '../../supervisor/contract.js';
 
 export function addWhich(program: Command, host: ActionHost, data: () => string): void {
   program

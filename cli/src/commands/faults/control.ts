@@ -1,16 +1,18 @@
 import { roleOf } from '@kubelab/chaos';
-import { clusterOf, type KnownCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { withOwnCommands } from '../../data-directory.js';
-import type { ComponentStatus, ControlAction } from '../../supervisor/contract.js';
+import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import {
+  type ComponentStatus,
+  type ControlAction,
   type Controlled,
   type ControlRequest,
   connectSupervisor,
+  instancesOf,
+  type ProcessState,
   type SupervisorClient,
-} from '../../supervisor/control.js';
-import type { ProcessState } from '../../supervisor/managed-process.js';
-import { instancesOf } from '../../supervisor/targets.js';
+} from '@kubelab/supervisor/control';
+import { withOwnCommands } from '../../cluster/data-directory.js';
+import { clusterOf } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { tellingWait } from '../telling-wait.js';
 import { prepareReport } from './after-kill.js';
 

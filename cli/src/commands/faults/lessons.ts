@@ -1,5 +1,5 @@
 import type { Lesson, ScenarioEvent } from '@kubelab/chaos';
-import { styled, type Terminal } from '../../output.js';
+import { styled, type Terminal } from '@kubelab/terminal';
 
 const width = 100;
 

@@ -1,10 +1,10 @@
 import { type LabSummary, liveMethods, type ScenarioEvent, tellDuration } from '@kubelab/chaos';
 import { readScenarioFile } from '@kubelab/chaos-engine';
+import { columns, LiveLine, styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
-import type { CommandHost } from '../../command-host.js';
-import { withWrapper } from '../../data-directory.js';
-import { columns, LiveLine, styled, type Terminal, UsageError } from '../../output.js';
+import { withWrapper } from '../../cluster/data-directory.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { type EngineOptions, withEngine } from './chaos.js';
 import { Lessons, wrapped } from './lessons.js';
 import { reportLines, verdictLines } from './verdict.js';

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { examples, outputOption } from '../../help.js';
+import { examples, outputOption } from '../../command-line/help.js';
+import { wholeNumber } from '../../command-line/option-values.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
-import { wholeNumber } from '../../option-values.js';
 import type { EngineOptions } from './chaos.js';
 import { withEngineOptions } from './chaos-command.js';
 

@@ -1,7 +1,7 @@
 import { liveMethods, outageOf, type VerdictReport } from '@kubelab/chaos';
+import { LiveLine, styled, type Terminal } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
-import type { CommandHost } from '../../command-host.js';
-import { LiveLine, styled, type Terminal } from '../../output.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { type EngineOptions, withEngine } from './chaos.js';
 
 /** The time limit for stopping, which checks the last operations and removes the verdict's objects. */

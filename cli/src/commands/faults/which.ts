@@ -1,9 +1,8 @@
 import { isTarget, roleOf, targetForms } from '@kubelab/chaos';
-import { clusterOf } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { UsageError } from '../../output.js';
-import { connectSupervisor } from '../../supervisor/control.js';
-import { instancesOf } from '../../supervisor/targets.js';
+import { connectSupervisor, instancesOf } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
+import { clusterOf } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 /**
  * Prints the names of the instances that a target stands for. On failure it writes a dummy name to a pipe,

@@ -1,7 +1,7 @@
 import { type Credentials, credentialsFor, type ImageReference } from '@kubelab/registry';
+import { UsageError } from '@kubelab/terminal';
 import { readUserFile } from '@kubelab/world';
-import type { CommandHost } from '../../command-host.js';
-import { UsageError } from '../../output.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 /** Docker's name for Docker Hub in its configuration. */
 const dockerHub = 'https://index.docker.io/v1/';

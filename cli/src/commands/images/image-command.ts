@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { CommandHost } from '../../command-host.js';
-import { examples, outputOption } from '../../help.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { examples, outputOption } from '../../command-line/help.js';
 
 /** Adds `kubelab images` and `kubelab image load|pull|rm`. */
 export function addImages(program: Command, host: CommandHost, data: () => string): void {

@@ -12,13 +12,17 @@ import {
   registryFolders,
   standardInput,
 } from '@kubelab/registry';
+import {
+  type ClusterOptions,
+  imageStoreOf,
+  readCluster,
+  registryConfigOf,
+} from '@kubelab/supervisor/cluster';
+import { columns, LiveLine, shellQuote, styled, UsageError } from '@kubelab/terminal';
 import { DiskError, parseJsonText, parseUserFile, type World } from '@kubelab/world';
-import { readCluster } from '../../cluster-file.js';
-import { chosenCluster, requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
+import { chosenCluster, requireCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { withNodeImages } from '../../containers/node-images.js';
-import { columns, LiveLine, shellQuote, styled, UsageError } from '../../output.js';
-import { type ClusterOptions, imageStoreOf, registryConfigOf } from '../../topology.js';
 import { dockerLogin } from './docker-login.js';
 
 const progressMs = 1_000;

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { examples, outputOption } from '../../help.js';
+import { examples, outputOption } from '../../command-line/help.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
 
 /** Adds `kubelab history`. */

@@ -1,7 +1,7 @@
 import type { Gap, HistoryStatus } from '@kubelab/history/status';
-import type { CommandHost } from '../../command-host.js';
-import { withHistory } from '../../history-client.js';
-import { columns, styled, type Terminal } from '../../output.js';
+import { columns, styled, type Terminal } from '@kubelab/terminal';
+import { withHistory } from '../../cluster/history-client.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 const sourcesShownMax = 20;
 

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { examples, outputOption } from '../../help.js';
+import { examples, outputOption } from '../../command-line/help.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
 import type { IncidentsOptions } from '../../incidents/incidents.js';
 

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
-import { examples } from '../../help.js';
+import { examples } from '../../command-line/help.js';
+import { wholeNumber } from '../../command-line/option-values.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
 import type { LogsOptions } from '../../logs/logs.js';
-import { wholeNumber } from '../../option-values.js';
 
 export function addLogs(program: Command, host: ActionHost, data: () => string): void {
   program

@@ -1,9 +1,9 @@
 import { connectApiserver } from '@kubelab/client';
+import { components } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
-import { clusterOf } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { UsageError } from '../../output.js';
-import { components } from '../../topology.js';
+import { clusterOf } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 /** Prints a component's metrics in the Prometheus text format. */
 export async function metrics(host: CommandHost, dataDirectory: string, name: string): Promise<void> {

@@ -1,5 +1,5 @@
-import type { AddCommands } from '../../command-host.js';
-import { examples } from '../../help.js';
+import type { AddCommands } from '../../command-line/command-host.js';
+import { examples } from '../../command-line/help.js';
 
 /** Adds `kubelab roles`. */
 export const addRoles: AddCommands = (program, host) => {

@@ -1,6 +1,6 @@
 import type { MessageRecord } from '@kubelab/telemetry';
-import type { NamedObject } from '../../named-object.js';
-import { UsageError } from '../../output.js';
+import { UsageError } from '@kubelab/terminal';
+import type { NamedObject } from '../../cluster/named-object.js';
 
 export interface TraceFilter {
   /** The name of a component or of its kind: `etcd-raft-0`, `etcd-raft`. */

@@ -2,7 +2,7 @@ import type { KubeObject, ManagedFieldsEntry } from '@kubelab/api';
 import type { Change } from '@kubelab/history/changes';
 import { withoutCredentials } from '@kubelab/history/credentials';
 import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
-import { styled, type Terminal } from '../../output.js';
+import { styled, type Terminal } from '@kubelab/terminal';
 import { changesOf } from './object-changes.js';
 import type { StoredState } from './object-states.js';
 import { aboutOf, isContinued } from './trace-way.js';

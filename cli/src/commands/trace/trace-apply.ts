@@ -10,13 +10,12 @@ import {
   type Service,
   serviceKind,
 } from '@kubelab/api';
-import { Client, connectApiserver } from '@kubelab/client';
+import { Client, connectApiserver, findCustomKind } from '@kubelab/client';
+import { addressesOf, type ClusterOptions, nodePortAddress } from '@kubelab/supervisor/cluster';
 import { rootTraceparent, type Traceparent, type Tracer } from '@kubelab/telemetry';
-import { requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { findCustomKind } from '../../custom-kinds.js';
-import { type Terminal, UsageError } from '../../output.js';
-import { addressesOf, type ClusterOptions, nodePortAddress } from '../../topology.js';
+import { type Terminal, UsageError } from '@kubelab/terminal';
+import { requireCluster } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { readManifestFile } from '../manifest-file.js';
 import { firstByte } from './first-byte.adapter.js';
 import { type Collected, collectSpans, treeLines } from './trace-spans.js';

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import type { CommandHost } from '../../command-host.js';
-import { examples, outputOption } from '../../help.js';
-import { duration, wholeNumber } from '../../option-values.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { examples, outputOption } from '../../command-line/help.js';
+import { duration, wholeNumber } from '../../command-line/option-values.js';
 
 interface TraceOptions {
   readonly follow: boolean;

@@ -1,4 +1,6 @@
 import { setMaxListeners } from 'node:events';
+import { type ComponentSpec, components, isRecord } from '@kubelab/supervisor/cluster';
+import { ask, componentStatus, connectSupervisor, type SupervisorClient } from '@kubelab/supervisor/control';
 import {
   type RaftMemberStatus,
   type RecordedStatus,
@@ -6,19 +8,14 @@ import {
   RecordingWriter,
   type SpanRecord,
 } from '@kubelab/telemetry';
+import { UsageError } from '@kubelab/terminal';
 import { dialWire, type WireClient, WireError } from '@kubelab/wire';
-import { isRecord } from '../../cluster-file.js';
-import { requireCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { withHistory } from '../../history-client.js';
+import { withHistory } from '../../cluster/history-client.js';
+import { requireCluster, requireRunning } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { askingBriefly } from '../../incidents/asking-briefly.js';
 import { incidentEntries } from '../../incidents/recorded-incidents.js';
-import { UsageError } from '../../output.js';
 import { createRecordingFile } from '../../recording/recording-file.js';
-import { requireRunning } from '../../running-cluster.js';
-import { ask, componentStatus } from '../../supervisor/component-status.js';
-import { connectSupervisor, type SupervisorClient } from '../../supervisor/control.js';
-import { type ComponentSpec, components } from '../../topology.js';
 import { pause, readFeed } from './component-feed.js';
 import { records } from './trace.js';
 

@@ -1,6 +1,6 @@
 import type { RecordingEntry } from '@kubelab/telemetry';
-import type { CommandHost } from '../../command-host.js';
-import { styled, type Terminal } from '../../output.js';
+import { styled, type Terminal } from '@kubelab/terminal';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { readRecordingFile } from '../../recording/recording-file.js';
 import { pause } from './component-feed.js';
 import { matches, type TraceFilter } from './message-filter.js';

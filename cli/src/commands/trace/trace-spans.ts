@@ -1,10 +1,10 @@
+import { type ClusterOptions, components, isRecord } from '@kubelab/supervisor/cluster';
 import { joinTrace, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
+import { styled, type Terminal } from '@kubelab/terminal';
 import { dialWire, noBytes, type WireClient, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import { isRecord } from '../../cluster-file.js';
-import type { CommandHost } from '../../command-host.js';
-import { componentName, styled, type Terminal } from '../../output.js';
-import { type ClusterOptions, components } from '../../topology.js';
+import type { CommandHost } from '../../command-line/command-host.js';
+import { componentName } from '../../command-line/component-text.js';
 import { aboutOf } from './trace-way.js';
 
 /** The time limit for one component. Components that do not answer in time are left out and listed. */

@@ -1,5 +1,6 @@
 import type { SpanRecord } from '@kubelab/telemetry';
-import { componentName, styled, type Terminal } from '../../output.js';
+import { styled, type Terminal } from '@kubelab/terminal';
+import { componentName } from '../../command-line/component-text.js';
 
 /** The smallest share of the total time at which an activity within a step becomes a step of its own. */
 const worthShare = 0.02;

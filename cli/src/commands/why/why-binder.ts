@@ -1,11 +1,10 @@
 import { ApiError, type Event, eventKind, isObject, type Pod, podKind } from '@kubelab/api';
 import { Client, connectApiserver } from '@kubelab/client';
 import type { Change, ChangeList } from '@kubelab/history/changes';
-import type { KnownCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { withHistory } from '../../history-client.js';
-import { UsageError } from '../../output.js';
-import { addressesOf } from '../../topology.js';
+import { addressesOf, type KnownCluster } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+import { withHistory } from '../../cluster/history-client.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 /** The sources that show how a pod got its node. */
 export interface BindingEvidence {

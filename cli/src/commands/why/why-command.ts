@@ -1,7 +1,7 @@
+import { UsageError } from '@kubelab/terminal';
 import type { Command } from 'commander';
-import { examples, outputOption } from '../../help.js';
+import { examples, outputOption } from '../../command-line/help.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
-import { UsageError } from '../../output.js';
 import type { WhyOptions } from './why.js';
 
 interface WhyCommandOptions extends Omit<WhyOptions, 'pod'> {

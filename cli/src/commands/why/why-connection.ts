@@ -26,10 +26,10 @@ import {
   packetFilterCondition,
   type Verdict,
 } from '@kubelab/network-policy';
-import { clusterOf } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { styled, type Terminal, UsageError } from '../../output.js';
-import { addressesOf } from '../../topology.js';
+import { addressesOf } from '@kubelab/supervisor/cluster';
+import { styled, type Terminal, UsageError } from '@kubelab/terminal';
+import { clusterOf } from '../../cluster/running-cluster.js';
+import type { CommandHost } from '../../command-line/command-host.js';
 import { findNamed, findSource, isIngress, isPodNamed, type SourceWorld } from './why-source.js';
 import {
   addressDestination,

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { ingressClassAnnotation, ingressControllerName } from '@kubelab/cloud-controller-manager';
 import { ingressControllerAt, type PolicyIndex } from '@kubelab/network-policy';
-import { UsageError } from '../../output.js';
+import { UsageError } from '@kubelab/terminal';
 import type { Target } from './why-target.js';
 
 /** The side that opens the connection. */

@@ -9,7 +9,7 @@ import {
   serviceKind,
 } from '@kubelab/api';
 import type { PolicyIndex, Protocol } from '@kubelab/network-policy';
-import { UsageError } from '../../output.js';
+import { UsageError } from '@kubelab/terminal';
 
 /** The target of a question: `pod/NAME:PORT`, `service/NAME:PORT` or `ADDRESS:PORT`. */
 export interface Target {

@@ -12,11 +12,10 @@ import {
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { chainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
 import { Client, connectApiserver, splitKey } from '@kubelab/client';
+import { addressesOf, type KnownCluster } from '@kubelab/supervisor/cluster';
 import { printable } from '@kubelab/telemetry';
-import type { KnownCluster } from '../../cluster-pki.js';
-import type { CommandHost } from '../../command-host.js';
-import { columns } from '../../output.js';
-import { addressesOf } from '../../topology.js';
+import { columns } from '@kubelab/terminal';
+import type { CommandHost } from '../../command-line/command-host.js';
 
 const warnings = ['FailedAttachVolume', 'FailedMount', 'ProvisioningFailed'];
 

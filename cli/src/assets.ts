@@ -1,6 +1,0 @@
-import { fileURLToPath } from 'node:url';
-
-/** Returns the path of a script in cli/assets. */
-export function assetPath(name: string): string {
-  return fileURLToPath(new URL(`../../assets/${name}`, import.meta.url));
-}

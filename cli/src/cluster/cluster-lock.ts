@@ -1,0 +1,35 @@
+import { UsageError } from '@kubelab/terminal';
+import { DiskError, type FolderLock } from '@kubelab/world';
+import type { CommandHost } from '../command-line/command-host.js';
+
+/** How long to wait for a process that holds the lock and is about to end. */
+const endingMs = 1_000;
+
+/**
+ * Locks a cluster's data directory. A running cluster holds the lock, and so does every command that
+ * changes the directory. Members, kubelets and chaos-0 lock their own directories below it. When the lock
+ * is taken, the error says "is in use by" and `holder`, then `advice`. If the file system has no locks,
+ * this warns the user and resolves.
+ */
+export async function lockCluster(
+  { world, terminal }: Pick<CommandHost, 'world' | 'terminal'>,
+  dataDirectory: string,
+  {
+    holder,
+    advice,
+    waitMs = endingMs,
+  }: { readonly holder: string; readonly advice: string; readonly waitMs?: number },
+): Promise<FolderLock> {
+  try {
+    const lock = await world.disk.lock(dataDirectory, { holder, waitMs });
+    if (lock.unsupported !== undefined)
+      terminal.progress(
+        `warning: ${dataDirectory} cannot be locked on this file system (${lock.unsupported}). Make sure that no other cluster uses it`,
+      );
+    return lock;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    if (error.code !== 'inUse') throw new UsageError(`cannot lock ${dataDirectory}: ${error.message}`);
+    throw new UsageError(`${error.message}. ${advice}`);
+  }
+}

@@ -1,0 +1,109 @@
+import { basename, dirname, join } from 'node:path';
+import { shellQuote } from '@kubelab/terminal';
+import type { CommandHost } from '../command-line/command-host.js';
+
+/**
+ * Returns the data directory if `--data` is not given: `.kubelab` in the checkout, or in the project in which
+ * kubelab is installed. For a global installation or npx's cache, `.kubelab` in the user's home directory.
+ */
+export function defaultDataDirectory(place: {
+  /** The root directory of this package. */
+  readonly root: string;
+  readonly home: string;
+  readonly exists: (path: string) => boolean;
+}): string {
+  const { root, home, exists } = place;
+  // The first node_modules in the path is the project's, because pnpm stores packages in nested directories.
+  const at = root.indexOf('/node_modules/');
+  if (at === -1) return join(root, '.kubelab');
+  const project = root.slice(0, at);
+  const isCache = dirname(project).endsWith('/_npx');
+  return join(exists(join(project, 'package.json')) && !isCache ? project : home, '.kubelab');
+}
+
+/** The data directory in the containers of docker-compose.yml that run the command line. */
+export const stateDirectory = '/state';
+
+const nameForm = /^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/;
+
+/**
+ * Reports whether a cluster can have this name, which becomes part of a folder and of a kubeconfig context.
+ */
+export function isClusterName(name: string): boolean {
+  return nameForm.test(name);
+}
+
+/** Returns the data directory of a named cluster, which is beside the default one: `.kubelab-a`. */
+export function namedDataDirectory(defaultDirectory: string, name: string): string {
+  return `${defaultDirectory}-${name}`;
+}
+
+/**
+ * Returns the name of the cluster in the directory, or undefined for the default
+ * cluster and for other folders.
+ */
+export function clusterNameOf(defaultDirectory: string, dataDirectory: string): string | undefined {
+  const lead = `${basename(defaultDirectory)}-`;
+  const folder = basename(dataDirectory);
+  const name = folder.slice(lead.length);
+  const isBeside = dirname(dataDirectory) === dirname(defaultDirectory) && folder.startsWith(lead);
+  return isBeside && isClusterName(name) ? name : undefined;
+}
+
+/** Returns the option that selects this cluster in other commands: ` --name a`, ` --data DIR`, or nothing. */
+export function clusterFlag(defaultDirectory: string, dataDirectory: string): string {
+  if (dataDirectory === defaultDirectory || dataDirectory === stateDirectory) return '';
+  const name = clusterNameOf(defaultDirectory, dataDirectory);
+  return name === undefined ? ` --data ${shellQuote(dataDirectory)}` : ` --name ${name}`;
+}
+
+/**
+ * Adds the option to each command that a message quotes: `'kubelab status'` becomes `'kubelab --name a
+ * status'`. `command` replaces the word `kubelab`, for users who run it in another way.
+ */
+export function withClusterFlag(message: string, flag: string, command?: string): string {
+  return message.replaceAll(
+    /(['`])((?:npx )?kubelab) (?!--(?:data|name)\b)(?=[a-z])/g,
+    (_whole, quote: string, usual: string) => `${quote}${command ?? usual}${flag} `,
+  );
+}
+
+/** Rewrites the commands that a message quotes, so that the user can run them for this cluster. */
+export function withOwnCommands(
+  host: Pick<CommandHost, 'dataDirectory' | 'env'>,
+  dataDirectory: string,
+  message: string,
+): string {
+  return withClusterFlag(message, clusterFlag(host.dataDirectory, dataDirectory), host.env.KUBELAB_COMMAND);
+}
+
+/** Lets a command line of kubelab or kubectl run through the wrapper, for users who have only Docker. */
+export function withWrapper(line: string, wrapper: string | undefined): string {
+  if (wrapper === undefined || !/^(kubelab|kubectl) /.test(line)) return line;
+  return `${wrapper} ${line.replace(/^kubelab /, '')}`;
+}
+
+/**
+ * Moves `--data DIR` and `--name NAME` to the beginning, so that they work at every place of the command
+ * line. The arguments of the command `kubectl` and those after `--` belong to other programs. `image load`
+ * keeps its own `--name` if the value cannot be a cluster's name, such as `web:2`.
+ */
+export function clusterOptionsFirst(args: readonly string[]): string[] {
+  const first: string[] = [];
+  const rest: string[] = [];
+  for (let at = 0; at < args.length; at += 1) {
+    const argument = args[at] ?? '';
+    const isKubectl = argument === 'kubectl' && rest.length === 0;
+    if (argument === '--' || isKubectl) return [...first, ...rest, ...args.slice(at)];
+    const name = argument === '--name' ? args[at + 1] : /^--name=(.*)/.exec(argument)?.[1];
+    const namesImage =
+      rest[0] === 'image' && rest[1] === 'load' && name !== undefined && !isClusterName(name);
+    if (namesImage || !/^--(data|name)(=|$)/.test(argument)) rest.push(argument);
+    else if (argument.includes('=') || at + 1 >= args.length) first.push(argument);
+    else {
+      at += 1;
+      first.push(argument, args[at] ?? '');
+    }
+  }
+  return [...first, ...rest];
+}

@@ -1,0 +1,60 @@
+import { ApiError, findResourceByName, isCalled, type KindInfo } from '@kubelab/api';
+import { Client, connectApiserver, findCustomKind } from '@kubelab/client';
+import { keyOf } from '@kubelab/history/object-key';
+import { addressesOf, type KnownCluster } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+import type { WireContext } from '@kubelab/wire';
+
+/** An object that the user named as KIND/NAME. It does not have to exist. */
+export interface NamedObject {
+  readonly kind: KindInfo;
+  readonly name: string;
+  /** Empty if the kind has no namespace. */
+  readonly namespace: string;
+  /** The object's key in the store. The apiserver defines it in services/apiserver/src/storage/keys.ts. */
+  readonly key: string;
+}
+
+/** Splits KIND/NAME. Call it before connecting, so that a typing error is reported at once. */
+export function parseObjectName(text: string): { readonly word: string; readonly name: string } {
+  const [word = '', name = '', ...more] = text.split('/');
+  if (name !== '' && more.length === 0) return { word, name };
+  throw new UsageError(`name an object as KIND/NAME, for example deployment/web; not '${text}'`, 2);
+}
+
+/** Resolves KIND/NAME. The kind can be built in, or defined by a CustomResourceDefinition of the cluster. */
+export async function namedObject(
+  context: WireContext,
+  cluster: KnownCluster,
+  { text, namespace }: { readonly text: string; readonly namespace: string },
+): Promise<NamedObject> {
+  const { word, name } = parseObjectName(text);
+  const kind = await kindOf(context, cluster, word);
+  return objectOfKind(kind, { name, namespace });
+}
+
+export function objectOfKind(
+  kind: KindInfo,
+  { name, namespace }: { readonly name: string; readonly namespace: string },
+): NamedObject {
+  const { group } = kind.storedAs ?? kind;
+  const place = { group, resource: kind.resource, namespace: kind.namespaced ? namespace : '', name };
+  return { kind, name, namespace: place.namespace, key: keyOf(place) };
+}
+
+async function kindOf(context: WireContext, cluster: KnownCluster, word: string): Promise<KindInfo> {
+  const known = findResourceByName(word);
+  if (known !== undefined) return known;
+  const addresses = addressesOf(cluster.cluster, 'apiserver');
+  const transport = connectApiserver(context, { addresses, tls: cluster.tls });
+  try {
+    const custom = await findCustomKind(new Client(transport), (kind) => isCalled(kind, word));
+    if (custom !== undefined) return custom;
+    throw new UsageError(`no kind is called '${word}'; 'kubectl api-resources' lists them`, 2);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    throw new UsageError(`no apiserver can say which kind is called '${word}': ${error.message}`);
+  } finally {
+    await transport.close();
+  }
+}

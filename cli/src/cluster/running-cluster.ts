@@ -1,0 +1,75 @@
+import {
+  clusterPaths,
+  components,
+  type KnownCluster,
+  knownCluster,
+  supervisorAddress,
+} from '@kubelab/supervisor/cluster';
+import { connectFailure, containersAreDown, NoSupervisor } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
+import type { World } from '@kubelab/world';
+import type { CommandHost } from '../command-line/command-host.js';
+import { stateDirectory } from './data-directory.js';
+
+/** Reports whether the supervisor or any component listens. */
+export async function isListening(world: World, known: KnownCluster): Promise<boolean> {
+  if (await isRunning(world, known)) return true;
+  const { cluster, tls } = known;
+  const failures = await Promise.all(
+    components(cluster).map(({ listen }) => connectFailure(world, listen, tls)),
+  );
+  return failures.includes(undefined);
+}
+
+/** Throws UsageError if neither the supervisor nor any component listens. */
+export async function requireRunning(world: World, known: KnownCluster): Promise<void> {
+  if (await isListening(world, known)) return;
+  const { cluster } = known;
+  throw cluster.containers === true ? new UsageError(containersAreDown) : new NoSupervisor(cluster);
+}
+
+/** Whether this cluster's supervisor is listening. Another cluster's supervisor fails the TLS handshake. */
+export async function isRunning(world: World, { cluster, tls }: KnownCluster): Promise<boolean> {
+  return (await connectFailure(world, supervisorAddress(cluster), tls)) === undefined;
+}
+
+/** Returns the data directory's cluster of docker compose, if it runs. */
+export async function runningInCompose(
+  world: World,
+  dataDirectory: string,
+): Promise<KnownCluster | undefined> {
+  const known = await knownCluster(world, clusterPaths(dataDirectory).compose);
+  return known !== undefined && (await isRunning(world, known)) ? known : undefined;
+}
+
+/**
+ * Returns the cluster that commands act on. A data directory can hold both a process cluster and a docker
+ * compose cluster. The running cluster is chosen. If both run, it is the process cluster; if neither runs,
+ * the one started last.
+ */
+export async function chosenCluster(world: World, dataDirectory: string): Promise<KnownCluster | undefined> {
+  const processes = await knownCluster(world, dataDirectory);
+  const compose = await knownCluster(world, clusterPaths(dataDirectory).compose);
+  if (processes === undefined || compose === undefined) return processes ?? compose;
+  if (await isRunning(world, processes)) return processes;
+  const isLater = (compose.cluster.startedAtMs ?? 0) > (processes.cluster.startedAtMs ?? 0);
+  return isLater || (await isRunning(world, compose)) ? compose : processes;
+}
+
+/** Like chosenCluster(), but throws an error that explains how to create a cluster if there is none. */
+export async function requireCluster(world: World, dataDirectory: string): Promise<KnownCluster> {
+  const known = await chosenCluster(world, dataDirectory);
+  if (known !== undefined) return known;
+  if (dataDirectory === stateDirectory) throw new UsageError(containersAreDown);
+  throw new UsageError(
+    `there is no cluster in ${dataDirectory}; start one with 'npm start' or 'docker compose up' (or select another with --data or --name)`,
+  );
+}
+
+/** Like requireCluster(), for commands that also work in a browser tab. */
+export async function clusterOf(
+  host: Pick<CommandHost, 'world' | 'simulatedCluster'>,
+  dataDirectory: string,
+): Promise<KnownCluster> {
+  return host.simulatedCluster ?? requireCluster(host.world, dataDirectory);
+}

@@ -1,0 +1,39 @@
+import { posix } from 'node:path';
+import { UsageError } from '@kubelab/terminal';
+
+/** The wrappers (./kubelab, kubelab.cmd) mount a directory of the user's machine here. */
+export const mountPoint = '/work';
+
+/** The container's own directories that arguments may name: the cluster's data, ./.kubelab, the examples. */
+const ofContainer = /^\/(state|out|kubelab|dev\/stdin|dev\/stdout)(\/|$)/;
+
+export interface SharedDirectory {
+  /** The mounted directory as the user's machine names it: `/home/ada/kubelab` or `C:/Users/ada/kubelab`. */
+  readonly shared: string;
+  /** The working directory in the container, at or below `mountPoint`. */
+  readonly workingDirectory: string;
+}
+
+/**
+ * Translates a path that the user typed into one of the container. Files of the user's machine get a relative
+ * path, which is right on both sides when a message prints it. Throws UsageError for a file that is not
+ * mounted.
+ */
+export function sharedPath({ shared, workingDirectory }: SharedDirectory, given: string): string {
+  // The Compose service's entry point passes /state, which must stay even if the user works in /.
+  if (given === '/state') return given;
+  const isWindows = /^[a-z]:/i.test(shared);
+  // Git Bash writes C:\Users as /c/Users.
+  const typed = isWindows ? given.replaceAll('\\', '/').replace(/^\/([a-z])\//i, '$1:/') : given;
+  const isAbsolute = typed.startsWith('/') || (isWindows && /^[a-z]:/i.test(typed));
+  const here = posix.join(shared, posix.relative(mountPoint, workingDirectory));
+  const onMachine = isAbsolute ? posix.normalize(typed) : posix.join(here, typed);
+  const folded = (path: string) => posix.join(isWindows ? path.toLowerCase() : path, '/');
+  if (folded(onMachine).startsWith(folded(shared)))
+    return posix.relative(workingDirectory, posix.join(mountPoint, onMachine.slice(shared.length))) || '.';
+  const inContainer = posix.resolve(workingDirectory, typed);
+  if (ofContainer.test(inContainer)) return inContainer;
+  throw new UsageError(
+    `cannot reach '${given}': this command runs in a container that sees only ${shared}. Run it in a directory that contains the file, or pipe the file in and write - for its name`,
+  );
+}

@@ -1,0 +1,52 @@
+import { prometheusJobs } from '@kubelab/supervisor/containers';
+import { Document, isCollection, visit } from 'yaml';
+
+interface ConfigOptions {
+  /** The first lines, without `#`. */
+  readonly comment: readonly string[];
+  /** The folder with the certificate `prometheus`, as Prometheus sees it. */
+  readonly pki: string;
+  /** For each job, the fields that tell Prometheus its targets. */
+  readonly jobs: Readonly<Record<string, object>>;
+}
+
+/** Returns the text of a prometheus.yml. */
+export function prometheusConfig({ comment, pki, jobs }: ConfigOptions): string {
+  const identity = {
+    ca_file: `${pki}/ca.crt`,
+    cert_file: `${pki}/prometheus.crt`,
+    key_file: `${pki}/prometheus.key`,
+  };
+  const config = {
+    global: { scrape_interval: '5s', scrape_timeout: '4s' },
+    scrape_configs: Object.entries(jobs).map(([name, targets]) => ({
+      job_name: name,
+      scheme: 'https',
+      tls_config: identity,
+      ...targets,
+    })),
+  };
+  // Without anchors, each job can be copied into another file.
+  const document = new Document(config, { aliasDuplicateObjects: false });
+  visit(document, {
+    Pair: (_index, { key, value }) => {
+      if (isCollection(value)) value.flow = ['labels', 'targets', 'files'].includes(String(key));
+    },
+  });
+  const text = document.toString({ lineWidth: 0, flowCollectionPadding: false });
+  return `${comment.map((line) => `# ${line}\n`).join('')}${text}`;
+}
+
+/** Returns the text of deploy/monitoring/prometheus.yml, which is the same for all numbers of containers. */
+export function prometheusFile(): string {
+  return prometheusConfig({
+    comment: [
+      "Prometheus beside docker-compose.yml's containers (profile `monitoring`). The container `set-up` writes the files with the targets.",
+      'It is generated from packages/topology. `kubelab env prometheus` prints a configuration for a Prometheus on your machine.',
+    ],
+    pki: '/pki',
+    jobs: Object.fromEntries(
+      prometheusJobs.map((job) => [job, { file_sd_configs: [{ files: [`/pki/${job}.json`] }] }]),
+    ),
+  });
+}

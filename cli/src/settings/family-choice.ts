@@ -1,0 +1,19 @@
+import type { ClusterOptions } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+
+/**
+ * Returns the IP families for `kubelab up`. `before` are the options of the cluster's last start. The ranges
+ * of an existing cluster's nodes cannot change.
+ */
+export function chooseIpFamilies(
+  asked: Pick<ClusterOptions, 'ipFamilies'>,
+  before: Pick<ClusterOptions, 'ipFamilies'> | undefined,
+): Pick<ClusterOptions, 'ipFamilies'> {
+  const made = before === undefined ? undefined : (before.ipFamilies ?? 'ipv4');
+  if (made !== undefined && asked.ipFamilies !== undefined && asked.ipFamilies !== made)
+    throw new UsageError(
+      `this cluster was made with --ip-families ${made}; 'kubelab down --wipe' deletes it; or start another one with --name NAME`,
+      2,
+    );
+  return { ipFamilies: asked.ipFamilies ?? made ?? 'ipv4' };
+}

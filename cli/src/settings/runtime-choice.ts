@@ -1,0 +1,73 @@
+import type { ClusterOptions, RuntimeName } from '@kubelab/supervisor/cluster';
+import { note } from '@kubelab/supervisor/processes';
+import { UsageError } from '@kubelab/terminal';
+
+type Choice = Pick<ClusterOptions, 'runtime' | 'containerRuntimeEndpoint' | 'ociRuntime'>;
+type Chosen = Choice & Pick<ClusterOptions, 'placement'> & { readonly runtime: RuntimeName };
+
+/** How this machine runs containers, or the requirements that it does not meet. */
+export type Containers =
+  | Pick<ClusterOptions, 'placement' | 'ociRuntime'>
+  | { readonly missing: readonly string[] };
+
+/**
+ * Returns the runtime for `kubelab up`. New clusters have containers if they work on this machine, and
+ * processes elsewhere. Rejects with UsageError if the user asked for something that is not possible.
+ */
+export async function runtimeFor(
+  asked: Choice,
+  cluster: { readonly before: Choice | undefined; readonly nodes: number },
+  machine: {
+    containers(chosen: Choice): Promise<Containers>;
+    tell(line: string): void;
+  },
+): Promise<Chosen> {
+  const chosen = chooseRuntime(asked, cluster.before);
+  if (chosen.runtime === 'process') return { runtime: 'process' };
+  // Hollow nodes run no pods.
+  if (chosen.runtime === undefined && cluster.nodes === 0) return { runtime: 'process' };
+  const containers = await machine.containers(chosen);
+  if (!('missing' in containers)) return { ...chosen, ...containers, runtime: 'namespace' };
+  const needs = containers.missing.join('; ');
+  const other = cluster.before === undefined ? '--runtime process' : 'A new cluster with --runtime process';
+  if (chosen.runtime !== undefined)
+    throw new UsageError(`--runtime namespace needs ${needs}. ${other} works without it (docs/runtimes.md)`);
+  machine.tell(`${note}pods are processes of this machine, because containers need ${needs}`);
+  return { runtime: 'process' };
+}
+
+/**
+ * Returns the runtime that the flags and the cluster determine, or undefined if this machine decides.
+ * `before` are the options of the cluster's last start. The runtime of an existing cluster cannot change,
+ * because addresses differ between runtimes and are part of certificates and stored Services. Pods of
+ * containerd and CRI-O have a network of their own, so their cluster has the addresses of `namespace`.
+ */
+export function chooseRuntime(asked: Choice, before: Choice | undefined): Choice {
+  const { containerRuntimeEndpoint: endpoint = before?.containerRuntimeEndpoint } = asked;
+  if (endpoint !== undefined && asked.runtime === 'process')
+    throw new UsageError('--container-runtime-endpoint does not go together with --runtime process', 2);
+  if (asked.ociRuntime !== undefined && (endpoint !== undefined || asked.runtime === 'process'))
+    throw new UsageError(
+      `--oci-runtime does not go together with ${endpoint === undefined ? '--runtime process' : '--container-runtime-endpoint'}`,
+      2,
+    );
+  const needsContainers = endpoint !== undefined || asked.ociRuntime !== undefined;
+  const runtime = asked.runtime ?? (needsContainers ? 'namespace' : undefined);
+  const made = before === undefined ? undefined : (before.runtime ?? 'process');
+  const changes = made !== undefined && runtime !== undefined && runtime !== made;
+  if (
+    changes ||
+    (made !== undefined && endpoint !== before?.containerRuntimeEndpoint && !hasEndpoint(before))
+  )
+    throw new UsageError(
+      `this cluster was made with --runtime ${made}; 'kubelab down --wipe' deletes it; or start another one with --name NAME`,
+      2,
+    );
+  const chosen = runtime ?? made;
+  return endpoint === undefined
+    ? { runtime: chosen }
+    : { runtime: chosen, containerRuntimeEndpoint: endpoint };
+}
+
+/** The address of the same runtime may change. */
+const hasEndpoint = (before: Choice | undefined) => before?.containerRuntimeEndpoint !== undefined;

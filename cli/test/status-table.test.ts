@@ -1,0 +1,25 @@
+import type { Terminal } from '@kubelab/terminal';
+import t from 'tap';
+import { statusTable } from '../src/command-line/component-text.js';
+
+const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
+
+t.test('status shows the values of running components, and dashes for others', async (t) => {
+  const common = {
+    ...({ kind: 'etcd-raft', ready: true, restarts: 0, address: 'h:1' } as const),
+    lastError: null,
+    certificateExpired: null,
+  };
+  const lines = statusTable(terminal, [
+    { ...common, name: 'a', state: 'running', role: 'leader', pid: 7, memoryBytes: 2 ** 20 },
+    { ...common, name: 'b', state: 'stopped', role: '', pid: null, memoryBytes: null },
+  ]);
+  t.same(
+    lines.map((line) => line.split(/ {3,}/)),
+    [
+      ['NAME', 'STATE', 'ROLE', 'PID', 'ADDRESS', 'RESTARTS', 'MEMORY'],
+      ['a', 'running', 'leader', '7', 'h:1', '0', '1 MiB'],
+      ['b', 'stopped', '-', '-', 'h:1', '0', '-'],
+    ],
+  );
+});

@@ -1,0 +1,104 @@
+import { columns } from '@kubelab/terminal';
+import { Arguments } from './arguments.js';
+import { type KubectlContext, KubectlError } from './contract.js';
+import { worded } from './errors.js';
+import { Session, type Verb } from './session.js';
+import { verbs } from './verbs/index.js';
+
+export const commonFlags = [
+  '-n, --namespace=NAME',
+  '-s, --server=URL',
+  '--as=USER',
+  '--as-group=GROUP',
+  '-h, --help',
+];
+
+/** A client for users without kubectl, with kubectl's output and errors. Returns the exit code. */
+export async function builtInKubectl(context: KubectlContext, raw: readonly string[]): Promise<number> {
+  const errors: KubectlError[] = [];
+  await run(context, raw, errors).catch((error: unknown) => errors.push(worded(error)));
+  for (const { text } of errors) if (text !== '') context.terminal.progress(text);
+  return errors.at(-1)?.exitCode ?? 0;
+}
+
+async function run(context: KubectlContext, raw: readonly string[], errors: KubectlError[]): Promise<void> {
+  const { words, rest } = leadingWords(raw);
+  const asksForHelp = words[0] === 'help';
+  if (asksForHelp) words.shift();
+  const verb = verbs.findLast(({ name }) =>
+    name.split(' ').every((spellings, at) => spellings.split('|').includes(words[at] ?? '')),
+  );
+  // Reports `create token` as an unknown command instead of treating `token` as an argument.
+  const isUnknown = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));
+  if (verb === undefined || isUnknown) {
+    const isGroup = words.length === 1 && verbs.some(({ name }) => name.startsWith(`${words[0]} `));
+    if (words.length === 0 || isGroup) return context.terminal.print(help(context, words[0] ?? ''));
+    throw unknownCommand(context, words);
+  }
+  const advice = `'${ownName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${realKubectl(context)}`;
+  const own = words.slice(verb.name.split(' ').length);
+  const args = new Arguments([...own, ...rest], [...verb.flags, ...commonFlags], advice);
+  if (asksForHelp || args.has('help')) return context.terminal.print(helpFor(context, verb));
+  const session = new Session(context, args, verb);
+  await verb.run(session).finally(() => errors.push(...session.errors));
+}
+
+/** Returns the words before the first flag of a verb. The common flags may come between them. */
+function leadingWords(raw: readonly string[]): { words: string[]; rest: string[] } {
+  const [words, moved, rest]: [string[], string[], string[]] = [[], [], [...raw]];
+  for (let word = rest[0]; word !== undefined; word = rest[0]) {
+    if (/^(-[ns]|--namespace|--server|--as|--as-group)$/.test(word)) moved.push(...rest.splice(0, 2));
+    else if (/^(-[ns]|--namespace=|--server=|--as=|--as-group=)/.test(word)) moved.push(...rest.splice(0, 1));
+    else if (!word.startsWith('-') || (words.length === 0 && !/^(-h|--help)$/.test(word)))
+      words.push(...rest.splice(0, 1));
+    else break;
+  }
+  return { words, rest: [...moved, ...rest] };
+}
+
+export function titleOf({ name }: Verb): string {
+  return name.replace(/\|\S+/g, '');
+}
+
+function ownName({ command }: KubectlContext): string {
+  return command === undefined ? 'kubectl' : `${command} kubectl`;
+}
+
+function realKubectl({ command }: KubectlContext): string {
+  if (command === undefined) return 'Everything else needs stock kubectl and a real cluster.';
+  return `For everything else, install kubectl (https://kubernetes.io/docs/tasks/tools/); '${command} env' prints the KUBECONFIG that it needs.`;
+}
+
+function unknownCommand(context: KubectlContext, [first, second]: readonly string[]): KubectlError {
+  const related = verbs.map(titleOf).filter((title) => title.startsWith(`${first} `));
+  const known = related.length > 0 ? related : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
+  const given = related.length > 0 ? `${first} ${second}` : first;
+  return new KubectlError(
+    `unknown command "${given}" for the built-in kubectl, which has: ${[...known].join(', ')}.\n${realKubectl(context)}`,
+  );
+}
+
+function help(context: KubectlContext, group: string): string {
+  const rows = verbs
+    .filter(({ name }) => name.startsWith(group))
+    .map((verb) => [`  ${titleOf(verb)}`, verb.usage]);
+  return [
+    context.command === undefined
+      ? 'The commands of the built-in kubectl:\n'
+      : `No kubectl is on PATH, so '${context.command} kubectl' is the built-in one. Its commands:\n`,
+    ...columns(rows).map((line) => line.trimEnd()),
+    `\n'${ownName(context)} COMMAND --help' lists the flags of a command.`,
+    realKubectl(context),
+  ].join('\n');
+}
+
+function helpFor(context: KubectlContext, verb: Verb): string {
+  const related = verbs.filter((other) => other === verb || other.name.startsWith(`${verb.name} `));
+  const usages = related.map((other) => `  ${ownName(context)} ${titleOf(other)} ${other.usage}`.trimEnd());
+  return [
+    'Usage:',
+    ...usages,
+    '\nFlags:',
+    ...[...verb.flags, ...commonFlags].map((flag) => `  ${flag}`),
+  ].join('\n');
+}

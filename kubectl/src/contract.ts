@@ -1,0 +1,71 @@
+import type { Status } from '@kubelab/api';
+import type { ApiTransport } from '@kubelab/client';
+import type { Terminal } from '@kubelab/terminal';
+import type { Clock, Timers } from '@kubelab/world';
+
+/** Everything that the built-in kubectl uses of its surroundings. Nothing here depends on Node.js. */
+export interface KubectlContext {
+  /** Returns a connection to the cluster's endpoint, or to the apiserver at the URL of `--server`. */
+  reach(server: string | undefined): ServerLink;
+  /** kubelab's version. */
+  readonly version: string;
+  /** How the user calls kubelab, such as `./kubelab`. Undefined in a browser tab, which has `kubectl`. */
+  readonly command: string | undefined;
+  /** The namespace without `-n`. Default: `default`. */
+  readonly namespace?: string;
+  readonly terminal: Terminal;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Reads a file, or the files directly in a directory. Returns undefined if the path does not exist. */
+  readFiles(path: string): Promise<UserFile[] | undefined>;
+  /** Reads standard input to its end. */
+  readStdin(): Promise<Uint8Array>;
+  /** Opens the user's editor. Returns the saved file, or undefined if the user cancels. */
+  edit(name: string, text: string): Promise<Uint8Array | undefined>;
+}
+
+export interface ServerLink {
+  /** Rejects with ConnectionError if the server cannot be reached. */
+  readonly transport: ApiTransport;
+  /** The server's URL, for `cluster-info`. */
+  readonly server: string;
+  readonly inputIsTerminal: boolean;
+  /**
+   * Connects the user's input and output to a container, and resolves with the Status that ends the stream.
+   * Rejects with ApiError if the server refuses.
+   */
+  connect(request: StreamRequest): Promise<Status>;
+}
+
+export interface UserFile {
+  /** The path as given. For a file in a directory, its name is appended. */
+  readonly path: string;
+  readonly bytes: Uint8Array;
+}
+
+export interface StreamRequest {
+  /** The path and query of `exec` or `attach`. */
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string[]>>;
+  readonly stdin: boolean;
+  readonly tty: boolean;
+}
+
+/** An error that kubectl prints as `error: MESSAGE`, or without that prefix. */
+export class KubectlError extends Error {
+  override readonly name = 'KubectlError';
+  readonly text: string;
+  readonly exitCode: number;
+  constructor(message: string, { prefix = 'error: ', exitCode = 1 } = {}) {
+    super(message);
+    this.text = `${prefix}${message}`;
+    this.exitCode = exitCode;
+  }
+}
+
+/** The server cannot be reached, or the connection broke. */
+export class ConnectionError extends KubectlError {
+  constructor(message: string) {
+    super(message, { prefix: '' });
+  }
+}

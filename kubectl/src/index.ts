@@ -1,0 +1,6 @@
+export { builtInKubectl, commonFlags, titleOf } from './built-in.js';
+export { ConnectionError, KubectlError, type ServerLink, type StreamRequest } from './contract.js';
+export { isStatus, refusal } from './errors.js';
+export { overHttps, type Server } from './https.adapter.js';
+export { userFiles } from './user-files.js';
+export { verbs } from './verbs/index.js';

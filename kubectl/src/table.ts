@@ -1,0 +1,72 @@
+import { isObject, type KindInfo, type KubeObject } from '@kubelab/api';
+import { columns } from '@kubelab/terminal';
+import type { Arguments } from './arguments.js';
+import { KubectlError } from './contract.js';
+import { typeName } from './printers.js';
+
+/** Table of meta.k8s.io/v1. In a watch, only the first one has columns. */
+export interface Table {
+  readonly metadata: { readonly resourceVersion?: string };
+  readonly columnDefinitions?:
+    | readonly { readonly name: string; readonly priority?: number; readonly format?: string }[]
+    | null;
+  readonly rows: readonly { readonly cells: readonly unknown[]; readonly object: KubeObject }[];
+}
+
+export const tableAccept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
+
+export function asTable(value: unknown): Table {
+  const isTable = (given: unknown): given is Table => isObject(given) && Array.isArray(given.rows);
+  if (isTable(value)) return value;
+  throw new KubectlError('the server answered with something else than a table');
+}
+
+/** Returns a function that formats tables of one kind. Its later calls continue the first table. */
+export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean): (table: Table) => string[] {
+  const showsNamespace = kind.namespaced && args.has('all-namespaces');
+  const labelKeys = args.all('label-columns').flatMap((keys) => keys.split(','));
+  const line = (namespace: string, cells: string[], labels: string) => [
+    ...(showsNamespace ? [namespace] : []),
+    ...cells,
+    ...(args.has('show-labels') ? [labels] : []),
+  ];
+  let definitions: NonNullable<Table['columnDefinitions']> = [];
+  let widest: string[] = [];
+  return (table) => {
+    if (table.columnDefinitions?.length) definitions = table.columnDefinitions;
+    if (table.rows.length === 0) return [];
+    const isShown = (_: unknown, at: number) => args.text('output') === 'wide' || !definitions[at]?.priority;
+    const rows = table.rows.map(({ cells, object: { metadata } }) => {
+      const { namespace = '', labels = {} } = metadata;
+      const texts = cells.map(
+        (cell, at) =>
+          `${showsKind && definitions[at]?.format === 'name' ? `${typeName(kind)}/` : ''}${cellText(cell)}`,
+      );
+      const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+      return line(
+        namespace,
+        [...texts.filter(isShown), ...labelKeys.map((key) => labels[key] ?? '')],
+        pairs.sort().join(',') || '<none>',
+      );
+    });
+    const titles = [
+      ...definitions.filter(isShown).map(({ name }) => name),
+      ...labelKeys.map((key) => key.replace(/.*\//, '')),
+    ];
+    if (widest.length === 0 && !args.has('no-headers'))
+      rows.unshift(
+        line(
+          'NAMESPACE',
+          titles.map((title) => title.toUpperCase()),
+          'LABELS',
+        ),
+      );
+    for (const row of rows) widest = row.map((cell, at) => cell.padEnd(widest[at]?.length ?? 0));
+    return columns([widest, ...rows]).slice(1);
+  };
+}
+
+/** A cell shows only the first line of its text. */
+function cellText(cell: unknown): string {
+  return String(cell ?? '').replace(/[\f\n\r].*/s, '...');
+}

@@ -1,0 +1,75 @@
+import { isObject, type PolicyRule } from '@kubelab/api';
+import { columns } from '@kubelab/terminal';
+import { KubectlError } from '../contract.js';
+import { ruleRows, ruleTitles } from '../describe/access.js';
+import { findKindCalled } from '../discovery.js';
+import type { Session, Verb } from '../session.js';
+
+const encoder = new TextEncoder();
+
+export const canI: Verb = {
+  name: 'auth can-i',
+  usage: '(VERB (TYPE[/NAME] | /PATH) | --list) [--as USER]',
+  flags: ['-A, --all-namespaces', '--subresource=NAME', '--list', '-q, --quiet'],
+  async run(session) {
+    const { args } = session;
+    if (args.has('list')) return printRules(session);
+    const [verb, target, ...more] = args.words;
+    if (verb === undefined || target === undefined || more.length > 0)
+      throw new KubectlError('you must specify two arguments: verb resource or verb resource/resourceName.');
+    const spec = target.startsWith('/')
+      ? { nonResourceAttributes: { verb, path: target } }
+      : { resourceAttributes: { verb, ...(await resourceOf(session, target)) } };
+    const { allowed, reason, evaluationError } = await review(session, 'SelfSubjectAccessReview', spec);
+    if (!args.has('quiet'))
+      session.print(allowed === true ? 'yes' : ['no', reason, evaluationError].filter(Boolean).join(' - '));
+    if (allowed !== true) throw new KubectlError('', { prefix: '' });
+  },
+};
+
+async function resourceOf(session: Session, target: string) {
+  const { args } = session;
+  const [type = '', name] = target.split('/');
+  const kind = type === '*' ? undefined : await findKindCalled(session, type);
+  const namespace = args.has('all-namespaces') ? undefined : session.namespace;
+  if (kind === undefined && type !== '*')
+    session.warn(`Warning: the server doesn't have a resource type '${type}'\n`);
+  if (kind?.namespaced === false && namespace !== undefined)
+    session.warn(
+      `Warning: resource '${kind.resource}' is not namespace scoped${kind.group && ` in group '${kind.group}'`}\n`,
+    );
+  return {
+    namespace,
+    name,
+    group: kind?.group,
+    resource: kind?.resource ?? type,
+    subresource: args.text('subresource'),
+  };
+}
+
+async function printRules(session: Session): Promise<void> {
+  const status = await review(session, 'SelfSubjectRulesReview', { namespace: session.namespace });
+  const rules = [status.resourceRules, status.nonResourceRules].flatMap((list): PolicyRule[] =>
+    Array.isArray(list) ? list : [],
+  );
+  if (status.incomplete === true)
+    session.warn(`Warning: the list may be incomplete: ${status.evaluationError}`);
+  for (const line of columns([ruleTitles, ...ruleRows(rules)])) session.print(line);
+}
+
+/** Returns the status of the review. */
+async function review(
+  session: Session,
+  kind: string,
+  spec: object,
+): Promise<Readonly<Record<string, unknown>>> {
+  const apiVersion = 'authorization.k8s.io/v1';
+  const body = encoder.encode(JSON.stringify({ apiVersion, kind, spec }));
+  const answer = await session.send({
+    method: 'POST',
+    path: `/apis/${apiVersion}/${kind.toLowerCase()}s`,
+    body,
+  });
+  if (isObject(answer) && isObject(answer.status)) return answer.status;
+  throw new KubectlError('the server answered with something else than a review');
+}

@@ -1,0 +1,64 @@
+import { type Event, eventKind } from '@kubelab/api';
+import { columns } from '@kubelab/terminal';
+import { KubectlError } from '../contract.js';
+import { kindsCalled } from '../discovery.js';
+import { eventAge, oldestFirst } from '../events.js';
+import type { Session, Verb } from '../session.js';
+
+export const events: Verb = {
+  name: 'events',
+  usage: '[--for TYPE/NAME] [--types=Warning] [-w]',
+  flags: ['--for=TYPE/NAME', '--types=Normal,Warning', '-w, --watch', '-A, --all-namespaces', '--no-headers'],
+  async run(session) {
+    const { args, context } = session;
+    const namespace = args.has('all-namespaces') ? undefined : session.namespace;
+    const types = args.all('types').flatMap((list) => list.toLowerCase().split(','));
+    if (types.some((type) => type !== 'normal' && type !== 'warning'))
+      throw new KubectlError('valid --types are Normal or Warning');
+    const options = { namespace, fieldSelector: await subjectSelector(session) };
+    let widest: string[] = [];
+    const print = (all: readonly Event[]) => {
+      const rows = all
+        .filter(({ type = '' }) => types.length === 0 || types.includes(type.toLowerCase()))
+        .map((event) => cellsOf(event, context.clock.nowMs()));
+      if (rows.length > 0 && widest.length === 0 && !args.has('no-headers'))
+        rows.unshift(['NAMESPACE', 'LAST SEEN', 'TYPE', 'REASON', 'OBJECT', 'MESSAGE']);
+      for (const row of rows) widest = row.map((cell, at) => cell.padEnd(widest[at]?.length ?? 0));
+      const shown = [widest, ...rows].map((row) => row.slice(namespace === undefined ? 0 : 1));
+      for (const line of columns(shown).slice(1)) session.print(line);
+    };
+    const client = session.client.for<Event>(eventKind);
+    const { items, resourceVersion } = await client.list(options);
+    print(oldestFirst(items));
+    if (args.has('watch')) {
+      for await (const { type, object } of client.watch(
+        { ...options, resourceVersion },
+        new AbortController().signal,
+      ))
+        if (type === 'ADDED' || type === 'MODIFIED') print([object]);
+    } else if (widest.length === 0)
+      session.warn(
+        namespace === undefined ? 'No events found.' : `No events found in ${namespace} namespace.`,
+      );
+  },
+};
+
+async function subjectSelector(session: Session): Promise<string | undefined> {
+  const [type, name] = session.args.text('for')?.split('/') ?? [];
+  if (type === undefined) return undefined;
+  if (!name) throw new KubectlError('--for must be in resource/name form');
+  const [kind] = await kindsCalled(session, type);
+  return `involvedObject.kind=${kind?.kind},involvedObject.name=${name}`;
+}
+
+function cellsOf(event: Event, nowMs: number): string[] {
+  const { metadata, type = '', reason = '', involvedObject: subject, message = '' } = event;
+  return [
+    metadata.namespace ?? '',
+    eventAge(event, nowMs),
+    type,
+    reason,
+    `${subject.kind}/${subject.name}`,
+    message.trim(),
+  ];
+}

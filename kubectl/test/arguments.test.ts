@@ -1,0 +1,82 @@
+import { columns, terminalLine } from '@kubelab/terminal';
+import t from 'tap';
+import { Arguments } from '../src/arguments.js';
+import { describeLines } from '../src/describe/generic.js';
+
+const flags = [
+  '-o, --output=FORMAT',
+  '-i, --stdin',
+  '-t, --tty',
+  '--wait',
+  '--env=PAIR',
+  '--timeout=TIME',
+  '--port=N',
+];
+const parse = (line: string) => new Arguments(line.split(' '), flags, 'advice');
+
+t.test('the spellings of kubectl are accepted', async (t) => {
+  for (const spelling of ['-o yaml', '-oyaml', '-o=yaml', '--output yaml', '--output=yaml', '-itoyaml']) {
+    const args = parse(`pods ${spelling} web`);
+    t.same([args.text('output'), args.words], ['yaml', ['pods', 'web']], spelling);
+  }
+  const args = parse('-it - --wait=false --env A=1 --env=B=2 --timeout 1m30s -- sh -c --wait');
+  t.same([args.has('stdin'), args.has('tty'), args.has('wait')], [true, true, false]);
+  t.same(args.all('env'), ['A=1', 'B=2']);
+  t.equal(args.durationMs('timeout'), 90_000);
+  t.same([args.words, args.command], [['-'], ['sh', '-c', '--wait']]);
+});
+
+t.test('for invalid arguments, the error says what is valid', async (t) => {
+  t.throws(() => parse('pods --bogus=1'), { message: 'unknown flag: --bogus\nadvice' });
+  t.throws(() => parse('-iz'), /unknown shorthand flag: 'z'/);
+  t.throws(() => parse('-o'), /flag needs an argument: 'o' in -o/);
+  t.throws(() => parse('--port=1.5').integer('port'), /"1.5" for "--port" flag: expected a whole number/);
+  t.throws(() => parse('--timeout=5').durationMs('timeout'), /expected a duration such as 30s/);
+  t.throws(() => parse('--wait=no').has('wait'), /expected true or false/);
+});
+
+t.test('describe shows only the sizes of the values of a Secret', async (t) => {
+  const metadata = {
+    name: 'pass',
+    annotations: { 'kubectl.kubernetes.io/last-applied-configuration': 'c2VjcmV0' },
+  };
+  const lines = describeLines({ kind: 'Secret', metadata, data: { key: 'c2VjcmV0' } }, [], 0);
+  t.same(lines, ['Name: pass', 'Annotations:', 'Data:', '  key: 6 bytes', 'Events:  <none>']);
+});
+
+t.test('describe keeps the case of label and data keys', async (t) => {
+  const object = {
+    metadata: { name: 'web', uid: 'hidden', labels: { app: 'web', 'kubernetes.io/os': 'linux' } },
+    spec: { ports: [{ port: 80, name: 'http' }] },
+  };
+  t.same(describeLines(object, [], 0), [
+    'Name: web',
+    'Labels:',
+    '  app: web',
+    '  kubernetes.io/os: linux',
+    'Spec:',
+    '  Ports:',
+    '    - Port: 80',
+    '      Name: http',
+    'Events:  <none>',
+  ]);
+});
+
+t.test('columns are as wide as their widest cell', async (t) => {
+  t.same(
+    columns([
+      ['NAME', 'AGE'],
+      ['longer', '1s'],
+    ]),
+    ['NAME     AGE', 'longer   1s'],
+  );
+});
+
+t.test('texts in objects and events are displayed as text', async (t) => {
+  const clears = '\u001b[2J\u001b]0;title\u0007';
+  const event = { type: 'Normal', reason: 'Odd', message: clears };
+  const lines = describeLines({ metadata: { annotations: { note: 'a\u001bb' } } }, [event], 0);
+  const shown = terminalLine(lines.join('\n'));
+  for (const text of ['note: a^[b', '^[[2J^[]0;title\\u0007']) t.match(shown, text);
+  t.notMatch(shown, '\u001b');
+});

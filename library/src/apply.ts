@@ -1,0 +1,99 @@
+import {
+  ApiError,
+  type CustomResourceDefinition,
+  definitionKind,
+  findKind,
+  type KindInfo,
+  type KubeObject,
+  serviceAccountKind,
+} from '@kubelab/api';
+import { type Client, findCustomKind, isNotFound } from '@kubelab/client';
+import { ManifestError } from './errors.js';
+import { isDefinition, type SourcedObject } from './manifest-files.js';
+
+const fieldManager = 'kubelab';
+
+export interface ApplyTools {
+  readonly client: Client;
+  /** Resolves when the condition is true. Rejects after the cluster's time limit. */
+  readonly until: (what: string, holds: () => Promise<boolean>) => Promise<void>;
+  /** Whether a controller creates the default service account of each new namespace, which pods need. */
+  readonly makesServiceAccounts: boolean;
+}
+
+/**
+ * Applies the objects in order, server-side. Before the next object, waits until a definition is served, or
+ * until a namespace accepts pods. Throws ManifestError for the first object that the API refuses.
+ */
+export async function applyAll(tools: ApplyTools, objects: readonly SourcedObject[]): Promise<void> {
+  for (const { object, file } of objects) {
+    try {
+      await apply(tools, object);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      const { code, reason, message } = error;
+      throw new ManifestError({ file, object: nameOf(object), code, reason }, message);
+    }
+  }
+}
+
+async function apply(tools: ApplyTools, object: KubeObject): Promise<void> {
+  const { client, until, makesServiceAccounts } = tools;
+  const kind = await kindOf(client, object);
+  const { name, namespace = 'default' } = object.metadata;
+  await client
+    .for(kind)
+    .patch({ name, namespace: kind.namespaced ? namespace : undefined }, 'apply', object, {
+      fieldManager,
+      force: true,
+    });
+  if (isDefinition(object)) await until(`the definition ${name} is served`, () => isServed(client, name));
+  if (kind.kind === 'Namespace' && makesServiceAccounts)
+    await until(`the namespace ${name} has its service account`, () => hasServiceAccount(client, name));
+}
+
+/**
+ * Finds the kind of an object. Throws ApiError 404 if it is neither built in nor defined
+ * by a CustomResourceDefinition.
+ */
+export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): Promise<KindInfo> {
+  const [version = '', group = ''] = apiVersion.split('/').reverse();
+  const fits = (info: KindInfo) => info.group === group && info.version === version && info.kind === kind;
+  const found = findKind({ group, version, kind }) ?? (await findCustomKind(client, fits));
+  if (found !== undefined) return found;
+  throw new ApiError({
+    kind: 'Status',
+    apiVersion: 'v1',
+    metadata: {},
+    status: 'Failure',
+    code: 404,
+    reason: 'NotFound',
+    message: `no matches for kind "${kind}" in version "${apiVersion}"; crds takes definitions`,
+  });
+}
+
+async function isServed(client: Client, name: string): Promise<boolean> {
+  const { status } = await client.for<CustomResourceDefinition>(definitionKind).get(undefined, name);
+  return (
+    status?.conditions?.some(
+      (condition) => condition.type === 'Established' && condition.status === 'True',
+    ) === true
+  );
+}
+
+export async function hasServiceAccount(client: Client, namespace: string): Promise<boolean> {
+  try {
+    await client.for(serviceAccountKind).get(namespace, 'default');
+    return true;
+  } catch (error) {
+    if (isNotFound(error)) return false;
+    throw error;
+  }
+}
+
+/** Formats an object's name as kubectl does: `deployments.apps "web"`. */
+function nameOf({ apiVersion, kind, metadata }: KubeObject): string {
+  const [version = '', group = ''] = apiVersion.split('/').reverse();
+  const resource = findKind({ group, version, kind })?.resource ?? kind;
+  return `${group === '' ? resource : `${resource}.${group}`} "${metadata.name}"`;
+}

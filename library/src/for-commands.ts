@@ -1,0 +1,6 @@
+// The parts that `kubelab test`, `envtest`, `shake` and `addons` build on. They are not public.
+export { type ApplyTools, applyAll, hasServiceAccount, kindOf } from './apply.js';
+export { apiFaultsOf } from './faults.js';
+export { internalsOf } from './internals.js';
+export { isDefinition } from './manifest-files.js';
+export { logLevels, nodesMax, simulatedNodesMax } from './options.js';

@@ -1,0 +1,65 @@
+import { mkdtemp } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { createInProcessNetwork, createRealWorld, NetworkError } from '@kubelab/world';
+import { type Adaptation, checkStartOptions, runCluster } from './cluster.js';
+import { createClusterTimers } from './cluster-timers.js';
+import type { Cluster } from './contract.js';
+import { ClusterOptionError, PortInUseError } from './errors.js';
+import type { StartOptions } from './options.js';
+import type { ClaimSubnet } from './subnets.js';
+
+const images = fileURLToPath(new URL('../../../images', import.meta.url));
+const siteDirectory = fileURLToPath(new URL('../../../services/dashboard/dist/site', import.meta.url));
+
+/**
+ * Implements startCluster(). It has its own file, because the public types must not import other packages.
+ */
+export async function startAdaptedCluster(options: StartOptions, adaptation?: Adaptation): Promise<Cluster> {
+  const checked = checkStartOptions(options);
+  if (checked.nodes > 0 && process.platform === 'win32')
+    throw new ClusterOptionError(
+      'nodes must be 0 on Windows, where pods cannot run; for tests with pods, use WSL 2 or simulated nodes',
+    );
+  const real = createRealWorld({ host: checked.name });
+  const parent = resolve(checked.directory ?? tmpdir());
+  const directory = await mkdtemp(join(parent, `${checked.name}-`)).catch((error: unknown) => {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new ClusterOptionError(`directory must be a folder that can be written to: ${why}`);
+  });
+  const { timers, cancelAll } = createClusterTimers(real.timers);
+  const starting = runCluster(
+    {
+      world: { ...real, timers, network: createInProcessNetwork(timers) },
+      released: cancelAll,
+      directory,
+      imageDirectory: resolve(checked.imageDirectory ?? images),
+      writeLog: (line) => void process.stderr.write(line),
+      claimSubnet,
+      siteDirectory,
+      processInfo: () => ({ pid: process.pid, memoryBytes: process.memoryUsage.rss() }),
+      adaptation,
+    },
+    checked,
+  );
+  return starting.catch((error: unknown) => {
+    if (error instanceof NetworkError && error.code === 'addressInUse')
+      throw new PortInUseError(checked.port, { cause: error });
+    throw error;
+  });
+}
+
+/** Claims a subnet by listening. The system releases the address however the process exits. */
+const claimSubnet: ClaimSubnet = (address) =>
+  new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    const release = () => void server.close();
+    server.once('listening', () => resolve(release));
+    server.once('error', (error: NodeJS.ErrnoException) => {
+      // macOS has no loopback addresses but 127.0.0.1, so nothing can be claimed there.
+      resolve(error.code === 'EADDRINUSE' ? undefined : () => undefined);
+    });
+    server.listen({ ...address, exclusive: true }).unref();
+  });

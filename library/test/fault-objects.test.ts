@@ -1,0 +1,94 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { type CustomResourceDefinition, configMapKind, definitionKind } from '@kubelab/api';
+import { createInProcessTransport } from '@kubelab/apiserver';
+import { type FaultObjectStatus, faultDefinition } from '@kubelab/chaos';
+import { EmbeddedEngine, FaultController, type FaultObject, faultKind } from '@kubelab/chaos-engine/embedded';
+import { Client } from '@kubelab/client';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import t, { type Test } from 'tap';
+import { type StartOptions, startCluster } from '../src/index.js';
+import { internalsOf } from '../src/internals.js';
+
+const world = createRealWorld({ host: 'test' });
+const patienceMs = 60_000;
+
+async function until(holds: () => Promise<boolean>): Promise<void> {
+  const untilMs = performance.now() + patienceMs;
+  while (!(await holds())) {
+    if (performance.now() > untilMs) throw new Error(`timed out: ${holds}`);
+    await sleep(20);
+  }
+}
+
+async function open(t: Test, options: StartOptions) {
+  const cluster = await startCluster({ controllers: false, scheduler: false, ...options });
+  t.teardown(() => cluster.stop());
+  const user = { name: 'ann', groups: ['system:masters'] };
+  const client = new Client(createInProcessTransport(world, internalsOf(cluster).handler, user));
+  const faults = client.for<FaultObject>(faultKind);
+  const statusOf = async (name: string): Promise<FaultObjectStatus> =>
+    (await faults.get(undefined, name)).status ?? {};
+  /** Creates a Fault, and returns its status when it has this phase. */
+  const create = async (name: string, spec: object, phase: string) => {
+    await faults.create({ apiVersion: 'chaos.kubelab.dev/v1', kind: 'Fault', metadata: { name }, spec });
+    await until(async () => (await statusOf(name)).phase === phase);
+    return statusOf(name);
+  };
+  return { cluster, client, faults, statusOf, create };
+}
+
+const failAll = { kind: 'api', effect: 'fail', code: 500 };
+const conditions = [{ type: 'Injected', status: 'True' }];
+
+t.test('a light cluster carries out Fault objects', async (t) => {
+  const example = fileURLToPath(new URL('../../../examples/chaos/api-conflicts.yaml', import.meta.url));
+  const { cluster, client, faults, statusOf, create } = await open(t, {
+    faultObjects: true,
+    manifests: [example],
+  });
+  const read = () => client.for(configMapKind).list({ namespace: 'default' });
+  t.match(await statusOf('api-conflicts'), { phase: 'Injected' }, 'a manifest is in effect at the start');
+  await cluster.heal();
+  await until(async () => (await statusOf('api-conflicts')).phase === 'Healed');
+
+  t.match(await create('all', failAll, 'Injected'), { target: 'all clients', hits: 0, conditions });
+  await t.rejects(read(), { code: 500 });
+  await until(async () => (await statusOf('all')).hits === 1);
+  await faults.delete({ name: 'all' });
+  await until(async () => (await faults.list()).items.length === 1);
+  await t.resolves(read(), 'a fault that hits everything can be deleted');
+
+  t.match(await create('short', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
+  await t.resolves(read());
+
+  const refusal = async (name: string, spec: object) => (await create(name, spec, 'Failed')).message;
+  t.match(await refusal('kill', { kind: 'kill', target: 'leader' }), "kill needs a cluster of 'kubelab up'");
+  t.match(await refusal('pods', { kind: 'podPartition', from: 'a', to: 'b' }), /nodes/);
+  await t.rejects(refusal('no-code', { kind: 'api', effect: 'fail' }), { message: /needs a code/ });
+});
+
+t.test('the kind is absent by default, and the controller upgrades an older definition', async (t) => {
+  const { client, create } = await open(t, {});
+  const definitions = client.for<CustomResourceDefinition>(definitionKind);
+  t.same((await definitions.list()).items, []);
+  const older = JSON.parse(JSON.stringify(faultDefinition));
+  older.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.kind.enum = ['kill'];
+  await definitions.create(older);
+  const engine = new EmbeddedEngine(world, async () => ({
+    hits: 0,
+    warnings: [],
+    heal: async () => undefined,
+  }));
+  const controller = new FaultController({
+    world,
+    client,
+    engine,
+    telemetry: silentTelemetry(world, 'chaos', 'chaos-0'),
+  });
+  t.teardown(() => controller.stop());
+  controller.start();
+  await until(async () => controller.synced);
+  t.match(await create('new', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
+});

@@ -1,0 +1,51 @@
+import { createServer } from 'node:net';
+import { subnetClaimAddress } from '@kubelab/topology';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { startCluster } from '../src/index.js';
+import { takeSubnet } from '../src/subnets.js';
+
+const { random } = createRealWorld({ host: 'test' });
+
+t.test(
+  'clusters take subnets that no other cluster of the machine has, and share when all are taken',
+  async (t) => {
+    const taken = new Set<string>();
+    const claim = async ({ host }: { host: string }) => {
+      if (taken.has(host)) return undefined;
+      taken.add(host);
+      return () => void taken.delete(host);
+    };
+    const subnets = [];
+    for (let count = 0; count < 31; count += 1) subnets.push(await takeSubnet({ random }, claim));
+    t.equal(new Set(subnets.map((subnet) => subnet.podCidr(1))).size, 31);
+    const shared = await takeSubnet({ random }, claim);
+    shared.release();
+    t.equal(taken.size, 31, 'a shared subnet is not given back by the second cluster');
+    subnets[5]?.release();
+    t.equal((await takeSubnet({ random }, claim)).podCidr(1), subnets[5]?.podCidr(1));
+  },
+);
+
+t.test('an embedded cluster claims its subnet until it stops', async (t) => {
+  const free = async () => {
+    const listens = (host: string, port: number) =>
+      new Promise<boolean>((resolve) => {
+        const server = createServer();
+        server.once('error', () => resolve(false));
+        server.listen({ host, port }, () => server.close(() => resolve(true)));
+      });
+    const addresses = Array.from({ length: 31 }, (_, subnet) => subnetClaimAddress(subnet));
+    const results = await Promise.all(addresses.map(({ host, port }) => listens(host, port)));
+    return addresses.filter((_, index) => results[index]).map(({ host }) => host);
+  };
+  const before = await free();
+  const cluster = await startCluster();
+  const during = await free();
+  // Other clusters may start and stop at the same time.
+  const taken = before.filter((host) => !during.includes(host));
+  t.ok(taken.length > 0);
+  await cluster.stop();
+  const after = await free();
+  t.ok(taken.some((host) => after.includes(host)));
+});

@@ -1,0 +1,38 @@
+import { type CustomResourceDefinition, definitionKind, type KindInfo } from '@kubelab/api';
+import type { Client } from './client.js';
+
+/** Finds the kind of a CustomResourceDefinition by name. Prefers the version in which objects are stored. */
+export async function findCustomKind(
+  client: Client,
+  fits: (kind: KindInfo) => boolean,
+): Promise<KindInfo | undefined> {
+  const { items } = await client.for<CustomResourceDefinition>(definitionKind).list();
+  return items.flatMap(kindsOf).find(fits);
+}
+
+function kindsOf({ spec }: CustomResourceDefinition): KindInfo[] {
+  const { group = '', scope, names, versions = [] } = spec ?? {};
+  if (names === undefined) return [];
+  const { kind, listKind, plural, singular, shortNames, categories } = names;
+  const served = versions.filter((version) => version.served);
+  return served
+    .toSorted((a, b) => Number(b.storage) - Number(a.storage))
+    .map((version) => ({
+      group,
+      version: version.name,
+      kind,
+      listKind: listKind ?? `${kind}List`,
+      resource: plural,
+      singular: singular ?? kind.toLowerCase(),
+      shortNames: shortNames ?? [],
+      categories: categories ?? [],
+      namespaced: scope === 'Namespaced',
+      // Clients do not need these fields. The apiserver derives them from the definition.
+      verbs: [],
+      subresources: [],
+      schema: '',
+      createOnUpdate: false,
+      hasGeneration: true,
+      hasStatus: version.subresources?.status !== undefined,
+    }));
+}

@@ -1,0 +1,75 @@
+import {
+  addressesInSubnet,
+  descriptionOf,
+  portOf,
+  proxyMeetingAddress,
+  subnetCount,
+} from '@kubelab/topology';
+import type { Address } from '@kubelab/world';
+import { type ClusterOptions, defaultPort, portSpan } from './cluster-options.js';
+import { ipv6Addresses } from './ip-families.js';
+
+/** The ports of components are in their descriptions (packages/topology). */
+const supervisorOffset = 52;
+
+export const local = (port: number): Address => ({ host: '127.0.0.1', port });
+
+export const addressText = ({ host, port }: Address): string => `${host}:${port}`;
+
+/** Returns the addresses on this machine that commands need by name. */
+export function ports(port: number) {
+  const at = (kind: string, name: string) => local(port + portOf(descriptionOf(kind), name).offset);
+  return {
+    endpoint: at('endpoint', 'api'),
+    supervisor: local(port + supervisorOffset),
+    dashboardSecure: at('dashboard', 'secure'),
+  };
+}
+
+/**
+ * Returns the addresses on the loopback network. They depend on the port, so clusters with different
+ * ports can run on one machine. With the default port, the second number is 32, 64 or 96, and the
+ * third is the node's number or 0.
+ */
+export function loopbackAddresses(port: number) {
+  return addressesInSubnet(subnetOf(port));
+}
+
+/**
+ * Returns the addresses for pods with their own network. They reach this machine at their node's own
+ * interface, never at its loopback address.
+ */
+function bridgedAddresses(port: number) {
+  const subnet = subnetOf(port);
+  return {
+    node: (node: number) => `10.${64 + subnet}.${node}.1`,
+    podCidr: (node: number) => `10.${64 + subnet}.${node}.0/24`,
+    podRange: `10.${64 + subnet}.0.0/16`,
+    serviceCidr: `10.${96 + subnet}.0.0/16`,
+    kubernetesService: `10.${96 + subnet}.0.1`,
+    // Load balancers get addresses of this machine, so that users can reach them.
+    loadBalancerCidr: addressesInSubnet(subnet).loadBalancerCidr,
+    dnsService: `10.${96 + subnet}.0.10`,
+    proxyMeeting: proxyMeetingAddress(subnet),
+  };
+}
+
+export function networkOf({ port, runtime }: Pick<ClusterOptions, 'port' | 'runtime'>) {
+  return runtime === 'namespace' ? bridgedAddresses(port) : loopbackAddresses(port);
+}
+
+type Ipv6Addresses = ReturnType<typeof ipv6Addresses>;
+
+/** Returns an address or range, followed by its IPv6 counterpart if the cluster has both families. */
+export function ofFamilies(
+  { port, ipFamilies }: ClusterOptions,
+  ipv4: string,
+  ipv6: (of: Ipv6Addresses) => string,
+): string {
+  return ipFamilies === 'ipv4,ipv6' ? `${ipv4},${ipv6(ipv6Addresses(subnetOf(port)))}` : ipv4;
+}
+
+export function subnetOf(port: number): number {
+  const spanOf = (first: number) => Math.floor(first / (portSpan + 1));
+  return (((spanOf(port) - spanOf(defaultPort)) % subnetCount) + subnetCount) % subnetCount;
+}

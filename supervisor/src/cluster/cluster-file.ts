@@ -1,0 +1,140 @@
+import { UsageError } from '@kubelab/terminal';
+import {
+  DamagedDocumentError,
+  DiskError,
+  decodeDocument,
+  encodeDocument,
+  NewerFormatError,
+  type World,
+} from '@kubelab/world';
+import {
+  type ClusterOptions,
+  ociRuntimeNames,
+  type Published,
+  proxyModes,
+  runtimeNames,
+} from './cluster-options.js';
+import { ipFamilyChoices } from './ip-families.js';
+import { placements } from './placement.js';
+import { storedShape } from './stored-shape.js';
+
+/** Format 2 has `numbers` and `own`. A cluster without them is written in format 1. */
+const format = 2;
+
+/** Returns the paths of a cluster's files, which are all in its data directory. */
+export function clusterPaths(dataDirectory: string) {
+  return {
+    clusterFile: `${dataDirectory}/cluster.json`,
+    kubeconfig: `${dataDirectory}/kubeconfig`,
+    pki: `${dataDirectory}/pki`,
+    logs: `${dataDirectory}/logs`,
+    /** This folder has the cluster.json, pki and kubeconfig of the cluster of docker compose. */
+    compose: `${dataDirectory}/compose`,
+    supervisorPid: `${dataDirectory}/supervisor.pid`,
+    supervisorLog: `${dataDirectory}/logs/supervisor.log`,
+  };
+}
+
+/**
+ * Returns the options of the cluster that was last started from this data directory,
+ * or undefined if there was none.
+ */
+export async function readCluster(world: World, dataDirectory: string): Promise<ClusterOptions | undefined> {
+  const { clusterFile } = clusterPaths(dataDirectory);
+  let bytes: Uint8Array;
+  try {
+    bytes = await world.disk.readFile(clusterFile);
+  } catch (error) {
+    if (error instanceof DiskError && (error.code === 'notFound' || error.code === 'notDirectory'))
+      return undefined;
+    throw error;
+  }
+  const parsed = describedCluster(clusterFile, bytes);
+  const hollowNodes = typeof parsed.hollowNodes === 'number' ? parsed.hollowNodes : 0;
+  const schedulerConfig = typeof parsed.schedulerConfig === 'string' ? parsed.schedulerConfig : undefined;
+  const dnsUpstream = typeof parsed.dnsUpstream === 'string' ? parsed.dnsUpstream : undefined;
+  const runtime = runtimeNames.find((name) => name === parsed.runtime) ?? 'process';
+  const proxyMode = proxyModes.find((name) => name === parsed.proxyMode);
+  const ociRuntime = ociRuntimeNames.find((name) => name === parsed.ociRuntime);
+  const placement = placements.find((name) => name === parsed.placement);
+  const { containerRuntimeEndpoint: endpoint } = parsed;
+  const remote = typeof endpoint === 'string' ? { containerRuntimeEndpoint: endpoint } : {};
+  const ipFamilies = ipFamilyChoices.find((name) => name === parsed.ipFamilies) ?? 'ipv4';
+  const containers = parsed.containers === true ? { containers: true } : {};
+  const { port, nodes } = parsed;
+  return {
+    port,
+    nodes,
+    hollowNodes,
+    schedulerConfig,
+    dnsUpstream,
+    dataDirectory,
+    runtime,
+    ipFamilies,
+    ...remote,
+    ...containers,
+    ...(parsed.withoutHistory === true ? { withoutHistory: true } : {}),
+    ...(parsed.byHand === true ? { byHand: true } : {}),
+    ...(parsed.fromMachine === true ? { fromMachine: true } : {}),
+    ...(typeof parsed.startedAtMs === 'number' ? { startedAtMs: parsed.startedAtMs } : {}),
+    ...(isPublished(parsed.published) ? { published: parsed.published } : {}),
+    ...(typeof parsed.members === 'number' ? { members: parsed.members } : {}),
+    ...storedShape(parsed),
+    ...(typeof parsed.advertiseAddress === 'string' ? { advertiseAddress: parsed.advertiseAddress } : {}),
+    ...(typeof parsed.historyMiB === 'number' ? { historyMiB: parsed.historyMiB } : {}),
+    ...(typeof parsed.historyHours === 'number' ? { historyHours: parsed.historyHours } : {}),
+    ...(parsed.timings === 'kubernetes' ? { timings: parsed.timings } : {}),
+    ...(typeof parsed.auditPolicyFile === 'string' ? { auditPolicyFile: parsed.auditPolicyFile } : {}),
+    ...(typeof parsed.electOnDisconnect === 'boolean' ? { electOnDisconnect: parsed.electOnDisconnect } : {}),
+    ...(proxyMode === undefined ? {} : { proxyMode }),
+    ...(ociRuntime === undefined ? {} : { ociRuntime }),
+    ...(placement === undefined ? {} : { placement }),
+  };
+}
+
+function isPublished(value: unknown): value is Published {
+  if (!isRecord(value)) return false;
+  if ([value.prefix, value.address, value.folder ?? ''].some((text) => typeof text !== 'string'))
+    return false;
+  return isRecord(value.ports) && Object.values(value.ports).every((port) => typeof port === 'number');
+}
+
+function describedCluster(
+  path: string,
+  bytes: Uint8Array,
+): Record<string, unknown> & { readonly port: number; readonly nodes: number } {
+  try {
+    const { port, nodes, ...rest } = decodeDocument(path, bytes, format);
+    if (typeof port === 'number' && typeof nodes === 'number') return { ...rest, port, nodes };
+    throw new DamagedDocumentError('it names no port or no number of nodes');
+  } catch (error) {
+    if (error instanceof NewerFormatError) throw new UsageError(error.message);
+    if (!(error instanceof DamagedDocumentError)) throw error;
+    throw new DamagedClusterFile(path, error);
+  }
+}
+
+/**
+ * Thrown when cluster.json is damaged. The other files may be intact, so the user has
+ * to decide whether to keep them.
+ */
+export class DamagedClusterFile extends UsageError {
+  constructor(path: string, { message }: Error) {
+    super(
+      `${path} is not a cluster's description (${message}); 'kubelab down --wipe' removes the cluster's folder`,
+    );
+  }
+}
+
+export async function writeCluster(world: World, cluster: ClusterOptions): Promise<void> {
+  const { dataDirectory, egressSocket: _socket, cgroupRoot: _group, ...stored } = cluster;
+  const needed = stored.numbers === undefined && stored.own === undefined ? 1 : format;
+  await world.disk.writeFileAtomic(
+    clusterPaths(dataDirectory).clusterFile,
+    encodeDocument(needed, stored, 2),
+  );
+}
+
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

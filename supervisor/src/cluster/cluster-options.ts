@@ -1,0 +1,137 @@
+import { defaultNodePorts, type Shape } from '@kubelab/topology';
+import type { Address, TimingsName } from '@kubelab/world';
+import type { IpFamilies } from './ip-families.js';
+import type { Placement } from './placement.js';
+
+/** The options of `kubelab up`. They are stored in cluster.json for later commands and restarts. */
+export interface ClusterOptions {
+  /** The port of the endpoint for kubectl. All other ports are derived from it. */
+  readonly port: number;
+  readonly nodes: number;
+  /** The number of members of the store. Default: `defaultMembers`. */
+  readonly members?: number;
+  /** See Shape. `nodes` and `members` agree with these numbers. Change them with reshape/shape.ts. */
+  readonly numbers?: Shape['numbers'];
+  readonly own?: Shape['own'];
+  /**
+   * The number of nodes without processes, which one kubelet simulates
+   * (services/kubelet/src/hollow). 0 for none.
+   */
+  readonly hollowNodes: number;
+  /** The absolute path of a KubeSchedulerConfiguration. If undefined, Kubernetes' defaults apply. */
+  readonly schedulerConfig?: string | undefined;
+  /** The absolute path of the directory with the cluster's data. */
+  readonly dataDirectory: string;
+  /** How nodes run pods (docs/runtimes.md). Default: `process`. */
+  readonly runtime?: RuntimeName;
+  /**
+   * The address of containerd or CRI-O, which runs the pods of the nodes. Only with the runtime `namespace`.
+   */
+  readonly containerRuntimeEndpoint?: string | undefined;
+  /** The program that runs containers in this start. Default: the kubelets choose. */
+  readonly ociRuntime?: OciRuntimeName | undefined;
+  /**
+   * The namespaces in which a cluster with containers runs. Later starts keep this choice. Read it with
+   * placementOf().
+   */
+  readonly placement?: Placement | undefined;
+  /** Default: `ipv4`. Both families need the runtime `namespace`. */
+  readonly ipFamilies?: IpFamilies;
+  /** How connections to Services get to their pods (services/kube-proxy/README.md). Default: `userspace`. */
+  readonly proxyMode?: ProxyMode | undefined;
+  /**
+   * The servers that names outside of the cluster are looked up at: `ADDRESS[:PORT],...`, or `none`.
+   * Default: those of this machine.
+   */
+  readonly dnsUpstream?: string | undefined;
+  /** An address of this machine at which the API and DNS are served to others (docs/real-kubelet.md). */
+  readonly advertiseAddress?: string | undefined;
+  /** The limits of the history's size and age. Defaults: packages/history/src/limits.ts. */
+  readonly historyMiB?: number | undefined;
+  readonly historyHours?: number | undefined;
+  /** Whether the store elects as soon as its leader's process has ended (docs/raft.md). Default: true. */
+  readonly electOnDisconnect?: boolean | undefined;
+  readonly timings?: TimingsName | undefined;
+  /** The absolute path of an audit Policy. */
+  readonly auditPolicyFile?: string | undefined;
+  /**
+   * A Unix socket that connects kubelets and DNS servers with other machines
+   * (rootless/contract.ts). Not stored.
+   */
+  readonly egressSocket?: string | undefined;
+  /** The control group that contains the pods' groups (rootless/control-groups.adapter.ts). Not stored. */
+  readonly cgroupRoot?: string | undefined;
+  /** Whether this is the cluster of docker-compose.yml. */
+  readonly containers?: boolean;
+  /** The cluster has no supervisor: the user starts each component (by-hand/contract.ts). */
+  readonly byHand?: true;
+  /** In a browser tab: the components that it has, and `supervisor`. It is never stored. */
+  readonly simulatedAddresses?: ReadonlyMap<string, Address>;
+  /** See Shape. */
+  readonly withoutHistory?: boolean;
+  /** The ports that docker compose publishes. Read them with publishedPort(). */
+  readonly published?: Published | undefined;
+  /** Commands run on the machine, so they reach the containers through their published ports. */
+  readonly fromMachine?: boolean;
+  /** When the cluster was last started, in milliseconds since the epoch. */
+  readonly startedAtMs?: number;
+}
+
+export interface Published {
+  /** KUBELAB_PORT_PREFIX: a digit, or empty. */
+  readonly prefix: string;
+  /** The machine's numbers of the ports that have a variable of their own, by their default numbers. */
+  readonly ports: Readonly<Record<string, number>>;
+  /** The address at which the machine reaches the API and the page's HTTPS port. */
+  readonly address: string;
+  /** KUBELAB_DATA: the machine's folder for the kubeconfig. A relative path starts at the checkout. */
+  readonly folder?: string | undefined;
+}
+
+export const runtimeNames = ['process', 'namespace'] as const;
+export type RuntimeName = (typeof runtimeNames)[number];
+
+export const ociRuntimeNames = ['crun', 'runc', 'built-in'] as const;
+export type OciRuntimeName = (typeof ociRuntimeNames)[number];
+
+export const proxyModes = ['userspace', 'nftables'] as const;
+export type ProxyMode = (typeof proxyModes)[number];
+
+export const defaultNodes = 2;
+export const defaultMembers = 3;
+export const membersMax = 9;
+export const nodesMax = 20;
+export const hollowNodesMax = 10_000;
+/**
+ * The number of ports, from the endpoint's port on, that a cluster can use (docs/architecture.md, "Ports and
+ * addresses").
+ */
+export const portSpan = 101 + 2 * nodesMax;
+export const defaultPort = 6443;
+/** Returns the numbers of the cluster's components. */
+export function shapeOf(
+  options: Pick<ClusterOptions, 'nodes' | 'members' | 'containers' | 'withoutHistory' | 'numbers' | 'own'> & {
+    readonly hollowNodes?: number;
+  },
+): Shape {
+  return {
+    etcdMembers: options.members ?? defaultMembers,
+    apiservers: 2,
+    standbys: 2,
+    nodes: options.nodes,
+    // Only pods need DNS.
+    dnsServers: options.nodes > 0 ? 2 : 0,
+    hollowKubelets: (options.hollowNodes ?? 0) > 0 ? 1 : 0,
+    containers: options.containers === true,
+    nodePorts: options.containers === true ? defaultNodePorts : undefined,
+    ...(options.withoutHistory === true ? { withoutHistory: true } : {}),
+    ...(options.numbers === undefined ? {} : { numbers: options.numbers }),
+    ...(options.own === undefined ? {} : { own: options.own }),
+  };
+}
+
+/** The folder of images from registries and files, which all nodes of the machine share. */
+export const imageStoreOf = (dataDirectory: string): string => `${dataDirectory}/images`;
+
+/** The folder of hosts.toml files for this cluster. */
+export const registryConfigOf = (dataDirectory: string): string => `${dataDirectory}/certs.d`;

@@ -1,0 +1,104 @@
+import { adminName, componentCertificates, expiryOf, kubeconfig, loadTls } from '@kubelab/pki/files';
+import { instanceNamed } from '@kubelab/topology';
+import type { TlsMaterial, World } from '@kubelab/world';
+import { networkOf } from './addresses.js';
+import { clusterPaths, readCluster } from './cluster-file.js';
+import { type ClusterOptions, shapeOf } from './cluster-options.js';
+import { writePeerFiles } from './peer-files.js';
+import { processDeployment } from './process-deployment.js';
+import { kubectlAddress } from './topology.js';
+
+export function certificatesOf(cluster: ClusterOptions) {
+  const addresses = networkOf(cluster);
+  return componentCertificates({
+    ...shapeOf(cluster),
+    addressesOf: (name) => {
+      const instance = instanceNamed(name);
+      if (instance?.description.identity.servesApi) return [cluster.advertiseAddress ?? []].flat();
+      return instance?.description.kind === 'kubelet' ? [addresses.node(instance.index)] : [];
+    },
+    kubernetesServiceAddress: addresses.kubernetesService,
+  });
+}
+
+/** Gives each component of a cluster of processes a valid certificate and its file of peers. */
+export async function prepareComponents(world: World, cluster: ClusterOptions): Promise<void> {
+  const { pki } = clusterPaths(cluster.dataDirectory);
+  const { ensurePki } = await import('@kubelab/pki');
+  await ensurePki(world, pki, certificatesOf(cluster));
+  await writePeerFiles(world, processDeployment(cluster), () => pki);
+}
+
+/**
+ * Creates the certificates and the kubeconfig for a cluster of processes. Returns the operator's certificate.
+ */
+export async function preparePki(world: World, cluster: ClusterOptions): Promise<TlsMaterial> {
+  await prepareComponents(world, cluster);
+  return writeKubeconfig(world, cluster);
+}
+
+/** Returns the operator's certificate, which the kubeconfig holds. */
+export async function writeKubeconfig(world: World, cluster: ClusterOptions): Promise<TlsMaterial> {
+  const paths = clusterPaths(cluster.dataDirectory);
+  const tls = await operatorTls(world, paths.pki);
+  const { host, port } = kubectlAddress(cluster);
+  const text = kubeconfig({
+    ...tls,
+    server: `https://${host}:${port}`,
+    clusterName: 'kubelab',
+    userName: 'kubernetes-admin',
+  });
+  await world.disk.writeFileAtomic(paths.kubeconfig, text, { mode: 0o600 });
+  return tls;
+}
+
+/**
+ * Gives a component of a cluster of processes another certificate. It takes effect when the component starts.
+ */
+export async function replaceCertificate(
+  world: World,
+  cluster: ClusterOptions,
+  { name, expired }: { readonly name: string; readonly expired: boolean },
+): Promise<void> {
+  const request = certificatesOf(cluster).find((certificate) => certificate.name === name);
+  if (request === undefined) throw new Error(`${name} has no certificate`);
+  const { reissueCertificate } = await import('@kubelab/pki');
+  await reissueCertificate(world, clusterPaths(cluster.dataDirectory).pki, request, { expired });
+}
+
+/** Returns when the component's certificate expired (RFC 3339), or null if it is valid. */
+export async function certificateExpired(
+  { disk, clock }: Pick<World, 'disk' | 'clock'>,
+  { dataDirectory }: Pick<ClusterOptions, 'dataDirectory'>,
+  name: string,
+): Promise<string | null> {
+  const path = `${clusterPaths(dataDirectory).pki}/${name}.crt`;
+  const expiryMs = expiryOf(new TextDecoder().decode(await disk.readFile(path)));
+  return expiryMs < clock.nowMs() ? new Date(expiryMs).toISOString() : null;
+}
+
+export function operatorTls(world: World, pki: string): Promise<TlsMaterial> {
+  return loadTls(world, {
+    caFile: `${pki}/ca.crt`,
+    certFile: `${pki}/${adminName}.crt`,
+    keyFile: `${pki}/${adminName}.key`,
+  });
+}
+
+/** Returns the operator's certificate, or undefined if the data directory has none. */
+export async function loadOperatorTls(world: World, dataDirectory: string): Promise<TlsMaterial | undefined> {
+  const { pki } = clusterPaths(dataDirectory);
+  return (await world.disk.exists(`${pki}/${adminName}.crt`)) ? operatorTls(world, pki) : undefined;
+}
+
+export interface KnownCluster {
+  readonly cluster: ClusterOptions;
+  readonly tls: TlsMaterial;
+}
+
+/** Returns the cluster whose cluster.json and certificates are in exactly this directory. */
+export async function knownCluster(world: World, directory: string): Promise<KnownCluster | undefined> {
+  const cluster = await readCluster(world, directory);
+  const tls = await loadOperatorTls(world, directory);
+  return cluster && tls && { cluster, tls };
+}

@@ -1,0 +1,64 @@
+export { addressText, local, networkOf, ports, subnetOf } from './addresses.js';
+export { clusterPaths, DamagedClusterFile, isRecord, readCluster, writeCluster } from './cluster-file.js';
+export {
+  type ClusterOptions,
+  defaultMembers,
+  defaultNodes,
+  defaultPort,
+  hollowNodesMax,
+  imageStoreOf,
+  membersMax,
+  nodesMax,
+  type OciRuntimeName,
+  ociRuntimeNames,
+  type ProxyMode,
+  portSpan,
+  proxyModes,
+  type RuntimeName,
+  registryConfigOf,
+  runtimeNames,
+  shapeOf,
+} from './cluster-options.js';
+export {
+  certificatesOf,
+  type KnownCluster,
+  knownCluster,
+  loadOperatorTls,
+  operatorTls,
+  preparePki,
+  writeKubeconfig,
+} from './cluster-pki.js';
+export {
+  composeDeployment,
+  containerAddress,
+  containerDeployment,
+  containerRanges,
+  fixedIp,
+  machineIp,
+  machineName,
+  netExpression,
+  supervisorContainer,
+} from './container-deployment.js';
+export { type IpFamilies, ipFamilyChoices } from './ip-families.js';
+export { writePeerFiles } from './peer-files.js';
+export { type Placement, placementOf, placements } from './placement.js';
+export { processDeployment } from './process-deployment.js';
+export {
+  addressExpression,
+  machineAddress,
+  portExpression,
+  publishedPort,
+  publishedPorts,
+} from './published-ports.js';
+export {
+  addressesOf,
+  apiUrl,
+  type ComponentKind,
+  type ComponentSpec,
+  components,
+  isAmongContainers,
+  kubectlAddress,
+  nodePortAddress,
+  reachableAddress,
+  supervisorAddress,
+} from './topology.js';

@@ -1,0 +1,90 @@
+import {
+  type Deployment,
+  dnsAddress,
+  type Instance,
+  localPort,
+  type Network,
+  type Settings,
+} from '@kubelab/topology';
+import { addressText, local, networkOf, ofFamilies, ports, subnetOf } from './addresses.js';
+import { type ClusterOptions, imageStoreOf, registryConfigOf, shapeOf } from './cluster-options.js';
+
+/**
+ * The cluster of `kubelab up`: all components are processes, with their ports on 127.0.0.1. The endpoints of
+ * the Services `kubernetes` and `kube-dns` are at the advertised address, if there is one.
+ */
+export function processDeployment(options: ClusterOptions): Deployment {
+  const address = (instance: Instance, port: string) => {
+    const usual = local(localPort(instance, port, options.port));
+    const servesApi = instance.description.identity.servesApi === true && port === 'secure';
+    return addressText({ ...usual, host: (servesApi && options.advertiseAddress) || usual.host });
+  };
+  return {
+    shape: shapeOf(options),
+    network: network(options),
+    settings: settings(options),
+    listen: address,
+    address,
+    advertised: address,
+    containerIp: () => undefined,
+    dataDirectory: ({ name }) => `${options.dataDirectory}/${name}`,
+    pki: `${options.dataDirectory}/pki`,
+    peersIn: 'flagsAndFile',
+  };
+}
+
+function network(options: ClusterOptions): Network {
+  const ipv4 = networkOf(options);
+  return {
+    mode: 'loopback',
+    nodeIp: (node) => ofFamilies(options, ipv4.node(node), (ipv6) => ipv6.node(node)),
+    podCidr: (node) => ofFamilies(options, ipv4.podCidr(node), (ipv6) => ipv6.podCidr(node)),
+    serviceCidr: ofFamilies(options, ipv4.serviceCidr, (ipv6) => ipv6.serviceCidr),
+    loadBalancerCidr: ofFamilies(options, ipv4.loadBalancerCidr, (ipv6) => ipv6.loadBalancerCidr),
+    dnsService: ipv4.dnsService,
+    dnsListen: (index) => {
+      const { host, port } = dnsAddress(subnetOf(options.port), index);
+      const shared = options.advertiseAddress;
+      return addressText(shared === undefined ? { host, port } : { host: shared, port: port + index });
+    },
+  };
+}
+
+function settings(options: ClusterOptions): Settings {
+  return {
+    ...runtimeSettings(options),
+    advertisedApi: options.advertiseAddress && `${options.advertiseAddress}:${options.port}`,
+    containerRuntimeEndpoint: options.containerRuntimeEndpoint,
+    proxyMode: options.proxyMode,
+    dnsUpstream: options.dnsUpstream,
+    schedulerConfig: options.schedulerConfig,
+    historyMiB: options.historyMiB?.toString(),
+    historyHours: options.historyHours?.toString(),
+    electOnDisconnect: options.electOnDisconnect?.toString(),
+    timings: options.timings,
+    auditPolicyFile: options.auditPolicyFile,
+    hollowNodes: String(options.hollowNodes),
+    egressSocket: options.egressSocket,
+    volumeDirectory: `${options.dataDirectory}/volumes`,
+    diskDirectory: `${options.dataDirectory}/volumes/disks`,
+    proxyMeeting: addressText(networkOf(options).proxyMeeting),
+    supervisor: addressText(ports(options.port).supervisor),
+  };
+}
+
+function runtimeSettings(options: ClusterOptions): Partial<Settings> {
+  if (options.runtime !== 'namespace') {
+    const { dnsServers = 0 } = shapeOf(options);
+    const servers = Array.from({ length: dnsServers }, (_, index) => network(options).dnsListen(index));
+    return { dnsEndpoints: servers.join(',') };
+  }
+  return {
+    runtime: 'namespace',
+    localServiceCidr: networkOf(options).serviceCidr,
+    clusterCidr: options.advertiseAddress && networkOf(options).podRange,
+    imageStore: imageStoreOf(options.dataDirectory),
+    registryConfig: registryConfigOf(options.dataDirectory),
+    cgroupRoot: options.cgroupRoot,
+    ociRuntime: options.ociRuntime,
+  };
+}

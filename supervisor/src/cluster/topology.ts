@@ -1,0 +1,108 @@
+import {
+  type ComponentKind,
+  flagsOf,
+  type Instance,
+  instanceNamed,
+  instancesOf,
+  localPort,
+  programOf,
+  publishedNodePorts,
+} from '@kubelab/topology';
+import type { Address } from '@kubelab/world';
+import { local, ports } from './addresses.js';
+import { type ClusterOptions, shapeOf } from './cluster-options.js';
+import { containerAddress, supervisorContainer } from './container-deployment.js';
+import { processDeployment } from './process-deployment.js';
+import { machineAddress, publishedPort } from './published-ports.js';
+
+export type { ComponentKind };
+
+/** A process of the cluster: its program and addresses. */
+export interface ComponentSpec {
+  readonly name: string;
+  readonly kind: ComponentKind;
+  /** The compiled entry point, relative to the project's root. */
+  readonly entry: string;
+  /** Empty for a container, which Docker starts. */
+  readonly args: readonly string[];
+  /** The address of its wire server, which has the debug service and the component's own API, if any. */
+  readonly listen: Address;
+  /**
+   * All ports that it uses on 127.0.0.1. They are checked before the start, so that an error
+   * can name a port that is in use.
+   */
+  readonly ports: readonly number[];
+}
+
+/**
+ * Returns all components of the cluster in the order of the status table. Pure: the
+ * same options give the same list.
+ */
+export function components(options: ClusterOptions): ComponentSpec[] {
+  if (options.simulatedAddresses !== undefined)
+    return [...options.simulatedAddresses].flatMap(([name, listen]) => {
+      const kind = instanceNamed(name)?.description.kind;
+      return kind === undefined ? [] : [{ name, kind, listen, entry: programOf(kind), args: [], ports: [] }];
+    });
+  const deployment = processDeployment(options);
+  return instancesOf(shapeOf(options)).map((instance) => {
+    const { name, description } = instance;
+    const common = { name, kind: description.kind, entry: programOf(description.kind) };
+    if (options.containers === true)
+      return { ...common, args: [], listen: reachableAddress(options, instance, 'wire'), ports: [] };
+    const flags = flagsOf(deployment, instance).flatMap(([flag, value]) =>
+      value === true ? [`--${flag}`] : [`--${flag}`, value],
+    );
+    return {
+      ...common,
+      args: [...flags, '--log-file', `${options.dataDirectory}/logs/${name}.log`, '--exit-with-parent'],
+      listen: local(localPort(instance, 'wire', options.port)),
+      ports: Object.keys(description.ports).map((port) => localPort(instance, port, options.port)),
+    };
+  });
+}
+
+export function addressesOf(options: ClusterOptions, kind: ComponentKind): Address[] {
+  return components(options).flatMap((spec) => (spec.kind === kind ? [spec.listen] : []));
+}
+
+/** Whether commands run in a container beside those of the cluster. */
+export const isAmongContainers = ({ containers, fromMachine }: ClusterOptions): boolean =>
+  containers === true && fromMachine !== true;
+
+/** Returns the address at which this process reaches a port of a component. */
+export function reachableAddress(options: ClusterOptions, instance: Instance, port: string): Address {
+  return isAmongContainers(options)
+    ? containerAddress(instance, port)
+    : machineAddress(options, instance, port);
+}
+
+/** Returns the endpoint's address, or that of an apiserver while a by-hand cluster has no endpoint. */
+export function kubectlAddress(options: ClusterOptions): Address {
+  const all = instancesOf(shapeOf(options));
+  const first = (kind: ComponentKind) => all.find(({ description }) => description.kind === kind);
+  const [endpoint, apiserver] = [first('endpoint'), first('apiserver')];
+  if (endpoint !== undefined) return reachableAddress(options, endpoint, 'api');
+  return apiserver === undefined ? local(options.port) : reachableAddress(options, apiserver, 'secure');
+}
+
+export function supervisorAddress(options: ClusterOptions): Address {
+  if (options.containers !== true)
+    return options.simulatedAddresses?.get('supervisor') ?? ports(options.port).supervisor;
+  return isAmongContainers(options)
+    ? supervisorContainer
+    : local(publishedPort(options, supervisorContainer.port));
+}
+
+/** Returns the URL for kubectl on the machine. */
+export const apiUrl = ({ published, port }: ClusterOptions): string =>
+  `https://${published?.address ?? '127.0.0.1'}:${port}`;
+
+/** Returns the address at which this process reaches a NodePort of docker compose, if it is published. */
+export function nodePortAddress(options: ClusterOptions, port: number | undefined): Address | undefined {
+  const ranges = publishedNodePorts(shapeOf(options));
+  if (port === undefined || !ranges.some(({ first, last }) => first <= port && port <= last))
+    return undefined;
+  if (isAmongContainers(options)) return { host: 'load-balancer-0', port };
+  return local(publishedPort(options, port));
+}

@@ -1,0 +1,116 @@
+import { expiredFile } from '@kubelab/component';
+import { adminName, type CertificateRequest, componentCertificates } from '@kubelab/pki/files';
+import { UsageError } from '@kubelab/terminal';
+import { instanceNamed, instancesOf, type Shape } from '@kubelab/topology';
+import type { TlsMaterial, World } from '@kubelab/world';
+import { clusterPaths } from '../cluster/cluster-file.js';
+import { type ClusterOptions, shapeOf } from '../cluster/cluster-options.js';
+import { operatorTls } from '../cluster/cluster-pki.js';
+
+import {
+  containerAddress,
+  containerRanges,
+  fixedIp,
+  supervisorContainer,
+} from '../cluster/container-deployment.js';
+import { swarmAddresses } from './swarm-layout.js';
+
+/** Publishes a port on all networks of this machine. It is not an address that a certificate can name. */
+export const everyAddress = '0.0.0.0';
+
+export interface ContainerAddresses {
+  /** The first three numbers of the containers' addresses. */
+  readonly net: string;
+  /** The containers have no fixed addresses, as in Swarm. */
+  readonly anyAddress: boolean;
+  /** The address at which users reach the apiservers and the web page. */
+  readonly address: string;
+}
+
+/** Creates the certificates of a cluster in containers, and returns that of the operator. Valid ones stay. */
+export async function prepareContainerPki(
+  world: World,
+  dataDirectory: string,
+  shape: Shape,
+  addresses: ContainerAddresses,
+): Promise<TlsMaterial> {
+  const { pki } = clusterPaths(dataDirectory);
+  const requests = containerCertificates(shape, addresses);
+  await ensureWithExpired(world, pki, requests);
+  return operatorTls(world, pki);
+}
+
+/** Creates the certificates of instances that were added to a cluster of docker compose. */
+export async function addContainerCertificates(
+  world: World,
+  cluster: ClusterOptions,
+  net: string,
+): Promise<void> {
+  const { pki } = clusterPaths(cluster.dataDirectory);
+  const present = await world.disk.list(pki);
+  // Only new certificates are checked. Checking all would block the supervisor too long on a busy machine.
+  const isNew = ({ name }: CertificateRequest) =>
+    cluster.own?.[name]?.phase === 'joining' || !present.includes(expiredFile(`${name}.crt`));
+  const requests = certificatesInCompose(cluster, net).filter(isNew);
+  if (requests.length > 0) await ensureWithExpired(world, pki, requests);
+}
+
+async function ensureWithExpired(world: World, pki: string, requests: readonly CertificateRequest[]) {
+  const { ensurePki, reissueCertificate } = await import('@kubelab/pki');
+  await ensurePki(world, pki, requests);
+  // Components lack the CA key, so the expired certificates for certificate faults are issued in advance.
+  for (const request of requests) {
+    const name = expiredFile(`${request.name}.crt`).replace(/\.crt$/, '');
+    await reissueCertificate(world, pki, { ...request, name }, { expired: true });
+  }
+}
+
+function certificatesInCompose(cluster: ClusterOptions, net: string): CertificateRequest[] {
+  const addresses = { net, anyAddress: false, address: cluster.published?.address ?? everyAddress };
+  return containerCertificates(shapeOf(cluster), addresses);
+}
+
+/** Gives a component a new certificate in the folder `pki` of the data directory. */
+export async function renewContainerCertificate(
+  world: World,
+  cluster: ClusterOptions,
+  { name, net }: { readonly name: string; readonly net: string },
+): Promise<void> {
+  const request = certificatesInCompose(cluster, net).find((known) => known.name === name);
+  if (request === undefined) throw new Error(`${name} has no certificate`);
+  const { reissueCertificate } = await import('@kubelab/pki');
+  await reissueCertificate(world, clusterPaths(cluster.dataDirectory).pki, request);
+}
+
+function containerCertificates(
+  shape: Shape,
+  { net, anyAddress, address }: ContainerAddresses,
+): CertificateRequest[] {
+  if (!/^(\d{1,3}\.){2}\d{1,3}$/.test(net))
+    throw new UsageError(`--net must be three numbers like 172.30.64, not '${net}'`, 2);
+  if (!/^(\d{1,3}\.){3}\d{1,3}$/.test(address))
+    throw new UsageError(`--address must be an IPv4 address of this machine, not '${address}'`, 2);
+  const endpoints = instancesOf(shape).filter(({ description }) => description.kind === 'endpoint');
+  const addressesOf = (name: string) => {
+    // The supervisor serves with the operator's certificate, as it does in a cluster of processes.
+    if (name === adminName) return [supervisorContainer.host];
+    const instance = instanceNamed(name);
+    if (instance === undefined) return [];
+    const { host } = containerAddress(instance, 'wire');
+    const isPublished = instance.description.identity.servesUsers && address !== everyAddress;
+    return [
+      ...(anyAddress ? swarmAddresses(net) : [fixedIp(net, instance)]),
+      // Nodes that join with kubeadm call the API at the endpoint's address.
+      ...(instance.description.identity.servesApi && !anyAddress
+        ? endpoints.map((endpoint) => fixedIp(net, endpoint))
+        : []),
+      ...(host === name ? [] : [host]),
+      ...(isPublished ? [address] : []),
+    ];
+  };
+  return componentCertificates({
+    ...shape,
+    addressesOf,
+    kubernetesServiceAddress: containerRanges.kubernetesService,
+  });
+}

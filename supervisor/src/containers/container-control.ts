@@ -1,0 +1,156 @@
+import { callHeld } from '@kubelab/chaos-engine/self-control';
+import { noBytes, type WireContext, WireError } from '@kubelab/wire';
+import type { TlsMaterial } from '@kubelab/world';
+import type { ComponentStatus, ControlAction, ProcessState } from '../control/contract.js';
+import type { WatchedContainer } from './watched-container.js';
+
+const pollMs = 20;
+/** On a busy machine, a component can be silent for a moment. */
+const silenceMsMax = 4_000;
+/** Together, these timeouts stay below the deadline of `supervisor.control`. */
+const returnMsMax = 20_000;
+const endMsMax = 5_000;
+/** To pause itself, a component first has to start a helper process. */
+const tellMsMax = 12_000;
+/** A component acts up to 100 ms after its answer (packages/component, self-control.adapter.ts). */
+const effectMs = 150;
+
+export interface ControlParts {
+  readonly context: WireContext;
+  readonly tls: TlsMaterial;
+  /** Gives a component a new certificate, which it reads at its next start. */
+  readonly reissue: (name: string) => Promise<void>;
+}
+
+/**
+ * Carries out an action through the components' self-control, with the effects that it has on processes.
+ * Returns the states before. If a target needs Docker or a new certificate first, no target is changed.
+ */
+export async function controlContainers(
+  parts: ControlParts,
+  targets: readonly WatchedContainer[],
+  action: ControlAction,
+  wholeNode: boolean,
+): Promise<ProcessState[]> {
+  const controls = targets.map((target) => new ContainerControl(parts, target));
+  const before = await Promise.all(controls.map((control) => control.settled()));
+  const obstacles = new Set(before.flatMap((status) => obstacle(status, action) ?? []));
+  if (obstacles.size > 0) throw new WireError('failedPrecondition', [...obstacles].join('; '));
+  await Promise.all(controls.map((control) => control.carryOut(action, wholeNode)));
+  return before.map(({ state }) => (state === 'starting' || state === 'unresponsive' ? 'running' : state));
+}
+
+function obstacle(status: ComponentStatus, action: ControlAction): string | undefined {
+  const { name, state, needsDocker, certificateExpired } = status;
+  if (needsDocker !== undefined) return needsDocker;
+  if (state === 'restarting')
+    return `Docker is about to start ${name} again; try again in a moment, or run 'docker compose restart ${name}'`;
+  if (certificateExpired !== null && !['renew', 'expire', 'start', 'resume'].includes(action))
+    return `${name} accepts no requests with its expired certificate; 'kubelab renew ${name}' replaces it`;
+  return undefined;
+}
+
+/** One action on one container. */
+class ContainerControl {
+  readonly #parts: ControlParts;
+  readonly #target: WatchedContainer;
+  #status: ComponentStatus | undefined;
+
+  constructor(parts: ControlParts, target: WatchedContainer) {
+    this.#parts = parts;
+    this.#target = target;
+  }
+
+  /** Returns the status after a restart that is under way. Only a process that runs can take a request. */
+  async settled(): Promise<ComponentStatus> {
+    const { clock, timers } = this.#parts.context.world;
+    const startMs = clock.monotonicMs();
+    for (;;) {
+      this.#status = await this.#target.status();
+      const { state, needsDocker } = this.#status;
+      const mayBeBusy = needsDocker !== undefined && (state === 'paused' || state === 'unresponsive');
+      if (state !== 'restarting' && !mayBeBusy) return this.#status;
+      if (clock.monotonicMs() - startMs > (mayBeBusy ? silenceMsMax : returnMsMax)) return this.#status;
+      await timers.sleep(pollMs * 5);
+    }
+  }
+
+  async carryOut(action: ControlAction, wholeNode: boolean): Promise<void> {
+    const isStopped = this.#status?.state === 'stopped';
+    const isPaused = this.#status?.state === 'paused';
+    const isExpired = typeof this.#status?.certificateExpired === 'string';
+    if (isPaused && action !== 'pause' && action !== 'start') await this.#tellHeld('resume');
+    switch (action) {
+      case 'kill':
+        if (wholeNode) await this.#stop({ isStopped, wholeNode });
+        else if (!isStopped) await this.#end('kill');
+        return;
+      case 'stop':
+        return this.#stop({ isStopped, wholeNode });
+      case 'pause':
+        if (!isStopped && !isPaused) await this.#pause();
+        return;
+      case 'resume':
+        return;
+      case 'start':
+        if (isStopped) await this.#release('start');
+        return;
+      case 'restart':
+        return isStopped ? this.#release('start') : this.#end('restart');
+      case 'renew':
+        await this.#parts.reissue(this.#target.spec.name);
+        if (isExpired) await this.#release('renew');
+        else if (!isStopped) await this.#end('restart');
+        return;
+      case 'expire':
+        if (isStopped) await this.#release('start');
+        if (!isExpired) await this.#end('expire');
+        return;
+      default:
+        action satisfies never;
+    }
+  }
+
+  async #stop({ isStopped, wholeNode }: { isStopped: boolean; wholeNode: boolean }): Promise<void> {
+    // Only a running kubelet can end its pods.
+    const endsPods = wholeNode && this.#target.spec.kind === 'kubelet';
+    if (isStopped && !endsPods) return;
+    if (isStopped) await this.#release('start');
+    await this.#end('stop', wholeNode);
+  }
+
+  async #pause(): Promise<void> {
+    await this.#tell('pause', false);
+    await this.#parts.context.world.timers.sleep(effectMs);
+  }
+
+  /** Resolves when the component has closed its port. */
+  async #end(action: 'kill' | 'restart' | 'stop' | 'expire', wholeNode = false): Promise<void> {
+    const { clock, timers } = this.#parts.context.world;
+    await this.#tell(action, wholeNode);
+    if (action === 'kill' || action === 'restart')
+      this.#target.announceRestart({ counts: action === 'kill' });
+    const untilMs = clock.monotonicMs() + endMsMax;
+    while (this.#target.client.connected && clock.monotonicMs() < untilMs) await timers.sleep(pollMs / 4);
+  }
+
+  /** Lets the waiting process end, so that Docker starts the component again. */
+  async #release(action: 'start' | 'renew'): Promise<void> {
+    this.#target.announceRestart({ counts: false });
+    await this.#tellHeld(action);
+  }
+
+  async #tell(action: string, wholeNode: boolean): Promise<void> {
+    const message = { head: { action, wholeNode }, payload: noBytes };
+    await this.#target.client.request('debug.process', message, { deadlineMs: tellMsMax });
+  }
+
+  async #tellHeld(action: string): Promise<void> {
+    const { context, tls } = this.#parts;
+    const { name, listen: address } = this.#target.spec;
+    const answer = await callHeld(context, { name, address, tls }, 'debug.process', { action });
+    if (answer === undefined)
+      throw new WireError('unavailable', `${name} did not answer the request to ${action}; try again`);
+    await context.world.timers.sleep(effectMs);
+  }
+}

@@ -1,0 +1,86 @@
+import { clusterPaths, readCluster, writeCluster } from '../cluster/cluster-file.js';
+import { type ClusterOptions, shapeOf } from '../cluster/cluster-options.js';
+import { components } from '../cluster/topology.js';
+import type { ControlAction } from '../control/contract.js';
+import type { Machinery } from '../control/reshape-contract.js';
+import { addContainerCertificates } from './certificates.js';
+import { type ControlParts, controlContainers } from './container-control.js';
+import { differOnlyInPhases, instancesIn } from './file-shape.js';
+import { erasureRequestedAtMs, handOut, heldFile, requestErasure } from './hand-out.js';
+import { markReshaped } from './set-up-shape.js';
+import type { WatchedContainer, WatchedContainers } from './watched-container.js';
+
+/** set-up has the lock while it runs, which `docker compose start` can make it do at any time. */
+const lockMs = 60_000;
+
+export interface MachineryParts extends ControlParts {
+  readonly containers: WatchedContainers;
+  /** See ContainerOptions in set-up-containers.ts. */
+  readonly net: string;
+  readonly identities: string;
+}
+
+/**
+ * Changes a cluster of docker compose without Docker, through the files of hand-out.ts and the components'
+ * self-control. The command line has Docker create and remove the containers (reshape/docker-steps.ts).
+ */
+export function containerMachinery(parts: MachineryParts): Machinery {
+  const { containers, identities } = parts;
+  const { world } = parts.context;
+  const folderOf = (name: string) => `${identities}/${name}`;
+  const control = (container: WatchedContainer, action: ControlAction) =>
+    controlContainers(parts, [container], action, action === 'stop' && container.spec.kind === 'kubelet');
+  /** Restarts a process that got past admit.sh before the erase request, so that admit.sh runs again. */
+  const isCurrent = async (container: WatchedContainer) => {
+    const { state, needsDocker, startTime, ready } = await container.status();
+    const requestedAtMs = await erasureRequestedAtMs(world, folderOf(container.spec.name));
+    if (requestedAtMs === undefined || needsDocker !== undefined) return ready;
+    if (state !== 'stopped' && !(Date.parse(startTime ?? '') < requestedAtMs)) return ready;
+    await control(container, 'restart');
+    return false;
+  };
+  return {
+    apply: async (cluster) => containers.follow(components(await store(parts, cluster))),
+    isReady: async (name) => {
+      const container = containers.named(name);
+      return container !== undefined && isCurrent(container);
+    },
+    stop: async (name) => {
+      if (!(await world.disk.exists(folderOf(name)))) return;
+      await world.disk.writeFileAtomic(heldFile(folderOf(name)), '');
+      const container = containers.named(name);
+      if (container === undefined) return;
+      const { state, needsDocker, certificateExpired } = await container.status();
+      // Nothing to stop: admit.sh will hold the container at its next start.
+      if (needsDocker !== undefined || state === 'restarting') return;
+      await control(container, certificateExpired === null ? 'stop' : 'renew');
+    },
+    erase: async (name) => {
+      if (await world.disk.exists(folderOf(name))) await requestErasure(world, folderOf(name));
+    },
+    start: async (name) => {
+      await world.disk.remove(heldFile(folderOf(name)));
+      const container = containers.named(name);
+      if (container !== undefined) await isCurrent(container);
+    },
+  };
+}
+
+/** Changes only the instances in cluster.json. The other options belong to set-up. */
+async function store({ context, net, identities }: MachineryParts, wanted: ClusterOptions) {
+  const { world } = context;
+  const { dataDirectory } = wanted;
+  const lock = await world.disk.lock(dataDirectory, { holder: 'the supervisor', waitMs: lockMs });
+  try {
+    const stored = (await readCluster(world, dataDirectory)) ?? wanted;
+    const cluster = { ...stored, ...instancesIn(wanted) };
+    const shape = shapeOf(cluster);
+    if (!differOnlyInPhases(stored, cluster)) await markReshaped(world, dataDirectory);
+    await writeCluster(world, cluster);
+    await addContainerCertificates(world, cluster, net);
+    await handOut(world, { pki: clusterPaths(dataDirectory).pki, identities }, shape);
+    return cluster;
+  } finally {
+    await lock.release();
+  }
+}

@@ -1,0 +1,93 @@
+import { serveWire, WireError } from '@kubelab/wire';
+import type { Address } from '@kubelab/world';
+import type { ComponentSpec } from '../cluster/topology.js';
+import type { ClusterStatus, ComponentStatus } from '../control/contract.js';
+import { movedAdvice, onlyDockerEnds, unfinishedChange } from '../control/docker-advice.js';
+import type { Reshaper } from '../reshape/reshaper.js';
+import { supervisorService } from '../service/service.js';
+import { type ControlParts, controlContainers } from './container-control.js';
+import { type WatchedContainer, WatchedContainers } from './watched-container.js';
+
+const pollMs = 200;
+
+export interface ContainerSupervisorOptions extends ControlParts {
+  readonly specs: readonly ComponentSpec[];
+  readonly address: Address;
+  /** See ClusterStatus. */
+  readonly api: string;
+  /** Whether a container that runs has lost its fixed address. Default: none has. */
+  readonly hasMoved?: (name: string) => Promise<boolean>;
+  /** Whether Compose may have no container for a component yet. Default: it has one for each. */
+  readonly lacksContainer?: (name: string) => boolean;
+  /** Without it, the shape cannot change. */
+  readonly startReshaper?: (containers: WatchedContainers) => Promise<Reshaper | undefined>;
+}
+
+export interface ContainerSupervisor {
+  status(): Promise<ClusterStatus>;
+  /** Resolves when all components are ready at the same time, or when the supervisor is closed. */
+  untilReady(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Serves the supervisor's methods for components that Docker starts. */
+export async function startContainerSupervisor(
+  options: ContainerSupervisorOptions,
+): Promise<ContainerSupervisor> {
+  const { context, tls, specs, address, api } = options;
+  const { timers } = context.world;
+  const containers = new WatchedContainers(context, tls, specs);
+  const reshaper = await options.startReshaper?.(containers);
+  const status = () => statusOfContainers(containers.all, api, options);
+  const service = supervisorService(context, {
+    get specs() {
+      return containers.all.map(({ spec }) => spec);
+    },
+    ...(reshaper && { reshaper }),
+    status,
+    progress: () => timers.sleep(pollMs).then(status),
+    control: (names, action, wholeNode) => {
+      const targets = names.flatMap((name) => containers.named(name) ?? []);
+      return controlContainers(options, targets, action, wholeNode);
+    },
+    shutdown: () => {
+      throw new WireError('failedPrecondition', onlyDockerEnds);
+    },
+  });
+  const server = await serveWire(context, { address, tls, services: [service] });
+  let isClosed = false;
+  const isAwaited = (container: WatchedContainer) => !isClosed && containers.all.includes(container);
+  return {
+    status,
+    untilReady: async () => {
+      // One component is asked at a time, to leave the processor to those that start.
+      do {
+        for (const container of containers.all)
+          while (isAwaited(container) && !(await container.reported()).ready) await timers.sleep(pollMs);
+      } while (!isClosed && !(await status()).ready);
+    },
+    close: async () => {
+      isClosed = true;
+      await reshaper?.stop();
+      await Promise.all([server.close(0), ...containers.all.map(({ client }) => client.close())]);
+    },
+  };
+}
+
+async function statusOfContainers(
+  containers: readonly WatchedContainer[],
+  api: string,
+  { hasMoved, lacksContainer }: ContainerSupervisorOptions,
+): Promise<ClusterStatus> {
+  const names = containers.map(({ spec }) => spec.name);
+  const statusOf = async (container: WatchedContainer): Promise<ComponentStatus> => {
+    const status = await container.status();
+    if (status.needsDocker !== undefined && lacksContainer?.(status.name))
+      return { ...status, needsDocker: unfinishedChange };
+    const runs = status.state === 'running' || status.state === 'starting';
+    if (!runs || !(await hasMoved?.(status.name))) return status;
+    return { ...status, ready: false, needsDocker: movedAdvice(status.name, names) };
+  };
+  const components = await Promise.all(containers.map(statusOf));
+  return { ready: components.every(({ ready }) => ready), api, components };
+}

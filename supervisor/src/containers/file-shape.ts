@@ -1,0 +1,77 @@
+import { isDeepStrictEqual } from 'node:util';
+import { UsageError } from '@kubelab/terminal';
+import { defaultNodePorts, type OwnSettings, parsePortRange, type Shape } from '@kubelab/topology';
+import { isRecord } from '../cluster/cluster-file.js';
+import { type ClusterOptions, defaultMembers, shapeOf } from '../cluster/cluster-options.js';
+import { storedShape } from '../cluster/stored-shape.js';
+
+/** The options of a cluster that say which instances it has. */
+export type Instances = Pick<ClusterOptions, 'nodes' | 'members' | 'numbers' | 'own'>;
+
+/** The choices from which a compose file is generated. The file passes them to its tools in a variable. */
+export interface FileShape extends Instances {
+  /** FROM-TO. Default: `defaultNodePorts`. */
+  readonly nodePorts?: string | undefined;
+}
+
+/** The shape of the user's compose file. Files of version 0.8 do not set it. */
+export const fileShapeVariable = 'KUBELAB_FILE_SHAPE';
+/** The shape after `kubelab add` and `remove`. set-up takes it if the volumes are new. */
+export const changedShapeVariable = 'KUBELAB_CHANGED_SHAPE';
+
+export function instancesIn({ nodes, members = defaultMembers, numbers, own }: Instances): Instances {
+  return { nodes, members, numbers, own };
+}
+
+function withSettings(instances: Instances, change: (own: OwnSettings) => OwnSettings): Instances {
+  const own = Object.entries(instances.own ?? {})
+    .map(([name, settings]) => [name, change(settings)] as const)
+    .filter(([, settings]) => Object.keys(settings).length > 0);
+  return { ...instancesIn(instances), own: own.length === 0 ? undefined : Object.fromEntries(own) };
+}
+
+/**
+ * Returns the same instances for a new cluster. A node with labels gets the phase `joining`, so that the
+ * supervisor labels it.
+ */
+export function asFounders(instances: Instances): Instances {
+  return withSettings(instances, ({ phase: _phase, joins: _joins, ...own }) =>
+    own.labels === undefined ? own : { ...own, phase: 'joining' },
+  );
+}
+
+export function differOnlyInPhases(first: Instances, second: Instances): boolean {
+  const settled = (instances: Instances) => withSettings(instances, ({ phase: _phase, ...own }) => own);
+  return isDeepStrictEqual(settled(first), settled(second));
+}
+
+export function shapeOfFile(file: FileShape): Shape {
+  const nodePorts = parsePortRange(file.nodePorts ?? '') ?? defaultNodePorts;
+  return { ...shapeOf({ ...file, containers: true }), nodePorts };
+}
+
+/** Returns the value of a variable for a compose file, in which `$$` stands for `$`. */
+export const shapeText = (file: FileShape): string => JSON.stringify(file).split('$').join('$$');
+
+/** Returns undefined if the variable is not set. Throws UsageError if its value is damaged. */
+export function shapeIn(
+  env: Readonly<Record<string, string | undefined>>,
+  name: string,
+): FileShape | undefined {
+  const text = env[name];
+  if (text === undefined || text === '') return undefined;
+  const fields = jsonIn(text);
+  if (!isRecord(fields) || typeof fields.nodes !== 'number' || typeof fields.members !== 'number')
+    throw new UsageError(`${name} in the compose file is damaged; 'kubelab compose-file' writes a new file`);
+  const nodePorts = typeof fields.nodePorts === 'string' ? fields.nodePorts : undefined;
+  return { nodes: fields.nodes, members: fields.members, nodePorts, ...storedShape(fields) };
+}
+
+function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}

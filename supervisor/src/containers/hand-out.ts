@@ -1,0 +1,71 @@
+/**
+ * The key volumes of docker compose. set-up and the supervisor see them as `IDENTITIES/NAME`, and each
+ * component sees its own as /pki. Besides keys, such a volume has the files that deploy/compose/admit.sh
+ * reads:
+ * - `NAME.peers.json`: the instance belongs to the cluster. It is written last and removed first.
+ * - `held`: it must not start.
+ * - `erase`: its data is deleted before its next start, once per request. The file contains the time of the
+ *   request.
+ */
+import { instanceNamed, instancesOf, peersFileOf, type Shape } from '@kubelab/topology';
+import type { World } from '@kubelab/world';
+import { composeDeployment } from '../cluster/container-deployment.js';
+import { writePeerFiles } from '../cluster/peer-files.js';
+import { copyKeys, identityFiles } from './identities.js';
+import { writePrometheusTargets } from './prometheus-targets.js';
+
+export const heldFile = (folder: string): string => `${folder}/held`;
+const eraseFile = (folder: string) => `${folder}/erase`;
+
+export async function requestErasure({ disk, clock }: World, folder: string): Promise<void> {
+  await disk.writeFileAtomic(eraseFile(folder), String(clock.nowMs()));
+}
+
+/** Returns the time of the request, or undefined if there is none. */
+export async function erasureRequestedAtMs({ disk }: World, folder: string): Promise<number | undefined> {
+  if (!(await disk.exists(eraseFile(folder)))) return undefined;
+  return Number(new TextDecoder().decode(await disk.readFile(eraseFile(folder))));
+}
+
+/**
+ * Gives each volume the files that its container needs, and empties those of removed instances. Instances
+ * whose volume is not mounted are left out: Compose does not know them yet.
+ */
+export async function handOut(
+  world: World,
+  { pki, identities }: { readonly pki: string; readonly identities: string },
+  shape: Shape,
+): Promise<void> {
+  const { disk } = world;
+  const mounted = await disk.list(identities);
+  const files = identityFiles(shape);
+  const folderOf = (name: string) => `${identities}/${name}`;
+  const fill = async (name: string) => {
+    const folder = folderOf(name);
+    const wanted = files.get(name);
+    if (wanted === undefined) return instanceNamed(name) && dismiss(world, folder, name);
+    const phase = shape.own?.[name]?.phase;
+    if (phase === undefined)
+      await Promise.all([disk.remove(eraseFile(folder)), disk.remove(heldFile(folder))]);
+    if (phase === 'joining' && !(await disk.exists(`${folder}/${name}.crt`)))
+      await prepareFor(world, folder, name);
+    await copyKeys(world, wanted, { from: pki, to: folder });
+  };
+  await Promise.all(mounted.map(fill));
+  const known = instancesOf(shape).filter(({ name }) => mounted.includes(name));
+  await writePeerFiles(world, composeDeployment(shape), folderOf, known);
+  if (mounted.includes('prometheus')) await writePrometheusTargets(world, folderOf('prometheus'), shape);
+}
+
+async function prepareFor(world: World, folder: string, name: string): Promise<void> {
+  // An earlier instance with this name may have left its data.
+  await requestErasure(world, folder);
+  // The store has to know a member before it starts.
+  if (instanceNamed(name)?.description.kind === 'etcd-raft')
+    await world.disk.writeFileAtomic(heldFile(folder), '');
+}
+
+async function dismiss({ disk }: World, folder: string, name: string): Promise<void> {
+  await disk.remove(`${folder}/${peersFileOf(name)}`);
+  for (const file of await disk.list(folder)) await disk.remove(`${folder}/${file}`);
+}

@@ -1,0 +1,55 @@
+import type { Shape } from '@kubelab/topology';
+import { descriptions, type Instance, instancesOf } from '@kubelab/topology';
+import type { Address, World } from '@kubelab/world';
+import { addressText } from '../cluster/addresses.js';
+import { containerAddress } from '../cluster/container-deployment.js';
+
+/** Returns the targets of each job in deploy/monitoring/prometheus.yml. */
+export function prometheusTargets(shape: Shape): Record<string, TargetGroup[]> {
+  return targetsByJob(shape, (instance) => containerAddress(instance, 'wire'));
+}
+
+/** Writes a file `JOB.json` for each job. Prometheus notices when they change. */
+export async function writePrometheusTargets(
+  { disk }: World,
+  directory: string,
+  shape: Shape,
+): Promise<void> {
+  for (const [job, groups] of Object.entries(prometheusTargets(shape)))
+    await disk.writeFileAtomic(`${directory}/${job}.json`, JSON.stringify(groups, undefined, 2));
+}
+
+/** An entry of Prometheus' `static_configs`, or of a file of its `file_sd_configs`. */
+export interface TargetGroup {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly targets: readonly string[];
+}
+
+const mainJob = 'kubelab';
+
+/** The names of all jobs that a cluster can have. */
+export const prometheusJobs: readonly string[] = [
+  ...new Set([mainJob, ...descriptions.flatMap(({ metrics = {} }) => Object.keys(metrics))]),
+];
+
+/** Returns the targets of each job that has some. `addressOf` returns the address of a wire port. */
+export function targetsByJob(
+  shape: Shape,
+  addressOf: (instance: Instance) => Address,
+): Record<string, TargetGroup[]> {
+  const jobs: Record<string, TargetGroup[]> = {};
+  const add = (job: string, group: TargetGroup) => {
+    jobs[job] = [...(jobs[job] ?? []), group];
+  };
+  for (const instance of instancesOf(shape)) {
+    const { name, description } = instance;
+    const targets = [addressText(addressOf(instance))];
+    add(mainJob, { labels: { component: description.kind, instance: name }, targets });
+    const owner: Record<string, string> = description.perNode
+      ? { node: `node-${instance.index}` }
+      : { instance: name };
+    for (const [job, path] of Object.entries(description.metrics ?? {}))
+      add(job, { labels: { ...owner, __metrics_path__: path }, targets });
+  }
+  return jobs;
+}

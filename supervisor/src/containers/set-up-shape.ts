@@ -1,0 +1,62 @@
+import { UsageError } from '@kubelab/terminal';
+import { instancesOf } from '@kubelab/topology';
+import type { World } from '@kubelab/world';
+import { readCluster } from '../cluster/cluster-file.js';
+import { shapeOf } from '../cluster/cluster-options.js';
+import type { SupervisorHost } from '../control/host.js';
+import {
+  changedShapeVariable,
+  differOnlyInPhases,
+  fileShapeVariable,
+  type Instances,
+  instancesIn,
+  shapeIn,
+} from './file-shape.js';
+
+const markOf = (dataDirectory: string) => `${dataDirectory}/reshaped`;
+
+/** Records that cluster.json, and no longer the compose file, defines the cluster's instances. */
+export const markReshaped = ({ disk }: World, dataDirectory: string): Promise<void> =>
+  disk.writeFileAtomic(markOf(dataDirectory), '');
+
+export const isReshaped = ({ disk }: World, dataDirectory: string): Promise<boolean> =>
+  disk.exists(markOf(dataDirectory));
+
+/**
+ * This file has the shape of the compose file that started the cluster last. It is empty for a file of
+ * version 0.8.
+ */
+export const fileShapeRecord = (dataDirectory: string): string => `${dataDirectory}/file-shape.json`;
+
+/**
+ * Returns the instances that set-up prepares. `flags` are the numbers on its command line. Throws UsageError
+ * if the compose file would change the members of an existing store.
+ */
+export async function chooseInstances(
+  { world, env }: Pick<SupervisorHost, 'world' | 'env'>,
+  dataDirectory: string,
+  flags: Instances,
+): Promise<Instances> {
+  const ofFile = instancesIn(shapeIn(env, fileShapeVariable) ?? flags);
+  const stored = await readCluster(world, dataDirectory);
+  if (stored === undefined) {
+    // After `down --volumes`, Compose starts the containers of the last shape.
+    const changed = shapeIn(env, changedShapeVariable);
+    if (changed !== undefined) await markReshaped(world, dataDirectory);
+    return instancesIn(changed ?? ofFile);
+  }
+  if ((await isReshaped(world, dataDirectory)) || differOnlyInPhases(stored, ofFile))
+    return instancesIn(stored);
+  // Members keep the list of all members in their volumes, so a different list would split the store.
+  const [before, now] = [membersOf(stored), membersOf(ofFile)];
+  if (before.join() === now.join()) return ofFile;
+  throw new UsageError(
+    `the volumes of this project belong to a store with ${before.length} members, but this compose file has ${now.length}. Go back to the earlier file, and change the store with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
+  );
+}
+
+function membersOf(instances: Instances): string[] {
+  return instancesOf(shapeOf(instances)).flatMap(({ name, description }) =>
+    description.kind === 'etcd-raft' ? [name] : [],
+  );
+}

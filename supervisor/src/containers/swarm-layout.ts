@@ -1,0 +1,55 @@
+import { type Instance, instancesOf, machineOf, type Shape } from '@kubelab/topology';
+import { shapeOf } from '../cluster/cluster-options.js';
+import { machineName } from '../cluster/container-deployment.js';
+
+const machines = 3;
+
+/** Returns the shape that a cluster in containers has in Swarm. */
+export function inSwarm(shape: Shape): Shape {
+  // No NodePorts: Swarm would publish them on all networks, and Services may have no authentication.
+  return { ...shape, machines, nodePorts: undefined };
+}
+
+/** The cluster of the stack. Each machine has one node. */
+export const swarmShape: Shape = inSwarm(shapeOf({ nodes: machines, containers: true }));
+
+/**
+ * The size of the overlay network. Each task and each machine takes an address. So does the replacement of
+ * a failed machine's task, while it waits for that machine.
+ */
+export const swarmPrefixLength = 26;
+
+/** Returns the network's addresses without its own, the gateway's and the broadcast address. */
+export function swarmAddresses(net: string): string[] {
+  return Array.from({ length: 2 ** (32 - swarmPrefixLength) - 3 }, (_, at) => `${net}.${at + 2}`);
+}
+
+/** A service of the stack, which has one container. */
+export interface SwarmContainer {
+  readonly name: string;
+  /** The label `kubelab` of the machine that runs it. */
+  readonly machine: number;
+  /** The container exits when the first component exits. */
+  readonly components: readonly [Instance, ...Instance[]];
+}
+
+/**
+ * Returns the containers of the stack. The instances of a kind are on different machines. Their places do
+ * not depend on other kinds, because a volume cannot follow its container to another machine.
+ */
+export function swarmContainers(shape: Shape): SwarmContainer[] {
+  const all = instancesOf(shape);
+  const on = (node: number | undefined) => all.filter((instance) => machineOf(instance) === node);
+  const alone = on(undefined).map((instance): SwarmContainer => {
+    const { firstMachine = 1 } = instance.description.container;
+    const machine = ((firstMachine - 1 + instance.index) % machines) + 1;
+    return { name: instance.name, machine, components: [instance] };
+  });
+  const nodes = all
+    .filter(({ description }) => description.kind === 'kubelet')
+    .map((kubelet): SwarmContainer => {
+      const others = on(kubelet.index).filter((instance) => instance !== kubelet);
+      return { name: machineName(kubelet.index), machine: kubelet.index, components: [kubelet, ...others] };
+    });
+  return [...alone, ...nodes];
+}

@@ -1,0 +1,156 @@
+import { callHeld } from '@kubelab/chaos-engine/self-control';
+import { holdPortOffset } from '@kubelab/component';
+import { dialWire, type WireClient, type WireContext } from '@kubelab/wire';
+import type { NetworkErrorCode, TlsMaterial } from '@kubelab/world';
+import { isRecord } from '../cluster/cluster-file.js';
+import type { ComponentSpec } from '../cluster/topology.js';
+import { componentStatus, statusFrom } from '../control/component-status.js';
+import { connectFailure } from '../control/connect-failure.js';
+import type { ComponentStatus } from '../control/contract.js';
+import { dockerAdvice, type Silence } from '../control/docker-advice.js';
+
+/** A component that answers within this time needs no further connections to determine its state. */
+const promptMs = 100;
+/** Docker restarts a container within this time, unless it was told to stop it. */
+const restartMs = 3_000;
+/** The timeout for an expected restart. Docker's backoff grows with each quick exit. */
+const announcedRestartMs = 30_000;
+
+/**
+ * Determines the state of a component in a container from the network alone. It keeps one connection, and
+ * does nothing until that ends or the status is asked for.
+ */
+export class WatchedContainer {
+  readonly spec: ComponentSpec;
+  readonly client: WireClient;
+  readonly #context: WireContext;
+  readonly #tls: TlsMaterial;
+  readonly #allNames: () => readonly string[];
+  #restarts = 0;
+  #startTime: string | undefined;
+  #lostAtMs = Number.NEGATIVE_INFINITY;
+  #announced: { readonly atMs: number; readonly counts: boolean } | undefined;
+
+  constructor(
+    context: WireContext,
+    tls: TlsMaterial,
+    spec: ComponentSpec,
+    allNames: () => readonly string[],
+  ) {
+    this.spec = spec;
+    this.#context = context;
+    this.#tls = tls;
+    this.#allNames = allNames;
+    this.client = dialWire(context, {
+      addresses: [spec.listen],
+      tls,
+      to: spec.name,
+      // Counts restarts even while no client asks for the status.
+      opened: () => void this.reported(),
+      closed: () => {
+        this.#lostAtMs = context.world.clock.monotonicMs();
+      },
+    });
+  }
+
+  /** Call this before terminating the process. As with processes, only a kill counts as a restart. */
+  announceRestart({ counts }: { readonly counts: boolean }): void {
+    this.#announced = { atMs: this.#context.world.clock.monotonicMs(), counts };
+  }
+
+  /** Returns the status that the component reports itself. */
+  async reported(): Promise<ComponentStatus> {
+    const status = await componentStatus(this.spec, this.client);
+    const { startTime } = status;
+    if (startTime !== undefined && startTime !== this.#startTime) {
+      if (this.#startTime !== undefined && this.#announced?.counts !== false) this.#restarts += 1;
+      this.#startTime = startTime;
+      this.#announced = undefined;
+    }
+    return { ...status, restarts: this.#restarts };
+  }
+
+  async status(): Promise<ComponentStatus> {
+    const { world } = this.#context;
+    const reported = this.reported();
+    const prompt = await Promise.race([reported, world.timers.sleep(promptMs)]);
+    if (prompt !== undefined && prompt.state !== 'unresponsive') return prompt;
+    const { listen } = this.spec;
+    const own = connectFailure(world, listen, this.#tls);
+    const hold = await connectFailure(world, { ...listen, port: listen.port + holdPortOffset }, this.#tls);
+    const held = hold === undefined ? await this.#held() : undefined;
+    if (held !== undefined) return held;
+    // The second port of a running component refuses connections, so it shows whether the network is there.
+    const unclear = hold === 'unreachable' ? 'gone' : 'unknown';
+    const silence = hold === 'refused' ? silenceOf(await own) : unclear;
+    const isAway = !this.client.connected && (silence === 'gone' || silence === 'ended');
+    const late = isAway ? undefined : await reported;
+    return late === undefined || late.state === 'unresponsive' ? this.#silent(silence) : late;
+  }
+
+  /** Returns the status of a component that has stopped or paused itself, or whose certificate is expired. */
+  async #held(): Promise<ComponentStatus | undefined> {
+    const { name, listen: address } = this.spec;
+    const answer = await callHeld(this.#context, { name, address, tls: this.#tls }, 'debug.status', {});
+    if (!isRecord(answer)) return undefined;
+    if (answer.held === 'expired')
+      return { ...this.#without('unresponsive'), certificateExpired: String(answer.notAfter) };
+    return this.#without(answer.held === 'asleep' ? 'paused' : 'stopped');
+  }
+
+  #silent(silence: Silence | undefined): ComponentStatus {
+    if (silence === undefined) return this.#without('starting');
+    const needsDocker = dockerAdvice(this.spec.name, silence, this.#allNames());
+    if (silence === 'refusesTls' || silence === 'unknown')
+      return { ...this.#without('unresponsive'), needsDocker };
+    if (silence === 'frozen') return { ...this.#without('paused'), needsDocker };
+    const nowMs = this.#context.world.clock.monotonicMs();
+    if (this.#announced !== undefined && nowMs - this.#announced.atMs < announcedRestartMs)
+      return this.#without('restarting');
+    return { ...this.#without(nowMs - this.#lostAtMs < restartMs ? 'restarting' : 'stopped'), needsDocker };
+  }
+
+  #without(state: ComponentStatus['state']): ComponentStatus {
+    return { ...statusFrom(this.spec, undefined), state, restarts: this.#restarts };
+  }
+}
+
+function silenceOf(failure: NetworkErrorCode | undefined): Silence | undefined {
+  if (failure === undefined) return undefined;
+  if (failure === 'tls') return 'refusesTls';
+  return failure === 'timeout' ? 'frozen' : 'ended';
+}
+
+/** The containers of a cluster whose shape can change. */
+export class WatchedContainers {
+  readonly #context: WireContext;
+  readonly #tls: TlsMaterial;
+  #all: readonly WatchedContainer[] = [];
+
+  constructor(context: WireContext, tls: TlsMaterial, specs: readonly ComponentSpec[]) {
+    this.#context = context;
+    this.#tls = tls;
+    this.#all = specs.map((spec) => this.#watch(spec));
+  }
+
+  get all(): readonly WatchedContainer[] {
+    return this.#all;
+  }
+
+  named(name: string): WatchedContainer | undefined {
+    return this.#all.find(({ spec }) => spec.name === name);
+  }
+
+  /** Watches exactly these components from now on. */
+  async follow(specs: readonly ComponentSpec[]): Promise<void> {
+    const before = this.#all;
+    this.#all = specs.map((spec) => this.named(spec.name) ?? this.#watch(spec));
+    await Promise.all(
+      before.filter((known) => !this.#all.includes(known)).map(({ client }) => client.close()),
+    );
+  }
+
+  #watch(spec: ComponentSpec): WatchedContainer {
+    return new WatchedContainer(this.#context, this.#tls, spec, () => this.#all.map(({ spec }) => spec.name));
+  }
+}

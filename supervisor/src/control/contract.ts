@@ -1,0 +1,100 @@
+import type { OwnSettings } from '@kubelab/topology';
+import type { ClusterOptions } from '../cluster/cluster-options.js';
+import type { ComponentKind, ComponentSpec } from '../cluster/topology.js';
+import type { Change, ChangeProgress } from './reshape-contract.js';
+
+/** The status of a component in `kubelab status`. */
+export interface ComponentStatus {
+  readonly name: string;
+  readonly kind: ComponentKind;
+  /** Null while it does not run. */
+  readonly pid: number | null;
+  readonly address: string;
+  /** `unresponsive`: the process runs, but its debug service does not answer in time. */
+  readonly state: ProcessState | 'starting' | 'unresponsive';
+  /**
+   * The role that the component reports: leader, follower, active, standby, ... Empty if it does not answer.
+   */
+  readonly role: string;
+  readonly ready: boolean;
+  readonly restarts: number;
+  readonly memoryBytes: number | null;
+  /** The component's error message from its last exit. */
+  readonly lastError: string | null;
+  /** When its certificate expired (RFC 3339). Null if it is valid. */
+  readonly certificateExpired: string | null;
+  /** When the process started (RFC 3339), if it answers. In containers, pids repeat. */
+  readonly startTime?: string;
+  /** Set if only Docker can bring the component back: the problem, and the command for it. */
+  readonly needsDocker?: string;
+  /** Set while it is added, removed or replaced. See ChangeProgress. */
+  readonly change?: {
+    readonly phase: NonNullable<OwnSettings['phase']>;
+    readonly step: string;
+    readonly waitsFor?: string | undefined;
+  };
+  /** The path of the program that runs in the place of kubelab's. */
+  readonly program?: string;
+}
+
+export interface ClusterStatus {
+  /** Whether all components are ready, and none is still joining. */
+  readonly ready: boolean;
+  /** The URL for kubectl. */
+  readonly api: string;
+  readonly components: readonly ComponentStatus[];
+  /** The namespace to which the pids belong, if the cluster runs in one of its own (rootless/contract.ts). */
+  readonly pidNamespace?: string;
+}
+
+/** `renew` and `expire` give the component a valid or an expired certificate, and restart it if it runs. */
+export type ControlAction = 'kill' | 'pause' | 'resume' | 'restart' | 'stop' | 'start' | 'renew' | 'expire';
+
+export interface Reshaping {
+  /** Checks and stores a change. Returns the instances that it concerns. Rejects with WireError. */
+  accept(change: Change): Promise<readonly string[]>;
+  progress(name: string): ChangeProgress;
+  /** Stores another shape without any steps. Steps of a phase that it no longer has are given up. */
+  rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void>;
+  /** Lets an instance start that a step keeps down. */
+  admit(name: string): Promise<void>;
+  /** Adds the unfinished changes to a status. */
+  describe(status: ClusterStatus): ClusterStatus;
+}
+
+/** The components of a cluster, as processes or in containers. The supervisor's wire service acts on them. */
+export interface Supervised {
+  /** The present components. */
+  readonly specs: readonly ComponentSpec[];
+  /** Without it, the cluster's shape cannot change. */
+  readonly reshaper?: Reshaping;
+  status(): Promise<ClusterStatus>;
+  /** See supervisorMethods. */
+  progress(ready: number): Promise<ClusterStatus>;
+  /** Acts on the named instances, and returns their states before. Rejects with WireError. */
+  control(names: readonly string[], action: ControlAction, wholeNode: boolean): Promise<ProcessState[]>;
+  /** Begins to end the cluster. Throws WireError if it cannot. */
+  shutdown(): void;
+}
+
+/** The methods of the supervisor's wire service. Only operators can call them. */
+export const supervisorMethods = {
+  /** {} -> ClusterStatus */
+  status: 'supervisor.status',
+  /**
+   * { ready } -> ClusterStatus, built from the components' readiness notices, without memory figures. Returns
+   * when the number of ready components differs from `ready`, when one exits, or after a second. Once all
+   * have sent a notice, it queries them as `status` does.
+   */
+  progress: 'supervisor.progress',
+  /** { name, action, wholeNode } -> { names, states }: the affected components, and their states before. */
+  control: 'supervisor.control',
+  /** Change -> { names }, when the change is stored (reshape/contract.ts). */
+  reshape: 'supervisor.reshape',
+  /** { name } -> ChangeProgress */
+  changeProgress: 'supervisor.changeProgress',
+  /** {} -> {} after every component and pod process has ended. The supervisor then ends too. */
+  shutdown: 'supervisor.shutdown',
+} as const;
+
+export type ProcessState = 'running' | 'paused' | 'restarting' | 'stopped';

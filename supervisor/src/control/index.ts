@@ -1,0 +1,27 @@
+export {
+  type Controlled,
+  type ControlRequest,
+  connectSupervisor,
+  NoSupervisor,
+  type SupervisorClient,
+} from './client.js';
+export { ask, componentStatus } from './component-status.js';
+export { connectFailure } from './connect-failure.js';
+export {
+  type ClusterStatus,
+  type ComponentStatus,
+  type ControlAction,
+  type ProcessState,
+  supervisorMethods,
+} from './contract.js';
+export {
+  containersAreDown,
+  dockerAdvice,
+  onlyDockerEnds,
+  onlyDockerWipes,
+  supervisorIsDown,
+  unfinishedChange,
+} from './docker-advice.js';
+export type { SupervisorHost } from './host.js';
+export type { Change } from './reshape-contract.js';
+export { instancesOf } from './targets.js';

@@ -1,0 +1,44 @@
+/**
+ * Adding and removing components of a running cluster.
+ *
+ * cluster.json has the wanted shape, and the `phase` of each instance that joins or leaves. The supervisor
+ * stores a change there before it does anything else. Then it works through the instance's steps, each of
+ * which can be repeated, and stores the shape without the phase. So after a crash it starts the steps again.
+ * A command only asks for a change and reports the steps; the change goes on without it.
+ */
+import type { OwnSettings } from '@kubelab/topology';
+import type { ClusterOptions } from '../cluster/cluster-options.js';
+
+export type Change =
+  | { readonly action: 'add'; readonly kind: string; readonly own: OwnSettings }
+  /** With `force`, a node is removed although it cannot be drained. */
+  | { readonly action: 'remove'; readonly name: string; readonly force: boolean }
+  /** A member leaves the store, and joins it again under the same name with an empty disk. */
+  | { readonly action: 'replace'; readonly name: string };
+
+/** The state of a change that has been accepted. */
+export interface ChangeProgress {
+  readonly name: string;
+  /** The steps that have begun, as sentences. */
+  readonly steps: readonly string[];
+  /** The reason why the last step has not finished. It is retried. */
+  readonly waitsFor?: string;
+  readonly done: boolean;
+}
+
+/** The part of a change that differs between processes and containers. Each function is idempotent. */
+export interface Machinery {
+  /**
+   * Stores the cluster's options, and gives each instance its certificate and its file of peers. The
+   * supervisor then knows exactly these instances. New ones need not run before `start`.
+   */
+  apply(cluster: ClusterOptions): Promise<void>;
+  /** Reports whether the instance runs and is ready. */
+  isReady(name: string): Promise<boolean>;
+  /** Ends an instance, also one that is down already, and keeps it down. A kubelet's pods end too. */
+  stop(name: string): Promise<void>;
+  /** Deletes the data of a stopped instance, so that another one with its name starts empty. */
+  erase(name: string): Promise<void>;
+  /** Starts a new instance, if that needs no Docker, or undoes `stop`. */
+  start(name: string): Promise<void>;
+}

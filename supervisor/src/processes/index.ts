@@ -1,0 +1,11 @@
+export { ManagedProcess } from './managed-process.js';
+export {
+  allocatorSettings,
+  environmentOf,
+  memoryFlags,
+  ownAllocatorSettings,
+  supervisorFlags,
+} from './process-settings.js';
+export { note } from './progress.js';
+export { recordExit, recordRestart, restartDelayMs, steadyMs } from './restarts.js';
+export { type RunningCluster, startSupervisor } from './supervisor.js';

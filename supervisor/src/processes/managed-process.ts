@@ -1,0 +1,219 @@
+import type { Logger, Tracer } from '@kubelab/telemetry';
+import type { ChildProcess, ExitStatus, Timer, World } from '@kubelab/world';
+import type { ComponentSpec } from '../cluster/topology.js';
+import type { ProcessState } from '../control/contract.js';
+import { environmentOf, memoryFlags } from './process-settings.js';
+import { recordExit, recordRestart, restartDelayMs, steadyMs } from './restarts.js';
+
+/** Limit of the error output that is kept to explain why the process ended. */
+const errorBytesMax = 2_000;
+/** Limit of the file with the error output of a running process. A larger file is emptied. */
+const errorFileBytesMax = 1 << 20;
+const errorFileCheckMs = 30_000;
+
+export interface ProcessHost {
+  readonly world: World;
+  readonly log: Logger;
+  /** Records ends and restarts for the stories of incidents. */
+  readonly tracer?: Tracer;
+  /** The path of the Node.js executable. */
+  readonly node: string;
+  /** The project's root, which is the working directory of every component. */
+  readonly root: string;
+  readonly env: Readonly<Record<string, string>>;
+  readonly logDirectory: string;
+  /** Called when a component is ready for the first time since its start, and when it has ended. */
+  readonly changed?: () => void;
+}
+
+/** Runs the process of one component and restarts it when it ends, unless it is stopped. */
+export class ManagedProcess {
+  /** Its arguments change with the cluster's shape, for the next start. */
+  spec: ComponentSpec;
+  restarts = 0;
+  /**
+   * The number of exits since the process last ran for a longer time. `up` uses it to detect
+   * a component that cannot start.
+   */
+  exitsInARow = 0;
+  lastError: string | undefined;
+  /** The role that the process reported when it was ready. Undefined until then. */
+  readyRole: string | undefined;
+  readonly #host: ProcessHost;
+  #child: ChildProcess | undefined;
+  #startedAtMs = 0;
+  #paused = false;
+  #stayDown = true;
+  #restartTimer: Timer | undefined;
+  #errorFileCheck: Timer | undefined;
+  #starting: Promise<void> | undefined;
+
+  constructor(host: ProcessHost, spec: ComponentSpec) {
+    this.#host = host;
+    this.spec = spec;
+  }
+
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  get state(): ProcessState {
+    if (this.#child !== undefined) return this.#paused ? 'paused' : 'running';
+    return this.#stayDown ? 'stopped' : 'restarting';
+  }
+
+  /** Starts the process if it does not run. From now on it is restarted whenever it ends. */
+  async start(): Promise<void> {
+    this.#stayDown = false;
+    this.#restartTimer?.cancel();
+    this.#restartTimer = undefined;
+    if (this.#child !== undefined) return;
+    this.#starting ??= this.#spawn().finally(() => {
+      this.#starting = undefined;
+    });
+    await this.#starting;
+  }
+
+  /** Sends SIGKILL, like `kill -9`. With `stayDown`, it is not restarted until start() is called. */
+  kill(options: { stayDown: boolean }): void {
+    if (options.stayDown) this.#hold();
+    this.#signal('SIGKILL');
+  }
+
+  pause(): void {
+    this.#paused = this.#signal('SIGSTOP');
+  }
+
+  resume(): void {
+    this.#signal('SIGCONT');
+    this.#paused = false;
+  }
+
+  /**
+   * Asks the process to end, kills it after graceMs, and does not restart it.
+   * Resolves when the process has ended.
+   */
+  async stop(graceMs: number): Promise<void> {
+    this.#hold();
+    await this.#starting;
+    const child = this.#child;
+    if (child === undefined) return;
+    if (this.#paused) this.resume();
+    child.kill('SIGTERM');
+    const force = this.#host.world.timers.setTimeout(() => child.kill('SIGKILL'), graceMs);
+    await child.exited;
+    force.cancel();
+  }
+
+  #hold(): void {
+    this.#stayDown = true;
+    this.#restartTimer?.cancel();
+    this.#restartTimer = undefined;
+  }
+
+  #signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): boolean {
+    this.#child?.kill(signal);
+    return this.#child !== undefined;
+  }
+
+  get #errorPath(): string {
+    return `${this.#host.logDirectory}/${this.spec.name}.err`;
+  }
+
+  async #spawn(): Promise<void> {
+    const { world, node, root, env } = this.#host;
+    await world.disk.remove(this.#errorPath);
+    this.readyRole = undefined;
+    const child = await world.processes.spawn({
+      command: node,
+      args: [
+        // Saves 25 ms: otherwise Node.js loads all its built-in certificate authorities before the first
+        // connection, although a component only uses the cluster's own.
+        '--use-openssl-ca',
+        ...(env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter((flag) => flag !== ''),
+        // Tests plant a bug in the store (docs/verdict.md).
+        ...(env.KUBELAB_PLANTED === undefined
+          ? []
+          : ['--import', `${root}/sim/dist/src/planted/member-main.js`]),
+        ...memoryFlags(this.spec.kind),
+        this.spec.entry,
+        ...this.spec.args,
+        '--notification-fd',
+        '3',
+      ],
+      env: environmentOf(this.spec.kind, env),
+      workingDirectory: root,
+      outputPath: this.#errorPath,
+      detached: true,
+      // With --exit-with-parent, the component notices immediately when this process ends.
+      lifeline: true,
+      notice: (role) => {
+        this.readyRole = role.trim();
+        this.#host.changed?.();
+        return true;
+      },
+    });
+    this.#child = child;
+    this.#paused = false;
+    this.#startedAtMs = world.clock.monotonicMs();
+    this.#errorFileCheck = world.timers.setInterval(() => void this.#boundErrorFile(), errorFileCheckMs);
+    this.#host.log.info({ name: this.spec.name, pid: child.pid }, 'component started');
+    void child.exited.then((exit) => this.#exited(exit));
+  }
+
+  async #exited(exit: ExitStatus): Promise<void> {
+    const { world, log, tracer } = this.#host;
+    const { name } = this.spec;
+    const how = exit.signal === null ? `with exit code ${exit.exitCode}` : `by ${exit.signal}`;
+    recordExit(tracer, name, how);
+    this.#child = undefined;
+    this.readyRole = undefined;
+    this.#paused = false;
+    this.#errorFileCheck?.cancel();
+    const error = await this.#readError();
+    if (error !== undefined) this.lastError = error;
+    this.#host.changed?.();
+    log.info({ name, exitCode: exit.exitCode, signal: exit.signal, output: error }, 'component ended');
+    if (this.#stayDown) return;
+    const steady = world.clock.monotonicMs() - this.#startedAtMs >= steadyMs;
+    this.exitsInARow = steady ? 1 : this.exitsInARow + 1;
+    const delayMs = restartDelayMs(this.exitsInARow);
+    this.#restartTimer = world.timers.setTimeout(() => {
+      this.restarts += 1;
+      // `kubelab restart` has started it already.
+      if (this.#child === undefined && this.#starting === undefined) recordRestart(tracer, name, delayMs);
+      this.start().catch((failure: unknown) => log.error({ name, error: failure }, 'cannot be started'));
+    }, delayMs);
+  }
+
+  /**
+   * Empties the file if it is too large. The process appends to it, so its next
+   * output starts at the beginning.
+   */
+  async #boundErrorFile(): Promise<void> {
+    try {
+      const file = await this.#host.world.disk.open(this.#errorPath);
+      try {
+        if ((await file.size()) > errorFileBytesMax) await file.truncate(0);
+      } finally {
+        await file.close();
+      }
+    } catch (error) {
+      this.#host.log.warn(
+        { name: this.spec.name, error },
+        'the size of the output file could not be limited',
+      );
+    }
+  }
+
+  /** Returns the last lines of stdout or stderr. A healthy component prints nothing there. */
+  async #readError(): Promise<string | undefined> {
+    try {
+      const bytes = await this.#host.world.disk.readFile(this.#errorPath);
+      const text = new TextDecoder().decode(bytes.subarray(-errorBytesMax)).trim();
+      return text === '' ? undefined : text;
+    } catch {
+      return undefined; // There is no output file, because the process wrote nothing before it ended.
+    }
+  }
+}

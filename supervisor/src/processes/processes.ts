@@ -1,0 +1,107 @@
+import { stopAllPods } from '@kubelab/kubelet';
+import { writeCluster } from '../cluster/cluster-file.js';
+import type { ClusterOptions } from '../cluster/cluster-options.js';
+import { prepareComponents } from '../cluster/cluster-pki.js';
+import { type ComponentSpec, components } from '../cluster/topology.js';
+import type { Machinery } from '../control/reshape-contract.js';
+import { ManagedProcess, type ProcessHost } from './managed-process.js';
+import type { Prober } from './prober.js';
+
+/** The time that a component has to end before it gets SIGKILL. */
+export const stopGraceMs = 4_000;
+
+/** The processes of a cluster's components, which follow its shape. */
+export class Processes implements Machinery {
+  readonly #host: ProcessHost;
+  readonly #prober: Prober;
+  readonly #reshaped: (cluster: ClusterOptions) => void;
+  #cluster: ClusterOptions;
+  #byName = new Map<string, ManagedProcess>();
+
+  constructor(
+    host: ProcessHost,
+    parts: { cluster: ClusterOptions; prober: Prober; reshaped: (cluster: ClusterOptions) => void },
+  ) {
+    this.#host = host;
+    this.#prober = parts.prober;
+    this.#reshaped = parts.reshaped;
+    this.#cluster = parts.cluster;
+    this.#follow(components(parts.cluster));
+  }
+
+  get cluster(): ClusterOptions {
+    return this.#cluster;
+  }
+
+  /** In the order of the status table. */
+  get all(): ManagedProcess[] {
+    return [...this.#byName.values()];
+  }
+
+  named(name: string): ManagedProcess | undefined {
+    return this.#byName.get(name);
+  }
+
+  /** Starts all processes, except new members: the store must know them first. */
+  async startAll(): Promise<void> {
+    const { own, dataDirectory } = this.#cluster;
+    const start = async (managed: ManagedProcess) => {
+      const { name, kind } = managed.spec;
+      const isJoining = kind === 'etcd-raft' && own?.[name]?.phase === 'joining';
+      if (!isJoining || (await this.#host.world.disk.exists(`${dataDirectory}/${name}/member.json`)))
+        await managed.start();
+    };
+    await Promise.all(this.all.map(start));
+  }
+
+  /** New processes wait for start(). */
+  async apply(cluster: ClusterOptions): Promise<void> {
+    // After a crash between these two writes, `up` writes the files of peers anew from cluster.json.
+    await prepareComponents(this.#host.world, cluster);
+    await writeCluster(this.#host.world, cluster);
+    this.#cluster = cluster;
+    const before = this.all;
+    this.#follow(components(cluster));
+    for (const managed of before.filter(({ spec }) => !this.#byName.has(spec.name))) {
+      await managed.stop(stopGraceMs);
+      this.#prober.forget(managed.spec.name);
+    }
+    this.#reshaped(cluster);
+  }
+
+  async isReady(name: string): Promise<boolean> {
+    const managed = this.named(name);
+    return managed?.readyRole !== undefined && (await this.#prober.componentStatus(managed)).ready;
+  }
+
+  async start(name: string): Promise<void> {
+    await this.named(name)?.start();
+  }
+
+  async stop(name: string): Promise<void> {
+    const managed = this.named(name);
+    await managed?.stop(stopGraceMs);
+    if (managed !== undefined) await this.endPodsOf(managed);
+  }
+
+  erase(name: string): Promise<void> {
+    return this.#host.world.disk.remove(`${this.#cluster.dataDirectory}/${name}`);
+  }
+
+  /** A kubelet leaves its pods running when it stops, as in Kubernetes. Other components have none. */
+  async endPodsOf({ spec }: ManagedProcess): Promise<void> {
+    if (spec.kind !== 'kubelet') return;
+    const dataDirectory = `${this.#cluster.dataDirectory}/${spec.name}`;
+    const left = await stopAllPods(this.#host.world, { dataDirectory });
+    if (left !== undefined) this.#host.log.warn({ dataDirectory }, left);
+  }
+
+  #follow(specs: readonly ComponentSpec[]): void {
+    const entries = specs.map((spec) => {
+      const managed = this.#byName.get(spec.name) ?? new ManagedProcess(this.#host, spec);
+      managed.spec = spec;
+      return [spec.name, managed] as const;
+    });
+    this.#byName = new Map(entries);
+  }
+}

@@ -1,0 +1,52 @@
+import type { Timers } from '@kubelab/world';
+import type { ClusterStatus, ComponentStatus } from '../control/contract.js';
+
+/** An answer comes after this time at the latest, so that callers notice a supervisor that has ended. */
+const answerMs = 1_000;
+
+/**
+ * Answers `supervisor.progress`. Components announce their readiness, so they are not polled while they
+ * start. When all have reported, each is asked: one may have stopped being ready since, such as a store
+ * without a leader.
+ */
+export interface Progress {
+  /** Call it when a component has become ready or has ended. */
+  changed(): void;
+  next(ready: number): Promise<ClusterStatus>;
+}
+
+export function createProgress(
+  timers: Timers,
+  reported: () => readonly ComponentStatus[],
+  status: () => Promise<ClusterStatus>,
+  api: string,
+): Progress {
+  const waiting = new Set<() => void>();
+  const readyOnes = () => reported().filter(({ ready }) => ready).length;
+  const change = () =>
+    new Promise<void>((resolve) => {
+      const wake = () => {
+        timer.cancel();
+        waiting.delete(wake);
+        resolve();
+      };
+      const timer = timers.setTimeout(wake, answerMs);
+      waiting.add(wake);
+    });
+  return {
+    changed: () => {
+      for (const wake of [...waiting]) wake();
+    },
+    next: async (ready) => {
+      if (readyOnes() === ready) await change();
+      const components = reported();
+      return components.every((component) => component.ready) ? status() : { ready: false, api, components };
+    },
+  };
+}
+
+/**
+ * Begins a line that says what this machine lacks. `up --detach` repeats these
+ * lines of its background process.
+ */
+export const note = 'note: ';

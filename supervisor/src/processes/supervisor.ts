@@ -1,0 +1,197 @@
+import { stopStageOf } from '@kubelab/topology';
+import { serveWire, type WireContext } from '@kubelab/wire';
+import type { Address, TlsMaterial, World } from '@kubelab/world';
+import { ports } from '../cluster/addresses.js';
+import type { ClusterOptions } from '../cluster/cluster-options.js';
+import { replaceCertificate } from '../cluster/cluster-pki.js';
+import { apiUrl } from '../cluster/topology.js';
+import type { ClusterStatus, ControlAction } from '../control/contract.js';
+import { startReshaper } from '../reshape/reshaper.js';
+import { supervisorService } from '../service/service.js';
+import type { ManagedProcess, ProcessHost } from './managed-process.js';
+import { createProber, type Prober, reportedStatus } from './prober.js';
+import { Processes, stopGraceMs } from './processes.js';
+import { createProgress } from './progress.js';
+
+/** The next components are stopped after this time, even if earlier ones have not ended. */
+const stageMsMax = 1_000;
+
+export interface SupervisorOptions {
+  readonly cluster: ClusterOptions;
+  readonly host: ProcessHost;
+  readonly context: WireContext;
+  readonly tls: TlsMaterial;
+  /** See ClusterStatus. */
+  readonly pidNamespace?: string;
+  /** Called when components have been added or removed. */
+  readonly reshaped?: (cluster: ClusterOptions) => void;
+}
+
+/** A cluster that this process runs, or that runs for it in other namespaces (rootless/contract.ts). */
+export interface RunningCluster {
+  /** See supervisorMethods. Resolves with undefined while the supervisor cannot answer yet. */
+  progress(ready: number): Promise<ClusterStatus | undefined>;
+  /** Stops all components and kills all pod processes. Idempotent. */
+  shutdown(): Promise<void>;
+  /** Resolves when shutdown() has finished, whoever called it. Rejects if the cluster ended without it. */
+  readonly done: Promise<void>;
+}
+
+export interface Supervisor extends RunningCluster {
+  readonly address: Address;
+}
+
+/**
+ * Starts all components at the same time and restarts them when they end. Each component
+ * waits for those that it needs.
+ */
+export async function startSupervisor(options: SupervisorOptions): Promise<Supervisor> {
+  const { cluster, context, tls, reshaped = () => undefined } = options;
+  const reported = () => processes.all.map(reportedStatus);
+  const progress = createProgress(context.world.timers, reported, () => status(), apiUrl(cluster));
+  const host = { ...options.host, tracer: context.telemetry.tracer, changed: progress.changed };
+  const prober = createProber(context, { tls, cluster });
+  const processes: Processes = new Processes(host, { cluster, prober, reshaped });
+  let stopped: Promise<void> | undefined;
+  let announceDone: () => void = () => {};
+  const done = new Promise<void>((resolve) => {
+    announceDone = resolve;
+  });
+
+  const status = async () => {
+    const now = await clusterStatus(processes, prober);
+    const { pidNamespace } = options;
+    return pidNamespace === undefined ? now : { ...now, pidNamespace };
+  };
+  const shutdown = () => {
+    stopped ??= stopEverything().finally(announceDone);
+    return stopped;
+  };
+  const stopEverything = async () => {
+    await reshaper.stop();
+    await stopInOrder(context.world, processes.all);
+    await Promise.all(processes.all.map((managed) => processes.endPodsOf(managed)));
+    prober.close();
+    await server.close(0);
+  };
+  const reshaper = startReshaper({ context, tls, cluster, machinery: processes });
+  const service = supervisorService(context, {
+    get specs() {
+      return processes.all.map(({ spec }) => spec);
+    },
+    reshaper,
+    status,
+    progress: progress.next,
+    control: async (names, action, wholeNode) => {
+      const targets = names.flatMap((name) => processes.named(name) ?? []);
+      const states = targets.map((managed) => managed.state);
+      await control({ processes, host }, targets, action, wholeNode);
+      return states;
+    },
+    // The answer is sent first, because closing the server would cut it off.
+    shutdown: () => void host.world.timers.setTimeout(() => void shutdown(), 50),
+  });
+  const server = await serveWire(context, {
+    address: ports(cluster.port).supervisor,
+    tls,
+    services: [service],
+  });
+  await processes.startAll();
+  const next = async (ready: number) => reshaper.describe(await progress.next(ready));
+  return { address: server.address, progress: next, shutdown, done };
+}
+
+/**
+ * Stops the clients of the API, then the apiservers, then the store. Otherwise leaders would wait in vain for
+ * an apiserver that releases their leases.
+ */
+async function stopInOrder({ timers }: World, all: readonly ManagedProcess[]): Promise<void> {
+  const stageOf = ({ spec }: ManagedProcess) => stopStageOf(spec.kind);
+  const stops: Promise<void>[] = [];
+  for (let stage = 0; stage <= Math.max(...all.map(stageOf)); stage += 1) {
+    const stopping = all
+      .filter((component) => stageOf(component) === stage)
+      .map((component) => component.stop(stopGraceMs));
+    stops.push(...stopping);
+    await new Promise<void>((next) => {
+      const late = timers.setTimeout(next, stageMsMax);
+      void Promise.allSettled(stopping).then(() => {
+        late.cancel();
+        next();
+      });
+    });
+  }
+  await Promise.all(stops);
+}
+
+interface ControlParts {
+  readonly processes: Processes;
+  readonly host: ProcessHost;
+}
+
+async function control(
+  parts: ControlParts,
+  targets: readonly ManagedProcess[],
+  action: ControlAction,
+  wholeNode: boolean,
+): Promise<void> {
+  for (const managed of targets) {
+    switch (action) {
+      case 'kill':
+        managed.kill({ stayDown: wholeNode });
+        break;
+      case 'pause':
+        managed.pause();
+        break;
+      case 'resume':
+        managed.resume();
+        break;
+      case 'restart':
+        await managed.stop(stopGraceMs);
+        await managed.start();
+        break;
+      case 'stop':
+        await managed.stop(stopGraceMs);
+        break;
+      case 'start':
+        await managed.start();
+        break;
+      case 'renew':
+      case 'expire':
+        await withNewCertificate(parts, managed, action === 'expire');
+        break;
+      default:
+        action satisfies never;
+    }
+  }
+  // Stopping a whole node also kills its pods. Stopping only the kubelet does not.
+  if (!wholeNode || (action !== 'kill' && action !== 'stop')) return;
+  for (const managed of targets) await parts.processes.endPodsOf(managed);
+}
+
+/**
+ * Replaces the certificate while the component does not run, because it reads the
+ * certificate and its key at its start.
+ */
+async function withNewCertificate(
+  { host, processes }: ControlParts,
+  managed: ManagedProcess,
+  expired: boolean,
+): Promise<void> {
+  const wasStopped = managed.state === 'stopped';
+  await managed.stop(stopGraceMs);
+  try {
+    await replaceCertificate(host.world, processes.cluster, { name: managed.spec.name, expired });
+  } finally {
+    if (!wasStopped) await managed.start();
+  }
+}
+
+async function clusterStatus(processes: Processes, prober: Prober): Promise<ClusterStatus> {
+  const all = await Promise.all(processes.all.map((managed) => prober.componentStatus(managed)));
+  return {
+    ready: all.every((component) => component.ready),
+    api: apiUrl(processes.cluster),
+    components: all,
+  };
+}

@@ -1,0 +1,52 @@
+import type { ComponentKind } from '@kubelab/topology';
+import { membersMax, nodesMax } from '../cluster/cluster-options.js';
+
+/** A kind whose instances are added and removed one by one. */
+export interface Scaling {
+  readonly kind: ComponentKind;
+  /** Its name in `kubelab add` and in messages. */
+  readonly word: string;
+  /** Its field in the file of `up --config`. */
+  readonly field: string;
+  readonly min: number;
+  /** Each kind has ten ports and ten addresses (packages/topology). */
+  readonly max: number;
+  /** The settings that an instance can have. */
+  readonly takes?: 'node' | 'program';
+}
+
+export const scalableKinds: readonly Scaling[] = [
+  { kind: 'kubelet', word: 'node', field: 'nodes', min: 1, max: nodesMax, takes: 'node' },
+  { kind: 'etcd-raft', word: 'member', field: 'members', min: 1, max: membersMax },
+  { kind: 'apiserver', word: 'apiserver', field: 'apiservers', min: 1, max: 10 },
+  { kind: 'scheduler', word: 'scheduler', field: 'schedulers', min: 0, max: 10, takes: 'program' },
+  {
+    kind: 'controller-manager',
+    word: 'controller-manager',
+    field: 'controllerManagers',
+    min: 0,
+    max: 10,
+    takes: 'program',
+  },
+];
+
+/** The kinds of `up --without`. */
+export const optionalKinds: readonly ComponentKind[] = [
+  'scheduler',
+  'controller-manager',
+  'cloud-controller-manager',
+  'kube-proxy',
+  'dns',
+  'chaos',
+  'history',
+  'dashboard',
+];
+
+/** The words that `kubelab add` accepts, besides the names of these kinds. */
+export const addableWords: readonly string[] = [
+  ...new Set([...scalableKinds.map(({ word }) => word), ...optionalKinds]),
+];
+
+export function scalingOf(kindOrWord: string): Scaling | undefined {
+  return scalableKinds.find(({ kind, word }) => kindOrWord === kind || kindOrWord === word);
+}

@@ -1,0 +1,94 @@
+import { WireError } from '@kubelab/wire';
+import { components } from '../cluster/topology.js';
+import { connectMembers, type MemberAddress, type StoreMember, type StoreMembers } from './members.js';
+import type { Step, StepParts } from './step.js';
+
+/** Returns the reason why a member must not leave now, or undefined if the others keep a quorum. */
+export function quorumProblem(members: readonly StoreMember[], name: string): string | undefined {
+  if (members.find((member) => member.name === name)?.isLearner !== false) return undefined;
+  const others = members.filter((member) => !member.isLearner && member.name !== name);
+  const down = others.filter(({ isHealthy }) => !isHealthy).map((member) => member.name);
+  const quorum = Math.floor(others.length / 2) + 1;
+  if (others.length - down.length >= quorum) return undefined;
+  if (others.length === 0) return `${name} is the only voter of the store`;
+  return (
+    `without ${name} the store would lose its quorum: it would need ${quorum} of ${others.length} members, ` +
+    `and ${down.join(' and ')} ${down.length === 1 ? 'is' : 'are'} down. Start or remove ${down[0]} first`
+  );
+}
+
+interface Store {
+  readonly client: StoreMembers;
+  readonly members: readonly StoreMember[];
+  /** The instance in the store's list, if it is there. */
+  readonly self: StoreMember | undefined;
+  readonly address: MemberAddress | undefined;
+}
+
+async function withStore<T>(parts: StepParts, use: (store: Store) => Promise<T>): Promise<T> {
+  const specs = components(parts.cluster()).filter(({ kind }) => kind === 'etcd-raft');
+  const client = connectMembers(parts.context, parts.tls, specs);
+  const isSelf = ({ name }: { readonly name: string }) => name === parts.name;
+  try {
+    const members = await client.list();
+    return await use({ client, members, self: members.find(isSelf), address: specs.find(isSelf) });
+  } finally {
+    await client.close();
+  }
+}
+
+/** Returns the reason why a member cannot join or leave now, or undefined. */
+export async function refuseMemberChange(parts: StepParts): Promise<string | undefined> {
+  try {
+    return await withStore(parts, async ({ members }) => quorumProblem(members, parts.name));
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    return (
+      `the members can only change while the store has a quorum (${error.message}). Start the members that ` +
+      "are down. If their data is lost, 'kubelab restore FILE' brings back a backup"
+    );
+  }
+}
+
+export function addLearner(parts: StepParts): Step {
+  return {
+    text: `add ${parts.name} to the store as a learner, which has no vote`,
+    run: () =>
+      withStore(parts, async ({ client, self, address }) => {
+        if (self === undefined && address !== undefined) await client.addLearner(address);
+        return undefined;
+      }),
+  };
+}
+
+export function promote(parts: StepParts): Step {
+  return {
+    text: `promote ${parts.name} to a voter, once it has caught up`,
+    run: () =>
+      withStore(parts, async ({ client, self }) => {
+        if (self === undefined) return `${parts.name} is no longer in the store; replace or remove it`;
+        if (self.isLearner && !self.isHealthy) return `${parts.name} does not follow the leader`;
+        if (self.isLearner) await client.promote(self.id);
+        return undefined;
+      }),
+  };
+}
+
+/** A leader first transfers its leadership, so that the store need not wait for an election timeout. */
+export function leaveStore(parts: StepParts): Step {
+  return {
+    text: `remove ${parts.name} from the members of the store`,
+    run: () =>
+      withStore(parts, async ({ client, members, self }) => {
+        const problem = quorumProblem(members, parts.name);
+        if (self === undefined || problem !== undefined) return problem;
+        const heir = members.find((member) => member !== self && member.isHealthy && !member.isLearner);
+        if (self.isLeader && heir !== undefined) {
+          await client.moveLeader(heir.id);
+          return `${heir.name} takes over as leader`;
+        }
+        await client.remove(self.id);
+        return undefined;
+      }),
+  };
+}

@@ -1,0 +1,86 @@
+import type { Member } from '@kubelab/etcd-raft';
+import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
+import type { Address, TlsMaterial } from '@kubelab/world';
+import { addressText } from '../cluster/addresses.js';
+import { isRecord } from '../cluster/cluster-file.js';
+
+const answerMs = 2_000;
+const changeMs = 5_000;
+
+export interface MemberAddress {
+  readonly name: string;
+  /** Its wire port, at the address that the other members use. */
+  readonly listen: Address;
+}
+
+export interface StoreMember extends Pick<Member, 'id' | 'isLearner'> {
+  /** Its name in the cluster, or else its URL. */
+  readonly name: string;
+  /** It answers and knows a leader. */
+  readonly isHealthy: boolean;
+  readonly isLeader: boolean;
+}
+
+/** Changes the members of the store. Each call rejects with WireError, also if the store has no leader. */
+export interface StoreMembers {
+  list(): Promise<StoreMember[]>;
+  addLearner(member: MemberAddress): Promise<void>;
+  /** Rejects while the learner has not caught up. */
+  promote(id: string): Promise<void>;
+  remove(id: string): Promise<void>;
+  moveLeader(to: string): Promise<void>;
+  close(): Promise<void>;
+}
+
+const urlOf = ({ listen }: MemberAddress) => `https://${addressText(listen)}`;
+
+export function connectMembers(
+  context: WireContext,
+  tls: TlsMaterial,
+  known: readonly MemberAddress[],
+): StoreMembers {
+  const links = known.map((member) => {
+    const client = dialWire(context, { addresses: [member.listen], tls, to: member.name });
+    const call = async (method: string, head: object, deadlineMs: number) =>
+      (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head;
+    return { ...member, client, call };
+  });
+  const statusOf = async (link: (typeof links)[number]) => {
+    const status = await link.call('store.status', {}, answerMs).catch((error: unknown) => {
+      if (!(error instanceof WireError)) throw error;
+    });
+    const { role, leader = '', raftTerm } = isRecord(status) ? status : {};
+    return { link, isHealthy: leader !== '', leadsInTerm: role === 'leader' ? Number(raftTerm) : 0 };
+  };
+  let leader: (typeof links)[number] | undefined;
+  const survey = async () => {
+    const all = await Promise.all(links.map(statusOf));
+    leader = all
+      .filter(({ leadsInTerm }) => leadsInTerm > 0)
+      .sort((a, b) => b.leadsInTerm - a.leadsInTerm)[0]?.link;
+    return all;
+  };
+  const askLeader = async (method: string, head: object) => {
+    if (leader === undefined) await survey();
+    if (leader === undefined) throw new WireError('unavailable', 'the store has no leader');
+    return leader.call(method, head, changeMs);
+  };
+  return {
+    list: async () => {
+      const all = await survey();
+      const head = await askLeader('store.memberList', {});
+      const members: Member[] = isRecord(head) && Array.isArray(head.members) ? head.members : [];
+      return members.map(({ id, isLearner, peerUrls }) => {
+        const found = all.find(({ link }) => peerUrls.includes(urlOf(link)));
+        const name = found?.link.name ?? peerUrls.join(',');
+        const isLeader = found !== undefined && found.link === leader;
+        return { id, name, isLearner, isLeader, isHealthy: found?.isHealthy === true };
+      });
+    },
+    addLearner: async (member) => void (await askLeader('store.memberAddLearner', { url: urlOf(member) })),
+    promote: async (id) => void (await askLeader('store.memberPromote', { id })),
+    remove: async (id) => void (await askLeader('store.memberRemove', { id })),
+    moveLeader: async (id) => void (await askLeader('store.moveLeader', { id })),
+    close: async () => void (await Promise.all(links.map(({ client }) => client.close()))),
+  };
+}

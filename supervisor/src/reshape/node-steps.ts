@@ -1,0 +1,137 @@
+import {
+  ApiError,
+  isLocallyProvisioned,
+  knownKind,
+  type Node,
+  nodeKind,
+  type PersistentVolume,
+  type Pod,
+  podKind,
+} from '@kubelab/api';
+import { Client, connectApiserver, isNotFound } from '@kubelab/client';
+import { addressesOf } from '../cluster/topology.js';
+import { givenLabelsPatch } from './given-labels.js';
+import type { Step, StepParts } from './step.js';
+
+const namesShownMax = 5;
+/** With force, pods get at most the default grace period. */
+const forcedDrainMs = 30_000;
+
+const controllerOf = ({ metadata }: Pod) => metadata.ownerReferences?.find((owner) => owner.controller)?.kind;
+const hasEnded = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+/** Static pods belong to their Node. */
+const staysOnNode = (pod: Pod) => controllerOf(pod) === 'DaemonSet' || controllerOf(pod) === 'Node';
+const keyOf = ({ metadata }: Pod) => `${metadata.namespace}/${metadata.name}`;
+
+function listed(names: readonly string[]): string {
+  const more = names.length - namesShownMax;
+  return `${names.slice(0, namesShownMax).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
+}
+
+async function withApi<T>(parts: StepParts, use: (client: Client) => Promise<T>): Promise<T> {
+  const addresses = addressesOf(parts.cluster(), 'apiserver');
+  const transport = connectApiserver(parts.context, { addresses, tls: parts.tls });
+  try {
+    return await use(new Client(transport));
+  } finally {
+    await transport.close();
+  }
+}
+
+async function podsOn(client: Client, node: string): Promise<Pod[]> {
+  return (await client.for<Pod>(podKind).list({ fieldSelector: `spec.nodeName=${node}` })).items;
+}
+
+/** Returns what would be lost with the node, as a reason to refuse its removal. */
+export function refuseNodeRemoval(parts: StepParts): Promise<string | undefined> {
+  const { name } = parts;
+  return withApi(parts, async (client) => {
+    const alone = (await podsOn(client, name)).filter(
+      (pod) => !hasEnded(pod) && controllerOf(pod) === undefined,
+    );
+    const { items } = await client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list();
+    const claims = items
+      .filter((volume) => isLocallyProvisioned(volume) && volume.status?.phase === 'Bound')
+      .filter(({ spec }) => JSON.stringify(spec?.nodeAffinity ?? '').includes(JSON.stringify(name)))
+      .map(({ spec }) => `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`);
+    const losses = [
+      ...(alone.length === 0 ? [] : [`pods that no controller would replace (${listed(alone.map(keyOf))})`]),
+      ...(claims.length === 0 ? [] : [`the local volumes of claims (${listed(claims)})`]),
+    ];
+    if (losses.length === 0) return undefined;
+    return `${name} has ${losses.join(', and ')}; 'kubelab remove ${name} --force' removes it nevertheless`;
+  });
+}
+
+/**
+ * The supervisor labels the node, because a kubelet sets labels only at registration, and may not set labels
+ * such as `node-role.kubernetes.io/worker`.
+ */
+export function labelNode(parts: StepParts): Step {
+  const { name } = parts;
+  const label = async (client: Client) => {
+    const nodes = client.for<Node>(nodeKind);
+    const patch = givenLabelsPatch(await nodes.get(undefined, name), parts.cluster().own?.[name]);
+    if (patch !== undefined) await nodes.patch({ name }, 'merge', patch);
+    return undefined;
+  };
+  return { text: `give ${name} its labels and taints`, run: () => withApi(parts, label) };
+}
+
+/** Like `kubectl drain --ignore-daemonsets --delete-emptydir-data`. With force, pods are deleted instead. */
+export function drain(parts: StepParts): Step {
+  const { name, machinery } = parts;
+  const { clock } = parts.context.world;
+  let giveUpMs = Number.POSITIVE_INFINITY;
+  const evictAll = async (client: Client) => {
+    if (parts.isForced()) giveUpMs = Math.min(giveUpMs, clock.monotonicMs() + forcedDrainMs);
+    const cordon = { spec: { unschedulable: true } };
+    await client.for<Node>(nodeKind).patch({ name }, 'merge', cordon).catch(unlessMissing);
+    const pods = (await podsOn(client, name)).filter((pod) => !staysOnNode(pod));
+    const end = async (pod: Pod) =>
+      parts.isForced()
+        ? void (await client.for(podKind).delete(pod.metadata).catch(unlessMissing))
+        : evict(client, pod);
+    const running = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    const refusal = (await Promise.all(running.map(end))).find((text) => text !== undefined);
+    if (refusal !== undefined) return `${refusal} 'kubelab remove ${name} --force' does not wait`;
+    // Finalizers can keep a terminated pod for long. Without a kubelet, no pod is reported as terminated.
+    const ending = pods.filter((pod) => !hasEnded(pod));
+    if (ending.length === 0 || clock.monotonicMs() > giveUpMs || !(await machinery.isReady(name)))
+      return undefined;
+    return `pods are ending: ${listed(ending.map(keyOf))}`;
+  };
+  return { text: `cordon ${name} and evict its pods`, run: () => withApi(parts, evictAll) };
+}
+
+/** Returns the refusal of a disruption budget. */
+async function evict(client: Client, pod: Pod): Promise<string | undefined> {
+  const { namespace, name } = pod.metadata;
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } };
+  try {
+    await client.for(podKind).post(pod.metadata, 'eviction', eviction);
+    return undefined;
+  } catch (error) {
+    return error instanceof ApiError && !isNotFound(error)
+      ? `${keyOf(pod)}: ${error.message}`
+      : unlessMissing(error);
+  }
+}
+
+/** The node's processes have ended, so its remaining pods are deleted without a grace period. */
+export function deleteNode(parts: StepParts): Step {
+  const { name } = parts;
+  const deleteAll = async (client: Client) => {
+    await client.for(nodeKind).delete({ name }).catch(unlessMissing);
+    for (const { metadata } of await podsOn(client, name)) {
+      const options = { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } };
+      await client.for(podKind).delete(metadata, options).catch(unlessMissing);
+    }
+    return undefined;
+  };
+  return { text: `delete the Node ${name}`, run: () => withApi(parts, deleteAll) };
+}

@@ -1,0 +1,173 @@
+import { instanceNamed } from '@kubelab/topology';
+import { type WireContext, WireError } from '@kubelab/wire';
+import type { TlsMaterial } from '@kubelab/world';
+import type { ClusterOptions } from '../cluster/cluster-options.js';
+import type { ClusterStatus, Reshaping } from '../control/contract.js';
+import type { Change, ChangeProgress, Machinery } from '../control/reshape-contract.js';
+import { begin, finish } from './shape.js';
+import type { StepParts } from './step.js';
+
+const retryMinMs = 100;
+const retryMaxMs = 1_000;
+
+export interface ReshaperOptions {
+  readonly context: WireContext;
+  readonly tls: TlsMaterial;
+  /** The stored shape. Changes that it has not finished are continued. */
+  readonly cluster: ClusterOptions;
+  readonly machinery: Machinery;
+}
+
+/** Carries out the changes of a cluster's shape (contract.ts). */
+export class Reshaper implements Reshaping {
+  readonly #options: ReshaperOptions;
+  #cluster: ClusterOptions;
+  /** The last change of each name since this start. There are at most 80 names. */
+  readonly #progress = new Map<string, ChangeProgress>();
+  readonly #working = new Set<string>();
+  readonly #forced = new Set<string>();
+  readonly #writes = new Turns();
+  /** Serializes membership steps, so that nothing changes between a step's quorum check and its change. */
+  readonly #memberSteps = new Turns();
+  #isStopped = false;
+
+  constructor(options: ReshaperOptions) {
+    this.#options = options;
+    this.#cluster = options.cluster;
+    this.#workOnPhases();
+  }
+
+  get cluster(): ClusterOptions {
+    return this.#cluster;
+  }
+
+  async accept(change: Change): Promise<readonly string[]> {
+    try {
+      const [name = ''] = begin(this.#cluster, change).names;
+      const { refuseChange } = await import('./steps.js');
+      const refusal = await refuseChange(this.#partsOf(name), change);
+      if (refusal !== undefined) throw new Error(refusal);
+      return await this.#writes.take(async () => {
+        const { cluster, names } = begin(this.#cluster, change);
+        await this.#store(cluster);
+        if (change.action === 'remove' && change.force) this.#forced.add(change.name);
+        this.#workOnPhases();
+        return names;
+      });
+    } catch (error) {
+      throw new WireError('failedPrecondition', messageOf(error), { cause: error });
+    }
+  }
+
+  rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void> {
+    return this.#writes.take(() => this.#store(edit(this.#cluster)));
+  }
+
+  admit(name: string): Promise<void> {
+    return this.#options.machinery.start(name);
+  }
+
+  progress(name: string): ChangeProgress {
+    const known = this.#progress.get(name);
+    const done = this.#phaseOf(name) === undefined;
+    return known === undefined || (known.done && !done) ? { name, steps: [], done } : known;
+  }
+
+  describe(status: ClusterStatus): ClusterStatus {
+    const components = status.components.map((component) => {
+      const { phase, program } = this.#cluster.own?.[component.name] ?? {};
+      const { steps, waitsFor } = this.progress(component.name);
+      const change = phase && { change: { phase, step: steps.at(-1) ?? 'begin', waitsFor } };
+      return { ...component, ...change, ...(program && { program: program.path }) };
+    });
+    const isJoining = components.some(({ change }) => change?.phase === 'joining');
+    return { ...status, components, ready: status.ready && !isJoining };
+  }
+
+  /** Begins no further step. Resolves when the shape is no longer written. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#writes.take(async () => undefined);
+  }
+
+  #phaseOf(name: string) {
+    return this.#cluster.own?.[name]?.phase;
+  }
+
+  async #store(cluster: ClusterOptions): Promise<void> {
+    if (this.#isStopped) throw new Error('the cluster is ending');
+    await this.#options.machinery.apply(cluster);
+    this.#cluster = cluster;
+  }
+
+  #partsOf(name: string): StepParts {
+    const { context, tls, machinery } = this.#options;
+    const isForced = () => this.#forced.has(name);
+    return { name, context, tls, machinery, isForced, cluster: () => this.#cluster };
+  }
+
+  #workOnPhases(): void {
+    for (const [name, { phase }] of Object.entries(this.#cluster.own ?? {})) {
+      if (phase === undefined || this.#working.has(name)) continue;
+      this.#working.add(name);
+      void this.#work(name);
+    }
+  }
+
+  async #work(name: string): Promise<void> {
+    const isMember = instanceNamed(name)?.description.kind === 'etcd-raft';
+    const begun: string[] = [];
+    const report = (waitsFor?: string) =>
+      this.#progress.set(name, { name, steps: begun, done: false, ...(waitsFor && { waitsFor }) });
+    report();
+    const { stepsOf } = await import('./steps.js');
+    // The phase changes when a replaced member joins, and when an instance is removed while it joins.
+    for (let phase = this.#phaseOf(name); phase && !this.#isStopped; phase = this.#phaseOf(name)) {
+      const isCurrent = () => !this.#isStopped && this.#phaseOf(name) === phase;
+      for (const step of stepsOf(this.#partsOf(name), phase)) {
+        if (!isCurrent()) break;
+        begun.push(step.text);
+        this.#options.context.telemetry.log.info({ name, phase }, step.text);
+        await this.#repeat(isMember ? () => this.#memberSteps.take(step.run) : step.run, isCurrent, report);
+      }
+      const end = () =>
+        this.#writes.take(async () => {
+          if (isCurrent()) await this.#store(finish(this.#cluster, name));
+          return undefined;
+        });
+      await this.#repeat(end, isCurrent, report);
+    }
+    this.#progress.set(name, { name, steps: begun, done: !this.#isStopped });
+    this.#working.delete(name);
+    this.#forced.delete(name);
+  }
+
+  async #repeat(
+    run: () => Promise<string | undefined>,
+    isCurrent: () => boolean,
+    report: (waitsFor?: string) => void,
+  ): Promise<void> {
+    report();
+    for (let delayMs = retryMinMs; isCurrent(); delayMs = Math.min(retryMaxMs, delayMs * 1.2)) {
+      const waitsFor = await run().catch(messageOf);
+      report(waitsFor);
+      if (waitsFor === undefined) return;
+      await this.#options.context.world.timers.sleep(delayMs);
+    }
+  }
+}
+
+/** Runs functions one after the other. */
+class Turns {
+  #last: Promise<unknown> = Promise.resolve();
+
+  take<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(work);
+    this.#last = result.catch(() => undefined); // The caller gets the error.
+    return result;
+  }
+}
+
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+export const startReshaper = (options: ReshaperOptions): Reshaper => new Reshaper(options);

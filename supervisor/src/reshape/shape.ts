@@ -1,0 +1,167 @@
+import { UsageError } from '@kubelab/terminal';
+import {
+  type ComponentKind,
+  descriptionOf,
+  instanceNamed,
+  instancesOf,
+  nameOf,
+  numbersOf,
+  type OwnSettings,
+} from '@kubelab/topology';
+import { type ClusterOptions, shapeOf } from '../cluster/cluster-options.js';
+import type { Change } from '../control/reshape-contract.js';
+import { optionalKinds, scalableKinds, scalingOf } from './kinds.js';
+
+/** The options that determine a cluster's components. */
+export type Shaped = Parameters<typeof shapeOf>[0];
+
+export function numbersIn(cluster: Shaped, kind: string): readonly number[] {
+  return numbersOf(shapeOf(cluster), descriptionOf(kind));
+}
+
+export function namesIn(cluster: Shaped, kind: string): string[] {
+  return numbersIn(cluster, kind).map((number) => nameOf(descriptionOf(kind), number));
+}
+
+/** Returns the cluster with exactly these instances of a kind. The settings of others are dropped. */
+export function withNumbers<T extends Shaped>(cluster: T, kind: string, numbers: readonly number[]): T {
+  const next = {
+    ...cluster,
+    ...(kind === 'kubelet' ? { nodes: numbers.length } : {}),
+    ...(kind === 'etcd-raft' ? { members: numbers.length } : {}),
+    numbers: { ...cluster.numbers, [kind]: [...numbers].sort((a, b) => a - b) },
+  };
+  const names = new Set(instancesOf(shapeOf(next)).map(({ name }) => name));
+  return { ...next, own: unlessEmpty(Object.entries(cluster.own ?? {}).filter(([name]) => names.has(name))) };
+}
+
+/** Replaces the settings of an instance. */
+export function withOwn<T extends Shaped>(cluster: T, name: string, own: OwnSettings): T {
+  const all = Object.entries({ ...cluster.own, [name]: own });
+  return { ...cluster, own: unlessEmpty(all.filter(([, settings]) => Object.keys(settings).length > 0)) };
+}
+
+export function withPhase<T extends Shaped>(cluster: T, name: string, phase: OwnSettings['phase']): T {
+  const { phase: _before, ...own } = cluster.own?.[name] ?? {};
+  return withOwn(cluster, name, phase === undefined ? own : { ...own, phase });
+}
+
+function unlessEmpty<T>(entries: readonly [string, T][]): Record<string, T> | undefined {
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+}
+
+/** Leaves whole kinds out. Throws UsageError for a kind that every cluster needs. */
+export function withoutKinds<T extends Shaped>(cluster: T, kinds: readonly string[]): T {
+  const wrong = kinds.find((kind) => !optionalKinds.some((optional) => optional === kind));
+  if (wrong !== undefined)
+    throw new UsageError(`a cluster can be without ${optionalKinds.join(', ')}; not without '${wrong}'`, 2);
+  return kinds.reduce((next, kind) => withNumbers(next, kind, []), cluster);
+}
+
+/** Undoes withoutKinds() for one kind. */
+export function withKind<T extends Shaped>(cluster: T, kind: string): T {
+  const others = Object.entries(cluster.numbers ?? {}).filter(([other]) => other !== kind);
+  return { ...cluster, numbers: unlessEmpty(others) };
+}
+
+/**
+ * Returns `count` instance numbers for a kind. Existing instances are preferred, lowest first, then leaving
+ * instances, then the lowest free numbers.
+ */
+export function resized(cluster: Shaped, kind: string, count: number): number[] {
+  const leaves = (number: number) =>
+    Number(cluster.own?.[nameOf(descriptionOf(kind), number)]?.phase === 'leaving');
+  const numbers = [...numbersIn(cluster, kind)].sort((a, b) => leaves(a) - leaves(b)).slice(0, count);
+  for (let free = kind === 'kubelet' ? 1 : 0; numbers.length < count; free += 1)
+    if (!numbers.includes(free)) numbers.push(free);
+  return numbers;
+}
+
+/**
+ * Members derive the store's id from the list of members. Once the list changes, no member may bootstrap a
+ * new store.
+ */
+export function withRunningStore<T extends Shaped>(cluster: T): T {
+  return namesIn(cluster, 'etcd-raft').reduce(
+    (next, name) => withOwn(next, name, { ...next.own?.[name], joins: true }),
+    cluster,
+  );
+}
+
+export interface Begun {
+  readonly cluster: ClusterOptions;
+  /** The instances that now have a phase. */
+  readonly names: readonly string[];
+}
+
+/** Returns the shape at the beginning of a change. Throws UsageError if the shape does not allow it. */
+export function begin(cluster: ClusterOptions, change: Change): Begun {
+  const kind = change.action === 'add' ? change.kind : kindOf(cluster, change.name);
+  const begun = change.action === 'add' ? add(cluster, kind, change.own) : remove(cluster, kind, change);
+  if (kind !== 'etcd-raft') return begun;
+  // Removals are always allowed, because an unfinished change may wait for one.
+  const other = namesIn(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
+  if (other !== undefined && change.action === 'add')
+    throw new UsageError(
+      `members are added one at a time, and ${other} is still ${cluster.own?.[other]?.phase}; 'kubelab status' shows what it waits for`,
+    );
+  return { ...begun, cluster: withRunningStore(begun.cluster) };
+}
+
+function kindOf(cluster: Shaped, name: string): ComponentKind {
+  const all = instancesOf(shapeOf(cluster));
+  const found = all.find((instance) => instance.name === name);
+  if (found !== undefined) return found.description.kind;
+  const names = all.filter(({ description }) => scalingOf(description.kind)).map((other) => other.name);
+  throw new UsageError(`no component is called '${name}'; these can be removed: ${names.join(', ')}`);
+}
+
+function add(cluster: ClusterOptions, kind: string, own: OwnSettings): Begun {
+  const before = numbersIn(cluster, kind);
+  const scaling = scalingOf(kind);
+  if (scaling === undefined) return bringBack(cluster, kind);
+  if (before.length >= scaling.max)
+    throw new UsageError(`a cluster can have at most ${scaling.max} ${scaling.word}s`);
+  const numbers = resized(cluster, kind, before.length + 1);
+  const name = nameOf(descriptionOf(kind), numbers.at(-1) ?? 0);
+  const grown = withNumbers(cluster, kind, numbers);
+  return { cluster: withOwn(grown, name, { ...own, phase: 'joining' }), names: [name] };
+}
+
+function bringBack(cluster: ClusterOptions, kind: string): Begun {
+  const next = withKind(cluster, kind);
+  const names = namesIn(next, kind);
+  if (numbersIn(cluster, kind).length > 0 || names.length === 0)
+    throw new UsageError(`${kind} can only be added to a cluster that was started with '--without ${kind}'`);
+  return { cluster: names.reduce((joined, name) => withPhase(joined, name, 'joining'), next), names };
+}
+
+function remove(cluster: ClusterOptions, kind: string, { action, name }: Change & { name: string }): Begun {
+  if (action === 'replace' && kind !== 'etcd-raft')
+    throw new UsageError(`only members of the store are replaced; remove ${name} and add another one`, 2);
+  const scaling = scalingOf(kind);
+  if (scaling === undefined) {
+    const words = scalableKinds.map(({ word }) => `${word}s`).join(', ');
+    throw new UsageError(`only ${words} can be removed; 'kubelab stop ${name}' keeps ${name} down`);
+  }
+  const staying = namesIn(cluster, kind).filter(
+    (other) => other !== name && cluster.own?.[other]?.phase === undefined,
+  );
+  if (staying.length < scaling.min) {
+    const remedy =
+      action === 'replace' ? "'kubelab restore FILE' brings back a backup" : 'add another one first';
+    throw new UsageError(`${name} is the last ${scaling.word}; ${remedy}`);
+  }
+  return { cluster: withPhase(cluster, name, action === 'replace' ? 'replacing' : 'leaving'), names: [name] };
+}
+
+/** Returns the shape after the steps of an instance's phase. A member that is replaced joins next. */
+export function finish(cluster: ClusterOptions, name: string): ClusterOptions {
+  const phase = cluster.own?.[name]?.phase;
+  const instance = instanceNamed(name);
+  if (phase !== 'leaving' || instance === undefined)
+    return withPhase(cluster, name, phase === 'replacing' ? 'joining' : undefined);
+  const { kind } = instance.description;
+  const others = numbersIn(cluster, kind).filter((number) => number !== instance.index);
+  return withNumbers(cluster, kind, others);
+}

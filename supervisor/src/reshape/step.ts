@@ -1,0 +1,22 @@
+import type { WireContext } from '@kubelab/wire';
+import type { TlsMaterial } from '@kubelab/world';
+import type { ClusterOptions } from '../cluster/cluster-options.js';
+import type { Machinery } from '../control/reshape-contract.js';
+
+/** One step of a change. It is run again after an error and after a restart of the supervisor. */
+export interface Step {
+  readonly text: string;
+  /** Returns what it still waits for, or undefined when it is done. */
+  run(): Promise<string | undefined>;
+}
+
+/** The surroundings of the steps of one instance. */
+export interface StepParts {
+  readonly name: string;
+  readonly context: WireContext;
+  readonly tls: TlsMaterial;
+  readonly machinery: Machinery;
+  /** Returns the present shape. */
+  cluster(): ClusterOptions;
+  isForced(): boolean;
+}

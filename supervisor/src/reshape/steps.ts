@@ -1,0 +1,87 @@
+import { instanceNamed, namesOnNode, type OwnSettings } from '@kubelab/topology';
+import { components } from '../cluster/topology.js';
+import { recordCommand } from '../control/command-steps.js';
+import type { Change } from '../control/reshape-contract.js';
+import { addLearner, leaveStore, promote, refuseMemberChange } from './member-steps.js';
+import { deleteNode, drain, labelNode, refuseNodeRemoval } from './node-steps.js';
+import type { Step, StepParts } from './step.js';
+
+/** Time for clients to reread their peers files before a member or an apiserver is stopped. */
+const noticeMs = 500;
+
+const kindOf = (name: string) => instanceNamed(name)?.description.kind;
+
+/** Returns the reason why the running cluster cannot take a change now, or undefined. */
+export async function refuseChange(parts: StepParts, change: Change): Promise<string | undefined> {
+  const { name, machinery } = parts;
+  const kind = kindOf(name);
+  if (kind === 'etcd-raft') return refuseMemberChange(parts);
+  if (change.action !== 'remove' || change.force) return undefined;
+  if (kind === 'kubelet') return refuseNodeRemoval(parts);
+  if (kind !== 'apiserver' || !(await machinery.isReady(name))) return undefined;
+  const others = components(parts.cluster()).filter((spec) => spec.kind === kind && spec.name !== name);
+  const ready = await Promise.all(others.map((spec) => machinery.isReady(spec.name)));
+  return ready.includes(true)
+    ? undefined
+    : `${name} is the only apiserver that works; start another one first`;
+}
+
+/** Returns the steps of an instance in a phase, in their order. */
+export function stepsOf(parts: StepParts, phase: NonNullable<OwnSettings['phase']>): Step[] {
+  const kind = kindOf(parts.name);
+  if (phase === 'joining') {
+    if (kind === 'etcd-raft') return [addLearner(parts), start(parts), promote(parts)];
+    return kind === 'kubelet' ? [start(parts), labelNode(parts)] : [start(parts)];
+  }
+  const end = stop(parts, phase === 'replacing' ? 'replace' : 'remove');
+  if (kind === 'etcd-raft') return [notifyClients(parts), leaveStore(parts), end, erase(parts)];
+  if (kind === 'kubelet') return [drain(parts), end, deleteNode(parts), erase(parts)];
+  return kind === 'apiserver' ? [notifyClients(parts), end] : [end];
+}
+
+/** Returns the instance, and for a node also its kube-proxy. */
+function namesOf({ name, cluster }: StepParts): string[] {
+  const instance = instanceNamed(name);
+  const together = instance?.description.kind === 'kubelet' ? namesOnNode(instance.index) : [name];
+  return components(cluster()).flatMap((spec) => (together.includes(spec.name) ? [spec.name] : []));
+}
+
+function start(parts: StepParts): Step {
+  const { machinery } = parts;
+  const names = namesOf(parts);
+  let isStarted = false;
+  return {
+    text: `start ${names.join(' and ')}`,
+    run: async () => {
+      if (!isStarted) await Promise.all(names.map((name) => machinery.start(name)));
+      isStarted = true;
+      for (const name of names) if (!(await machinery.isReady(name))) return `${name} is not ready`;
+      return undefined;
+    },
+  };
+}
+
+function notifyClients({ name, context }: StepParts): Step {
+  return {
+    text: `tell the clients of ${name} to use the others`,
+    run: () => context.world.timers.sleep(noticeMs).then(() => undefined),
+  };
+}
+
+function stop(parts: StepParts, action: 'remove' | 'replace'): Step {
+  const targets = namesOf(parts);
+  let isRecorded = false;
+  return {
+    text: `stop ${targets.join(' and ')}`,
+    run: async () => {
+      if (!isRecorded) recordCommand(parts.context.telemetry.tracer, { action, targets, wholeNode: false });
+      isRecorded = true;
+      for (const name of targets) await parts.machinery.stop(name);
+      return undefined;
+    },
+  };
+}
+
+function erase({ name, machinery }: StepParts): Step {
+  return { text: `delete the data of ${name}`, run: () => machinery.erase(name).then(() => undefined) };
+}

@@ -1,0 +1,42 @@
+import { ports } from '../cluster/addresses.js';
+import type { ClusterOptions } from '../cluster/cluster-options.js';
+import { components } from '../cluster/topology.js';
+import type { PublishedAddress } from './contract.js';
+
+/** Returns the addresses of the cluster's own components, which are the same inside and outside. */
+export function componentAddresses(cluster: ClusterOptions): PublishedAddress[] {
+  const supervisor = ports(cluster.port).supervisor.port;
+  const all = [...components(cluster).flatMap((spec) => spec.ports), supervisor];
+  return all.map((port) => ({ host: '127.0.0.1', port, protocol: 'TCP', service: '' }));
+}
+
+/** Keeps these addresses published outside while components are added and removed. */
+export class ComponentPorts {
+  readonly #publish: (address: PublishedAddress) => void;
+  /** For each requested port, a function that closes its socket. Undefined until the socket arrives. */
+  readonly #asked: Map<number, (() => void) | undefined>;
+
+  /** The outer process publishes the initial components' addresses without being asked. */
+  constructor(cluster: ClusterOptions, publish: (address: PublishedAddress) => void) {
+    this.#publish = publish;
+    this.#asked = new Map(componentAddresses(cluster).map(({ port }) => [port, undefined]));
+  }
+
+  follow(cluster: ClusterOptions): void {
+    const wanted = componentAddresses(cluster);
+    for (const [port, close] of this.#asked) {
+      if (wanted.some((address) => address.port === port)) continue;
+      close?.();
+      this.#asked.delete(port);
+    }
+    for (const address of wanted.filter(({ port }) => !this.#asked.has(port))) {
+      this.#asked.set(address.port, undefined);
+      this.#publish(address);
+    }
+  }
+
+  published({ port }: PublishedAddress, close: () => void): void {
+    if (this.#asked.has(port)) this.#asked.set(port, close);
+    else close();
+  }
+}

@@ -1,0 +1,84 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
+import type { Duplex } from 'node:stream';
+import { UsageError } from '@kubelab/terminal';
+import { assetPath } from './assets.js';
+import { ownUnshare, systemPath } from './contract.js';
+import { availableIds, type Ids, mapIds } from './ids.adapter.js';
+
+export interface InsideOptions {
+  /** The ids of a new user namespace. Undefined: no user namespace, which requires root. */
+  readonly ids: Ids | undefined;
+  readonly command: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly workingDirectory: string;
+  /** Absolute. Gets the output of everything that has no log of its own. Undefined: it is dropped. */
+  readonly outputPath?: string;
+  /** For a cluster, which gets a network namespace of its own (init.sh). Undefined: that of this machine. */
+  readonly cluster?: { readonly dataDirectory: string; readonly ranges: readonly string[] };
+  /** A command prefix for the program that creates the namespaces. It must exec that program. */
+  readonly launcher?: readonly string[];
+  /** Called with the pid of the child before it executes the command. */
+  readonly prepare?: (pid: number) => Promise<void>;
+}
+
+/**
+ * Runs a command as root of new namespaces that belong to this user. The child is a program that
+ * waits for the command and ends with its exit code. The command has Node's channel to this
+ * process. Rejects with UsageError.
+ */
+export async function enter(options: InsideOptions): Promise<ChildProcess> {
+  const { ids, env, workingDirectory, outputPath } = options;
+  const [program = '', ...args] = commandLine(options);
+  const output = outputPath === undefined ? undefined : openSync(outputPath, 'a', 0o600);
+  const sink = output ?? 'ignore';
+  const child = spawn(program, args, {
+    cwd: workingDirectory,
+    env: { ...env, PATH: `${env.PATH ?? ''}:${systemPath}` },
+    detached: true, // Ctrl-C at the terminal reaches only this process, which ends the cluster in order.
+    stdio: ['ignore', sink, sink, 'ipc', 'pipe'],
+  });
+  if (output !== undefined) closeSync(output);
+  const channel = child.stdio[4] as Duplex;
+  channel.on('error', () => undefined); // The child ended; `made` rejects.
+  await made(child, channel);
+  try {
+    if (ids !== undefined) await mapIds(child.pid ?? 0, ids);
+  } catch (error) {
+    child.kill('SIGKILL');
+    throw error;
+  }
+  await options.prepare?.(child.pid ?? 0);
+  channel.end('mapped\n');
+  return child;
+}
+
+function commandLine({ ids, command, cluster, launcher = [] }: InsideOptions): string[] {
+  const user = ids === undefined ? [] : [existsSync(ownUnshare) ? ownUnshare : 'unshare', '--user', '--'];
+  // The script is passed as text: before its ids are mapped, root's shell cannot read other users' folders.
+  const script = readFileSync(assetPath('enter.sh'), 'utf8');
+  const start =
+    cluster === undefined
+      ? ['--']
+      : ['--net', '--', '/bin/sh', assetPath('init.sh'), cluster.dataDirectory, cluster.ranges.join(' ')];
+  return [...launcher, ...user, '/bin/sh', '-c', script, 'kubelab', ...start, ...command];
+}
+
+/** Deletes a folder with files that belong to users of the cluster's containers. */
+export async function removeInside(directory: string): Promise<void> {
+  const child = await enter({
+    ids: await availableIds(),
+    command: ['rm', '-rf', '--', directory],
+    env: { LC_ALL: 'C' },
+    workingDirectory: '/',
+  });
+  await new Promise<void>((resolve) => void child.once('exit', () => resolve()));
+}
+
+function made(child: ChildProcess, channel: Duplex): Promise<void> {
+  return new Promise((resolve, reject) => {
+    child.once('error', reject);
+    child.once('exit', () => reject(new UsageError('user namespaces cannot be made on this machine')));
+    channel.once('data', () => resolve());
+  });
+}

@@ -1,0 +1,122 @@
+import { execFile } from 'node:child_process';
+import { access, readFile, writeFile } from 'node:fs/promises';
+import { userInfo } from 'node:os';
+import { promisify } from 'node:util';
+import { UsageError } from '@kubelab/terminal';
+import { systemPath } from './contract.js';
+import { freeRange, type IdMapping, mappingsOf, sameIds, type User } from './id-ranges.js';
+
+const run = promisify(execFile);
+const read = (path: string) => readFile(path, 'utf8').catch(() => '');
+/** The bits of CAP_SETGID and CAP_SETUID (capabilities(7)). */
+const setIdCapabilities = (1n << 6n) | (1n << 7n);
+
+export interface Ids {
+  readonly users: readonly IdMapping[];
+  readonly groups: readonly IdMapping[];
+  /** Set if the user has only one id: instructions for getting subordinate ids. */
+  readonly single: string | undefined;
+}
+
+/** Returns the ids that this user can have inside. */
+export async function availableIds(): Promise<Ids> {
+  const user = thisUser();
+  if (user.id === 0) return idsOfRoot();
+  const gid = process.getgid?.() ?? 0;
+  const [subuid, subgid] = [await read('/etc/subuid'), await read('/etc/subgid')];
+  const users = mappingsOf(subuid, user);
+  // Lines of /etc/subgid name the user, too.
+  const groups = mappingsOf(subgid, user).map((range) =>
+    range.inside === 0 ? { ...range, outside: gid } : range,
+  );
+  const isRange = users.length > 1 && groups.length > 1;
+  const single = await whySingle({ user, isRange, range: freeRange(subuid, subgid) });
+  if (single === undefined) return { users, groups, single };
+  return { users: users.slice(0, 1), groups: groups.slice(0, 1), single };
+}
+
+/** Root needs no ranges: with the capabilities SETUID and SETGID it can map the ids that it has itself. */
+async function idsOfRoot(): Promise<Ids> {
+  const [, effective = '0'] = /^CapEff:\s*(\w+)$/m.exec(await read('/proc/self/status')) ?? [];
+  if ((BigInt(`0x${effective}`) & setIdCapabilities) !== setIdCapabilities)
+    return {
+      users: [{ inside: 0, outside: 0, count: 1 }],
+      groups: [{ inside: 0, outside: process.getgid?.() ?? 0, count: 1 }],
+      single: 'give root the capabilities SETUID and SETGID (docker: --cap-add SETUID --cap-add SETGID)',
+    };
+  const [users, groups] = [
+    sameIds(await read('/proc/self/uid_map')),
+    sameIds(await read('/proc/self/gid_map')),
+  ];
+  const isRange = users.reduce((sum, { count }) => sum + count, 0) > 1;
+  return { users, groups, single: isRange ? undefined : 'start kubelab outside of this user namespace' };
+}
+
+async function whySingle(of: {
+  readonly user: User;
+  readonly isRange: boolean;
+  /** A range that no user has. */
+  readonly range: string;
+}): Promise<string | undefined> {
+  const who = of.user.name ?? of.user.id;
+  const isInstalled = await Promise.all(['newuidmap', 'newgidmap'].map(isProgram));
+  const steps = [
+    ...(isInstalled.includes(false) ? ['install newuidmap (Debian, Ubuntu: sudo apt install uidmap)'] : []),
+    ...(of.isRange
+      ? []
+      : [
+          `give ${who} a range of ids (sudo usermod --add-subuids ${of.range} --add-subgids ${of.range} ${who})`,
+        ]),
+  ];
+  return steps.length === 0 ? undefined : steps.join(', and ');
+}
+
+export function thisUser(): User {
+  const id = process.getuid?.() ?? 0;
+  try {
+    return { name: userInfo().username, id };
+  } catch {
+    return { name: undefined, id }; // No line in /etc/passwd.
+  }
+}
+
+async function isProgram(name: string): Promise<boolean> {
+  const found = systemPath.split(':').map((folder) =>
+    access(`${folder}/${name}`).then(
+      () => true,
+      () => false,
+    ),
+  );
+  return (await Promise.all(found)).includes(true);
+}
+
+/** Gives the user namespace of a process its ids. Rejects with UsageError. */
+export async function mapIds(pid: number, ids: Ids): Promise<void> {
+  try {
+    await writeMaps(pid, ids);
+  } catch (error) {
+    throw new UsageError(`the ids of the cluster's users cannot be mapped: ${messageOf(error)}`);
+  }
+}
+
+async function writeMaps(pid: number, { users, groups, single }: Ids): Promise<void> {
+  const lines = (mappings: readonly IdMapping[]) =>
+    mappings.map(({ inside, outside, count }) => `${inside} ${outside} ${count}`);
+  if (single === undefined && thisUser().id !== 0) {
+    const env = { PATH: systemPath };
+    const words = (mappings: readonly IdMapping[]) => lines(mappings).flatMap((line) => line.split(' '));
+    await run('newuidmap', [String(pid), ...words(users)], { env });
+    await run('newgidmap', [String(pid), ...words(groups)], { env });
+    return;
+  }
+  // Without newuidmap and newgidmap, users can map only their own id, and must first deny setgroups(2).
+  if (single !== undefined) await writeFile(`/proc/${pid}/setgroups`, 'deny');
+  await writeFile(`/proc/${pid}/uid_map`, lines(users).join('\n'));
+  await writeFile(`/proc/${pid}/gid_map`, lines(groups).join('\n'));
+}
+
+function messageOf(error: unknown): string {
+  const stderr: unknown = Reflect.get(Object(error), 'stderr');
+  if (typeof stderr === 'string' && stderr.trim() !== '') return stderr.trim();
+  return error instanceof Error ? error.message : String(error);
+}

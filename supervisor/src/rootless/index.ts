@@ -1,0 +1,10 @@
+export { ownUnshare, systemPath } from './contract.js';
+export { groupOfPods, removeLeftGroup } from './control-groups.adapter.js';
+export { enter } from './enter.adapter.js';
+export { availableIds, thisUser } from './ids.adapter.js';
+export { startInside } from './outside.js';
+export { publishedAddresses } from './published-services.js';
+export { removeWithAllOwners } from './remove.js';
+export { scopeFor } from './scope.adapter.js';
+export { lastLine, startInNamespaces } from './start-in-namespaces.js';
+export { openWayOut } from './way-out.adapter.js';

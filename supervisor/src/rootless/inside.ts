@@ -1,0 +1,83 @@
+import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
+import { UsageError } from '@kubelab/terminal';
+import { Changing } from '@kubelab/wire';
+import type { Address } from '@kubelab/world';
+import { clusterPaths } from '../cluster/cluster-file.js';
+import { knownCluster } from '../cluster/cluster-pki.js';
+import { addressesOf } from '../cluster/topology.js';
+import type { SupervisorHost } from '../control/host.js';
+import { startSupervisor } from '../processes/supervisor.js';
+import { channelToParent } from './channel.adapter.js';
+import { ComponentPorts } from './component-ports.js';
+import { egressSocketOf, type PublishedAddress } from './contract.js';
+import { groupOfPods } from './control-groups.adapter.js';
+import { serveOutside } from './gateway.adapter.js';
+import { ownPidNamespace } from './pids.adapter.js';
+import { ServicePublisher } from './publisher.js';
+
+/**
+ * Runs a cluster inside its own namespaces (contract.ts). `kubelab up` starts this process and tells it
+ * when to end.
+ */
+export async function runInside(host: SupervisorHost, dataDirectory: string): Promise<void> {
+  const channel = channelToParent();
+  if (channel === undefined) throw new UsageError("'kubelab up --runtime namespace' starts this command", 2);
+  const { world } = host;
+  const known = await knownCluster(world, dataDirectory);
+  if (known === undefined) throw new UsageError(`there is no cluster in ${dataDirectory}`);
+  const { cluster: stored, tls } = known;
+  const cluster = {
+    ...stored,
+    egressSocket: egressSocketOf(dataDirectory),
+    cgroupRoot: await groupOfPods(),
+  };
+  const paths = clusterPaths(dataDirectory);
+  const context = host.wireContext('supervisor', paths.supervisorLog);
+  const { log } = context.telemetry;
+  const { node, root, childEnv: env } = host;
+  const publish = (address: PublishedAddress) => channel.send({ type: 'publish', address });
+  const componentPorts = new ComponentPorts(cluster, publish);
+  const apiservers = new Changing<readonly Address[]>(addressesOf(cluster, 'apiserver'));
+  const supervisor = await startSupervisor({
+    cluster,
+    tls,
+    context,
+    pidNamespace: await ownPidNamespace(),
+    reshaped: (next) => {
+      componentPorts.follow(next);
+      apiservers.set(addressesOf(next, 'apiserver'));
+    },
+    host: { world, node, root, env, logDirectory: paths.logs, log },
+  });
+  const transport = connectApiserver(context, { addresses: apiservers, tls });
+  const client = new Client(transport);
+  const events = new EventRecorder({ world, log, client, component: 'kubelab' });
+  const publisher = new ServicePublisher({ world, log, client, events, publish });
+  const end = async () => {
+    publisher.stop();
+    events.stop();
+    await transport.close();
+    await supervisor.shutdown();
+  };
+  channel.onClosed(() => void end());
+  channel.onMessage((message, socket) => {
+    switch (message.type) {
+      case 'port': {
+        if (socket === undefined) return;
+        const close = serveOutside(world, socket, message.address);
+        (message.address.service === '' ? componentPorts : publisher).published(message.address, close);
+        return;
+      }
+      case 'refused':
+        publisher.refused(message.address, message.code);
+        return;
+      case 'shutdown':
+        void end();
+        return;
+      default:
+        message satisfies never;
+    }
+  });
+  channel.send({ type: 'started' });
+  await supervisor.done;
+}

@@ -1,0 +1,86 @@
+import { UsageError } from '@kubelab/terminal';
+import type { TlsMaterial } from '@kubelab/world';
+import { networkOf } from '../cluster/addresses.js';
+import { clusterPaths } from '../cluster/cluster-file.js';
+import type { ClusterOptions } from '../cluster/cluster-options.js';
+import { placementOf } from '../cluster/placement.js';
+import { connectSupervisor } from '../control/client.js';
+import type { SupervisorHost } from '../control/host.js';
+import { note } from '../processes/progress.js';
+import type { RunningCluster } from '../processes/supervisor.js';
+import { componentAddresses } from './component-ports.js';
+import { egressSocketOf } from './contract.js';
+import { serveEgress } from './egress.adapter.js';
+import { availableIds } from './ids.adapter.js';
+import { serveInside } from './outside.adapter.js';
+import { lastLine, startInNamespaces } from './start-in-namespaces.js';
+import { openWayOut } from './way-out.adapter.js';
+
+/** The inner process exits within this time, or it is killed. The supervisor gives its components 4 s. */
+const endMs = 15_000;
+
+/** Starts the cluster inside namespaces that belong to this user. Rejects with UsageError. */
+export async function startInside(
+  host: SupervisorHost,
+  cluster: ClusterOptions,
+  tls: TlsMaterial,
+): Promise<RunningCluster> {
+  const { world, terminal } = host;
+  const { dataDirectory } = cluster;
+  const outputPath = `${clusterPaths(dataDirectory).logs}/inside.err`;
+  await world.disk.remove(outputPath);
+  const placement = placementOf(host, cluster);
+  const { single } = await availableIds();
+  if (single !== undefined)
+    terminal.progress(
+      `${note}images that need several users cannot run. For them: ${single}, and start the cluster again`,
+    );
+  const egressSocket = egressSocketOf(dataDirectory);
+  const egress = egressSocket === undefined ? undefined : await serveEgress(egressSocket);
+  const network = networkOf(cluster);
+  const { child, unlimitedUntil, removeGroup } = await startInNamespaces(host, {
+    placement,
+    dataDirectory,
+    command: ['inside'],
+    outputPath,
+    ranges: [network.podRange, network.serviceCidr],
+  });
+  if (unlimitedUntil !== undefined)
+    terminal.progress(`${note}CPU limits of containers have no effect until ${unlimitedUntil}`);
+  const inside = serveInside(child, componentAddresses(cluster));
+  const wayOut = inside.started.then(() => openWayOut(inside.pid, placement));
+  void wayOut.then((reason) => {
+    if (reason !== undefined) terminal.progress(noWayOut(reason));
+  });
+  const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
+  let isStopping = false;
+  const done = inside.ended.then(async (inOrder) => {
+    await Promise.all([client.close(), egress?.close(), removeGroup()]);
+    if (!inOrder && !isStopping)
+      throw new UsageError(`the cluster ended: ${await lastLine(host, outputPath)}`);
+  });
+  done.catch(() => undefined); // The caller may not wait for it yet.
+  return {
+    progress: async (ready) => {
+      try {
+        return await client.progress(ready);
+      } catch (error) {
+        if (error instanceof UsageError) return undefined; // The supervisor is not ready yet.
+        throw error;
+      }
+    },
+    shutdown: async () => {
+      isStopping = true;
+      inside.shutdown();
+      const timer = world.timers.setTimeout(() => inside.kill(), endMs);
+      await inside.ended;
+      timer.cancel();
+    },
+    done,
+  };
+}
+
+function noWayOut(reason: string): string {
+  const why = reason === '' ? 'install slirp4netns (or pasta), then start the cluster again' : reason;
+  return `${note}pods reach each other and Services, but no other network: ${why}`;
+}

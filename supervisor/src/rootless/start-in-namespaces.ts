@@ -1,0 +1,64 @@
+import type { Placement } from '../cluster/placement.js';
+import type { SupervisorHost } from '../control/host.js';
+import { allocatorSettings, supervisorFlags } from '../processes/process-settings.js';
+import { giveGroup } from './control-groups.adapter.js';
+import { enter } from './enter.adapter.js';
+import { availableIds, thisUser } from './ids.adapter.js';
+import { scopeFor } from './scope.adapter.js';
+
+export interface NamespacesOptions {
+  readonly placement: Placement;
+  /** The folder that the command writes to. It also names the control group. */
+  readonly dataDirectory: string;
+  /** A hidden command of `kubelab`, with its arguments. */
+  readonly command: readonly string[];
+  /** Gets the output of everything that has no log of its own. */
+  readonly outputPath: string;
+  /** The address ranges of pods and Services. */
+  readonly ranges: readonly string[];
+}
+
+export interface InNamespaces {
+  readonly child: Awaited<ReturnType<typeof enter>>;
+  /** If the command got no control group: the requirement for CPU limits, phrased to complete a sentence. */
+  readonly unlimitedUntil: string | undefined;
+  /** Removes the control group. To be called after the child has ended. */
+  removeGroup(): Promise<void>;
+}
+
+/**
+ * Runs a command of `kubelab` in new namespaces, with the ids and the control group that this user can have.
+ * Rejects with UsageError.
+ */
+export async function startInNamespaces(
+  host: SupervisorHost,
+  options: NamespacesOptions,
+): Promise<InNamespaces> {
+  const { placement, dataDirectory, command, outputPath, ranges } = options;
+  const user = thisUser();
+  const { launcher, until } = await scopeFor(user);
+  let removeGroup: Awaited<ReturnType<typeof giveGroup>>;
+  const child = await enter({
+    ids: placement === 'user-namespace' ? await availableIds() : undefined,
+    launcher,
+    prepare: async (pid) => {
+      removeGroup = await giveGroup(pid, { dataDirectory, isRoot: user.id === 0 });
+    },
+    command: [host.node, ...supervisorFlags, host.cliEntry, '--data', dataDirectory, ...command],
+    env: { ...allocatorSettings, ...host.childEnv },
+    workingDirectory: host.root,
+    outputPath,
+    cluster: { dataDirectory, ranges },
+  });
+  return {
+    child,
+    unlimitedUntil: removeGroup === undefined ? until : undefined,
+    removeGroup: async () => removeGroup?.(),
+  };
+}
+
+/** Returns the last line that the command printed, which is the reason if it failed. */
+export async function lastLine({ world }: SupervisorHost, outputPath: string): Promise<string> {
+  const text = new TextDecoder().decode(await world.disk.readFile(outputPath));
+  return text.trim().split('\n').at(-1) || 'it printed no error';
+}

@@ -1,0 +1,72 @@
+import { spawn } from 'node:child_process';
+import type { Duplex } from 'node:stream';
+import type { Placement } from '../cluster/placement.js';
+import { assetPath } from './assets.js';
+import { systemPath } from './contract.js';
+
+/** A program that still runs after this time is assumed to work. slirp4netns reports readiness sooner. */
+const startMs = 2_000;
+const outputBytesMax = 2_000;
+
+/**
+ * Programs that connect a network namespace with the networks of this machine, with the rights of its user,
+ * in the order of preference. They name the interface as init.sh does. Neither gives the cluster a
+ * way to this machine's loopback addresses, where the user's other programs listen.
+ */
+const programs: Readonly<Record<string, (pid: string, placement: Placement) => string[]>> = {
+  slirp4netns: (pid) => [
+    'slirp4netns',
+    '--configure',
+    '--mtu=65520',
+    '--disable-host-loopback',
+    '--ready-fd=3',
+    pid,
+    'tap0',
+  ],
+  pasta: (pid, placement) => {
+    const pasta = [
+      ...'pasta --foreground --quiet --config-net --ns-ifname tap0 --no-map-gw'.split(' '),
+      ...'--address 10.0.2.100 --netmask 24 --gateway 10.0.2.2 -t none -u none -T none -U none'.split(' '),
+      // Otherwise root's pasta becomes the user nobody, who may not enter the namespaces.
+      ...(process.getuid?.() === 0 ? ['--runas', '0'] : []),
+    ];
+    if (placement === 'user-namespace') return [...pasta, pid];
+    const withFile = ['unshare', '--mount', '/bin/sh', assetPath('with-network-file.sh'), pid];
+    return [...withFile, ...pasta, '--netns-only', '--netns', '/dev/shm/net'];
+  },
+};
+
+/**
+ * Connects the network namespace of a process with other networks, until this process ends. Returns
+ * undefined, or the reason if that is not possible. The reason is '' if no such program is installed.
+ */
+export async function openWayOut(pid: number, placement: Placement): Promise<string | undefined> {
+  const reasons: string[] = [];
+  for (const [name, command] of Object.entries(programs)) {
+    const failed = await start(command(String(pid), placement));
+    if (failed === undefined) return undefined;
+    if (!/not found/.test(failed)) reasons.push(`${name}: ${failed}`);
+  }
+  return reasons.join('; ');
+}
+
+function start(command: readonly string[]): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const child = spawn('/bin/sh', [assetPath('way-out.sh'), ...command], {
+      env: { PATH: systemPath, LC_ALL: 'C' },
+      cwd: '/',
+      detached: true,
+      stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'pipe'],
+    });
+    let output = '';
+    child.stderr?.on('data', (chunk: Buffer) => {
+      output = `${output}${chunk.toString('utf8')}`.slice(-outputBytesMax);
+    });
+    const works = () => resolve(undefined);
+    const timer = setTimeout(works, startMs);
+    (child.stdio[3] as Duplex).once('data', works);
+    child.once('error', (error) => resolve(error.message));
+    child.once('close', (code) => resolve(output.trim().split('\n').at(-1) || `exit code ${code}`));
+    child.once('exit', () => clearTimeout(timer));
+  });
+}

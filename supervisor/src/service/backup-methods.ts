@@ -1,0 +1,57 @@
+import type { Tracer } from '@kubelab/telemetry';
+import { groups } from '@kubelab/topology';
+import { noBytes, type UnaryHandler, WireError } from '@kubelab/wire';
+import type { Supervised } from '../control/contract.js';
+import { namesIn, type Shaped, withPhase } from '../reshape/shape.js';
+
+/**
+ * { id, text, action, names, wholeNode, settles }: like `supervisor.control`, as a part of the restore `id`.
+ * All parts of one restore form one incident, whose first `text` is its title. With `settles`, members that
+ * are joining or being replaced become ordinary ones first.
+ */
+export const restoreMethod = 'supervisor.restore';
+
+/** `admit` lets a container start that is held while its member is added or replaced. */
+const actions = ['stop', 'start', 'restart', 'resume', 'admit'] as const;
+export type RestoreAction = (typeof actions)[number];
+
+/** A restore gives every member that stays its data, so none has to join afterwards. */
+export function withSettledMembers<T extends Shaped>(cluster: T): T {
+  return namesIn(cluster, 'etcd-raft')
+    .filter((name) => ![undefined, 'leaving'].includes(cluster.own?.[name]?.phase))
+    .reduce((next, name) => withPhase(next, name, undefined), cluster);
+}
+
+export function restoreMethods(tracer: Tracer, cluster: Supervised): Record<string, UnaryHandler> {
+  return {
+    [restoreMethod]: async ({ head }, { peer }) => {
+      if (!peer.organizations.includes(groups.masters))
+        throw new WireError('permissionDenied', `only administrators restore; this is ${peer.commonName}`);
+      const { id, text, action: asked, names, wholeNode, settles } = Object(head);
+      const action = actions.find((known) => known === asked);
+      if (action === undefined || typeof id !== 'string' || typeof text !== 'string' || !Array.isArray(names))
+        throw new WireError(
+          'invalidArgument',
+          `expected { id, text, action: ${actions.join(' | ')}, names }`,
+        );
+      const targets = cluster.specs.map(({ name }) => name).filter((name) => names.includes(name));
+      const isMending = action !== 'stop' && action !== 'restart';
+      const subject = 'command/restore';
+      tracer.step({
+        kind: isMending ? 'command.mended' : 'command.given',
+        subject,
+        text: text.slice(0, 200),
+        targets,
+        group: `restore/${id}`,
+        causes: isMending ? [{ kind: 'command.given', subject, withinMs: 600_000 }] : [],
+      });
+      if (settles === true) await cluster.reshaper?.rewrite(withSettledMembers);
+      const act = (name: string) =>
+        action === 'admit'
+          ? cluster.reshaper?.admit(name)
+          : cluster.control([name], action, wholeNode === true);
+      await Promise.all(targets.map(act));
+      return { head: {}, payload: noBytes };
+    },
+  };
+}

@@ -1,0 +1,3 @@
+export { type RestoreAction, restoreMethod, withSettledMembers } from './backup-methods.js';
+export { reshapeMethods } from './reshape-methods.js';
+export { controlHandler } from './service.js';

@@ -1,0 +1,32 @@
+import { groups } from '@kubelab/topology';
+import { noBytes, WireError, type WireService } from '@kubelab/wire';
+import { isRecord } from '../cluster/cluster-file.js';
+import { ownSettings } from '../cluster/stored-shape.js';
+import { type Reshaping, supervisorMethods } from '../control/contract.js';
+import type { Change } from '../control/reshape-contract.js';
+import { optionalKinds, scalingOf } from '../reshape/kinds.js';
+
+/** Returns the supervisor's methods for changes (see supervisorMethods). */
+export function reshapeMethods(reshaper: Reshaping): NonNullable<WireService['unary']> {
+  return {
+    [supervisorMethods.reshape]: async ({ head }, { peer }) => {
+      // A change deletes data and can start any program, so it is not for all operators.
+      if (!peer.organizations.includes(groups.masters))
+        throw new WireError('permissionDenied', `only ${groups.masters} may add and remove components`);
+      return { head: { names: await reshaper.accept(changeOf(head)) }, payload: noBytes };
+    },
+    [supervisorMethods.changeProgress]: async ({ head }) => ({
+      head: reshaper.progress(isRecord(head) ? String(head.name) : ''),
+      payload: noBytes,
+    }),
+  };
+}
+
+function changeOf(head: unknown): Change {
+  const { action, kind, name, own, force } = isRecord(head) ? head : {};
+  const known = scalingOf(String(kind))?.kind ?? optionalKinds.find((optional) => optional === kind);
+  if (action === 'add' && known !== undefined) return { action, kind: known, own: ownSettings(own) };
+  if (action === 'remove' && typeof name === 'string') return { action, name, force: force === true };
+  if (action === 'replace' && typeof name === 'string') return { action, name };
+  throw new WireError('invalidArgument', 'a change adds a kind, or removes or replaces a name');
+}

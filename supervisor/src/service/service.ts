@@ -1,0 +1,106 @@
+import { electedKinds, roleOf } from '@kubelab/chaos';
+import { journalMethod, journalStream, requireOperator } from '@kubelab/component';
+import type { Tracer } from '@kubelab/telemetry';
+import { instanceNamed, namesOnNode } from '@kubelab/topology';
+import { noBytes, type UnaryHandler, type WireContext, WireError, type WireService } from '@kubelab/wire';
+import { isRecord } from '../cluster/cluster-file.js';
+import { recordCommand } from '../control/command-steps.js';
+import {
+  type ClusterStatus,
+  type ComponentStatus,
+  type ControlAction,
+  type Supervised,
+  supervisorMethods,
+} from '../control/contract.js';
+import { instancesOf } from '../control/targets.js';
+import { restoreMethods } from './backup-methods.js';
+import { reshapeMethods } from './reshape-methods.js';
+
+const controlActions: readonly ControlAction[] = [
+  'kill',
+  'pause',
+  'resume',
+  'restart',
+  'stop',
+  'start',
+  'renew',
+  'expire',
+];
+
+/** Returns the wire service of a supervisor (see supervisorMethods). */
+export function supervisorService({ world, telemetry }: WireContext, cluster: Supervised): WireService {
+  const { reshaper } = cluster;
+  const described = (status: ClusterStatus) => reshaper?.describe(status) ?? status;
+  return {
+    authorize: requireOperator,
+    stream: { [journalMethod]: journalStream(world, telemetry.journal) },
+    unary: {
+      ...restoreMethods(telemetry.tracer, cluster),
+      ...(reshaper && reshapeMethods(reshaper)),
+      [supervisorMethods.status]: async () => ({ head: described(await cluster.status()), payload: noBytes }),
+      [supervisorMethods.progress]: async ({ head }) => ({
+        head: described(await cluster.progress(isRecord(head) ? Number(head.ready) : 0)),
+        payload: noBytes,
+      }),
+      [supervisorMethods.control]: controlHandler(telemetry.tracer, cluster),
+      [supervisorMethods.shutdown]: async () => {
+        cluster.shutdown();
+        return { head: {}, payload: noBytes };
+      },
+    },
+  };
+}
+
+type Controlled = Pick<Supervised, 'status' | 'control'> & {
+  readonly specs: readonly Pick<ComponentStatus, 'name' | 'kind'>[];
+};
+
+/** Serves `supervisor.control`. */
+export function controlHandler(tracer: Tracer, cluster: Controlled): UnaryHandler {
+  return async (request, { peer }) => {
+    const { name, action, wholeNode } = controlRequest(request.head);
+    const names = await affected(cluster, name, wholeNode);
+    recordCommand(tracer, { action, targets: names, wholeNode, caller: peer });
+    const states = await cluster.control(names, action, wholeNode);
+    return { head: { names, states }, payload: noBytes };
+  };
+}
+
+function controlRequest(head: unknown): { name: string; action: ControlAction; wholeNode: boolean } {
+  if (!isRecord(head) || typeof head.name !== 'string') {
+    throw new WireError('invalidArgument', 'a component name is needed');
+  }
+  const action = controlActions.find((known) => known === head.action);
+  if (action === undefined) {
+    throw new WireError('invalidArgument', `action must be one of ${controlActions.join(', ')}`);
+  }
+  return { name: head.name, action, wholeNode: head.wholeNode === true };
+}
+
+async function affected(cluster: Controlled, name: string, wholeNode: boolean): Promise<string[]> {
+  // Only roles need the components' own answers, which take longer if one of them is silent.
+  const isRole = roleOf(name) !== undefined;
+  const all = isRole
+    ? (await cluster.status()).components
+    : cluster.specs.map((spec) => ({ ...spec, role: '' }));
+  const targets = instancesOf(name, all);
+  if (targets.length === 0 && isRole)
+    throw new WireError('unavailable', `there is no ${name} at this moment; try again`, { retryable: true });
+  if (targets.length === 0) {
+    const known = [
+      ...all.map((spec) => spec.name),
+      'leader',
+      ...electedKinds.map((kind) => `active ${kind}`),
+    ];
+    throw new WireError('notFound', `no component is called '${name}'; there are: ${known.join(', ')}`);
+  }
+  if (!wholeNode) return targets;
+  return targets.flatMap((target) => {
+    const instance = instanceNamed(target);
+    if (instance?.description.kind === 'kubelet') return namesOnNode(instance.index);
+    throw new WireError(
+      'invalidArgument',
+      `'${name}' is not a node; --whole-node goes with node-1, node-2, ...`,
+    );
+  });
+}

@@ -1,0 +1,45 @@
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks, noBytes, serveWire } from '@kubelab/wire';
+import { createSimulation, type Simulation } from '@kubelab/world';
+import t from 'tap';
+import { supervisorAddress } from '../src/cluster/topology.js';
+import { connectSupervisor, NoSupervisor } from '../src/control/client.js';
+
+const cluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
+const address = supervisorAddress(cluster);
+const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'admin', organizations: [] } };
+
+function contextOf(simulation: Simulation, host: string) {
+  const world = simulation.world(host);
+  return { world, telemetry: silentTelemetry(world, 'test', host), links: createLinks() };
+}
+
+/** Returns the status or the error that a command receives within this time. */
+async function outcomeWithin(simulation: Simulation, untilMs: number): Promise<unknown> {
+  let outcome: unknown;
+  const keep = (result: unknown) => {
+    outcome = result;
+  };
+  connectSupervisor(contextOf(simulation, 'command'), cluster, tls).status().then(keep, keep);
+  await simulation.run({ untilMs });
+  return outcome;
+}
+
+t.test('a supervisor whose handshake takes 2.4 s does not count as absent', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const status = { ready: true, components: [] };
+  const unary = { 'supervisor.status': async () => ({ head: status, payload: noBytes }) };
+  void serveWire(contextOf(simulation, address.host), { address, tls, services: [{ unary }] });
+  simulation.network.setFaults('command', address.host, { delayMs: 800 });
+  t.same(await outcomeWithin(simulation, 10_000), status);
+});
+
+t.test('a supervisor that does not listen is reported after 2 s', async (t) => {
+  t.type(await outcomeWithin(createSimulation({ seed: 1 }), 2_100), NoSupervisor);
+});
+
+t.test('a supervisor that never answers is reported after 4 s', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  simulation.network.setFaults('command', address.host, { blocked: true });
+  t.type(await outcomeWithin(simulation, 4_100), NoSupervisor);
+});

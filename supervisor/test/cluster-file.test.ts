@@ -1,0 +1,43 @@
+import { copyFileSync, statSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { readCluster, writeCluster } from '../src/cluster/cluster-file.js';
+import { components } from '../src/cluster/topology.js';
+
+/** See e2e/test/format-1.test.ts. */
+const released = fileURLToPath(new URL('../../../e2e/fixtures/format-1/cluster.json', import.meta.url));
+const world = createRealWorld({ host: 'cluster-file-test' });
+
+t.test('the state of the first release is read, and its file becomes private', async (t) => {
+  const directory = t.testdir();
+  copyFileSync(released, `${directory}/cluster.json`);
+  const cluster = await readCluster(world, directory);
+  t.match(cluster, { port: 26443, nodes: 1, hollowNodes: 0, runtime: 'process', dataDirectory: directory });
+  if (cluster !== undefined) await writeCluster(world, cluster);
+  t.same(await readCluster(world, directory), cluster);
+  t.equal(statSync(`${directory}/cluster.json`).mode & 0o777, 0o600);
+});
+
+t.test('data of a newer version is not reported as damaged; for damage, instructions follow', async (t) => {
+  const directory = t.testdir();
+  writeFileSync(`${directory}/cluster.json`, '{"format":3,"port":6443,"nodes":2}');
+  await t.rejects(readCluster(world, directory), {
+    name: 'UsageError',
+    message: /written by a newer version/,
+  });
+  for (const text of ['{"port":', '{"port":"6443"}']) {
+    writeFileSync(`${directory}/cluster.json`, text);
+    await t.rejects(readCluster(world, directory), /'kubelab down --wipe' removes/);
+  }
+});
+
+t.test('the kubelets get the OCI runtime of the stored options', async (t) => {
+  const dataDirectory = t.testdir();
+  const options = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory };
+  await writeCluster(world, { ...options, runtime: 'namespace', ociRuntime: 'runc' });
+  const kubelet = components((await readCluster(world, dataDirectory)) ?? options).find(
+    ({ kind }) => kind === 'kubelet',
+  );
+  t.match(kubelet?.args.join(' '), ' --oci-runtime runc ');
+});

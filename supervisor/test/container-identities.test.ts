@@ -1,0 +1,58 @@
+import { readFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import t from 'tap';
+import { parse } from 'yaml';
+import { shapeOf } from '../src/cluster/cluster-options.js';
+import { identityFiles } from '../src/containers/identities.js';
+
+const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
+
+interface Compose {
+  readonly services: Readonly<
+    Record<
+      string,
+      {
+        readonly command?: readonly string[];
+        readonly volumes?: readonly string[];
+        readonly ports?: readonly string[];
+      }
+    >
+  >;
+}
+
+const shape = shapeOf({ nodes: 2, containers: true });
+const { services }: Compose = parse(readFileSync(join(root, 'docker-compose.yml'), 'utf8'), { merge: true });
+
+t.test('only set-up and the supervisor see all private keys; each component gets its own', async (t) => {
+  const identities = identityFiles(shape);
+  const handedOut = (services['set-up']?.volumes ?? []).filter((volume) => volume.includes(':/identities/'));
+  t.same(handedOut.sort(), [...identities.keys()].map((name) => `pki-${name}:/identities/${name}`).sort());
+  for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
+    if (service === 'set-up' || service === 'supervisor') continue;
+    const owner = service === 'kubelab' ? 'admin' : service;
+    const keys = volumes.filter((volume) => volume.startsWith('pki'));
+    if (!identities.has(owner)) t.same(keys, [], service);
+    else t.match(keys, [new RegExp(`^pki-${owner}:/(state/)?pki:ro$`)], service);
+    const asked = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
+    t.same(
+      asked.filter((file) => file !== `${owner}.peers.json` && !identities.get(owner)?.includes(file)),
+      [],
+      `${service} has its files`,
+    );
+  }
+});
+
+t.test('private keys of certificate authorities are only where they are used', async (t) => {
+  const holders = (file: string) =>
+    [...identityFiles(shape)].filter(([, files]) => files.includes(file)).map(([name]) => name);
+  t.same(holders('ca.key'), ['controller-manager-0', 'controller-manager-1']);
+  t.same(holders('admin.key'), ['admin']);
+  t.same(holders('sa.key'), ['apiserver-0', 'apiserver-1', 'controller-manager-0', 'controller-manager-1']);
+});
+
+t.test('ports are published on this machine only, unless another address is given', async (t) => {
+  const ports = Object.values(services).flatMap(({ ports: published = [] }) => published);
+  t.ok(ports.length > 5);
+  for (const port of ports) t.match(port, /^(127\.0\.0\.1|\$\{KUBELAB_ADDRESS:-127\.0\.0\.1\}):/);
+});

@@ -1,0 +1,100 @@
+import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { ManagedProcess } from '../src/processes/managed-process.js';
+import { reportedStatus } from '../src/processes/prober.js';
+import { createProgress } from '../src/processes/progress.js';
+
+t.test('the output file of a component is limited, and contains the reason for its end', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-output-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const real = createRealWorld({ host: 'supervisor' });
+  const timers = { ...real.timers, setInterval: (work: () => void) => real.timers.setInterval(work, 20) };
+  const entry = join(folder, 'talkative.cjs');
+  const talks = `process.stderr.write('x'.repeat(3 << 20));
+    require('node:fs').writeFileSync('talked', '');
+    process.on('SIGTERM', () => { process.stderr.write('the reason'); process.exit(1); });
+    setInterval(() => {}, 1000);`;
+  writeFileSync(entry, talks);
+  const component = new ManagedProcess(
+    {
+      world: { ...real, timers },
+      log: silentTelemetry(real, 'cli', 'supervisor').log,
+      env: {},
+      node: process.execPath,
+      root: folder,
+      logDirectory: folder,
+    },
+    {
+      name: 'talkative-0',
+      kind: 'endpoint',
+      entry,
+      args: [],
+      listen: { host: '127.0.0.1', port: 1 },
+      ports: [],
+    },
+  );
+  await component.start();
+  const size = () => statSync(join(folder, 'talkative-0.err')).size;
+  while (!existsSync(join(folder, 'talked'))) await real.timers.sleep(10);
+  while (size() > 0) await real.timers.sleep(10);
+  await component.stop(10_000);
+  while (component.lastError === undefined) await real.timers.sleep(10);
+  t.equal(component.lastError, 'the reason');
+  t.equal(size(), 'the reason'.length);
+});
+
+t.test('a component reports that it is ready, and waiting callers get an answer at once', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-ready-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const world = createRealWorld({ host: 'supervisor' });
+  const entry = join(folder, 'reporting.cjs');
+  const reports = `const fd = Number(process.argv[process.argv.indexOf('--notification-fd') + 1]);
+    require('node:fs').writeSync(fd, 'leader\\n');
+    setInterval(() => {}, 1000);`;
+  writeFileSync(entry, reports);
+  const hourMs = 3_600_000;
+  const timers = { ...world.timers, setTimeout: (work: () => void) => world.timers.setTimeout(work, hourMs) };
+  const reported = () => [reportedStatus(component)];
+  let answers = false;
+  const status = async () => ({
+    ready: answers,
+    api: '',
+    components: reported().map((status) => ({ ...status, ready: answers })),
+  });
+  const progress = createProgress(timers, reported, status, '');
+  const component = new ManagedProcess(
+    {
+      world,
+      log: silentTelemetry(world, 'cli', 'supervisor').log,
+      env: {},
+      changed: progress.changed,
+      node: process.execPath,
+      root: folder,
+      logDirectory: folder,
+    },
+    {
+      name: 'reporting-0',
+      kind: 'endpoint',
+      entry,
+      args: [],
+      listen: { host: '127.0.0.1', port: 1 },
+      ports: [],
+    },
+  );
+  const waiting = progress.next(0);
+  await component.start();
+  t.match(
+    await waiting,
+    { ready: false, components: [{ role: 'leader', ready: false }] },
+    'it does not answer',
+  );
+  answers = true;
+  t.match(await progress.next(0), { ready: true, components: [{ role: 'leader' }] });
+  const ended = progress.next(1);
+  await component.stop(10_000);
+  t.match(await ended, { ready: false, components: [{ state: 'stopped', role: '' }] });
+});

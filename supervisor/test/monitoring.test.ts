@@ -1,0 +1,88 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import t from 'tap';
+import { parse } from 'yaml';
+import { shapeOf } from '../src/cluster/cluster-options.js';
+import { components } from '../src/cluster/topology.js';
+import { prometheusTargets } from '../src/containers/prometheus-targets.js';
+
+const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
+const text = (path: string) => readFileSync(join(root, path), 'utf8');
+
+t.test(
+  'Prometheus finds a file with targets for each of its jobs, and scrapes every component',
+  async (t) => {
+    const config = parse(text('deploy/monitoring/prometheus.yml'));
+    const jobs = prometheusTargets(shapeOf({ nodes: 3, containers: true }));
+    t.same(
+      config.scrape_configs.map((job: { file_sd_configs: object }) => job.file_sd_configs),
+      Object.keys(jobs).map((job) => [{ files: [`/pki/${job}.json`] }]),
+    );
+    const cluster = { port: 6443, nodes: 3, hollowNodes: 0, dataDirectory: '/state', containers: true };
+    t.same(
+      jobs.kubelab?.map(({ labels, targets }) => `${labels.instance} ${labels.component} ${targets}`),
+      components(cluster).map(({ name, kind, listen }) => `${name} ${kind} ${listen.host}:${listen.port}`),
+    );
+    t.same(jobs['kubelet-resource']?.at(-1), {
+      labels: { node: 'node-3', __metrics_path__: '/metrics/resource' },
+      targets: ['machine-3:10250'],
+    });
+  },
+);
+
+t.test('Loki keeps its data in a volume, reports no usage, and only Grafana reaches it', async (t) => {
+  const { services } = parse(text('docker-compose.yml'), { merge: true, maxAliasCount: -1 });
+  const config = parse(text('deploy/monitoring/loki.yml'));
+  const { datasources } = parse(text('deploy/monitoring/grafana/provisioning/datasources/loki.yml'));
+  t.same(services.loki.profiles, services.grafana.profiles);
+  t.equal(services.loki.ports, undefined);
+  t.ok(services.loki.volumes.includes(`loki:${config.common.path_prefix}`));
+  t.equal(datasources[0].url, `http://loki:${config.server.http_listen_port}`);
+  t.equal(config.analytics.reporting_enabled, false);
+  t.same(
+    Object.keys(services).filter((name) => services[name].environment?.OTEL_EXPORTER_OTLP_LOGS_ENDPOINT),
+    ['history-0'],
+    'turning the export on replaces no other container',
+  );
+});
+
+interface Board {
+  readonly uid: string;
+  readonly title: string;
+  readonly schemaVersion: number;
+  readonly panels: readonly {
+    readonly id: number;
+    readonly title: string;
+    readonly gridPos: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
+    readonly targets: readonly { readonly expr: string; readonly datasource: { readonly uid: string } }[];
+  }[];
+}
+
+t.test('dashboards use the provisioned datasource, and their panels do not overlap', async (t) => {
+  const folder = 'deploy/monitoring/grafana';
+  const sources: { datasources: { uid: string }[] } = parse(
+    text(`${folder}/provisioning/datasources/prometheus.yml`),
+  );
+  const boards = readdirSync(join(root, folder, 'boards')).map((name): Board => {
+    const board: Board = JSON.parse(text(`${folder}/boards/${name}`));
+    t.equal(`${board.uid}.json`, name);
+    return board;
+  });
+  t.equal(boards.length, 5);
+  for (const { title, panels } of boards) {
+    t.ok(
+      panels.every(({ targets }) =>
+        targets.every(
+          ({ expr, datasource }) => expr !== '' && datasource.uid === sources.datasources[0]?.uid,
+        ),
+      ),
+      title,
+    );
+    t.equal(new Set(panels.map(({ id }) => id)).size, panels.length);
+    const cells = panels.flatMap(({ gridPos: { x, y, w, h } }) =>
+      Array.from({ length: w * h }, (_, at) => `${x + (at % w)},${y + Math.floor(at / w)}`),
+    );
+    t.equal(new Set(cells).size, cells.length, `${title}: no overlap`);
+  }
+});

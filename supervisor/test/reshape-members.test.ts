@@ -1,0 +1,122 @@
+import { StoreError } from '@kubelab/store';
+import t from 'tap';
+import type { Change } from '../src/control/reshape-contract.js';
+import { SimulatedStore } from './reshape-store.js';
+
+const add: Change = { action: 'add', kind: 'etcd-raft', own: {} };
+const remove = (number: number): Change => ({ action: 'remove', name: `etcd-raft-${number}`, force: false });
+const replace = (number: number): Change => ({ action: 'replace', name: `etcd-raft-${number}` });
+const named = (...numbers: number[]) => numbers.map((number) => `etcd-raft-${number}`);
+
+async function started(seed: number): Promise<SimulatedStore> {
+  const store = new SimulatedStore(seed);
+  store.up();
+  await store.pass(3_000);
+  return store;
+}
+
+/** Writes a key every 200 ms. The function returns the acknowledged keys that the store lacks. */
+function keepWriting(store: SimulatedStore) {
+  const client = store.client();
+  const acknowledged: string[] = [];
+  let count = 0;
+  const timer = store.simulation.world('writer').timers.setInterval(() => {
+    count += 1;
+    const name = `/k/${count}`;
+    const key = Buffer.from(name);
+    client.txn({ compare: [], success: [{ type: 'put', key, value: key, lease: 0n }], failure: [] }).then(
+      () => acknowledged.push(name),
+      (error: unknown) => {
+        if (!(error instanceof StoreError)) throw error;
+      },
+    );
+  }, 200);
+  return async () => {
+    timer.cancel();
+    const before = [...acknowledged];
+    const { kvs } = await store.run(client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }));
+    const stored = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
+    return { written: before.length, lost: before.filter((name) => !stored.has(name)) };
+  };
+}
+
+const seeds = Number(process.env.KUBELAB_RESHAPE_SEEDS ?? 2);
+
+t.test(
+  'changes of members finish although the supervisor, or everything, is killed at any time',
+  async (t) => {
+    for (let seed = 1; seed <= seeds; seed += 1) {
+      const store = await started(seed);
+      const finishWriting = keepWriting(store);
+      const { random } = store.simulation.world('killer');
+      for (const change of [add, add, remove(0), replace(1), remove(2), replace(4)]) {
+        await store.run(store.reshaper.accept(change));
+        // Steps take milliseconds, with waits of up to a second between them.
+        for (let kills = 0; kills < 3; kills += 1) {
+          await store.pass(
+            (change === add || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
+          );
+          for (const name of ['supervisor', ...(random.int(3) === 0 ? store.names : [])]) store.kill(name);
+          store.up();
+        }
+        await store.untilSettled();
+        await store.pass(3_000);
+      }
+      t.same([store.names, await store.members()], [named(1, 3, 4), named(1, 3, 4)], `seed ${seed}`);
+      const { written, lost } = await finishWriting();
+      t.ok(written > 50, `${written} writes`);
+      t.same(lost, []);
+    }
+  },
+);
+
+t.test('a removal that would lose the quorum is refused, and that of the dead member is not', async (t) => {
+  const store = await started(1);
+  store.kill('etcd-raft-2');
+  await store.pass(3_000);
+  const before = store.stored;
+  for (const change of [remove(0), replace(0)])
+    await t.rejects(store.run(store.reshaper.accept(change)), /need 2 of 2 members, and etcd-raft-2 is down/);
+  t.equal(store.stored, before);
+  for (const change of [remove(2), remove(0)]) {
+    await store.run(store.reshaper.accept(change));
+    await store.untilSettled();
+  }
+  t.same(await store.members(), named(1));
+  await t.rejects(store.run(store.reshaper.accept(remove(1))), /etcd-raft-1 is the last member/);
+  await store.run(store.reshaper.accept(add));
+  await store.untilSettled();
+  t.same(await store.members(), named(0, 1));
+});
+
+t.test('a removal waits if a member fails after it was accepted', async (t) => {
+  const store = await started(2);
+  await store.run(store.reshaper.accept(remove(0)));
+  store.kill('etcd-raft-1');
+  await store.pass(10_000);
+  t.match(store.reshaper.progress('etcd-raft-0'), { done: false, waitsFor: /would lose its quorum/ });
+  t.same(await store.members(), named(0, 1, 2));
+  await store.run(store.reshaper.accept(replace(1)));
+  await store.untilSettled();
+  t.same(await store.members(), named(1, 2));
+});
+
+t.test('without a quorum, nothing changes', async (t) => {
+  const store = await started(3);
+  for (const name of named(1, 2)) store.kill(name);
+  await store.pass(5_000);
+  for (const change of [add, remove(1), replace(1)])
+    await t.rejects(store.run(store.reshaper.accept(change)), /only change while the store has a quorum/);
+});
+
+t.test('a member that cannot start stays a learner, blocks further ones, and can be removed', async (t) => {
+  const store = await started(4);
+  store.broken.add('etcd-raft-3');
+  await store.run(store.reshaper.accept(add));
+  await store.pass(10_000);
+  t.same(await store.members(), [...named(0, 1, 2), 'etcd-raft-3?']);
+  await t.rejects(store.run(store.reshaper.accept(add)), /etcd-raft-3 is still joining/);
+  await store.run(store.reshaper.accept(remove(3)));
+  await store.untilSettled();
+  t.same(await store.members(), named(0, 1, 2));
+});

@@ -1,0 +1,153 @@
+import { debugService } from '@kubelab/component';
+import { createCheapPasswordHasher, startEtcdRaft } from '@kubelab/etcd-raft';
+import { connectStore } from '@kubelab/store';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import { createSimulation, type TlsMaterial } from '@kubelab/world';
+import type { ClusterOptions } from '../src/cluster/cluster-options.js';
+import type { Machinery } from '../src/control/reshape-contract.js';
+import { connectMembers } from '../src/reshape/members.js';
+import { type Reshaper, startReshaper } from '../src/reshape/reshaper.js';
+import { namesIn } from '../src/reshape/shape.js';
+
+const addressOf = (host: string) => ({ host, port: 2380 });
+
+function tlsOf(commonName: string, group: string): TlsMaterial {
+  return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [group] } };
+}
+
+const operator = tlsOf('kubernetes-admin', 'kubelab:operators');
+
+/** Real members and a real Reshaper in simulated time. The machinery works like that of processes. */
+export class SimulatedStore {
+  readonly simulation;
+  /** The content of cluster.json. */
+  stored: ClusterOptions = {
+    port: 6443,
+    nodes: 1,
+    hollowNodes: 0,
+    dataDirectory: '/state',
+    containers: true,
+  };
+  reshaper!: Reshaper;
+  /** Members that cannot start. */
+  readonly broken = new Set<string>();
+  readonly #running = new Map<string, { ready(): boolean } | undefined>();
+  readonly #disks = new Map<string, number>();
+  readonly #haveStarted = new Set<string>();
+
+  constructor(seed: number) {
+    this.simulation = createSimulation({ seed });
+  }
+
+  get names(): string[] {
+    return namesIn(this.stored, 'etcd-raft');
+  }
+
+  async run<T>(work: Promise<T>): Promise<T> {
+    let isDone = false;
+    const done = () => {
+      isDone = true;
+    };
+    work.then(done, done);
+    await this.until(() => isDone);
+    return work;
+  }
+
+  async until(isReached: () => boolean): Promise<void> {
+    await this.simulation.run({ untilMs: this.simulation.nowMs + 60_000, until: isReached });
+    if (!isReached())
+      throw new Error(
+        `not reached: ${JSON.stringify(this.names.map((name) => this.reshaper.progress(name)))}`,
+      );
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.simulation.run({ untilMs: this.simulation.nowMs + ms });
+  }
+
+  untilSettled(): Promise<void> {
+    return this.until(() => this.names.every((name) => this.stored.own?.[name]?.phase === undefined));
+  }
+
+  /** Starts the supervisor, and the members that do not run. */
+  up(): void {
+    const machinery: Machinery = {
+      apply: async (cluster) => {
+        this.stored = cluster;
+      },
+      isReady: async (name) => this.#running.get(name)?.ready() === true,
+      start: async (name) => this.start(name),
+      stop: async (name) => this.kill(name),
+      erase: async (name) => {
+        this.#disks.set(name, (this.#disks.get(name) ?? 0) + 1);
+        this.#haveStarted.delete(name);
+      },
+    };
+    this.reshaper = startReshaper({
+      context: this.#contextOf('supervisor'),
+      tls: operator,
+      cluster: this.stored,
+      machinery,
+    });
+    for (const name of this.names)
+      if (this.stored.own?.[name]?.phase !== 'joining' || this.#haveStarted.has(name)) this.start(name);
+  }
+
+  start(name: string): void {
+    if (this.#running.has(name) || this.broken.has(name)) return;
+    this.#running.set(name, undefined);
+    this.#haveStarted.add(name);
+    const context = this.#contextOf(name);
+    const processInfo = () => ({ pid: 0, memoryBytes: 0 });
+    const debug = debugService({
+      ...context,
+      name,
+      component: 'etcd-raft',
+      processInfo,
+      running: () => undefined,
+    });
+    const peers = this.names.filter((other) => other === name || !this.stored.own?.[other]?.phase);
+    startEtcdRaft(context.world, {
+      ...context,
+      name,
+      debug,
+      dataDirectory: `/data-${this.#disks.get(name) ?? 0}`,
+      listen: addressOf(name),
+      tls: tlsOf(name, 'kubelab:etcd-members'),
+      initialCluster: Object.fromEntries(peers.map((peer) => [peer, addressOf(peer)])),
+      initialClusterState: this.stored.own?.[name]?.joins ? 'existing' : 'new',
+      hasher: createCheapPasswordHasher(),
+    }).then(
+      (member) => this.#running.set(name, member),
+      () =>
+        context.world.timers.setTimeout(() => {
+          this.kill(name);
+          this.start(name);
+        }, 250),
+    );
+  }
+
+  kill(name: string): void {
+    this.#running.delete(name);
+    this.simulation.crash(name);
+  }
+
+  /** Returns the store's own list, with `?` after learners. */
+  async members(): Promise<string[]> {
+    const known = this.names.map((name) => ({ name, listen: addressOf(name) }));
+    const client = connectMembers(this.#contextOf('reader'), operator, known);
+    const members = await this.run(client.list().finally(() => client.close()));
+    return members.map(({ name, isLearner }) => `${name}${isLearner ? '?' : ''}`).sort();
+  }
+
+  client() {
+    const addresses = [0, 1, 2, 3, 4].map((number) => addressOf(`etcd-raft-${number}`));
+    return connectStore(this.#contextOf('writer'), { addresses, tls: operator });
+  }
+
+  #contextOf(name: string) {
+    const world = this.simulation.world(name);
+    return { world, telemetry: silentTelemetry(world, name, name), links: createLinks() };
+  }
+}

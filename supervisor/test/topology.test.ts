@@ -1,0 +1,61 @@
+import t from 'tap';
+import { loopbackAddresses, networkOf, ports } from '../src/cluster/addresses.js';
+import { defaultPort, nodesMax, portSpan } from '../src/cluster/cluster-options.js';
+import { components } from '../src/cluster/topology.js';
+
+t.test('all ports are computed from that of the endpoint, are different and within the span', async (t) => {
+  const all = components({ port: 7000, nodes: nodesMax, hollowNodes: 1, dataDirectory: '/data' });
+  const numbers = [...all.flatMap((spec) => spec.ports), ports(7000).supervisor.port];
+  t.equal(new Set(numbers).size, numbers.length);
+  t.equal(Math.min(...numbers), 7000);
+  t.ok(Math.max(...numbers) <= 7000 + portSpan);
+});
+
+t.test('clusters with different ports have different addresses', async (t) => {
+  const { node, podCidr, serviceCidr, kubernetesService } = loopbackAddresses(defaultPort);
+  t.same(
+    [node(2), podCidr(2), serviceCidr, kubernetesService],
+    ['127.32.0.2', '127.64.2.0/24', '127.96.0.0/16', '127.96.0.1'],
+  );
+  const side = [6443, 7443, 8443, 16_443, 6443 + portSpan + 1].map((port) => loopbackAddresses(port));
+  t.equal(new Set(side.map((addresses) => addresses.serviceCidr)).size, side.length);
+  for (let port = 1; port < 65_535 - portSpan; port += 97) {
+    const second = Number(loopbackAddresses(port).podCidr(1).split('.')[1]);
+    t.ok(second >= 64 && second < 96, `${port}`);
+  }
+});
+
+t.test('pods with their own namespaces have addresses outside of the loopback network', async (t) => {
+  const cluster = { port: defaultPort, nodes: 2, hollowNodes: 0, dataDirectory: '/data' };
+  const { node, podCidr, serviceCidr } = networkOf({ ...cluster, runtime: 'namespace' });
+  t.same([node(2), podCidr(2), serviceCidr], ['10.64.2.1', '10.64.2.0/24', '10.96.0.0/16']);
+  t.equal(networkOf(cluster).node(2), '127.32.0.2');
+  const argsOf = (runtime: 'process' | 'namespace') =>
+    components({ ...cluster, runtime })
+      .find(({ name }) => name === 'node-2')
+      ?.args.join(' ') ?? '';
+  t.match(
+    argsOf('namespace'),
+    /--pod-cidr 10\.64\.2\.0\/24 --runtime namespace --service-cidr 10\.96\.0\.0\/16/,
+  );
+  t.notMatch(argsOf('process'), /--runtime/);
+});
+
+t.test('components that need the network of the machine get the egress socket', async (t) => {
+  const cluster = { port: defaultPort, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
+  const all = components({ ...cluster, runtime: 'namespace', egressSocket: '/data/egress' });
+  t.same(
+    all.filter(({ args }) => args.includes('--egress-socket')).map(({ name }) => name),
+    ['cloud-controller-manager-0', 'node-1', 'dns-0', 'dns-1'],
+  );
+});
+
+t.test('with both IP families, nodes and Services have ranges of each', async (t) => {
+  const cluster = { port: defaultPort, nodes: 2, hollowNodes: 0, dataDirectory: '/data' };
+  const all = components({ ...cluster, runtime: 'namespace', ipFamilies: 'ipv4,ipv6' });
+  const argsOf = (wanted: string) => all.find(({ name }) => name === wanted)?.args.join(' ') ?? '';
+  t.match(argsOf('apiserver-0'), '--service-cluster-ip-range 10.96.0.0/16,fd6b:7562:6500:96::/112 ');
+  t.match(argsOf('node-2'), '--node-ip 10.64.2.1,fd6b:7562:6500:2::1 ');
+  t.match(argsOf('node-2'), '--pod-cidr 10.64.2.0/24,fd6b:7562:6500:2::/64 ');
+  t.match(argsOf('kube-proxy-2'), '--node-ip 10.64.2.1,fd6b:7562:6500:2::1 ');
+});

@@ -1,14 +1,14 @@
 #!/bin/sh
-# A container's health check that costs next to nothing: it starts no Node.js, and seldom.
+# A cheap health check for a container: it starts no Node.js, and is rarely started itself.
 # usage: healthy.sh NAME [ready|running [SECONDS]]       Exits with 0 when the component NAME of this container is ready (or runs), else with 1.
 #
 # The component keeps a file in KUBELAB_HEALTH_DIRECTORY and writes it every 5 s (packages/component/src/health-files.adapter.ts).
-# Docker starts the next check a second after the last one ended, and starting one is what costs. So a check takes its time:
-# - until the component was found ready, it waits for that, and says so at once;
-# - from then on it watches for five minutes, and ends early when the component is not ready or gives no sign of life.
+# Docker starts the next check a second after the last one ended, and each start is expensive. So checks run long:
+# - the first check waits for the component to become ready, and then succeeds at once;
+# - later checks watch for five minutes, and fail early if the component is unready or its file is stale.
 name=${1:?the name of a component is wanted}
 state=${2:-ready}
-# Three signs of life.
+# The component may miss up to three writes of its file.
 window=${3:-15}
 directory=${KUBELAB_HEALTH_DIRECTORY:-/run/kubelab}
 file=$directory/$name.$state
@@ -21,7 +21,7 @@ fail() {
   exit 1
 }
 
-# A check that left its mark was cut off: the container was paused, which Docker calls unhealthy until a check has ended well.
+# A leftover marker means that a pause interrupted a check. Docker reports unhealthy until a check succeeds.
 for left in "$directory/$name.mark."*; do
   [ ! -e "$left" ] || rm -f "$left" "$reported"
 done
@@ -46,7 +46,7 @@ while [ $rounds -lt 20 ]; do
   [ -e "$file" ] || fail "is not $state"
   # shellcheck disable=SC3013 # dash and busybox have -nt, and so has POSIX.1-2024.
   if [ ! "$file" -nt "$mark" ]; then
-    # It may wake up again, and then writes it anew.
+    # If the component recovers, it writes the file again.
     rm -f "$file"
     fail "gives no sign of life"
   fi

@@ -134,8 +134,8 @@ async function build(name, entryPath) {
   const bundle = await rolldown({
     input: name,
     platform: 'node',
-    external: ['lmdb'], // Native code, that finds its files from its own place.
-    checks: { bundlerTimings: false }, // A busy machine is no fault of the plugins.
+    external: ['lmdb'], // Native code, which finds its files relative to its own path.
+    checks: { bundlerTimings: false }, // Timing warnings only show a busy machine.
     plugins: [entry(name, entryPath), compiled(loaded)],
     // Only the first module of a program has an effect when it is loaded, so unused ones can be left out.
     treeshake: { moduleSideEffects: [{ test: /\/dist\/src\/(?!.*main\.js$)/, sideEffects: false }] },

@@ -84,13 +84,13 @@ function fieldsOf(definition) {
       options.push(`strategy=${property['x-kubernetes-patch-strategy']}`);
     if (Array.isArray(property.enum) && property.enum.every((value) => /^[\w.:/-]+$/.test(String(value))))
       options.push(`enum=${property.enum.join('|')}`);
-    if (isTellingDefault(property.default)) options.push(`default=${JSON.stringify(property.default)}`);
+    if (isNonZeroDefault(property.default)) options.push(`default=${JSON.stringify(property.default)}`);
     return [name, typeOf(property), ...options].join(' ');
   });
 }
 
 /** Documents give each required field its type's zero value as its default, which is ignored here. */
-function isTellingDefault(value) {
+function isNonZeroDefault(value) {
   if (typeof value === 'string') return /^[\w./-]+$/.test(value);
   return typeof value === 'boolean' || (typeof value === 'number' && value !== 0);
 }

@@ -27,7 +27,7 @@ const { Script, constants } = require('node:vm');
 const { crc32 } = require('node:zlib');
 
 /**
- * The code is kept after this time, because it should include the functions that a start needs. Garbage
+ * The cache is saved after this time, because it should include the functions that a start needs. Garbage
  * collections in an idle process (idle-collection.adapter.ts) remove them. A process that ends earlier, such
  * as `--help`, keeps provisional code, which one that runs for longer replaces.
  */
@@ -68,7 +68,7 @@ function keep(script, path, { provisional }) {
   }
 }
 
-/** Functions that keep the code of files for which there is none. */
+/** Functions that save the code cache of files that have none yet. */
 const atExit = new Set();
 process.once('exit', () => {
   for (const keepCode of atExit) keepCode();

@@ -14,7 +14,7 @@ export function prepare() {
   requireNode();
   install();
   once('node_modules/.kubelab-built', hashOf(sources()), () => {
-    say('compiling ...');
+    printStatus('compiling ...');
     run(
       process.execPath,
       [join(root, 'node_modules/typescript/bin/tsc'), '-b'],
@@ -28,7 +28,7 @@ export function prepare() {
   if (!existsSync(join(root, 'services/dashboard/dist/site/index.html')))
     rmSync(join(root, 'node_modules/.kubelab-page'), { force: true });
   once('node_modules/.kubelab-page', hashOf(pageSources()), () => {
-    say('building the web page ...');
+    printStatus('building the web page ...');
     run(process.execPath, [join(root, 'scripts/build-page.mjs')], 'the web page cannot be built');
   });
 }
@@ -38,7 +38,7 @@ const installedStamp = 'node_modules/.kubelab-installed';
 /** Installs packages, unless node_modules was made from this package-lock.json. */
 export function install() {
   once(installedStamp, hashOfLock(), () => {
-    say('installing packages (once, about half a minute) ...');
+    printStatus('installing packages (once, about half a minute) ...');
     // Not `npm ci`: it refuses a lock file that lacks optional binaries of other platforms, which some
     // registries mirror late.
     // Scripts are off, because the only one is `prepare`, which would compile.
@@ -145,6 +145,6 @@ function hashOf(files) {
   return hash.digest('hex');
 }
 
-function say(text) {
+function printStatus(text) {
   if (!process.env.KUBELAB_QUIET) console.error(`kubelab: ${text}`);
 }

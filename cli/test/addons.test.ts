@@ -98,7 +98,7 @@ t.test('definitions that are unreachable, altered or incomplete are refused with
   t.throws(() => definitionsIn([], definitionNames), /lacks the definition gatewayclasses/);
 });
 
-t.test('waiting survives an apiserver that is away, until the time is over', async (t) => {
+t.test('waiting retries while the apiserver is down, until the timeout', async (t) => {
   const away = () => Promise.reject(statusErrors.serviceUnavailable('away'));
   const answers = [() => Promise.resolve(true), away];
   t.ok(await holdsWithin({ world }, 60_000, () => (answers.pop() ?? away)()));

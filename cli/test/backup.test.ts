@@ -36,7 +36,7 @@ function fileOf(bytes: Buffer): OpenFile {
   return { path: 'lab.tar', bytes: bytes.length, read, close: async () => {} };
 }
 
-t.test('a backup is a tar archive, whose parts are found again', async (t) => {
+t.test('a backup is a tar archive whose parts can be read back', async (t) => {
   const second = [entry('volumes/b', 'directory'), entry(`volumes/b/${'n'.repeat(200)}`, 'file')];
   const bytes = await archiveOf(entry('volumes/a', 'directory'), ...second);
   t.equal(execFileSync('tar', ['-xOf', '-', 'snapshot.db'], { input: bytes, encoding: 'utf8' }), 'snapshot');
@@ -128,7 +128,7 @@ async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promis
   return calls.join(', ');
 }
 
-t.test('no member is fenced before all is staged, and none installed before all have stopped', async (t) => {
+t.test('members are fenced only after staging, and get their data only after all have stopped', async (t) => {
   const staged = 'stage a, stage b, stage v';
   t.equal(
     await callsOfRestore(t, ''),
@@ -141,7 +141,7 @@ t.test('no member is fenced before all is staged, and none installed before all 
   t.equal(await callsOfRestore(t, 'fence b', /repeat it/), `${staged}, fence a, fence b`);
 });
 
-t.test('revisions grow, although all disks are lost or the clock goes back', async (t) => {
+t.test('revisions grow, even if all disks are lost or the clock goes back', async (t) => {
   const nowMs = Date.parse(manifest.created);
   const first = nextRevision(500, nowMs);
   t.ok(nextRevision(500, nowMs + 60_000) > first + 60 * 50_000, 'a minute of writes later');
@@ -208,7 +208,7 @@ const fromCompose = {
   },
 };
 
-t.test('objects are fitted to another cluster', async (t) => {
+t.test('objects are adapted to another cluster', async (t) => {
   const { keys, values, at } = keysOf(fromCompose);
   values.set('/kubelab/clusterips/10.96.3.4', 'default/web');
   t.equal(adapt(keys, targetOf(cluster, 'new')).length, 4);
@@ -251,15 +251,21 @@ t.test('the volumes of a missing node avoid a tainted one', async (t) => {
   t.same(at('core/persistentvolumes/pvc-1').spec.nodeAffinity, onNode('node-1'));
 });
 
-t.test('in their own cluster objects stay as they are; those that cannot work are refused', async (t) => {
-  const { keys, values } = keysOf(fromCompose);
-  const before = [...values];
-  t.same(adapt(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
-  t.same([...values], before);
-  t.throws(() => adapt(keys, targetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
-  const ipv6 = keysOf({ 'core/services/default/six': { spec: { clusterIP: 'fd00::5' } } });
-  t.throws(() => adapt(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);
-  t.throws(() => requireOwnKeys(keysOf({ 'namespaces/default': {} }).keys, 'f'), /not of a kubelab cluster/);
-  values.set('/kubelab/format', '{"format":2}');
-  t.throws(() => requireOwnKeys(keys, 'f'), /newer version/);
-});
+t.test(
+  'a restore into the same cluster leaves objects unchanged; unusable objects are refused',
+  async (t) => {
+    const { keys, values } = keysOf(fromCompose);
+    const before = [...values];
+    t.same(adapt(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
+    t.same([...values], before);
+    t.throws(() => adapt(keys, targetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
+    const ipv6 = keysOf({ 'core/services/default/six': { spec: { clusterIP: 'fd00::5' } } });
+    t.throws(() => adapt(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);
+    t.throws(
+      () => requireOwnKeys(keysOf({ 'namespaces/default': {} }).keys, 'f'),
+      /not of a kubelab cluster/,
+    );
+    values.set('/kubelab/format', '{"format":2}');
+    t.throws(() => requireOwnKeys(keys, 'f'), /newer version/);
+  },
+);

@@ -6,23 +6,20 @@ import t from 'tap';
 
 const folder = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
 
-t.test(
-  'the command that npm links is there before anything is compiled: else a fresh clone has no npx kubelab',
-  async (t) => {
-    const { bin }: { bin: { kubelab: string } } = JSON.parse(
-      readFileSync(join(folder, 'package.json'), 'utf8'),
-    );
-    t.notMatch(bin.kubelab, /dist/);
-    t.doesNotThrow(() => accessSync(join(folder, bin.kubelab), constants.X_OK));
-  },
-);
+t.test('the bin script exists before compilation, so npx kubelab works in a fresh clone', async (t) => {
+  const { bin }: { bin: { kubelab: string } } = JSON.parse(
+    readFileSync(join(folder, 'package.json'), 'utf8'),
+  );
+  t.notMatch(bin.kubelab, /dist/);
+  t.doesNotThrow(() => accessSync(join(folder, bin.kubelab), constants.X_OK));
+});
 
 const run = (...args: readonly string[]) =>
   spawnSync(process.execPath, [join(folder, 'dist/src/main.js'), '--data', '/nowhere', ...args], {
     encoding: 'utf8',
   });
 
-t.test('for a wrong command line, the error has the expected one and the command for help', async (t) => {
+t.test('a wrong command line gets an error with the expected usage and the help command', async (t) => {
   const rows: readonly (readonly [args: readonly string[], code: number, stderr: RegExp])[] = [
     [['chaos', 'inject'], 2, /missing required argument 'what'\n\(see 'kubelab chaos inject --help'\)/],
     [

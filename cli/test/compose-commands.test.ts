@@ -77,22 +77,19 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
   );
 });
 
-t.test(
-  'commands reach the containers by published ports from the machine, and by names beside them',
-  async (t) => {
-    const [machine, tools] = [(await known(`${out}/compose`)).cluster, (await known(state)).cluster];
-    t.same(addressesOf(machine, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
-    t.same(addressesOf(tools, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
-    t.same(nodePortAddress(machine, 30_080), { host: '127.0.0.1', port: 20_080 });
-    t.equal(nodePortAddress(machine, 32_000), undefined, 'it is not published');
-    t.same(supervisorAddress(machine), { host: '127.0.0.1', port: 26_495 });
-    t.same(supervisorAddress(tools), { host: 'supervisor', port: 6495 });
-    t.same(
-      [6464, 30_080].map((port) => publishedPort(tools, port)),
-      [26_464, 20_080],
-    );
-  },
-);
+t.test('commands use published ports from the machine, and service names inside the network', async (t) => {
+  const [machine, tools] = [(await known(`${out}/compose`)).cluster, (await known(state)).cluster];
+  t.same(addressesOf(machine, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
+  t.same(addressesOf(tools, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
+  t.same(nodePortAddress(machine, 30_080), { host: '127.0.0.1', port: 20_080 });
+  t.equal(nodePortAddress(machine, 32_000), undefined, 'it is not published');
+  t.same(supervisorAddress(machine), { host: '127.0.0.1', port: 26_495 });
+  t.same(supervisorAddress(tools), { host: 'supervisor', port: 6495 });
+  t.same(
+    [6464, 30_080].map((port) => publishedPort(tools, port)),
+    [26_464, 20_080],
+  );
+});
 
 t.test('env prints values for the machine, also in a container', async (t) => {
   const lines = await kubelab(state, 'env', 'etcdctl');
@@ -125,7 +122,7 @@ t.test('env prometheus names published ports and files of the machine, also in a
   t.match(readFileSync(onMachine.tls_config.key_file, 'utf8'), 'PRIVATE KEY');
 });
 
-t.test('commands take the cluster that runs, processes first, and else the last started', async (t) => {
+t.test('commands prefer a running cluster (processes first), then the one started last', async (t) => {
   const serve = async (directory: string) => {
     const server = await serveWire(context, {
       address: local(0),

@@ -264,7 +264,7 @@ t.test('the steps for Docker are repeated until the wrapper has taken them', asy
   t.same((await readCluster(world, places.machineCopy))?.numbers, { kubelet: [2, 3] });
 });
 
-t.test('a change whose answer is lost goes on', async (t) => {
+t.test('a change whose answer is lost continues', async (t) => {
   const { cluster, open } = await tools(t);
   const request = async () => {
     await writeCluster(world, begin(cluster, add('etcd-raft')).cluster);

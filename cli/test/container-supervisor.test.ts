@@ -28,7 +28,7 @@ import t from 'tap';
 import { containerFindings } from '../src/commands/cluster/doctor-containers.js';
 import { waitingLines } from '../src/commands/compose/supervise-containers.js';
 
-/* The components are real processes without a function. ManagedProcess restarts them in place of Docker. */
+/* The components are real processes that do no work. ManagedProcess restarts them in place of Docker. */
 
 t.setTimeout(120_000);
 

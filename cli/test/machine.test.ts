@@ -89,7 +89,7 @@ t.test('proofs are kept until a program or a script changes', async (t) => {
   t.equal((await readOutcomes(disk, path, now())).size, 0, 'a damaged file');
 });
 
-t.test('doctor has advice for all that does not work', async (t) => {
+t.test('doctor gives advice for each failed check', async (t) => {
   const condition = (type: string) => ({ type, status: 'False', reason: '', message: '' }) as const;
   const containers: ContainerFacts = {
     placement: 'user-namespace',

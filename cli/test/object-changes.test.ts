@@ -1,44 +1,47 @@
 import t from 'tap';
 import { changesOf } from '../src/commands/trace/object-changes.js';
 
-t.test('changes between two states are listed by field, without those of every write', async (t) => {
-  const before = {
-    metadata: { name: 'web', resourceVersion: '5', managedFields: [1] },
-    spec: { replicas: 1, containers: [{ name: 'a', image: 'x' }] },
-  };
-  const after = {
-    metadata: {
-      name: 'web',
-      resourceVersion: '6',
-      managedFields: [2],
-      labels: { tier: 'front', 'example.com/of': 'us' },
-    },
-    spec: {
-      replicas: 3,
-      containers: [
-        { name: 'b', image: 'z' },
-        { name: 'a', image: 'y' },
-      ],
-    },
-    status: {
-      podIP: '127.64.1.2',
-      conditions: [{ type: 'Ready', status: 'False', reason: 'Starting', lastTransitionTime: 'now' }],
-    },
-  };
-  t.same(changesOf(before, after), [
-    'metadata.labels.tier = front',
-    'metadata.labels[example.com/of] = us',
-    'spec.replicas 1 -> 3',
-    'spec.containers[a].image x -> y',
-    'spec.containers[b].name = b',
-    'spec.containers[b].image = z',
-    'status.podIP = 127.64.1.2',
-    'condition Ready = False',
-  ]);
-  const ready = { ...after, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
-  t.same(changesOf(after, ready), ['status.podIP removed', 'condition Ready False -> True']);
-  t.same(changesOf(after, after), []);
-});
+t.test(
+  'changes between two states are listed by field, except fields that every write changes',
+  async (t) => {
+    const before = {
+      metadata: { name: 'web', resourceVersion: '5', managedFields: [1] },
+      spec: { replicas: 1, containers: [{ name: 'a', image: 'x' }] },
+    };
+    const after = {
+      metadata: {
+        name: 'web',
+        resourceVersion: '6',
+        managedFields: [2],
+        labels: { tier: 'front', 'example.com/of': 'us' },
+      },
+      spec: {
+        replicas: 3,
+        containers: [
+          { name: 'b', image: 'z' },
+          { name: 'a', image: 'y' },
+        ],
+      },
+      status: {
+        podIP: '127.64.1.2',
+        conditions: [{ type: 'Ready', status: 'False', reason: 'Starting', lastTransitionTime: 'now' }],
+      },
+    };
+    t.same(changesOf(before, after), [
+      'metadata.labels.tier = front',
+      'metadata.labels[example.com/of] = us',
+      'spec.replicas 1 -> 3',
+      'spec.containers[a].image x -> y',
+      'spec.containers[b].name = b',
+      'spec.containers[b].image = z',
+      'status.podIP = 127.64.1.2',
+      'condition Ready = False',
+    ]);
+    const ready = { ...after, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+    t.same(changesOf(after, ready), ['status.podIP removed', 'condition Ready False -> True']);
+    t.same(changesOf(after, after), []);
+  },
+);
 
 t.test('values of Secrets are not printed', async (t) => {
   t.same(changesOf({ data: { a: 'c2VjcmV0' } }, { data: { a: 'bmV3', b: 'eA==' } }, true), [

@@ -66,7 +66,7 @@ t.test('the store supplies the writes that the history lacks, without a time or 
   t.equal((await read([], retained)).before, 'compacted');
 });
 
-t.test('heartbeats are not shown and are no gap, but count for the version', async (t) => {
+t.test('heartbeats are not shown and are not gaps, but count for the version', async (t) => {
   const { states } = await read([record(2, 1), record(7, 2, { heartbeats: 3 }), record(8, 7)], [[8, 10]]);
   t.has(states, [
     { revision: 2, version: 6 },

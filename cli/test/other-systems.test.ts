@@ -42,7 +42,7 @@ t.test('startCluster() with simulated nodes works on simulated macOS and Windows
   t.same(readdirSync(directory), []);
 });
 
-t.test('there, up says at once what to use instead, and writes nothing', async (t) => {
+t.test('on those systems, up names an alternative at once, and writes nothing', async (t) => {
   const directory = t.testdir();
   for (const [system, message] of [
     ['darwin', /^kubelab: .* has only 127\.0\.0\.1, .*docker compose up.* up --nodes 0 --hollow-nodes 2'\n$/],

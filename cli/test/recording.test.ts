@@ -74,7 +74,7 @@ t.test('a recording can be saved and opened, compressed or not', async (t) => {
   }
 });
 
-t.test('flushed output of a killed writer is there', async (t) => {
+t.test('flushed output survives when the writer is killed', async (t) => {
   const path = await write('whole.ndjson.gz');
   const cut = join(directory, 'cut.ndjson.gz');
   writeFileSync(cut, readFileSync(path).subarray(0, statSync(path).size - 40));

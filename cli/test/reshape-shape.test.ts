@@ -38,13 +38,16 @@ t.test('a new instance gets the lowest free number, and a removed one loses its 
   t.throws(() => begin(leaving, { action: 'remove', name: 'node-2', force: true }), /the last node/);
 });
 
-t.test('clients only know members that have joined, and no member founds a store afterwards', async (t) => {
-  const { cluster } = begin(plain, addition('member'));
-  t.notMatch(flagOf(cluster, 'apiserver-0', '--etcd-servers'), ':6467');
-  t.match(flagOf(cluster, 'etcd-raft-3', '--initial-cluster'), 'etcd-raft-3=127.0.0.1:6467');
-  t.match(flagOf(finish(cluster, 'etcd-raft-3'), 'apiserver-0', '--etcd-servers'), ':6467');
-  t.equal(flagOf(cluster, 'etcd-raft-0', '--initial-cluster-state'), 'existing');
-});
+t.test(
+  'clients only know members that have joined, and no member bootstraps a store afterwards',
+  async (t) => {
+    const { cluster } = begin(plain, addition('member'));
+    t.notMatch(flagOf(cluster, 'apiserver-0', '--etcd-servers'), ':6467');
+    t.match(flagOf(cluster, 'etcd-raft-3', '--initial-cluster'), 'etcd-raft-3=127.0.0.1:6467');
+    t.match(flagOf(finish(cluster, 'etcd-raft-3'), 'apiserver-0', '--etcd-servers'), ':6467');
+    t.equal(flagOf(cluster, 'etcd-raft-0', '--initial-cluster-state'), 'existing');
+  },
+);
 
 t.test('the largest cluster has no port twice, and cannot grow', async (t) => {
   let cluster = plain;

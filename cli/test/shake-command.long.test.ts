@@ -62,7 +62,7 @@ t.test(
   },
 );
 
-t.test('an operator that never rests is a finding without faults', { timeout }, async (t) => {
+t.test('an operator that never settles is a finding without faults', { timeout }, async (t) => {
   t.match(await run(`${shake} shop.yaml -- ${node} dist/shop.js status-loop`), {
     code: 1,
     stdout: /no faults\n.*\n.*does not come to rest: .*books changes in \.status\.checkedAt/,

@@ -19,7 +19,7 @@ function differences(
 const uid = (digit: number) => `0000000${digit}-0000-0000-0000-000000000000`;
 const a = { name: 'a' };
 
-t.test('generated and random names, uids, times and random keys are no differences', async (t) => {
+t.test('generated and random names, uids, times and random keys do not count as differences', async (t) => {
   const scenario = (digit: number) => [
     change(1, { name: `web-abcd${digit}`, generateName: 'web-', uid: uid(digit) }),
     change(1, { name: `job-${digit}f` }, { data: { [`key-${digit}`]: 'x' } }),
@@ -54,7 +54,7 @@ t.test('a reference to an earlier object of the same name differs', async (t) =>
   ]);
 });
 
-t.test('a random value must be present, equal its copies, and stay', async (t) => {
+t.test('a random value must be present, equal its copies, and not change', async (t) => {
   const secret = (digit: number) => ({ key: `secret${digit}` });
   const scenario = (digit: number, copy: object = secret(digit)) => [
     change(2, a, secret(digit)),
@@ -106,7 +106,7 @@ t.test('an operator may skip a state that it missed, and revisit one that a stal
   );
 });
 
-t.test('Events and the Leases of elections are no activity', async (t) => {
+t.test('Events and the Leases of elections do not count as activity', async (t) => {
   const activityOf = (resource: string, fields: object) => {
     const recorder = new Recorder(builtInIgnores, () => 0);
     recorder.change({ ...change(1, a, fields), resource });

@@ -51,7 +51,7 @@ t.test('volumes stay on the machines on which existing stacks have them', async 
     t.ok(places.includes(`${volume}:/data node.labels.kubelab == ${machine}`), volume);
 });
 
-t.test("each file of /pki in a flag is a secret, and the authority's key is none", async (t) => {
+t.test("each file of /pki in a flag is a secret, and the authority's key is not", async (t) => {
   const files = [...text.matchAll(/=\/pki\/([\w.-]+)/g)].map(([, file]) => `kubelab-${file}`);
   t.same(new Set(files), new Set(Object.keys(stack.secrets)));
   t.notMatch(text, /\bca\.key/);

@@ -49,7 +49,7 @@ t.test('a signal reaches the command, and an interrupted run is not kept', async
     'echo runs; exec sleep 600',
   ]);
   await printed('stdout', /runs/);
-  child.stdout.destroy(); // Other commands of kubelab exit with 0 when their reader has left.
+  child.stdout.destroy(); // Other commands of kubelab exit with 0 when their pipe is closed.
   child.kill('SIGTERM');
   t.same(await ended, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
 });

@@ -114,7 +114,7 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
   t.notOk(isAbout('AppendEntries', 'term 2 idx 7..7'));
 });
 
-t.test("the messages of history-0 and the commands' own questions are hidden unless asked for", async (t) => {
+t.test("the messages of history-0 and the commands' own reads are hidden unless asked for", async (t) => {
   const routine = new RoutineMessages();
   const sent = (from: string, to: string, kind: string) => ({ ...message(kind, ''), from, to });
   const observations = [
@@ -136,7 +136,7 @@ t.test("the messages of history-0 and the commands' own questions are hidden unl
   t.notOk(routine.hides(sent('client', 'apiserver-0', 'GET /api/v1/pods'), { all: false }), 'so is kubectl');
 });
 
-t.test("reads of the store are hidden if only a command's question can have caused them", async (t) => {
+t.test("reads of the store are hidden if only a command's request can have caused them", async (t) => {
   const routine = new RoutineMessages();
   const question = (from: string, timeMs: number) => ({ ...message('GET', '/api/v1/pods', timeMs), from });
   const asked = [question('kubelab', 1_000), question('kubelab', 5_000), question('node-1', 5_020)];

@@ -52,67 +52,61 @@ const spans = [
   span([9, 2], ['scheduler-0', 'reconcile scheduler'], [22, 24]),
 ];
 
-t.test(
-  'the way to an effect: each cause, what took long before the next, and who took the time',
-  async (t) => {
-    const effect = lastEffect(spans);
-    t.equal(effect?.name, 'store txn');
-    if (effect === undefined) return;
-    const event = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], request);
-    t.same(wayLines(terminal, 'How it came', wayTo([...spans, event], effect)), [
-      'How it came: 490 ms in 7 steps',
-      '',
-      '      0.0     10.0 ms              apiserver-0  PATCH pods',
-      '     10.0     10.0 ms              apiserver-0  store txn default/web',
-      '     20.0     10.0 ms              apiserver-0  watch pods default/web',
-      '     30.0     20.0 ms              node-1       reconcile kubelet default/web',
-      '     50.0    410.0 ms  ██████████  node-1       container start web',
-      '    460.0     10.0 ms              apiserver-0  PATCH pods/status',
-      '    470.0     20.0 ms              apiserver-0  store txn default/web',
-      '',
-      'The time went to node 88 %, the store 6 %, apiserver 4 %, watches 2 %',
-    ]);
-  },
-);
+t.test('the path to an effect lists each cause, slow steps, and the time per component', async (t) => {
+  const effect = lastEffect(spans);
+  t.equal(effect?.name, 'store txn');
+  if (effect === undefined) return;
+  const event = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], request);
+  t.same(wayLines(terminal, 'How it came', wayTo([...spans, event], effect)), [
+    'How it came: 490 ms in 7 steps',
+    '',
+    '      0.0     10.0 ms              apiserver-0  PATCH pods',
+    '     10.0     10.0 ms              apiserver-0  store txn default/web',
+    '     20.0     10.0 ms              apiserver-0  watch pods default/web',
+    '     30.0     20.0 ms              node-1       reconcile kubelet default/web',
+    '     50.0    410.0 ms  ██████████  node-1       container start web',
+    '    460.0     10.0 ms              apiserver-0  PATCH pods/status',
+    '    470.0     20.0 ms              apiserver-0  store txn default/web',
+    '',
+    'The time went to node 88 %, the store 6 %, apiserver 4 %, watches 2 %',
+  ]);
+});
 
-t.test(
-  'the tree: what a person asked for is no lost cause; Raft is told once, a conflict as what it is',
-  async (t) => {
-    const raft = (id: number, cause: number, instance: string, role: string) =>
-      span([id, cause], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
-    const conflict = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';
-    const all = [
-      ...spans.map((original) => ({
-        ...original,
-        ...(original.parentSpanId === '' ? { parentSpanId: 'f'.repeat(16) } : {}),
-      })),
-      raft(10, 2, 'etcd-raft-0', 'leader'),
-      raft(11, 2, 'etcd-raft-1', 'follower'),
-      raft(12, 8, 'etcd-raft-0', 'leader'),
-      raft(13, 8, 'etcd-raft-1', 'follower'),
-      { ...span([14, 99], ['node-2', 'container start', 'db'], [5, 9]), error: conflict },
-    ].map((original) => ({
+t.test('the tree shows a user request as a root, Raft details once, and conflicts as such', async (t) => {
+  const raft = (id: number, cause: number, instance: string, role: string) =>
+    span([id, cause], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
+  const conflict = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';
+  const all = [
+    ...spans.map((original) => ({
       ...original,
-      kind: original.name === 'PATCH pods' ? ('server' as const) : original.kind,
-    }));
-    t.same(treeLines(terminal, { spans: all, silent: ['node-3'] }, false), [
-      '     0.0 +    20.0 ms  apiserver-0  PATCH pods',
-      '    10.0 +    10.0 ms  apiserver-0  └ store txn (etcd-raft-0 leads, fsync on 2 members) default/web',
-      '    20.0 +     1.0 ms  apiserver-0    └ watch pods default/web',
-      '    30.0 +   470.0 ms  node-1           └ reconcile kubelet default/web',
-      '    31.0 +     1.0 ms  node-1             ├ look at disk',
-      '    50.0 +   400.0 ms  node-1             ├ container start web',
-      '   460.0 +    30.0 ms  apiserver-0        └ PATCH pods/status',
-      '   470.0 +    20.0 ms  apiserver-0          └ store txn default/web',
-      '',
-      'The cause of these steps is unknown, because a component was killed afterwards:',
-      '     5.0 +     4.0 ms  node-2       container start db conflict: tried again',
-      '',
-      '14 spans of 6 components in 500.0 ms (--all prints each)',
-      'no answer from node-3',
-    ]);
-  },
-);
+      ...(original.parentSpanId === '' ? { parentSpanId: 'f'.repeat(16) } : {}),
+    })),
+    raft(10, 2, 'etcd-raft-0', 'leader'),
+    raft(11, 2, 'etcd-raft-1', 'follower'),
+    raft(12, 8, 'etcd-raft-0', 'leader'),
+    raft(13, 8, 'etcd-raft-1', 'follower'),
+    { ...span([14, 99], ['node-2', 'container start', 'db'], [5, 9]), error: conflict },
+  ].map((original) => ({
+    ...original,
+    kind: original.name === 'PATCH pods' ? ('server' as const) : original.kind,
+  }));
+  t.same(treeLines(terminal, { spans: all, silent: ['node-3'] }, false), [
+    '     0.0 +    20.0 ms  apiserver-0  PATCH pods',
+    '    10.0 +    10.0 ms  apiserver-0  └ store txn (etcd-raft-0 leads, fsync on 2 members) default/web',
+    '    20.0 +     1.0 ms  apiserver-0    └ watch pods default/web',
+    '    30.0 +   470.0 ms  node-1           └ reconcile kubelet default/web',
+    '    31.0 +     1.0 ms  node-1             ├ look at disk',
+    '    50.0 +   400.0 ms  node-1             ├ container start web',
+    '   460.0 +    30.0 ms  apiserver-0        └ PATCH pods/status',
+    '   470.0 +    20.0 ms  apiserver-0          └ store txn default/web',
+    '',
+    'The cause of these steps is unknown, because a component was killed afterwards:',
+    '     5.0 +     4.0 ms  node-2       container start db conflict: tried again',
+    '',
+    '14 spans of 6 components in 500.0 ms (--all prints each)',
+    'no answer from node-3',
+  ]);
+});
 
 t.test('revisions of an object: when, who, what changed and the cause', async (t) => {
   const write = (id: number) => `00-${traceId}-${id.toString(16).padStart(16, '0')}-01`;
@@ -143,7 +137,7 @@ t.test('revisions of an object: when, who, what changed and the cause', async (t
   ]);
 });
 
-t.test('a filter without results shows which values would have some', async (t) => {
+t.test('a filter without matches suggests values that would match', async (t) => {
   const passing = new PassingMessages();
   const message = (from: string, to: string, kind: string) =>
     passing.add({ from, to, kind, key: '', bytes: 1, timeMs: 1, direction: 'send', trace: undefined });

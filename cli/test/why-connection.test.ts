@@ -144,7 +144,7 @@ t.test('the class of an Ingress may be an annotation', async (t) => {
   );
 });
 
-t.test('a pod of a namespace called ingress is no Ingress', async (t) => {
+t.test('a pod of a namespace called ingress is not mistaken for an Ingress', async (t) => {
   const web = pod('shop', 1);
   const pods = [...world.pods, { ...web, metadata: { ...web.metadata, namespace: 'ingress' } }];
   t.match(lines('10.244.2.7:8080', { pods }, 'ingress/shop')[0], /^ingress\/shop cannot connect to /);

@@ -93,7 +93,7 @@ export function configMap(lab: Lab, name: string, data: object = { sent: 'yes' }
 }
 
 /** Creates ConfigMaps until one is stored with `data`, because admission changes take effect with a delay. */
-export async function comesOut(lab: Lab, data: object): Promise<void> {
+export async function untilAdmittedWith(lab: Lab, data: object): Promise<void> {
   let count = 0;
   await lab.wait(async () => {
     count += 1;

@@ -41,7 +41,7 @@ export async function kubectl(lab: Lab, args: readonly string[], input: object |
 }
 
 /** Runs kubectl and returns its output. Throws if it fails. */
-export async function kubectlSays(
+export async function kubectlOutput(
   lab: Lab,
   args: readonly string[],
   input?: object | string,

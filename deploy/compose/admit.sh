@@ -16,7 +16,7 @@ if ! is_admitted; then
   until is_admitted; do sleep 0.25; done
 fi
 
-# Each request has a text of its own, so a restart does not erase again.
+# Each erase request has unique content, so a restart does not repeat a completed request.
 if request=$(cat "$keys/erase" 2>/dev/null) && [ -d "$data" ] && [ "$request" != "$(cat "$data/.erased" 2>/dev/null)" ]; then
   find "$data" -xdev -mindepth 1 -delete && echo "$request" >"$data/.erased" && sync "$data/.erased" "$data" || exit
 fi

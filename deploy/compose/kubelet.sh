@@ -26,7 +26,7 @@ write the line KUBELAB_RUNTIME=process to the file .env, and repeat 'docker comp
 END
     exit 1
   fi
-  # In earlier versions each node had a store of its own. Links make its images appear whole in the shared one.
+  # In earlier versions each node had a store of its own. Its images are linked into the shared store.
   if [ -d /data/images/names ]; then
     copy=$(mktemp -d /images/copy.XXXXXX) && cp -a /data/images/blobs /data/images/names "$copy" &&
       cp -aln "$copy/blobs" "$copy/names" /images && rm -rf /data/images

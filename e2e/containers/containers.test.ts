@@ -82,7 +82,7 @@ t.test("the tour's kills are incidents, with the lost pod's log and the curves b
   t.match(loss.traces.nodes, [{ name: 'node-1', curves: { memory: Array } }]);
 });
 
-t.test('to start one container leaves the other killed ones down', async (t) => {
+t.test('starting one container leaves the other killed ones down', async (t) => {
   await cluster.compose('kill', 'etcd-raft-1', 'apiserver-1', 'scheduler-0');
   await cluster.compose('start', 'scheduler-0');
   const running = await cluster.compose('ps', '--services', '--status=running');

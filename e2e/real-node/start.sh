@@ -40,7 +40,7 @@ if [ "${3:-}" = inside ]; then
   : >/etc/resolv.conf
   ip link set lo up
   echo ready
-  # The first process adopts all orphans, and a shell that waits removes them.
+  # The first process adopts all orphans, and a waiting shell reaps them.
   cat >/dev/null
   exit
 fi

@@ -11,7 +11,7 @@ let isOver = false;
 let answered = 0;
 /** Wall time, which the test's process has too. */
 const nowMs = () => performance.timeOrigin + performance.now();
-const tell = (message: LoadMessage) => process.send?.(message);
+const sendToParent = (message: LoadMessage) => process.send?.(message);
 
 process.once('message', (order) => void run(order as LoadOrder));
 process.on('disconnect', () => process.exit(isOver ? 0 : 1));
@@ -20,7 +20,7 @@ async function run({ urls, clients, pauseMs }: LoadOrder): Promise<void> {
   process.on('message', () => {
     isOver = true;
   });
-  const timer = setInterval(() => tell({ answered }), reportEveryMs);
+  const timer = setInterval(() => sendToParent({ answered }), reportEveryMs);
   const count = urls.length * clients;
   await Promise.all(
     Array.from({ length: count }, async (_, index) => {
@@ -43,7 +43,7 @@ async function visit(url: string, agent: Agent, pauseMs: number): Promise<void> 
       answered += 1;
     } catch (error) {
       const what = `${url}: ${error instanceof Error ? error.message : String(error)}`;
-      tell({ failed: { startedMs, endedMs: nowMs(), ok: false, what } });
+      sendToParent({ failed: { startedMs, endedMs: nowMs(), ok: false, what } });
     }
     await sleep(pauseMs);
   }

@@ -11,7 +11,7 @@ if [ "${1:-}" = --inside ]; then
   ip link add switch type bridge
   ip address add 192.0.2.254/24 dev switch
   ip link set switch up
-  # This shell stays, and collects the processes that lose their parent.
+  # This shell stays as process 1 to reap orphans.
   "$@"
   exit
 fi

@@ -34,6 +34,6 @@ if [ ! -d "$disk/lib/docker" ]; then
 fi
 mount --make-rshared /
 
-# This shell stays, and collects the processes that lose their parent.
+# This shell stays as process 1 to reap orphans.
 dockerd --exec-opt native.cgroupdriver=cgroupfs --cgroup-parent "/$KUBELAB_SWARM_CGROUP/machine-$number"
 exit

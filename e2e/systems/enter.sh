@@ -45,6 +45,6 @@ mount --make-rshared /
 
 if has umask-077; then umask 077; else umask 022; fi
 cd "$home"
-# This shell stays, and collects the processes that lose their parent.
+# This shell stays as process 1 to reap orphans.
 setpriv --reuid "$id" --regid "$id" --init-groups "$@"
 exit

@@ -76,7 +76,7 @@ const manifest = [
 
 let load: ServiceLoad;
 
-t.test('load adds pods, its end removes some, and no request fails', async (t) => {
+t.test('pods scale up under load and down after it, and no request fails', async (t) => {
   await cluster.up();
   await cluster.untilReady();
   const kubectl = cluster.kubectl();

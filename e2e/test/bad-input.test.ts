@@ -90,7 +90,7 @@ const segmentOf = (member: string) => {
 };
 
 t.test(
-  'a log whose tail a crash cut short is recovered; one that is damaged in its middle is refused, and the cluster goes on',
+  'a torn log tail is recovered; a corrupt log is refused while the cluster keeps running',
   async (t) => {
     await cluster.down();
     const torn = segmentOf('etcd-raft-0');

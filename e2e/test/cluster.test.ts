@@ -22,7 +22,7 @@ t.test('up waits until all components are ready, and prints the address of the A
   t.equal(components.filter((component) => component.role === 'leader').length, 1);
 });
 
-t.test('which prints the name for a role, and never leaves a command of Docker without a name', async (t) => {
+t.test('`which` prints the holder of a role, and never gives Docker an empty name', async (t) => {
   const { name } = await cluster.withRole('etcd-raft', 'leader');
   t.equal(await cluster.kubelab('which', 'leader'), `${name}\n`);
   t.equal(await cluster.kubelab('which', 'kubelet'), 'node-1\nnode-2\n');

@@ -115,45 +115,49 @@ t.test('the cluster and the page', { timeout: 360_000 }, async (t) => {
   t.pass('they are there');
 });
 
-t.test('a table of 1,000 pods: live, searched, sorted, led by keys', { timeout: 180_000 }, async (t) => {
-  const { page, open: go } = open();
-  await go('#/objects/pods?ns=crowd');
-  const grid = page.getByRole('grid', { name: 'pods' });
-  await page.locator(`[aria-rowcount="${crowd + 1}"]`).waitFor();
-  t.ok((await page.locator('.o-grid-row').count()) < 60, 'only rows in sight are elements');
+t.test(
+  'a table of 1,000 pods has live updates, search, sorting and keyboard navigation',
+  { timeout: 180_000 },
+  async (t) => {
+    const { page, open: go } = open();
+    await go('#/objects/pods?ns=crowd');
+    const grid = page.getByRole('grid', { name: 'pods' });
+    await page.locator(`[aria-rowcount="${crowd + 1}"]`).waitFor();
+    t.ok((await page.locator('.o-grid-row').count()) < 60, 'only rows in sight are elements');
 
-  const name = String(await page.locator('.o-grid-row .o-name').first().textContent());
-  await cluster.kubectl()(
-    'delete',
-    'pod',
-    name,
-    '-n',
-    'crowd',
-    '--wait=false',
-    '--grace-period=0',
-    '--force',
-  );
-  await page.locator(`[id="row-crowd/${name}"]`).waitFor({ state: 'detached' });
-  await page.locator(`[aria-rowcount="${crowd + 1}"]`).waitFor();
-  t.pass('a deleted pod goes, the one in its place comes, without asking');
+    const name = String(await page.locator('.o-grid-row .o-name').first().textContent());
+    await cluster.kubectl()(
+      'delete',
+      'pod',
+      name,
+      '-n',
+      'crowd',
+      '--wait=false',
+      '--grace-period=0',
+      '--force',
+    );
+    await page.locator(`[id="row-crowd/${name}"]`).waitFor({ state: 'detached' });
+    await page.locator(`[aria-rowcount="${crowd + 1}"]`).waitFor();
+    t.pass('a deleted pod goes, the one in its place comes, without asking');
 
-  await page.getByRole('searchbox', { name: 'Find' }).fill('hollow-3');
-  await page.getByText(/^\d+ of 1000 pods$/).waitFor();
-  await page.getByRole('searchbox', { name: 'Find' }).fill('');
-  await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
-  await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
-  t.equal(await page.getByRole('columnheader', { name: 'Name' }).getAttribute('aria-sort'), 'descending');
-  const names = await page.locator('.o-grid-row .o-name').allTextContents();
-  const { compare } = new Intl.Collator('en', { numeric: true });
-  t.same(names, [...names].sort(compare).reverse(), 'sorted the other way round');
+    await page.getByRole('searchbox', { name: 'Find' }).fill('hollow-3');
+    await page.getByText(/^\d+ of 1000 pods$/).waitFor();
+    await page.getByRole('searchbox', { name: 'Find' }).fill('');
+    await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
+    await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
+    t.equal(await page.getByRole('columnheader', { name: 'Name' }).getAttribute('aria-sort'), 'descending');
+    const names = await page.locator('.o-grid-row .o-name').allTextContents();
+    const { compare } = new Intl.Collator('en', { numeric: true });
+    t.same(names, [...names].sort(compare).reverse(), 'sorted the other way round');
 
-  await grid.focus();
-  await page.keyboard.press('End');
-  await page.locator(`.o-grid-row[aria-rowindex="${crowd + 1}"][aria-selected=true]`).waitFor();
-  await page.keyboard.press('Enter');
-  await page.getByRole('tab', { name: 'YAML' }).waitFor();
-  t.match(page.url(), /#\/objects\/pods\/crowd\/crowd-/, 'End and Enter open the last one');
-});
+    await grid.focus();
+    await page.keyboard.press('End');
+    await page.locator(`.o-grid-row[aria-rowindex="${crowd + 1}"][aria-selected=true]`).waitFor();
+    await page.keyboard.press('Enter');
+    await page.getByRole('tab', { name: 'YAML' }).waitFor();
+    t.match(page.url(), /#\/objects\/pods\/crowd\/crowd-/, 'End and Enter open the last one');
+  },
+);
 
 t.test(
   'kinds are found by a few letters, custom ones too, in their own columns',
@@ -186,7 +190,7 @@ t.test(
 );
 
 t.test(
-  'an object: changed by hand, checked first, and refused when somebody was faster',
+  'an edited object is validated first, and refused after a concurrent change',
   { timeout: 150_000 },
   async (t) => {
     const { page, open: go } = open();
@@ -303,7 +307,7 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
 });
 
 t.test(
-  'workloads: scaled, restarted, paused, taken back, and their progress seen',
+  'workloads can be scaled, restarted, paused and rolled back, with visible progress',
   { timeout: 180_000 },
   async (t) => {
     const { page, open: go } = open();

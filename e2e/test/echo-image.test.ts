@@ -8,7 +8,7 @@ import { sleep } from '../src/run.js';
 
 const quietMs = 1_000;
 
-t.test('kubelab/echo serves after SIGTERM until its clients stay away', async (t) => {
+t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (t) => {
   const server = spawn(process.execPath, [join(root, 'images/kubelab/echo/server.mjs')], {
     env: { PORT: '0' },
   });

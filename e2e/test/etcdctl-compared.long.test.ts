@@ -27,7 +27,7 @@ t.teardown(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-interface Told {
+interface CommandResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -43,7 +43,7 @@ interface Command {
  */
 const leases = new Map<StoreProcess, string[]>();
 
-async function tell(store: StoreProcess, { args, input = '' }: Command): Promise<Told> {
+async function runCommand(store: StoreProcess, { args, input = '' }: Command): Promise<CommandResult> {
   const known = leases.get(store) ?? [];
   const named = args.map((arg) => arg.replace(/LEASE(\d)/, (_, at: string) => known[Number(at)] ?? 'none'));
   const { code, stdout, stderr } = await run('etcdctl', named, { env: store.etcdctl.environment, input });
@@ -87,7 +87,7 @@ const words = (line: string): Command => ({ args: line.split(' ') });
 
 async function same(t: Tap, commands: readonly Command[]): Promise<void> {
   for (const command of commands) {
-    const [own, etcd] = await Promise.all(stores.map((store) => tell(store, command)));
+    const [own, etcd] = await Promise.all(stores.map((store) => runCommand(store, command)));
     t.same(
       own,
       etcd,

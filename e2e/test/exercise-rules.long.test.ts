@@ -19,7 +19,7 @@ function startOwn(...steps: readonly string[]) {
 const removing = (path: string) =>
   `patch deployment web --type=json -p '[{"op":"remove","path":"/spec/template/spec/${path}"}]'`;
 
-t.test('other honest repairs pass', options, async (t) => {
+t.test('other valid repairs pass', options, async (t) => {
   for (const [name, repair] of [
     ['other-cluster', removing('nodeSelector')],
     ['forbidden', 'create rolebinding view --clusterrole=view --serviceaccount=exercise:monitor'],
@@ -32,7 +32,7 @@ t.test('other honest repairs pass', options, async (t) => {
   }
 });
 
-t.test('removing a protection is no repair', options, async (t) => {
+t.test('removing a protection does not count as a repair', options, async (t) => {
   for (const [name, shortcut] of [
     ['never-ready', removing('containers/0/readinessProbe')],
     ['forbidden', 'create rolebinding admin --clusterrole=admin --serviceaccount=exercise:monitor'],

@@ -140,7 +140,7 @@ t.test(
   },
 );
 
-t.test('credentials in a Secret that is created later are used for their registry', async (t) => {
+t.test('a TLS Secret that is created later is used for its host', async (t) => {
   const file = (name: string) => join(cluster.directory, name);
   const pair = ['-keyout', file('tls.key'), '-out', file('tls.crt')];
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
@@ -242,7 +242,7 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
 });
 
 t.test(
-  'an Ingress names the address of the load balancer; the last one takes the Service with it',
+  'an Ingress names the address of the load balancer; deleting the last deletes the Service',
   async (t) => {
     const kubectl = cluster.kubectl();
     const ip = '-o=jsonpath={.status.loadBalancer.ingress[0].ip}';

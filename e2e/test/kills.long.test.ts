@@ -49,21 +49,18 @@ for (const [index, { title, find }] of victims.entries()) {
   });
 }
 
-t.test(
-  'a killed scheduler and controller-manager are replaced by those that waited: a scale-up is carried out',
-  async (t) => {
-    const kubectl = cluster.kubectl();
-    await Promise.all([
-      kill(cluster, (await cluster.withRole('scheduler', 'active')).name),
-      kill(cluster, (await cluster.withRole('controller-manager', 'active')).name),
-    ]);
-    await kubectl('scale', 'deployment/echo', '--replicas=5');
-    t.equal((await untilPods(kubectl, 5)).length, 5);
-    await kubectl('scale', 'deployment/echo', '--replicas=3');
-    await untilPods(kubectl, 3);
-    await cluster.untilReady();
-  },
-);
+t.test('standbys replace a killed scheduler and controller-manager, and complete a scale-up', async (t) => {
+  const kubectl = cluster.kubectl();
+  await Promise.all([
+    kill(cluster, (await cluster.withRole('scheduler', 'active')).name),
+    kill(cluster, (await cluster.withRole('controller-manager', 'active')).name),
+  ]);
+  await kubectl('scale', 'deployment/echo', '--replicas=5');
+  t.equal((await untilPods(kubectl, 5)).length, 5);
+  await kubectl('scale', 'deployment/echo', '--replicas=3');
+  await untilPods(kubectl, 3);
+  await cluster.untilReady();
+});
 
 t.test('a watch continues when an apiserver is killed', async (t) => {
   const kubectl = cluster.kubectl();

@@ -122,7 +122,7 @@ t.test('the examples work beside them, without a Lease', async (t) => {
   t.equal(await until('the keys are counted', keys, patience), '2');
 });
 
-t.test('they roll out a Deployment with a local volume, in one trace', async (t) => {
+t.test('the replacement components roll out a Deployment with a local volume, in one trace', async (t) => {
   const manifest = join(cluster.dataDirectory, 'web.yaml');
   writeFileSync(manifest, workload('web'));
   const spans: SpanRecord[] = JSON.parse(

@@ -81,7 +81,7 @@ t.test('the file of npm pack contains the command, the library and its types', a
 
 // This test compiles the project once more, which takes minutes.
 if (!isBrief)
-  t.test('the git URL provides the same', async (t) => {
+  t.test('installing from the git URL provides the same files', async (t) => {
     const clone = join(folder, 'repository');
     await mustRun('git', ['clone', '--quiet', root, clone], patience);
     const project = await installed(t, 'from-git', `git+file://${clone}`);

@@ -73,7 +73,7 @@ t.test('after Kill the leader, one election follows, and one click leads to the 
   await page.getByText(before).first().waitFor();
 });
 
-t.test('the pod of a lost node is replaced in sight', async (t) => {
+t.test('the page shows the pod of a lost node being replaced', async (t) => {
   await open('#/');
   await kubectl('create', 'deployment', 'mover', '--image=busybox', '--replicas=0', '--', 'sleep', '10000');
   const tolerations = [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 0 }];

@@ -181,7 +181,7 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
   t.ok(terms.size > 1, `entries of ${[...terms].join(' and ')}: the leader changed within the trace`);
 });
 
-t.test('messages are shown live; without a match, the filter says what passes', async (t) => {
+t.test('messages are shown live; without a match, a hint lists the existing traffic', async (t) => {
   const follow = cluster.kubelabInBackground(
     'trace',
     '--follow',

@@ -63,7 +63,7 @@ t.test('faults in a cluster of startCluster()', async (t) => {
     await t.resolves(create('late'));
   });
 
-  await t.test('mistakes are refused or named', async (t) => {
+  await t.test('invalid faults are refused, and ineffective ones get a warning', async (t) => {
     const refused: readonly [Fault, RegExp][] = [
       [{ ...selection, effect: 'fail', code: 409, verbs: ['get'] }, /^fault\.verbs/],
       [{ kind: 'podPartition', from: { selector: 'a b' }, to: { name: 'b' } }, /^fault\.from\.selector/],

@@ -119,7 +119,7 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     return heapUsed + arrayBuffers;
   };
-  const first = await startCluster(); // Loads the code, which stays.
+  const first = await startCluster(); // Loads the code before the measurement.
   await first.stop();
   const before = await usedBytes();
   const cluster = await startCluster();

@@ -6,20 +6,17 @@ import { runClusterSeed } from '../src/kubernetes/run.js';
 // runs two minutes and many seeds.
 const minutes = 1;
 
-t.test(
-  'a cluster under faults keeps its promises, comes to rest, and takes the same way again',
-  async (t) => {
-    const first = await runClusterSeed({ seed: 2, minutes });
-    if (first.violation !== undefined) t.comment(first.story.join('\n'));
-    t.same(first.violation, undefined, 'every property holds');
-    const { faults, clients } = first.schedule;
-    t.ok(faults.length > 0 && clients.length > 0, 'something was done to it, and with it');
-    const lines: string[] = [];
-    const again = await runClusterSeed({ seed: 2, minutes, record: (text) => void lines.push(text) });
-    t.same([again.hash, again.story], [first.hash, first.story], 'the same, also when it is recorded');
-    checkRecording(t, lines.join(''), faults.length);
-  },
-);
+t.test('a cluster under faults keeps its invariants, converges, and replays identically', async (t) => {
+  const first = await runClusterSeed({ seed: 2, minutes });
+  if (first.violation !== undefined) t.comment(first.story.join('\n'));
+  t.same(first.violation, undefined, 'every property holds');
+  const { faults, clients } = first.schedule;
+  t.ok(faults.length > 0 && clients.length > 0, 'something was done to it, and with it');
+  const lines: string[] = [];
+  const again = await runClusterSeed({ seed: 2, minutes, record: (text) => void lines.push(text) });
+  t.same([again.hash, again.story], [first.hash, first.story], 'the same, also when it is recorded');
+  checkRecording(t, lines.join(''), faults.length);
+});
 
 t.test('a planted mistake in a controller is detected', async (t) => {
   const ordered = await runClusterSeed({ seed: 1, minutes, plantedBug: 'unorderedStatefulSet' });

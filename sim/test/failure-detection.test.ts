@@ -94,7 +94,7 @@ class Scene {
 const scene = await Scene.start(t);
 t.beforeEach(() => scene.calm());
 
-t.test('the end of a machine is detected within 7 s, without affecting others', async (t) => {
+t.test('a machine failure is detected within 7 s, without affecting others', async (t) => {
   scene.cluster.crash('node-1');
   const seconds = await scene.secondsUntil('node-1 is lost', async () => (await scene.lost()).length > 0);
   t.ok(seconds > 4 && seconds <= 7, `after ${seconds} s`);
@@ -167,7 +167,7 @@ t.test('an ended leader is replaced at once, a silent one within 20 s', async (t
   t.not(scene.cluster.role(second), 'active', 'it gives way when it goes on');
 });
 
-t.test("with Kubernetes' timings, a process that has ended is missed as late as a silent one", async (t) => {
+t.test("with Kubernetes' timings, an exited process is detected as late as a hung one", async (t) => {
   const slow = await Scene.start(t, 'kubernetes');
   slow.cluster.crash(slow.active);
   const takeover = await slow.secondsUntil('the standby leads', () => slow.active !== '');

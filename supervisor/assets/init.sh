@@ -6,7 +6,7 @@ data=$1 ranges=$2
 shift 2
 
 ip link set lo up
-# Packets for a node or pod that is gone must not take the way out to other networks.
+# Packets for a node or pod that is gone must not be routed to other networks.
 for range in $ranges; do ip route add unreachable "$range" metric 4096; done
 echo 1 >/proc/sys/net/ipv4/ip_forward
 [ ! -e /proc/net/if_inet6 ] || echo 1 >/proc/sys/net/ipv6/conf/all/forwarding

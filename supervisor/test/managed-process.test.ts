@@ -8,7 +8,7 @@ import { ManagedProcess } from '../src/processes/managed-process.js';
 import { reportedStatus } from '../src/processes/prober.js';
 import { createProgress } from '../src/processes/progress.js';
 
-t.test('the output file of a component is limited, and contains the reason for its end', async (t) => {
+t.test('the output file of a component is limited, and contains the reason for its exit', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-output-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const real = createRealWorld({ host: 'supervisor' });

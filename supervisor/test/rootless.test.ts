@@ -198,7 +198,7 @@ t.test('the egress socket carries datagrams, and ends when they are refused', as
   await once(client, 'close');
 });
 
-t.test('too many open files end neither the way out nor a published port', async (t) => {
+t.test('the egress proxy and published ports survive running out of file descriptors', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const servers: Server[] = [];
@@ -221,7 +221,7 @@ t.test('too many open files end neither the way out nor a published port', async
   await egress.close();
 });
 
-t.test('a client that breaks while its end is passed on leaves no socket behind', async (t) => {
+t.test('a client that fails during a half-close leaks no socket', async (t) => {
   const far = createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => undefined).pause());
   const near = createServer({ allowHalfOpen: true });
   const [farPort, nearPort] = [await listening(far), await listening(near)];
@@ -231,7 +231,7 @@ t.test('a client that breaks while its end is passed on leaves no socket behind'
   const [client] = (await once(near, 'connection')) as [Socket];
   joinSockets(client, server);
   const closed = once(server, 'close');
-  server.end(); // The end is on its way, and the system refuses to reset the connection.
+  server.end(); // A shutdown is pending, so the system refuses to reset the connection.
   client.emit('error', new Error('read ECONNRESET'));
   await closed;
   t.ok(server.destroyed);

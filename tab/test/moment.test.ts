@@ -19,7 +19,7 @@ const moment: Moment = {
 const linkWith = (json: string) =>
   `1~1.2.3~abcd1234~7~9000001~~${deflateRawSync(json).toString('base64url')}`;
 
-t.test('a moment needs no escapes in a URL, and comes back the same', async (t) => {
+t.test('a moment needs no escapes in a URL, and survives a round trip', async (t) => {
   t.match(encodeMoment(moment), /^[\w.~-]+$/);
   t.strictSame(decodeMoment(encodeMoment(moment)), moment);
   const text = randomBytes(limits.inputBytesMax)
@@ -49,7 +49,7 @@ t.test('wrong inputs are refused', async (t) => {
   for (const json of wrong) t.throws(() => decodeMoment(linkWith(json)), /damaged/, json);
 });
 
-t.test('a link beyond a limit names it', async (t) => {
+t.test('a link that exceeds a limit gets an error that names the limit', async (t) => {
   const many = Array(limits.inputsMax + 1).fill([0, { type: 'cancel', of: 0 }]);
   t.throws(() => decodeMoment(linkWith(JSON.stringify(many))), /5000 inputs/);
   t.throws(() => decodeMoment(linkWith(' '.repeat(5e6))), /512 KiB/);

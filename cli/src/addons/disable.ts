@@ -4,7 +4,7 @@ import { findCustomKind } from '@kubelab/client';
 import { UsageError } from '@kubelab/terminal';
 import { kindOf } from 'kubelab/for-commands';
 import type { CommandHost } from '../command-line/command-host.js';
-import { tellingWait } from '../commands/telling-wait.js';
+import { withWaitNotice } from '../commands/wait-notice.js';
 import { existing, holdsWithin, ifNotFound, podsOf, withApi } from './api.js';
 import { catalogue, objectsOf } from './catalogue.js';
 import { type AddonName, addonLabel, type DisableOptions } from './contract.js';
@@ -23,7 +23,7 @@ export async function disable(
     throw new UsageError(`${name} has no routes; leave out --delete-routes`, 2);
   await withApi(host, dataDirectory, async (client) => {
     const remove = (title: string, objects: readonly KubeObject[]) =>
-      tellingWait(host, `${title} to go`, removeAll(host, client, { name, objects, timeoutMs }));
+      withWaitNotice(host, `${title} to go`, removeAll(host, client, { name, objects, timeoutMs }));
     const wanted = await objectsOf(host.world.disk, host.root, name);
     const present = (await existing(client, wanted)).filter((object) => belongsTo(name, object));
     await remove(`the objects of ${name}`, present.toReversed());

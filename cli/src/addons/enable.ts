@@ -13,7 +13,7 @@ import { applyAll } from 'kubelab/for-commands';
 import type { CommandHost } from '../command-line/command-host.js';
 import { serviceUrls } from '../commands/access/service-urls.js';
 import { readManifestFile } from '../commands/manifest-file.js';
-import { tellingWait } from '../commands/telling-wait.js';
+import { withWaitNotice } from '../commands/wait-notice.js';
 import { existing, holdsWithin, podsOf, withApi } from './api.js';
 import { catalogue, objectsOf } from './catalogue.js';
 import { type AddonName, addonLabel, addonNamespace, type EnableOptions } from './contract.js';
@@ -63,7 +63,7 @@ async function missingDefinitions(host: CommandHost, client: Client, file: strin
   const http = createHttp({ proxies: proxySettings(host.env) });
   try {
     const downloads = Promise.all(names.map((name) => downloadDefinition(http, name)));
-    return (await tellingWait(host, "the Gateway API's definitions", downloads)).flat();
+    return (await withWaitNotice(host, "the Gateway API's definitions", downloads)).flat();
   } finally {
     http.close();
   }

@@ -33,7 +33,7 @@ export async function incidents(
   await withHistory(host, dataDirectory, async (history) => {
     if (id === undefined && !follow) return list(host, history, output);
     const first = await history.ask<Incident>('incident', { id: id ?? (await nextIncident(host, history)) });
-    const incident = follow ? await tellLive(host, history, first, output) : first;
+    const incident = follow ? await printLive(host, history, first, output) : first;
     if (path !== undefined) {
       await host.world.disk.writeFileAtomic(path, storyFile(incident, { all }), { mode: 0o644 });
       terminal.progress(
@@ -62,7 +62,7 @@ async function list({ terminal }: CommandHost, history: HistoryClient, output: s
   terminal.progress("'kubelab incidents last' or 'kubelab incidents ID' tells the story of an incident");
 }
 
-function tellLive(
+function printLive(
   host: CommandHost,
   history: HistoryClient,
   first: Incident,

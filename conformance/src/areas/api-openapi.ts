@@ -1,6 +1,6 @@
 import { areaOf, type Behaviour } from '../contract.js';
 import { anything, define, groupOf, object } from '../custom.js';
-import { kubectl, kubectlSays } from '../kubectl.js';
+import { kubectl, kubectlOutput } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { expect, shown } from '../match.js';
 
@@ -25,9 +25,9 @@ function manifest(lab: Lab, fields: object, name = 'one'): object {
 
 /** Checks that kubectl creates, applies and deletes an object with these fields. */
 async function accepted(lab: Lab, fields: object): Promise<void> {
-  await kubectlSays(lab, ['create', '-f', '-'], manifest(lab, fields));
-  await kubectlSays(lab, ['delete', '-f', '-'], manifest(lab, fields));
-  await kubectlSays(lab, ['apply', '-f', '-'], manifest(lab, fields));
+  await kubectlOutput(lab, ['create', '-f', '-'], manifest(lab, fields));
+  await kubectlOutput(lab, ['delete', '-f', '-'], manifest(lab, fields));
+  await kubectlOutput(lab, ['apply', '-f', '-'], manifest(lab, fields));
 }
 
 async function refused(lab: Lab, fields: object, words: RegExp): Promise<void> {

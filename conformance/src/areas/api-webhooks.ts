@@ -1,11 +1,11 @@
 import {
   type AdmissionRequest,
   add,
-  comesOut,
   configMap,
   type HookKind,
   install,
   refuse,
+  untilAdmittedWith,
   type Verdict,
 } from '../admission.js';
 import { areaOf, type Behaviour } from '../contract.js';
@@ -24,7 +24,7 @@ const spoil = { mutating: () => add('/data/hooked', 'yes'), validating: () => re
 
 /** Waits until the webhook starts or stops (`isOn`) mutating or denying new ConfigMaps. */
 async function takesEffect(lab: Lab, kind: HookKind, isOn: boolean): Promise<void> {
-  if (kind === 'mutating') return comesOut(lab, { hooked: isOn ? 'yes' : absent });
+  if (kind === 'mutating') return untilAdmittedWith(lab, { hooked: isOn ? 'yes' : absent });
   let count = 0;
   await lab.wait(async () => {
     count += 1;
@@ -208,7 +208,7 @@ const changes: readonly Behaviour[] = [
       { name: 'first', answer: () => add('/data/first', 'yes') },
       { name: 'second', answer: second },
     ]);
-    await comesOut(lab, { first: 'yes', second: 'yes' });
+    await untilAdmittedWith(lab, { first: 'yes', second: 'yes' });
   }),
   check('webhooks change custom resources', async (lab) => {
     await define(lab, [{ name: 'v1' }]);

@@ -3,7 +3,7 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { areaOf, type Behaviour } from '../contract.js';
-import { kubectl, kubectlSays, startKubectl } from '../kubectl.js';
+import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, shown } from '../match.js';
 import { output, startPod, storePod, untilRunning } from '../pods.js';
@@ -24,7 +24,7 @@ function running(count: number) {
 }
 
 async function describes(lab: Lab, what: readonly string[], words: readonly RegExp[]): Promise<void> {
-  const text = await kubectlSays(lab, ['describe', ...what]);
+  const text = await kubectlOutput(lab, ['describe', ...what]);
   for (const word of words)
     if (!word.test(text)) throw new Error(`describe ${what.join(' ')} has no ${word}`);
 }
@@ -53,10 +53,10 @@ async function proxies(lab: Lab, args: readonly string[], target: (line: string)
 
 export const cli: readonly Behaviour[] = [
   check('kubectl api-versions lists v1', async (lab) => {
-    expect(await kubectlSays(lab, ['api-versions']), /^v1$/m);
+    expect(await kubectlOutput(lab, ['api-versions']), /^v1$/m);
   }),
   check('kubectl cluster-info names the control plane', async (lab) => {
-    expect(await kubectlSays(lab, ['cluster-info']), /Kubernetes control plane.* is running at/);
+    expect(await kubectlOutput(lab, ['cluster-info']), /Kubernetes control plane.* is running at/);
   }),
   onNodes('kubectl describe tells about pods, controllers, Services, nodes and namespaces', async (lab) => {
     await controller(lab, 1);
@@ -105,8 +105,8 @@ export const cli: readonly Behaviour[] = [
   onNodes('kubectl expose makes Services of a controller and of a Service', async (lab) => {
     await controller(lab, 1);
     await lab.untilList('pods', 'app=web', running(1));
-    await kubectlSays(lab, ['expose', 'rc', 'web', '--name=first', '--port=1234', '--target-port=6379']);
-    await kubectlSays(lab, [
+    await kubectlOutput(lab, ['expose', 'rc', 'web', '--name=first', '--port=1234', '--target-port=6379']);
+    await kubectlOutput(lab, [
       'expose',
       'service',
       'first',
@@ -120,43 +120,51 @@ export const cli: readonly Behaviour[] = [
   }),
   check('kubectl label sets and removes a label', async (lab) => {
     await storePod(lab);
-    await kubectlSays(lab, ['label', 'pod', 'pod', 'color=red']);
-    expect(await kubectlSays(lab, ['get', 'pods', '-l', 'color=red', '-L', 'color']), /COLOR\s.*\bred\b/s);
-    await kubectlSays(lab, ['label', 'pod', 'pod', 'color-']);
+    await kubectlOutput(lab, ['label', 'pod', 'pod', 'color=red']);
+    expect(await kubectlOutput(lab, ['get', 'pods', '-l', 'color=red', '-L', 'color']), /COLOR\s.*\bred\b/s);
+    await kubectlOutput(lab, ['label', 'pod', 'pod', 'color-']);
     expect(await lab.read('pods', 'pod'), { metadata: { labels: { color: absent } } });
   }),
   check('kubectl patch annotates the pods of a controller', async (lab) => {
     await controller(lab, 2, { schedulerName: 'none' });
     const pods = await lab.untilList('pods', 'app=web', [{}, {}]);
     const patch = JSON.stringify({ metadata: { annotations: { x: 'y' } } });
-    for (const { metadata } of pods) await kubectlSays(lab, ['patch', 'pod', metadata.name, '-p', patch]);
+    for (const { metadata } of pods) await kubectlOutput(lab, ['patch', 'pod', metadata.name, '-p', patch]);
     const annotated = { metadata: { annotations: { x: 'y' } } };
     expect((await lab.list('pods')).items, [annotated, annotated]);
   }),
   check('kubectl patch with a dry run changes nothing', async (lab) => {
     await storePod(lab);
     const patch = JSON.stringify({ spec: { containers: [{ name: 'main', image: 'busybox:other' }] } });
-    expect(await kubectlSays(lab, ['patch', 'pod', 'pod', '-p', patch, '--dry-run=server']), /patched/);
+    expect(await kubectlOutput(lab, ['patch', 'pod', 'pod', '-p', patch, '--dry-run=server']), /patched/);
     expect(await lab.read('pods', 'pod'), {
       spec: { containers: [{ image: (name: string) => name !== 'busybox:other' }] },
     });
   }),
   onNodes("kubectl replace changes a running pod's image", async (lab) => {
-    await kubectlSays(lab, ['run', 'pod', '--image=busybox:1.36', '--restart=Never', '--', 'sleep', '3600']);
+    await kubectlOutput(lab, [
+      'run',
+      'pod',
+      '--image=busybox:1.36',
+      '--restart=Never',
+      '--',
+      'sleep',
+      '3600',
+    ]);
     await lab.until('pods', 'pod', { status: { phase: 'Running' } });
-    const text = await kubectlSays(lab, ['get', 'pod', 'pod', '-o', 'json']);
-    await kubectlSays(lab, ['replace', '-f', '-'], text.replaceAll('busybox:1.36', 'busybox:1.37'));
+    const text = await kubectlOutput(lab, ['get', 'pod', 'pod', '-o', 'json']);
+    await kubectlOutput(lab, ['replace', '-f', '-'], text.replaceAll('busybox:1.36', 'busybox:1.37'));
     expect(await lab.read('pods', 'pod'), { spec: { containers: [{ image: 'busybox:1.37' }] } });
   }),
   check('kubectl run makes one pod', async (lab) => {
     await lab.until('serviceaccounts', 'default', {});
-    await kubectlSays(lab, ['run', 'one', '--restart=Never', '--image=busybox:1.36']);
+    await kubectlOutput(lab, ['run', 'one', '--restart=Never', '--image=busybox:1.36']);
     expect(await lab.read('pods', 'one'), {
       spec: { restartPolicy: 'Never', containers: [{ image: 'busybox:1.36' }] },
     });
   }),
   check('kubectl version tells both versions', async (lab) => {
-    const text = await kubectlSays(lab, ['version']);
+    const text = await kubectlOutput(lab, ['version']);
     expect(text, /Client Version: /);
     expect(text, /Server Version: /);
   }),
@@ -176,21 +184,21 @@ export const cli: readonly Behaviour[] = [
     await lab.until('serviceaccounts', 'default', {});
     const spec = { replicas: 2, selector: { app: 'web' }, template: template('web') };
     const manifest = { apiVersion: 'v1', kind: 'ReplicationController', metadata: { name: 'web' }, spec };
-    await kubectlSays(lab, ['create', '-f', '-'], manifest);
+    await kubectlOutput(lab, ['create', '-f', '-'], manifest);
     await lab.untilList('pods', 'app=web', running(2));
-    await kubectlSays(lab, ['delete', '--grace-period=0', '--force', '-f', '-'], manifest);
+    await kubectlOutput(lab, ['delete', '--grace-period=0', '--force', '-f', '-'], manifest);
     await lab.untilList('pods', 'app=web', []);
   }),
   onNodes('kubectl scales a controller down and up', async (lab) => {
     await controller(lab, 2);
     for (const count of [2, 1, 2]) {
-      await kubectlSays(lab, ['scale', 'rc', 'web', `--replicas=${count}`, '--timeout=30s']);
+      await kubectlOutput(lab, ['scale', 'rc', 'web', `--replicas=${count}`, '--timeout=30s']);
       await lab.untilList('pods', 'app=web', running(count));
     }
   }),
   onNodes('kubectl logs cuts the log', async (lab) => {
     await output(lab, ['sh', '-c', 'echo one; echo two']);
-    const logs = (...args: string[]) => kubectlSays(lab, ['logs', 'pod', ...args]);
+    const logs = (...args: string[]) => kubectlOutput(lab, ['logs', 'pod', ...args]);
     expect(await logs('--tail=1'), 'two\n');
     expect(await logs('--limit-bytes=1'), 'o');
     expect(await logs('--tail=1', '--timestamps'), /^\d{4}-\d\d-\d\dT\S+ two\n$/);

@@ -36,7 +36,7 @@ t.test('a template of an earlier release does not change, nor does its copy in a
   t.same(created, set);
 });
 
-t.test('an update may keep a stored fault, but not add one', async (t) => {
+t.test('an update may keep a stored validation error, but not add one', async (t) => {
   const stored = accepted(deploymentKind, workload({ hostname: 'a.b' }));
   t.same(validate(deploymentKind, deepClone(stored), stored), []);
   const worse = accepted(deploymentKind, workload({ hostname: 'a.b', subdomain: 'c.d' }));

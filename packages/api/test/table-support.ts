@@ -19,7 +19,7 @@ export function testTables(tables: readonly Table[], atLeast: number): void {
   const count = tables.reduce((sum, [, rows]) => sum + rows.length, 0);
   t.test(`at least ${atLeast} rows`, async (t) => t.ok(count >= atLeast, String(count)));
   for (const [name, rows, body] of tables)
-    t.test(`what Kubernetes says of ${name}`, async (t) => {
+    t.test(`validation of ${name} matches Kubernetes`, async (t) => {
       const kind = findResourceByName(name);
       if (kind === undefined) throw new Error(`no kind ${name}`);
       for (const [part, ...wrong] of rows) {

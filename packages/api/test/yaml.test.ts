@@ -150,7 +150,7 @@ t.test('the error for a duplicate key has its line', async (t) => {
   );
 });
 
-t.test('a key that is no text is refused', async (t) => {
+t.test('a key that is not a string is refused', async (t) => {
   for (const text of ['? [a]\n: 1\n', '{{a: 1}: 2}', '? {a: 1}\n'])
     t.match(
       refusal(() => parseYaml(text)),
@@ -178,7 +178,7 @@ t.test('the largest allowed body is handled quickly', async (t) => {
   }
 });
 
-t.test('a map with many keys takes time in proportion', async (t) => {
+t.test('a map with many keys takes linear time', async (t) => {
   const keys = (count: number) => `a:\n${Array.from({ length: count }, (_, at) => `  k${at}: v\n`).join('')}`;
   // If each key were compared with all previous ones, this would take 450 million comparisons
   // and exceed the test's time limit.
@@ -212,7 +212,7 @@ t.test('a manifest contains all objects of all documents, and the items of lists
   t.same(parseManifests(''), []);
 });
 
-t.test('a manifest that is no object is refused with its line', async (t) => {
+t.test('a manifest that is not an object is refused with its line', async (t) => {
   const valid = 'apiVersion: v1\nkind: Pod\nmetadata: {}\n---\n---\n';
   for (const text of [
     'a',
@@ -238,7 +238,7 @@ t.test('an unquoted name that YAML reads as another type is refused like in Kube
   t.equal(pod('{generateName: a-}').length, 1);
 });
 
-t.test('an object whose kind ends with List is no list if it has a name', async (t) => {
+t.test('an object whose kind ends with List is not a list if it has a name', async (t) => {
   const text = 'apiVersion: a.b/v1\nkind: AllowList\nmetadata: { name: a }\nitems: [b]\n';
   t.match(parseManifests(text), [{ kind: 'AllowList', items: ['b'] }]);
 });

@@ -299,20 +299,17 @@ t.test('an interrupted search says so', async (t) => {
   t.same(result.undecided, ['k']);
 });
 
-t.test(
-  'a shrunk history is a violation of the whole: a read is never left without the write it saw',
-  async (t) => {
-    const history = [
-      at(0, 1, write('a')),
-      at(2, 3, read('a')),
-      at(4, 5, write('b')),
-      at(6, 7, read('b')),
-      at(8, 9, read('a')),
-    ];
-    const found = findCounterexample(registerModel, history);
-    t.same(
-      found?.history.map((entry) => entry.operation),
-      [write('a'), write('b'), read('a')],
-    );
-  },
-);
+t.test('a shrunk history is still a real violation: each read keeps the write that it saw', async (t) => {
+  const history = [
+    at(0, 1, write('a')),
+    at(2, 3, read('a')),
+    at(4, 5, write('b')),
+    at(6, 7, read('b')),
+    at(8, 9, read('a')),
+  ];
+  const found = findCounterexample(registerModel, history);
+  t.same(
+    found?.history.map((entry) => entry.operation),
+    [write('a'), write('b'), read('a')],
+  );
+});

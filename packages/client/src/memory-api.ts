@@ -58,14 +58,14 @@ export class MemoryApi implements ApiTransport {
     const type = objects.has(key) ? 'MODIFIED' : 'ADDED';
     const stored = this.#next({ ...object, metadata: { uid: `uid-${key}`, ...object.metadata } });
     objects.set(key, stored);
-    this.#tell(resource, type, stored, trace);
+    this.#notifyWatchers(resource, type, stored, trace);
   }
 
   remove(resource: string, key: string, trace?: string): void {
     const object = this.#of(resource).get(key);
     if (object === undefined) return;
     this.#of(resource).delete(key);
-    this.#tell(resource, 'DELETED', this.#next(object), trace);
+    this.#notifyWatchers(resource, 'DELETED', this.#next(object), trace);
   }
 
   get(resource: string, key: string): KubeObject | undefined {
@@ -159,7 +159,12 @@ export class MemoryApi implements ApiTransport {
     return { ...object, metadata: { ...object.metadata, resourceVersion: String(this.#revision) } };
   }
 
-  #tell(resource: string, type: Change['type'], object: KubeObject, trace: string | undefined): void {
+  #notifyWatchers(
+    resource: string,
+    type: Change['type'],
+    object: KubeObject,
+    trace: string | undefined,
+  ): void {
     const change = { revision: this.#revision, resource, type, object, trace };
     this.#changes.push(change);
     for (const watcher of this.#watchers) watcher(change);

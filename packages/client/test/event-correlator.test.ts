@@ -22,7 +22,7 @@ t.test('a repeated event increases its count', async (t) => {
 });
 
 t.test(
-  'from the tenth message on, similar events are combined into one, which tells the latest',
+  'from the tenth message on, similar events are combined into one, with the latest message',
   async (t) => {
     const correlator = new EventCorrelator();
     const name = names();
@@ -44,7 +44,7 @@ t.test(
   },
 );
 
-t.test('after ten minutes without them, events are written one by one again', async (t) => {
+t.test('after ten minutes without similar events, events are written one by one again', async (t) => {
   const correlator = new EventCorrelator();
   const name = names();
   for (let index = 0; index < 11; index += 1) correlator.correlate(event(`pod ${index}`), 0, name);

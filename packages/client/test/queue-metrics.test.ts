@@ -5,7 +5,7 @@ import { QueueMetrics } from '../src/queue-metrics.js';
 import { WorkQueue } from '../src/work-queue.js';
 
 t.test(
-  "a work queue tells what waits, what is worked on, and for how long, under client-go's names",
+  "a work queue reports its depth, work in progress and durations under client-go's names",
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('controller-manager');

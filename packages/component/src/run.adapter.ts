@@ -173,8 +173,8 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
     samplingRatio: common['tracing-sampling-rate-per-million'] / 1e6,
     destination: logPath === undefined && process.stdout.isTTY ? terminal : undefined,
   });
-  process.on('uncaughtException', (error) => dieLoudly(telemetry, 'uncaught exception', error));
-  process.on('unhandledRejection', (error) => dieLoudly(telemetry, 'unhandled rejection', error));
+  process.on('uncaughtException', (error) => logAndExit(telemetry, 'uncaught exception', error));
+  process.on('unhandledRejection', (error) => logAndExit(telemetry, 'unhandled rejection', error));
   followPeers(common['peers-file'], telemetry, () => updateFlags(flags, readFlags()));
   processMetrics(telemetry.metrics);
   collectWhenQuiet(world);
@@ -237,7 +237,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   if (common['notification-fd'] > 0) announceReady(common['notification-fd'], running);
   sampleUsage(world, telemetry);
   stopOnSignals(telemetry, running, exporter);
-  void running.failed?.then((error) => dieLoudly(telemetry, 'cannot go on', error));
+  void running.failed?.then((error) => logAndExit(telemetry, 'cannot go on', error));
   if (common['exit-with-parent']) stopWithParent();
 }
 
@@ -290,7 +290,7 @@ function cannotStart(
 }
 
 /** After a broken invariant the state is unknown, so the process ends, and its supervisor restarts it. */
-function dieLoudly(telemetry: Telemetry, what: string, error: unknown): void {
+function logAndExit(telemetry: Telemetry, what: string, error: unknown): void {
   telemetry.log.error({ error }, what);
   process.stderr.write(
     `${telemetry.instance}: ${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,

@@ -148,7 +148,7 @@ t.test('a paused component does not respond until its helper resumes it', async 
   await until(async () => (await answers(port + holdPortOffset)) === undefined);
 });
 
-t.test('killing a sleeping process also ends its helper', async (t) => {
+t.test('killing a paused process also ends its helper', async (t) => {
   await ask(port, 'debug.process', { action: 'pause' });
   await until(async () => (await answers(port)) === undefined);
   t.ok(await answers(port + holdPortOffset));

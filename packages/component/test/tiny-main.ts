@@ -1,7 +1,7 @@
 import { serveWire, type WireService } from '@kubelab/wire';
 import { runComponent } from '../src/index.js';
 
-/* A component without any function, for tests of the debug service. */
+/* A component that does no work, for tests of the debug service. */
 await runComponent({
   component: 'tiny',
   about: 'Stands there.',

@@ -81,7 +81,7 @@ t.test('valid certificates are kept; others are issued again', async (t) => {
   });
 });
 
-t.test('certificates and keys that do not match, or are no PEM, are replaced', async (t) => {
+t.test('certificates and keys that do not match, or are not PEM, are replaced', async (t) => {
   await inWorld(async (world) => {
     await ensurePki(world, directory, [request, { ...request, name: 'node-2' }]);
     const first = await read(world, 'node-1.crt');

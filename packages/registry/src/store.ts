@@ -209,19 +209,19 @@ export class ImageStore {
     const path = `${this.directory}/pulls/${id}.json`;
     const startedAtMs = clock.nowMs();
     let wanted: readonly Descriptor[] = [];
-    const tell = async () => {
+    const writeProgress = async () => {
       const record = { name, startedAtMs, updatedAtMs: clock.nowMs(), ...(await this.#progress(wanted)) };
       const text = new TextEncoder().encode(encodeDocument(recordFormat, record));
       const file = await disk.open(`${path}.tmp`, { create: true, truncate: true });
       await file.write(0, [text]).finally(() => file.close());
       await disk.rename(`${path}.tmp`, path);
     };
-    let telling: Promise<unknown> = tell();
-    await telling;
+    let lastWrite: Promise<unknown> = writeProgress();
+    await lastWrite;
     // Waits for any garbage collection that started before this pull's record was written.
     await this.exclusively('collect', () => Promise.resolve());
     const timer = timers.setInterval(() => {
-      telling = telling.then(tell).catch(() => undefined); // Progress is for information only.
+      lastWrite = lastWrite.then(writeProgress).catch(() => undefined); // Progress is for information only.
     }, progressMs);
     try {
       return await work((blobs) => {
@@ -229,7 +229,7 @@ export class ImageStore {
       });
     } finally {
       timer.cancel();
-      await telling;
+      await lastWrite;
       await disk.remove(path);
     }
   }

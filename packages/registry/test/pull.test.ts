@@ -203,7 +203,7 @@ t.test('the image for this platform is selected; build attestations are ignored'
   await t.rejects(pull(`${host}/chart`), /no container image/);
 });
 
-t.test('documents that are no images are refused', async (t) => {
+t.test('documents that are not images are refused', async (t) => {
   const { registry, pull, host } = await setUp(t);
   const config = registry.addBlob(Buffer.from('{}'), 'x');
   const documents: unknown[] = [
@@ -373,7 +373,7 @@ t.test('hosts.toml: mirrors are tried first, and get the name of the registry', 
   }
 });
 
-t.test('a mirror that is no web server is tried once for each pull, and named in errors', async (t) => {
+t.test('a mirror that is not a web server is tried once for each pull, and named in errors', async (t) => {
   const { registry, pull, hosts, host } = await setUp(t);
   registry.addImage('library/nginx', 'latest', [randomBytes(10), randomBytes(10)]);
   let connections = 0;

@@ -68,14 +68,14 @@ export class Member {
   }
 
   /** Whether the member is still connecting: no attempt has failed, and `patienceMs` has not elapsed. */
-  hopeful(nowMs: number): boolean {
+  isConnecting(nowMs: number): boolean {
     if (this.#client === undefined || this.#client.dialFailures > 0) return false;
     this.#tryingSinceMs ??= nowMs;
     return nowMs - this.#tryingSinceMs < patienceMs;
   }
 
   /** Stops connecting to a member that cannot be reached. The next dial() starts again. */
-  hangUp(): void {
+  stopDialing(): void {
     if (this.#client === undefined || this.connected || this.underWay > 0) return;
     void this.#client.close();
     this.#client = undefined;
@@ -261,7 +261,7 @@ export class Members {
   #awaits(member: Member, nowMs: number): boolean {
     if (member.connected) return false;
     member.dial();
-    return member.hopeful(nowMs);
+    return member.isConnecting(nowMs);
   }
 
   /** Returns the named leader, or 'wait' while it, or a member that might be it, is being connected. */
@@ -284,7 +284,7 @@ export class Members {
   /** Makes `member` the new home, and stops connecting to members that could not be reached. */
   #settle(member: Member, nowMs: number): Member {
     this.#home = this.#members.indexOf(member);
-    for (const other of this.#members) if (!other.hopeful(nowMs)) other.hangUp();
+    for (const other of this.#members) if (!other.isConnecting(nowMs)) other.stopDialing();
     return member;
   }
 }

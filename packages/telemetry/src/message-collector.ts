@@ -18,7 +18,7 @@ export function createMessageCollector(
     bytesMax,
   });
   const followers = new Set<(message: MessageRecord) => void>();
-  const tell = (message: MessageRecord) => {
+  const notifyFollowers = (message: MessageRecord) => {
     for (const follower of followers) {
       try {
         follower(message);
@@ -34,7 +34,7 @@ export function createMessageCollector(
     record: (received) => {
       const message = shortened(received);
       latest.add(message, recordBytes + message.kind.length + message.key.length);
-      if (followers.size > 0) tell(message);
+      if (followers.size > 0) notifyFollowers(message);
     },
     recent: () => latest.all(),
     follow: (listener) => {

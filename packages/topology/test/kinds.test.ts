@@ -59,12 +59,12 @@ t.test('clients stop first, then the apiservers, then the store', async (t) => {
   t.same(['scheduler', 'endpoint', 'apiserver', 'etcd-raft'].map(stopStageOf), [0, 0, 1, 2]);
 });
 
-t.test('the components of a node stand together', async (t) => {
+t.test('the components of a node are listed together', async (t) => {
   const names = instancesOf({ ...largest, nodes: 2 }).map(({ name }) => name);
   t.match(names.join(' '), 'scheduler-1 node-1 kube-proxy-1 node-2 kube-proxy-2 ');
 });
 
-t.test('a name tells its instance', async (t) => {
+t.test('an instance is found by its name', async (t) => {
   t.same(
     instances.map(({ name }) => instanceNamed(name)),
     instances,

@@ -115,7 +115,7 @@ export class FrameBatch {
   add(frame: Frame): number {
     const latest = this.#latest;
     this.#latest = frame.type === 'streamMessage' ? frame : undefined;
-    if (latest !== undefined && this.#latest !== undefined && saysTheSame(latest, this.#latest))
+    if (latest !== undefined && this.#latest !== undefined && hasSameContent(latest, this.#latest))
       return this.#addRepeated(this.#latest.id);
     return this.#addWhole(frame);
   }
@@ -215,7 +215,7 @@ export class FrameBatch {
 
 const repeatBytesMax = 16;
 
-function saysTheSame(frame: StreamMessageFrame, other: StreamMessageFrame): boolean {
+function hasSameContent(frame: StreamMessageFrame, other: StreamMessageFrame): boolean {
   const { head, payload } = other.message;
   return (
     head === null &&

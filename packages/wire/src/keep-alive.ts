@@ -29,7 +29,7 @@ export class KeepAlive {
    * Number of checks since an unanswered request or ping, one per
    * `pingIntervalMs`; undefined if none is pending.
    */
-  #silentLooks: number | undefined;
+  #silentChecks: number | undefined;
   #timer: Timer | undefined;
   #lookAtMs = Number.POSITIVE_INFINITY;
   /** When the first unanswered request was sent; undefined after any message from the other side. */
@@ -41,7 +41,7 @@ export class KeepAlive {
   }
 
   get silentMs(): number {
-    return (this.#silentLooks ?? 0) * limits.pingIntervalMs;
+    return (this.#silentChecks ?? 0) * limits.pingIntervalMs;
   }
 
   start(): void {
@@ -55,7 +55,7 @@ export class KeepAlive {
 
   heard(): void {
     this.#heardAtMs = this.#world.clock.monotonicMs();
-    this.#silentLooks = undefined;
+    this.#silentChecks = undefined;
     this.#expectingSinceMs = undefined;
   }
 
@@ -80,7 +80,7 @@ export class KeepAlive {
 
   #look(): void {
     const nowMs = this.#world.clock.monotonicMs();
-    if (this.#silentLooks === undefined) {
+    if (this.#silentChecks === undefined) {
       const quietInMs = this.#heardAtMs + this.#handlers.quietMs() - nowMs;
       const answerAtMs = (this.#expectingSinceMs ?? Number.POSITIVE_INFINITY) + limits.pingIntervalMs;
       if (quietInMs > alignMs && nowMs < answerAtMs) {
@@ -88,10 +88,10 @@ export class KeepAlive {
         return;
       }
       // An overdue answer already counts as silence.
-      this.#silentLooks = nowMs >= answerAtMs ? 1 : 0;
+      this.#silentChecks = nowMs >= answerAtMs ? 1 : 0;
       this.#handlers.ask();
     } else {
-      this.#silentLooks += 1;
+      this.#silentChecks += 1;
       if (this.silentMs >= limits.silenceMaxMs) {
         this.#handlers.broken(this.silentMs);
         return;

@@ -6,7 +6,7 @@ import { Hosts } from './two-hosts.js';
 const empty = { head: {}, payload: noBytes };
 const listOf = (...hosts: string[]): readonly Address[] => hosts.map((host) => ({ host, port: 1 }));
 
-t.test('listeners hear of different values only, also through a derived value', async (t) => {
+t.test('listeners are notified only of changed values, also through a derived value', async (t) => {
   const list = new Changing(['a']);
   const length = derived(list, (names) => names.length);
   const heard: string[][] = [];

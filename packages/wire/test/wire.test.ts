@@ -74,7 +74,7 @@ t.test('requests of unknown clients are refused before they are parsed', async (
   });
 });
 
-t.test('a message that is too large or no msgpack fails alone; the connection continues', async (t) => {
+t.test('a message that is too large or not msgpack fails alone; the connection continues', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   const large = new Uint8Array(limits.messageBytesMax);

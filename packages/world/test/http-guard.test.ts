@@ -57,7 +57,7 @@ t.test('an error in a handler affects only its own client', async (t) => {
   t.match(await exchange(port, plain(`/${'x'.repeat(8 * 2 ** 20)}`)), /^HTTP\/1.1 431 /, 'a long URL');
 });
 
-t.test('unusual paths are paths, too', async (t) => {
+t.test('unusual request targets are parsed as paths', async (t) => {
   const cases = {
     '//': '//',
     '//evil.example/api': '//evil.example/api',

@@ -7,7 +7,7 @@ const pass = (simulation: Simulation, ms: number) => {
   return simulation.run({ untilMs: simulation.nowMs + ms });
 };
 
-t.test('for an observer, a missed period counts as one look', async (t) => {
+t.test('a stall of the observer counts as one interval', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { clock } = simulation.world('observer');
   const time = new ObservedTime(clock, 1_000);

@@ -12,6 +12,6 @@ t.test('a folder is made with those above it, also by several callers at once', 
     await t.rejects(disk.makeDirectory(`${root}/${path}`), { code: 'notDirectory' }, path);
 });
 
-t.test('a file system that has no room for new names is an error, not an endless loop', async (t) => {
+t.test('creating a folder in /proc is an error, not an endless loop', async (t) => {
   await t.rejects(disk.makeDirectory('/proc/kubelab/data'), { name: 'DiskError' });
 });

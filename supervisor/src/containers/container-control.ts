@@ -11,7 +11,7 @@ const silenceMsMax = 4_000;
 const returnMsMax = 20_000;
 const endMsMax = 5_000;
 /** To pause itself, a component first has to start a helper process. */
-const tellMsMax = 12_000;
+const requestMsMax = 12_000;
 /** A component acts up to 100 ms after its answer (packages/component, self-control.adapter.ts). */
 const effectMs = 150;
 
@@ -79,7 +79,7 @@ class ContainerControl {
     const isStopped = this.#status?.state === 'stopped';
     const isPaused = this.#status?.state === 'paused';
     const isExpired = typeof this.#status?.certificateExpired === 'string';
-    if (isPaused && action !== 'pause' && action !== 'start') await this.#tellHeld('resume');
+    if (isPaused && action !== 'pause' && action !== 'start') await this.#sendToHoldPort('resume');
     switch (action) {
       case 'kill':
         if (wholeNode) await this.#stop({ isStopped, wholeNode });
@@ -120,14 +120,14 @@ class ContainerControl {
   }
 
   async #pause(): Promise<void> {
-    await this.#tell('pause', false);
+    await this.#send('pause', false);
     await this.#parts.context.world.timers.sleep(effectMs);
   }
 
   /** Resolves when the component has closed its port. */
   async #end(action: 'kill' | 'restart' | 'stop' | 'expire', wholeNode = false): Promise<void> {
     const { clock, timers } = this.#parts.context.world;
-    await this.#tell(action, wholeNode);
+    await this.#send(action, wholeNode);
     if (action === 'kill' || action === 'restart')
       this.#target.announceRestart({ counts: action === 'kill' });
     const untilMs = clock.monotonicMs() + endMsMax;
@@ -137,15 +137,15 @@ class ContainerControl {
   /** Lets the waiting process end, so that Docker starts the component again. */
   async #release(action: 'start' | 'renew'): Promise<void> {
     this.#target.announceRestart({ counts: false });
-    await this.#tellHeld(action);
+    await this.#sendToHoldPort(action);
   }
 
-  async #tell(action: string, wholeNode: boolean): Promise<void> {
+  async #send(action: string, wholeNode: boolean): Promise<void> {
     const message = { head: { action, wholeNode }, payload: noBytes };
-    await this.#target.client.request('debug.process', message, { deadlineMs: tellMsMax });
+    await this.#target.client.request('debug.process', message, { deadlineMs: requestMsMax });
   }
 
-  async #tellHeld(action: string): Promise<void> {
+  async #sendToHoldPort(action: string): Promise<void> {
     const { context, tls } = this.#parts;
     const { name, listen: address } = this.#target.spec;
     const answer = await callHeld(context, { name, address, tls }, 'debug.process', { action });

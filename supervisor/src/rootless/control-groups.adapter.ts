@@ -67,7 +67,7 @@ export async function giveGroup(
       if (await isUnified()) await enableMemory(`${mountPoint}${group}`);
       return remove;
     } catch {
-      await move(pid, own).catch(() => undefined); // It may not have left its group.
+      await move(pid, own).catch(() => undefined); // The first move may have failed too.
       await remove();
     }
   }

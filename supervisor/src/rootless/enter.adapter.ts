@@ -35,7 +35,7 @@ export async function enter(options: InsideOptions): Promise<ChildProcess> {
   const child = spawn(program, args, {
     cwd: workingDirectory,
     env: { ...env, PATH: `${env.PATH ?? ''}:${systemPath}` },
-    detached: true, // Ctrl-C at the terminal reaches only this process, which ends the cluster in order.
+    detached: true, // Ctrl-C at the terminal reaches only this process, which ends the cluster gracefully.
     stdio: ['ignore', sink, sink, 'ipc', 'pipe'],
   });
   if (output !== undefined) closeSync(output);

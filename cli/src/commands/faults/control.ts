@@ -13,7 +13,7 @@ import {
 import { withOwnCommands } from '../../cluster/data-directory.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
-import { tellingWait } from '../telling-wait.js';
+import { withWaitNotice } from '../wait-notice.js';
 import { prepareReport } from './after-kill.js';
 
 const roleWaitMs = 5_000;
@@ -58,14 +58,14 @@ export async function control(
   try {
     const report =
       request.action === 'kill' && wait
-        ? await tellingWait(
+        ? await withWaitNotice(
             host,
             'the state before the kill',
             reportOfKill(host, dataDirectory, known, client, request),
           )
         : undefined;
     const subject = request.wholeNode ? `${request.name}, its kube-proxy and its pods` : request.name;
-    const all = await tellingWait(
+    const all = await withWaitNotice(
       host,
       `the supervisor to ${request.action} ${subject}`,
       client.control(report?.request ?? request),
@@ -77,7 +77,7 @@ export async function control(
       host.terminal.print(withOwnCommands(host, dataDirectory, nothingToDo(request.action, target)));
     if (changed.length === 0) return;
     const lines =
-      report === undefined ? [] : await tellingWait(host, 'the cluster to recover', report.lines());
+      report === undefined ? [] : await withWaitNotice(host, 'the cluster to recover', report.lines());
     for (const line of lines) host.terminal.progress(line);
     if (request.action === 'kill' && wait && report === undefined)
       host.terminal.progress("'kubelab incidents last --follow' shows what the cluster does about it");

@@ -11,7 +11,7 @@ import { type HistoryClient, NoHistoryError, withHistory } from '../../cluster/h
 import { namedObject, parseObjectName } from '../../cluster/named-object.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
-import { tellingWait } from '../telling-wait.js';
+import { withWaitNotice } from '../wait-notice.js';
 import { historyLines, historyOf, writeOf } from './object-history.js';
 import { isUpToDate, type ObjectStates, StoredKey, type StoredState, statesOf } from './object-states.js';
 import { collectTraces, treeLines } from './trace-spans.js';
@@ -115,8 +115,8 @@ export function wayToRevision(
 
 async function storyOf(inquiry: Inquiry): Promise<Story> {
   const { host } = inquiry;
-  const { place, singular } = await tellingWait(host, 'the kind of the object', placeOf(inquiry));
-  const found = await tellingWait(host, 'the revisions', readStates(inquiry, place));
+  const { place, singular } = await withWaitNotice(host, 'the kind of the object', placeOf(inquiry));
+  const found = await withWaitNotice(host, 'the revisions', readStates(inquiry, place));
   if (found.states.length === 0) {
     const scope = place.namespace === '' ? '' : ` in namespace ${place.namespace}`;
     throw new UsageError(
@@ -125,7 +125,7 @@ async function storyOf(inquiry: Inquiry): Promise<Story> {
         : `the store does not answer, and no change of ${singular} "${place.name}"${scope} is kept`,
     );
   }
-  return { ...found, place, spans: await tellingWait(host, 'the spans', spansOf(inquiry, found.states)) };
+  return { ...found, place, spans: await withWaitNotice(host, 'the spans', spansOf(inquiry, found.states)) };
 }
 
 /** The history can resolve a custom kind even while the API is down, or after its definition was deleted. */

@@ -7,7 +7,7 @@
  *   .state/ID/attached/NODE/device     a link to the data; pods of that node reach the data only through it
  *   .state/ID/attached/NODE/guard-*    a named pipe for each pod, which the pod's guard reads
  *
- * A guard ends its pod when it reads the line `end`, and then ends itself. So a pipe without a reader means
+ * A guard kills its pod when it reads the line `end`, and then exits. So a pipe without a reader means
  * that the pod does not run. A node plugin starts the guard and then looks for the device. The controller
  * removes the device and then looks for guards. Therefore no pod keeps a disk that is detached.
  */

@@ -231,21 +231,18 @@ t.test('each item of a map list belongs to the manager that applied it', async (
   t.same(names(alone), ['"name":"b"']);
 });
 
-t.test(
-  'an item that another changed a field of stays, without what its first owner leaves out',
-  async (t) => {
-    const first = apply(
-      deploymentKind,
-      'one',
-      undefined,
-      deployment(containers({ name: 'a', image: 'a', tty: true })),
-    );
-    const second = apply(deploymentKind, 'two', first, deployment(containers({ name: 'a', stdin: true })));
-    const third = apply(deploymentKind, 'one', second, deployment({ template: { spec: {} } }));
-    t.match(third.spec, { template: { spec: { containers: [{ name: 'a', stdin: true }] } } });
-    t.notMatch(JSON.stringify(third.spec), /tty|image/);
-  },
-);
+t.test('an item that its first owner abandons keeps only the fields of its other owner', async (t) => {
+  const first = apply(
+    deploymentKind,
+    'one',
+    undefined,
+    deployment(containers({ name: 'a', image: 'a', tty: true })),
+  );
+  const second = apply(deploymentKind, 'two', first, deployment(containers({ name: 'a', stdin: true })));
+  const third = apply(deploymentKind, 'one', second, deployment({ template: { spec: {} } }));
+  t.match(third.spec, { template: { spec: { containers: [{ name: 'a', stdin: true }] } } });
+  t.notMatch(JSON.stringify(third.spec), /tty|image/);
+});
 
 t.test('an item without a key field matches one with the default', async (t) => {
   const ports = (...list: object[]) => ({ metadata: { name: 's' }, spec: { ports: list } });
@@ -386,7 +383,7 @@ t.test('a client may send managedFields itself if they are complete', async (t) 
 });
 
 t.test(
-  'who once owned maps and lists themselves, as an update makes them, keeps what he applies',
+  'a manager that owned whole maps and lists through an update keeps the fields it applies',
   async (t) => {
     const body = {
       metadata: { name: 'd', labels: { a: 'b' } },
@@ -406,7 +403,7 @@ t.test(
   },
 );
 
-t.test('long lists with several managers take time in proportion', async (t) => {
+t.test('long lists with several managers take linear time', async (t) => {
   const podWith = (value: string, count: number, reversed = false) => {
     const env = Array.from({ length: count }, (_, at) => ({ name: `A${at}`, value }));
     const container = { name: 'c', image: 'i', env: reversed ? env.reverse() : env };
@@ -423,7 +420,7 @@ t.test('long lists with several managers take time in proportion', async (t) => 
   t.ok(user + system < 4_000_000, `${user + system} µs`);
 });
 
-t.test('merging large objects that shrink, or cause conflicts, takes time in proportion', async (t) => {
+t.test('merging large objects that shrink, or cause conflicts, takes linear time', async (t) => {
   const count = 16_000;
   const podWith = (items: number, value: string) => {
     const env = Array.from({ length: items }, (_, at) => ({ name: `A${at}`, value }));

@@ -120,28 +120,25 @@ t.test('an unknown $patch is refused at any place', async (t) => {
   t.match(refused({ metadata: { $patch: null } }), /^500 unknown patch type: null /);
 });
 
-t.test(
-  '$setElementOrder orders what it names; others keep their place among those before them',
-  async (t) => {
-    const spec = { containers: named('a', 'b', 'c') };
-    const order = (...names: string[]) => ({ '$setElementOrder/containers': named(...names) });
-    t.same(onPod(spec, order('c', 'b', 'a')), { containers: named('c', 'b', 'a') });
-    t.same(onPod(spec, order('c', 'a')), { containers: named('b', 'c', 'a') });
-    t.same(onPod(spec, { ...order('a', 'x', 'c'), containers: named('x') }), {
-      containers: named('a', 'x', 'b', 'c'),
-    });
-    t.same(
-      onPod(spec, { ...order('x', 'c'), containers: named('x') }),
-      { containers: named('x', 'a', 'b', 'c') },
-      'a new one comes before what it is not ordered against',
-    );
-    t.same(
-      onPod(spec, { ...order('b', 'c'), containers: [{ name: 'a', $patch: 'delete' }] }),
-      { containers: named('b', 'c') },
-      'as kubectl apply sends it when a container goes',
-    );
-  },
-);
+t.test('$setElementOrder sorts the listed items; other items keep their relative position', async (t) => {
+  const spec = { containers: named('a', 'b', 'c') };
+  const order = (...names: string[]) => ({ '$setElementOrder/containers': named(...names) });
+  t.same(onPod(spec, order('c', 'b', 'a')), { containers: named('c', 'b', 'a') });
+  t.same(onPod(spec, order('c', 'a')), { containers: named('b', 'c', 'a') });
+  t.same(onPod(spec, { ...order('a', 'x', 'c'), containers: named('x') }), {
+    containers: named('a', 'x', 'b', 'c'),
+  });
+  t.same(
+    onPod(spec, { ...order('x', 'c'), containers: named('x') }),
+    { containers: named('x', 'a', 'b', 'c') },
+    'a new one comes before what it is not ordered against',
+  );
+  t.same(
+    onPod(spec, { ...order('b', 'c'), containers: [{ name: 'a', $patch: 'delete' }] }),
+    { containers: named('b', 'c') },
+    'as kubectl apply sends it when a container goes',
+  );
+});
 
 t.test('a patch that does not fit its own $setElementOrder is refused', async (t) => {
   const target = { spec: { containers: named('a', 'b') } };
@@ -236,7 +233,7 @@ t.test('fields may have names of JavaScript methods', async (t) => {
   });
 });
 
-t.test('long lists take time in proportion', async (t) => {
+t.test('long lists take linear time', async (t) => {
   const env = (value?: string) =>
     Array.from({ length: 10_000 }, (_, at) => ({
       name: `A${at}`,

@@ -213,7 +213,7 @@ t.test('subsets of endpoints', async (t) => {
 });
 
 t.test(
-  'an endpoint slice has addresses of its type, ports of their own names, and its type for good',
+  'an EndpointSlice needs addresses of its type, unique port names, and an unchanged type',
   async (t) => {
     const slice = (more: object, old?: object) =>
       of(
@@ -258,7 +258,7 @@ t.test(
   },
 );
 
-t.test('descriptions of role rules name verbs and resources', async (t) => {
+t.test('role rules must name verbs and resources', async (t) => {
   const rule = { apiGroups: [''], resources: ['pods'], verbs: ['get'] };
   const urls = { nonResourceURLs: ['/healthz'], verbs: ['get'] };
   t.same(of(roleKind, { rules: [rule] }), []);

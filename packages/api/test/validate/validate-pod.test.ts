@@ -465,7 +465,7 @@ t.test('validation of maxSurge and maxUnavailable', async (t) => {
   ]);
 });
 
-t.test('long lists take time in proportion', async (t) => {
+t.test('long lists take linear time', async (t) => {
   const list = <T>(item: (at: number) => T) => Array.from({ length: 20_000 }, (_, at) => item(at));
   const pod = podWith(
     {

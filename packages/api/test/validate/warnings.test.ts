@@ -97,7 +97,7 @@ t.test('accepted values with warnings', async (t) => {
   for (const [kind, body, wanted] of rows) t.same(now(kind, body), wanted, `${kind} ${JSON.stringify(body)}`);
 });
 
-t.test('an update does not report existing objects again', async (t) => {
+t.test('an update of a pod does not repeat its warnings', async (t) => {
   const old = podWith({ nodeSelector: { 'beta.kubernetes.io/os': 'linux' } });
   t.same(now('pods', old, old), []);
 });

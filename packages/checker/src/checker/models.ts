@@ -99,7 +99,7 @@ function text(value: Value): string {
   return value ?? 'nothing';
 }
 
-/* ------------------------------------------------------------------ set: elements come, go and are listed */
+/* ------------------------------------------------------------------ set: add, remove and list elements */
 
 export type SetOperation =
   | { readonly type: 'add' | 'remove'; readonly set: string; readonly element: string }

@@ -20,7 +20,7 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
     if (!entry.changed) continue;
     const other = owners.get(entry.revision);
     if (other !== undefined)
-      return `revision ${entry.revision} was given twice: ${tell(other)}; ${tell(entry)}`;
+      return `revision ${entry.revision} was given twice: ${describeEntry(other)}; ${describeEntry(entry)}`;
     owners.set(entry.revision, entry);
   }
   const byCall = [...entries].sort((a, b) => a.calledAtMs - b.calledAtMs);
@@ -38,12 +38,12 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
     }
     if (highest === undefined) continue;
     if (entry.revision < highest.revision || (entry.changed && entry.revision === highest.revision))
-      return `${tell(entry)} was called after ${tell(highest)} was answered`;
+      return `${describeEntry(entry)} was called after ${describeEntry(highest)} was answered`;
   }
   return undefined;
 }
 
-function tell({ client, what, revision, calledAtMs, returnedAtMs }: RevisionEntry): string {
+function describeEntry({ client, what, revision, calledAtMs, returnedAtMs }: RevisionEntry): string {
   return `${client} ${what} (revision ${revision}, ${calledAtMs.toFixed(1)} to ${returnedAtMs.toFixed(1)} ms)`;
 }
 

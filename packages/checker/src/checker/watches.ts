@@ -97,7 +97,7 @@ export function checkWatches(
       const known = history.get(idOf(event));
       if (known === undefined) history.set(idOf(event), { event, source: watch.options.name });
       else if (known.event.type !== event.type || known.event.value !== event.value)
-        return `${watch.options.name} saw ${tell(event)}, ${known.source} ${tell(known.event)}`;
+        return `${watch.options.name} saw ${describeEvent(event)}, ${known.source} ${describeEvent(known.event)}`;
     }
   }
   const inOrder = [...history.values()].sort((a, b) => a.event.revision - b.event.revision);
@@ -117,11 +117,11 @@ function missingOf(
     if (event.revision < options.startRevision || event.revision > complete || !options.matches(event.key))
       continue;
     if (!seen.has(`${event.revision} ${event.key}`))
-      return `${options.name} says it is complete up to ${complete} and has not seen ${tell(event)}, which ${source} knows`;
+      return `${options.name} says it is complete up to ${complete} and has not seen ${describeEvent(event)}, which ${source} knows`;
   }
   return undefined;
 }
 
-function tell({ type, key, value, revision }: WatchedEvent): string {
+function describeEvent({ type, key, value, revision }: WatchedEvent): string {
   return `${type} ${key}${type === 'put' ? ` = ${value}` : ''} at revision ${revision}`;
 }

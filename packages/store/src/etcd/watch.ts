@@ -112,7 +112,7 @@ export class EtcdWatch implements StoreWatch {
         const update = response.created
           ? this.#start(headerOf(response))
           : response.events.length > 0
-            ? this.#tell(response, progress)
+            ? this.#deliver(response, progress)
             : await this.#progress(response, progress);
         if (update !== undefined) yield update;
       }
@@ -133,7 +133,7 @@ export class EtcdWatch implements StoreWatch {
     return { header, events: [] };
   }
 
-  #tell(response: Message<typeof m.watchResponse>, progress: ProgressCheck): WatchResponse {
+  #deliver(response: Message<typeof m.watchResponse>, progress: ProgressCheck): WatchResponse {
     const events = response.events.slice(this.#skip).map(toEvent);
     this.#skip = Math.max(0, this.#skip - response.events.length);
     progress.delivered(events);

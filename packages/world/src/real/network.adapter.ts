@@ -245,7 +245,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
       const socket = asTls(request.socket);
       options.accept(new RealConnection(ws, socket, subjectOf(socket.getPeerX509Certificate())));
     } catch {
-      ws.terminate(); // A peer with a senseless first message loses only its own connection.
+      ws.terminate(); // A peer with a malformed first message loses only its own connection.
     }
   });
   server.on('error', () => undefined); // The https server reports the same errors.

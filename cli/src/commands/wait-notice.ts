@@ -4,7 +4,7 @@ import type { CommandHost } from '../command-line/command-host.js';
 const silentMs = 2_000;
 
 /** Waits for the work. If it takes long, as on a busy machine, prints what the command waits for. */
-export async function tellingWait<T>(
+export async function withWaitNotice<T>(
   { world, terminal }: Pick<CommandHost, 'world' | 'terminal'>,
   what: string,
   work: Promise<T>,

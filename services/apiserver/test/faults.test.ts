@@ -53,7 +53,7 @@ t.test('faults for API clients', async (t) => {
 });
 
 async function testRequests(t: Test): Promise<void> {
-  await t.test('each field selects', async (t) => {
+  await t.test('each field of a fault narrows the requests that it hits', async (t) => {
     const user = { ...admin, name: 'system:serviceaccount:shop:robot' };
     const request = {
       user,
@@ -90,7 +90,7 @@ async function testRequests(t: Test): Promise<void> {
     t.equal((await server.call('GET', `${configMaps}/refused`)).code, 404);
   });
 
-  await t.test('a fault for everything spares the ways to heal it', async (t) => {
+  await t.test('a fault for all requests spares those that are needed to heal it', async (t) => {
     inject(t, { effect: 'fail', code: 429, retryAfterSeconds: 7 });
     t.match(await server.call('GET', configMaps), { code: 429, headers: { 'retry-after': '7' } });
     for (const path of ['/livez', '/apis']) t.equal((await server.call('GET', path)).code, 200);

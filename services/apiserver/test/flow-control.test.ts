@@ -55,7 +55,7 @@ t.test('the matching FlowSchema with the lowest precedence applies', async (t) =
   }
 });
 
-t.test('a flow always gets the same different queues', async (t) => {
+t.test('a flow always gets the same set of distinct queues', async (t) => {
   const hand = dealtQueues('s', 'jane', 128, 6);
   t.equal(new Set(hand).size, 6);
   t.ok(hand.every((queue) => queue >= 0 && queue < 128));
@@ -203,7 +203,7 @@ t.test(
   },
 );
 
-t.test('a server', async (t) => {
+t.test('flow control in a running server', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;

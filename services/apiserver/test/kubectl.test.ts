@@ -122,7 +122,7 @@ const inBrief =
 
 t.test('stock kubectl', async (t) => {
   const all = findKubectls();
-  // e2e/test/kubectl covers the newest, and the long tests every version.
+  // Normally only the first kubectl runs. e2e/test/kubectl covers the newest, and the long tests cover all.
   const kubectls = process.env.KUBELAB_TEST_STORE === 'etcd' ? all : all.slice(0, 1);
   if (kubectls.length === 0) t.comment('no stock kubectl on this machine');
   const server = await readyServer();

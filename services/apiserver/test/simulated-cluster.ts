@@ -123,7 +123,8 @@ export class SimulatedCluster {
 
   /**
    * Runs virtual time until the call has completed. Cryptography runs on other threads, in real time, so the
-   * first virtual seconds leave it some. Otherwise a request could reach its time limit on a busy machine.
+   * first virtual seconds also wait in real time. Otherwise a request could reach its time limit on a busy
+   * machine.
    */
   async act<T>(call: () => Promise<T>): Promise<T> {
     let settled = false;

@@ -156,7 +156,7 @@ export class SimulatedCluster {
     });
   }
 
-  /** Ends the engine as by SIGKILL: nothing of it continues, and only the data on disk remains. */
+  /** Kills the engine as by SIGKILL: nothing of it continues, and only the data on disk remains. */
   crashEngine(): void {
     this.#engine?.stop();
     this.#engine = undefined;

@@ -55,7 +55,7 @@ t.test('targets are resolved to instances at the moment of the injection', async
 });
 
 t.test(
-  'a partition blocks both ends of each link between its groups, one way only the first group',
+  'a partition blocks its links at both ends; a one-way partition only at the first group',
   async (t) => {
     const groups = [['leader'], ['etcd-raft']];
     t.same(linksOf({ kind: 'partition', groups }).sort(), [

@@ -138,7 +138,7 @@ t.test('a restarted component gets its faults again', async (t) => {
   });
 });
 
-t.test('a component that ends because of its full disk before it confirms the fault has it', async (t) => {
+t.test('a disk fault is active even if the component crashes before confirming it', async (t) => {
   await inCluster(async (cluster) => {
     const isFull = () => cluster.of('etcd-raft-0').faults.disk?.full === true;
     const ending = (async () => {
@@ -159,30 +159,27 @@ t.test('a component that ends because of its full disk before it confirms the fa
   });
 });
 
-t.test(
-  'an engine that is killed goes on with what was active, and ends what was due meanwhile',
-  async (t) => {
-    for (const seed of [1, 2, 3]) {
-      await inCluster(async (cluster) => {
-        const link = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', blocked: true };
-        await cluster.engine.inject(link, byPerson);
-        await cluster.engine.inject({ kind: 'pause', target: 'node-1', duration: '10s' }, byPerson);
-        cluster.crashEngine();
-        cluster.crash('etcd-raft-0');
-        await cluster.start('etcd-raft-0');
-        await cluster.wait(20_000);
-        t.equal(cluster.states.get('node-1'), 'asleep');
-        await cluster.startEngine();
-        await cluster.until(() => cluster.states.get('node-1') === 'running');
-        await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
-        const next = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson);
-        t.equal(next.id, 'f3', 'ids go on');
-        t.match(await cluster.engine.heal(), { notHealed: [] });
-        t.ok(whole(cluster));
-      }, seed);
-    }
-  },
-);
+t.test('a restarted engine continues active faults, and ends those that expired meanwhile', async (t) => {
+  for (const seed of [1, 2, 3]) {
+    await inCluster(async (cluster) => {
+      const link = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', blocked: true };
+      await cluster.engine.inject(link, byPerson);
+      await cluster.engine.inject({ kind: 'pause', target: 'node-1', duration: '10s' }, byPerson);
+      cluster.crashEngine();
+      cluster.crash('etcd-raft-0');
+      await cluster.start('etcd-raft-0');
+      await cluster.wait(20_000);
+      t.equal(cluster.states.get('node-1'), 'asleep');
+      await cluster.startEngine();
+      await cluster.until(() => cluster.states.get('node-1') === 'running');
+      await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
+      const next = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson);
+      t.equal(next.id, 'f3', 'ids go on');
+      t.match(await cluster.engine.heal(), { notHealed: [] });
+      t.ok(whole(cluster));
+    }, seed);
+  }
+});
 
 t.test(
   'an engine that is killed in the middle of its work leaves nothing that a later one cannot heal',

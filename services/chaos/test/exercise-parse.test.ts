@@ -33,7 +33,7 @@ t.test("objects and conditions are in the exercise's namespaces", async (t) => {
   });
 });
 
-t.test('an exercise says what it needs', async (t) => {
+t.test('an exercise lists its requirements', async (t) => {
   t.match(parseExercise(exerciseWith({ tab: 'false' })).summary, {
     runsInTab: false,
     needsCommandLine: false,

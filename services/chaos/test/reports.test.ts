@@ -142,7 +142,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   t.end();
 });
 
-t.test('absent measurements are 0, and running ones have no value and meet no expectation', (t) => {
+t.test('a figure is 0 if nothing happened; an unfinished one meets no expectation', (t) => {
   const none = {
     operations: new OperationLog(),
     raft: new RaftLog(),
@@ -179,35 +179,32 @@ t.test('pods that are not running again are reported', (t) => {
   t.end();
 });
 
-t.test(
-  'a write is lost when it was acknowledged and a watch that is complete beyond it has not seen it',
-  (t) => {
-    const recorder = new Recorder();
-    const watch = (complete: number, revisions: readonly number[]) =>
-      Object.assign(Object.create(null), {
-        options: { ofEverything: true },
-        complete,
-        events: revisions.map((revision) => ({ type: 'put', key: 'k', value: '', revision })),
-      });
-    recorder.watches.push(watch(7, [5, 7]));
-    for (const revision of [5, 6, 8]) {
-      recorder.writes.push({ key: 'k', value: 'v', revision });
-      recorder.revisions.push({
-        client: 'c',
-        what: 'put',
-        calledAtMs: revision * 10,
-        returnedAtMs: revision * 10 + 1,
-        revision,
-        changed: true,
-      });
-    }
-    const fates = fatesOfWrites(recorder);
-    t.same(fates, { lost: [60], unseen: [80] });
-    const log = new OperationLog();
-    log.judged(fates);
-    t.equal(log.lostWrites(0, 100), 1);
-    t.equal(log.lostWrites(70, 100), undefined, 'of the last one nobody can say');
-    t.equal(log.lostWrites(90, 100), 0);
-    t.end();
-  },
-);
+t.test('an acknowledged write is lost if a watch has passed its revision without seeing it', (t) => {
+  const recorder = new Recorder();
+  const watch = (complete: number, revisions: readonly number[]) =>
+    Object.assign(Object.create(null), {
+      options: { ofEverything: true },
+      complete,
+      events: revisions.map((revision) => ({ type: 'put', key: 'k', value: '', revision })),
+    });
+  recorder.watches.push(watch(7, [5, 7]));
+  for (const revision of [5, 6, 8]) {
+    recorder.writes.push({ key: 'k', value: 'v', revision });
+    recorder.revisions.push({
+      client: 'c',
+      what: 'put',
+      calledAtMs: revision * 10,
+      returnedAtMs: revision * 10 + 1,
+      revision,
+      changed: true,
+    });
+  }
+  const fates = fatesOfWrites(recorder);
+  t.same(fates, { lost: [60], unseen: [80] });
+  const log = new OperationLog();
+  log.judged(fates);
+  t.equal(log.lostWrites(0, 100), 1);
+  t.equal(log.lostWrites(70, 100), undefined, 'of the last one nobody can say');
+  t.equal(log.lostWrites(90, 100), 0);
+  t.end();
+});

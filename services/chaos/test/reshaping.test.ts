@@ -76,7 +76,7 @@ function startMember(simulation: Simulation, name: string, all: readonly string[
   });
 }
 
-t.test('the verdict of the store goes on while all members are exchanged', async (t) => {
+t.test('the verdict of the store continues while all members are replaced', async (t) => {
   const cluster = new SimulatedCluster(1, []);
   const { simulation } = cluster;
   const world = simulation.world('chaos-0');
@@ -136,7 +136,7 @@ t.test('learners count neither for a majority nor against it', async (t) => {
   t.equal(leaderOf([view('a', 'leader'), view('d', 'learner'), view('e', 'learner')], 5), undefined);
 });
 
-t.test('the watch of a removed apiserver is judged as far as it came', async (t) => {
+t.test('the watch of a removed apiserver is judged up to its last event', async (t) => {
   const ledger = new WatchLedger();
   const event = (resourceVersion: number) =>
     ({ type: 'MODIFIED', name: 'a', content: '', resourceVersion }) as const;

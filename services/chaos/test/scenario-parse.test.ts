@@ -81,7 +81,7 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
 ];
 
 for (const [what, text, error] of errors)
-  t.test(`what is wrong with a scenario is told with its line: ${what}`, (t) => {
+  t.test(`an error in a scenario is reported with its line: ${what}`, (t) => {
     t.throws(() => parseScenario(text), { name: 'ScenarioError', message: error });
     t.end();
   });

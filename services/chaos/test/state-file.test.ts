@@ -21,7 +21,7 @@ t.test('faults of the first release are read, and written with their format', as
   t.same(await file.read(), state);
 });
 
-t.test('faults of a newer version are ignored; damaged ones may be removed', async (t) => {
+t.test('a state file of a newer version is left alone; a damaged one may be removed', async (t) => {
   const directory = t.testdir();
   const file = new StateFile(world, directory);
   writeFileSync(`${directory}/faults.json`, '{"format":2,"faults":[]}');

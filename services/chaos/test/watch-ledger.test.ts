@@ -80,7 +80,7 @@ const cases: readonly {
 ];
 
 for (const { name, second, counts, example } of cases)
-  t.test(`a watch is judged by what another told: ${name}`, (t) => {
+  t.test(`a watch is checked against another watch: ${name}`, (t) => {
     const ledger = new WatchLedger();
     ledger.begin('a', 10);
     ledger.begin('b', 10);
@@ -116,18 +116,15 @@ t.test('a watch need not report events from before its start', (t) => {
   t.end();
 });
 
-t.test(
-  'memory is bounded: what all have passed is forgotten, and a watch that is cut off for very long is not judged',
-  (t) => {
-    const ledger = new WatchLedger();
-    ledger.begin('a', 0);
-    ledger.begin('b', 0);
-    for (let at = 1; at <= 30_000; at += 1) ledger.event('a', event(at));
-    t.ok(ledger.counts().forgotten > 0, 'told');
-    for (let at = 1; at <= 30_000; at += 1) if (at !== 29_000) ledger.event('b', event(at));
-    ledger.finish();
-    t.equal(ledger.counts().gaps, 1, 'the one that is still known');
-    t.equal(ledger.resumeFrom('b'), 30_000);
-    t.end();
-  },
-);
+t.test('memory is bounded: judged events are dropped, and a long-lost watch is not judged', (t) => {
+  const ledger = new WatchLedger();
+  ledger.begin('a', 0);
+  ledger.begin('b', 0);
+  for (let at = 1; at <= 30_000; at += 1) ledger.event('a', event(at));
+  t.ok(ledger.counts().forgotten > 0, 'told');
+  for (let at = 1; at <= 30_000; at += 1) if (at !== 29_000) ledger.event('b', event(at));
+  ledger.finish();
+  t.equal(ledger.counts().gaps, 1, 'the one that is still known');
+  t.equal(ledger.resumeFrom('b'), 30_000);
+  t.end();
+});

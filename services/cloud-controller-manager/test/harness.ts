@@ -38,7 +38,7 @@ export class CloudCluster extends SimulatedCluster {
     );
   }
 
-  /** Ends the controllers, as if their process had been killed. */
+  /** Stops the controllers, as if their process had been killed. */
   async end(): Promise<void> {
     this.#stopping.abort();
     await this.act(() => this.#done);

@@ -41,7 +41,7 @@ function frontAt(host: string, answers: boolean) {
   return { front: new IngressFront(context, { host, certificate: undefined, messages }), stopping, watches };
 }
 
-t.test('a start ends when the controllers run, although the apiserver does not respond', async (t) => {
+t.test('stopping the controllers aborts a start that waits for the apiserver', async (t) => {
   const { front, stopping } = frontAt('127.0.0.1', false);
   const started = front.start();
   stopping.abort();

@@ -36,7 +36,10 @@ async function start(t: Parameters<typeof CloudCluster.start>[0]) {
   await cluster.addNode('node-1');
   cluster.run({ name: 'test', disks: { driver, className: 'disk', connect } });
   await cluster.advance(1_000);
-  /** Does the part of the controller-manager too. Returns the name of the volume and of its disk. */
+  /**
+   * Creates a claim, and stands in for the controller-manager's binder. Returns the name of the volume and of
+   * its disk.
+   */
   const claim = async (name: string, more: object = {}) => {
     const annotations = { 'volume.kubernetes.io/storage-provisioner': driver };
     const resources = { requests: { storage: '1Gi' } };
@@ -153,7 +156,7 @@ t.test('a claim that asks for something unsupported gets the reason, and no disk
   t.equal(disks.records.size, 1);
 });
 
-t.test('the attachments in the API decide, as after a restore', async (t) => {
+t.test('disks follow the VolumeAttachments in the API, as after a restore', async (t) => {
   const { cluster, disks, claim, attach } = await start(t);
   const id = await claim('data');
   disks.holders.set(id, 'node-7');

@@ -111,7 +111,7 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
 });
 
 t.test(
-  'a job that somebody made of it is left alone and holds up nothing; a run that was lost counts',
+  'a manual job is left alone and blocks no run; a scheduled job missing in the status counts',
   async (t) => {
     const scheduled = { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T00:00:00Z' };
     const manual = { 'cronjob.kubernetes.io/instantiate': 'manual' };

@@ -22,40 +22,37 @@ const withImage = (name: string) => ({
 });
 const places = async (cluster: TestCluster) => (await cluster.pods()).map((pod) => pod.spec?.nodeName).sort();
 
-t.test(
-  'a DaemonSet has one pod on each node, bound by affinity, with tolerations for its problems',
-  async (t) => {
-    const cluster = await start(t);
-    await cluster.create(daemonSetKind, set());
-    await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
-    t.same(await places(cluster), nodes);
-    t.match(await status(cluster), {
-      desiredNumberScheduled: 3,
-      currentNumberScheduled: 3,
-      updatedNumberScheduled: 3,
-      numberAvailable: 3,
-      numberMisscheduled: 0,
-    });
-    const tolerations = (await cluster.pods())[0]?.spec?.tolerations ?? [];
-    for (const key of [
-      'not-ready',
-      'unreachable',
-      'disk-pressure',
-      'memory-pressure',
-      'pid-pressure',
-      'unschedulable',
-    ])
-      t.ok(
-        tolerations.some(
-          (toleration) => toleration.key === `node.kubernetes.io/${key}` && toleration.operator === 'Exists',
-        ),
-        key,
-      );
-    await cluster.addNode('node-4');
-    await cluster.until('a fourth', async () => (await places(cluster)).includes('node-4'));
-    t.same(cluster.errors, []);
-  },
-);
+t.test('a DaemonSet has one pod per node, with affinity and tolerations for node problems', async (t) => {
+  const cluster = await start(t);
+  await cluster.create(daemonSetKind, set());
+  await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
+  t.same(await places(cluster), nodes);
+  t.match(await status(cluster), {
+    desiredNumberScheduled: 3,
+    currentNumberScheduled: 3,
+    updatedNumberScheduled: 3,
+    numberAvailable: 3,
+    numberMisscheduled: 0,
+  });
+  const tolerations = (await cluster.pods())[0]?.spec?.tolerations ?? [];
+  for (const key of [
+    'not-ready',
+    'unreachable',
+    'disk-pressure',
+    'memory-pressure',
+    'pid-pressure',
+    'unschedulable',
+  ])
+    t.ok(
+      tolerations.some(
+        (toleration) => toleration.key === `node.kubernetes.io/${key}` && toleration.operator === 'Exists',
+      ),
+      key,
+    );
+  await cluster.addNode('node-4');
+  await cluster.until('a fourth', async () => (await places(cluster)).includes('node-4'));
+  t.same(cluster.errors, []);
+});
 
 t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule does not', async (t) => {
   const cluster = await start(t);

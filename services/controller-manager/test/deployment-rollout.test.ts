@@ -102,32 +102,29 @@ t.test(
   },
 );
 
-t.test(
-  'what a leader asked for before it was cut off does not resize a set that its successor resized',
-  async (t) => {
-    const asked: unknown[] = [];
-    const cluster = await TestCluster.start(t, {
-      controllers: ['deployment'],
-      refuse: ({ method, path, body }) => {
-        if (method === 'PATCH' && path.includes('/replicasets/'))
-          asked.push(JSON.parse(new TextDecoder().decode(body)));
-        return undefined;
-      },
-    });
-    await cluster.create(deploymentKind, deployment(3));
-    for (const replicas of [5, 7]) {
-      await cluster.advance(1_000);
-      await cluster.patch(deploymentKind, 'web', { spec: { replicas } });
-    }
+t.test('a late request of a former leader does not resize a set that its successor resized', async (t) => {
+  const asked: unknown[] = [];
+  const cluster = await TestCluster.start(t, {
+    controllers: ['deployment'],
+    refuse: ({ method, path, body }) => {
+      if (method === 'PATCH' && path.includes('/replicasets/'))
+        asked.push(JSON.parse(new TextDecoder().decode(body)));
+      return undefined;
+    },
+  });
+  await cluster.create(deploymentKind, deployment(3));
+  for (const replicas of [5, 7]) {
     await cluster.advance(1_000);
-    const [first] = asked;
-    const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
-    t.equal(set?.spec?.replicas, 7);
-    const target = { namespace: 'default', name: set?.metadata.name ?? '' };
-    const late = cluster.client.for<ReplicaSet>(replicaSetKind).patch(target, 'json', first);
-    await t.rejects(late, /rejected our request/);
-  },
-);
+    await cluster.patch(deploymentKind, 'web', { spec: { replicas } });
+  }
+  await cluster.advance(1_000);
+  const [first] = asked;
+  const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
+  t.equal(set?.spec?.replicas, 7);
+  const target = { namespace: 'default', name: set?.metadata.name ?? '' };
+  const late = cluster.client.for<ReplicaSet>(replicaSetKind).patch(target, 'json', first);
+  await t.rejects(late, /rejected our request/);
+});
 
 t.test('an invalid image stops the rollout, its deadline is reported, and undo restores', async (t) => {
   const cluster = await start(t);
@@ -258,7 +255,7 @@ t.test('scaling during a stuck rollout changes both sets in proportion', async (
   t.ok((after[0] ?? 0) >= 14 && (after[1] ?? 0) >= 4, String(after));
 });
 
-t.test('a StatefulSet adopts matching pods without an owner', async (t) => {
+t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) => {
   const cluster = await start(t);
   const orphan: ReplicaSet = {
     apiVersion: 'apps/v1',

@@ -85,47 +85,40 @@ t.test('Endpoints that differ from the last reconciled state are reconciled agai
   t.same(cluster.errors, []);
 });
 
-t.test(
-  'slices of deleted Endpoints are removed, slices whose Endpoints are not loaded yet stay',
-  async (t) => {
-    const made = (name: string): Endpoints => ({
-      apiVersion: 'v1',
-      kind: 'Endpoints',
-      metadata: { name, namespace: 'default' },
-      subsets: [{ addresses: [{ ip: '192.0.2.1' }], ports: [{ port: 9 }] }],
-    });
-    const cluster = await TestCluster.start(t, {
-      controllers: ['endpoints'],
-      before: async (early) => {
-        await early.create(endpointsKind, made('left'));
-        await early.create(endpointsKind, made('kept'));
-        const { selector: _selector, ...spec } = service().spec ?? {};
-        const { metadata, ...rest } = service();
-        await early.create(serviceKind, { ...rest, metadata: { ...metadata, name: 'kept' }, spec });
-      },
-    });
-    await cluster.until(
-      'gone',
-      async () => (await cluster.find(endpointsKind, 'left')) === undefined,
-      10_000,
-    );
-    await cluster.create(endpointsKind, made('early'));
-    await cluster.patch(endpointsKind, 'early', { subsets: [{ addresses: [{ ip: '192.0.2.2' }] }] });
-    await cluster.advance(5_000);
-    t.ok(await cluster.find(endpointsKind, 'early'));
-    t.ok(await cluster.find(endpointsKind, 'kept'));
-    // Endpoints left by a controller that was disconnected or paused when the Service was deleted.
-    const labels = { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' };
-    const late = made('late');
-    await cluster.create(endpointsKind, { ...late, metadata: { ...late.metadata, labels } });
-    await cluster.until(
-      'gone, too',
-      async () => (await cluster.find(endpointsKind, 'late')) === undefined,
-      10_000,
-    );
-    t.same(cluster.errors, []);
-  },
-);
+t.test('Endpoints left by a deleted Service are removed; those that await their Service stay', async (t) => {
+  const made = (name: string): Endpoints => ({
+    apiVersion: 'v1',
+    kind: 'Endpoints',
+    metadata: { name, namespace: 'default' },
+    subsets: [{ addresses: [{ ip: '192.0.2.1' }], ports: [{ port: 9 }] }],
+  });
+  const cluster = await TestCluster.start(t, {
+    controllers: ['endpoints'],
+    before: async (early) => {
+      await early.create(endpointsKind, made('left'));
+      await early.create(endpointsKind, made('kept'));
+      const { selector: _selector, ...spec } = service().spec ?? {};
+      const { metadata, ...rest } = service();
+      await early.create(serviceKind, { ...rest, metadata: { ...metadata, name: 'kept' }, spec });
+    },
+  });
+  await cluster.until('gone', async () => (await cluster.find(endpointsKind, 'left')) === undefined, 10_000);
+  await cluster.create(endpointsKind, made('early'));
+  await cluster.patch(endpointsKind, 'early', { subsets: [{ addresses: [{ ip: '192.0.2.2' }] }] });
+  await cluster.advance(5_000);
+  t.ok(await cluster.find(endpointsKind, 'early'));
+  t.ok(await cluster.find(endpointsKind, 'kept'));
+  // Endpoints left by a controller that was disconnected or paused when the Service was deleted.
+  const labels = { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' };
+  const late = made('late');
+  await cluster.create(endpointsKind, { ...late, metadata: { ...late.metadata, labels } });
+  await cluster.until(
+    'gone, too',
+    async () => (await cluster.find(endpointsKind, 'late')) === undefined,
+    10_000,
+  );
+  t.same(cluster.errors, []);
+});
 
 t.test('publishNotReadyAddresses and headless', async (t) => {
   const cluster = await TestCluster.start(t, {

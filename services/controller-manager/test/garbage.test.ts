@@ -89,7 +89,7 @@ t.test('orphan: the dependents stay without their owner', async (t) => {
   t.same(await counts(cluster), [1, 1, 2], 'the same template: nothing new');
 });
 
-t.test('owners with another uid do not count; one of two deleted owners is removed', async (t) => {
+t.test('an owner with another uid does not count; the reference to a missing owner is removed', async (t) => {
   const cluster = await start(t);
   const map = (name: string, owners: string[], uids: string[]): ConfigMap => ({
     apiVersion: 'v1',

@@ -223,25 +223,22 @@ t.test('podReplacementPolicy Failed waits for the end of the old pod', async (t)
   await cluster.until('another', async () => made(cluster) === 2);
 });
 
-t.test(
-  'ttlSecondsAfterFinished: the job goes, with its pods; managedBy another: it is left alone',
-  async (t) => {
-    const cluster = await start(t);
-    await cluster.create(jobKind, job({ ttlSecondsAfterFinished: 30 }));
-    await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
-    await cluster.advance(25_000);
-    t.ok(await cluster.find(jobKind, 'work'));
-    await cluster.until(
-      'gone',
-      async () => (await cluster.list(jobKind)).length + (await cluster.pods()).length === 0,
-    );
-    await cluster.create(jobKind, job({ managedBy: 'example.com/other' }));
-    await cluster.advance(5_000);
-    t.equal((await cluster.pods()).length, 0);
-  },
-);
+t.test('ttlSecondsAfterFinished deletes a job and its pods; a foreign managedBy is left alone', async (t) => {
+  const cluster = await start(t);
+  await cluster.create(jobKind, job({ ttlSecondsAfterFinished: 30 }));
+  await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+  await cluster.advance(25_000);
+  t.ok(await cluster.find(jobKind, 'work'));
+  await cluster.until(
+    'gone',
+    async () => (await cluster.list(jobKind)).length + (await cluster.pods()).length === 0,
+  );
+  await cluster.create(jobKind, job({ managedBy: 'example.com/other' }));
+  await cluster.advance(5_000);
+  t.equal((await cluster.pods()).length, 0);
+});
 
-t.test('a crash during the update of the usage counts nothing twice', async (t) => {
+t.test('a crash between the two steps of counting pods loses none and counts none twice', async (t) => {
   const pod = (uid: string, phase: string, tracked: boolean): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -261,7 +258,7 @@ t.test('a crash during the update of the usage counts nothing twice', async (t) 
   t.same(counted.status.uncountedTerminatedPods?.succeeded, []);
 });
 
-t.test('pure parts', async (t) => {
+t.test('pure functions for indexes and policies', async (t) => {
   t.same([...parseIndexes('1,3-5,9', 6)], [1, 3, 4, 5]);
   t.equal(formatIndexes([5, 3, 4, 1, 7, 8]), '1,3-5,7,8');
   const spec = {

@@ -227,44 +227,41 @@ t.test('pods of a deleted node are removed', async (t) => {
   t.same(cluster.errors, []);
 });
 
-t.test(
-  'what is to go from a node that is out of service goes at once; what stays there is left alone',
-  async (t) => {
-    const cluster = await TestCluster.start(t, {
-      controllers: ['node-lifecycle', 'taint-eviction', 'pod-garbage-collector'],
-      nodes: ['node-1', 'node-2'],
-    });
-    const alive = new Set(['node-1', 'node-2']);
-    keepAlive(cluster, alive);
-    await cluster.create(podKind, pod('db-0', 'node-1'));
-    await cluster.create(podKind, pod('stays', 'node-1', [{ operator: 'Exists' }]));
-    await cluster.advance(20_000);
-    const names = async () => (await cluster.pods()).map(({ metadata }) => metadata.name);
-    const outOfService = {
-      key: 'node.kubernetes.io/out-of-service',
-      value: 'nodeshutdown',
-      effect: 'NoExecute',
-    };
-    alive.delete('node-1');
-    await cluster.delete(podKind, 'db-0');
-    await cluster.advance(100_000);
-    t.same(await names(), ['db-0', 'stays'], 'its kubelet does not say that it has ended');
-    const known = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
-    await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...known, outOfService] } });
-    await cluster.until('it is gone', async () => !(await names()).includes('db-0'), 5_000);
-    t.same(await names(), ['stays']);
-    await cluster.delete(nodeKind, 'node-1');
-    await cluster.advance(1_000);
-    t.same(await cluster.events('RegisteredNode'), [
-      'RegisteredNode: Node node-1 event: Registered Node node-1 in Controller',
-      'RegisteredNode: Node node-2 event: Registered Node node-2 in Controller',
-    ]);
-    t.same(await cluster.events('RemovingNode'), [
-      'RemovingNode: Node node-1 event: Removing Node node-1 from Controller',
-    ]);
-    t.same(cluster.errors, []);
-  },
-);
+t.test('terminating pods of an out-of-service node are removed at once; others stay', async (t) => {
+  const cluster = await TestCluster.start(t, {
+    controllers: ['node-lifecycle', 'taint-eviction', 'pod-garbage-collector'],
+    nodes: ['node-1', 'node-2'],
+  });
+  const alive = new Set(['node-1', 'node-2']);
+  keepAlive(cluster, alive);
+  await cluster.create(podKind, pod('db-0', 'node-1'));
+  await cluster.create(podKind, pod('stays', 'node-1', [{ operator: 'Exists' }]));
+  await cluster.advance(20_000);
+  const names = async () => (await cluster.pods()).map(({ metadata }) => metadata.name);
+  const outOfService = {
+    key: 'node.kubernetes.io/out-of-service',
+    value: 'nodeshutdown',
+    effect: 'NoExecute',
+  };
+  alive.delete('node-1');
+  await cluster.delete(podKind, 'db-0');
+  await cluster.advance(100_000);
+  t.same(await names(), ['db-0', 'stays'], 'its kubelet does not say that it has ended');
+  const known = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
+  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...known, outOfService] } });
+  await cluster.until('it is gone', async () => !(await names()).includes('db-0'), 5_000);
+  t.same(await names(), ['stays']);
+  await cluster.delete(nodeKind, 'node-1');
+  await cluster.advance(1_000);
+  t.same(await cluster.events('RegisteredNode'), [
+    'RegisteredNode: Node node-1 event: Registered Node node-1 in Controller',
+    'RegisteredNode: Node node-2 event: Registered Node node-2 in Controller',
+  ]);
+  t.same(await cluster.events('RemovingNode'), [
+    'RemovingNode: Node node-1 event: Removing Node node-1 from Controller',
+  ]);
+  t.same(cluster.errors, []);
+});
 
 t.test('pods of a node that was deleted while no controller ran are removed', async (t) => {
   const cluster = await TestCluster.start(t, {
@@ -291,7 +288,7 @@ const zone = (name: string, up: number, down: number) => [
   ...Array.from({ length: up }, (_, at) => node(`${name}-up-${at}`, name, true)),
   ...Array.from({ length: down }, (_, at) => node(`${name}-down-${at}`, name, false)),
 ];
-t.test('the state of a zone determines how fast its nodes are given up', async (t) => {
+t.test('the state of a zone determines its eviction rate', async (t) => {
   const table: readonly (readonly [what: string, nodes: Node[], perSecond: number])[] = [
     ['one of three', zone('a', 2, 1), 0.1],
     ['most of a small zone', zone('a', 2, 3), 0],

@@ -44,22 +44,19 @@ t.test('a ReplicaSet creates its pods once, counts them, and reports them in its
   t.same(cluster.errors, []);
 });
 
-t.test(
-  'pods that it selects are adopted, those that it no longer selects are let go and replaced',
-  async (t) => {
-    const cluster = await start(t);
-    await cluster.create(podKind, bare('orphan'));
-    await cluster.create(replicaSetKind, set('web', 2));
-    await cluster.until('2 pods', async () => (await cluster.pods()).length === 2);
-    const adopted = await cluster.get<Pod>(podKind, 'orphan');
-    t.match(adopted.metadata.ownerReferences, [{ kind: 'ReplicaSet', name: 'web', controller: true }]);
-    await cluster.patch(podKind, 'orphan', { metadata: { labels: { app: 'debug' } } });
-    await cluster.until('a third pod', async () => (await cluster.pods()).length === 3);
-    await cluster.advance(1_000);
-    t.same((await cluster.get<Pod>(podKind, 'orphan')).metadata.ownerReferences ?? [], []);
-    t.equal((await cluster.pods()).length, 3);
-  },
-);
+t.test('matching pods are adopted; pods that no longer match are released and replaced', async (t) => {
+  const cluster = await start(t);
+  await cluster.create(podKind, bare('orphan'));
+  await cluster.create(replicaSetKind, set('web', 2));
+  await cluster.until('2 pods', async () => (await cluster.pods()).length === 2);
+  const adopted = await cluster.get<Pod>(podKind, 'orphan');
+  t.match(adopted.metadata.ownerReferences, [{ kind: 'ReplicaSet', name: 'web', controller: true }]);
+  await cluster.patch(podKind, 'orphan', { metadata: { labels: { app: 'debug' } } });
+  await cluster.until('a third pod', async () => (await cluster.pods()).length === 3);
+  await cluster.advance(1_000);
+  t.same((await cluster.get<Pod>(podKind, 'orphan')).metadata.ownerReferences ?? [], []);
+  t.equal((await cluster.pods()).length, 3);
+});
 
 t.test('a failed pod is replaced; pods of other owners are ignored', async (t) => {
   const cluster = await start(t);

@@ -229,43 +229,40 @@ t.test('volume claims: one for each pod, kept or deleted by policy', async (t) =
   t.same(cluster.errors, []);
 });
 
-t.test(
-  'a claim that goes before its pod was scheduled is made again; one that may not be made is told of',
-  async (t) => {
-    let full = false;
-    const cluster = await TestCluster.start(t, {
-      controllers: ['statefulset', 'persistentvolumeclaim-protection'],
-      nodes: [],
-      refuse: ({ method, path }) =>
-        full && method === 'POST' && path.endsWith('/persistentvolumeclaims') ? 'exceeded quota' : undefined,
-    });
-    await cluster.create(
-      statefulSetKind,
-      set(2, { volumeClaimTemplates: [claimTemplate], podManagementPolicy: 'Parallel' }),
-    );
-    const claims = async () =>
-      (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind)).map(({ metadata }) => metadata);
-    await cluster.until(
-      'both',
-      async () => (await claims()).length === 2 && (await names(cluster)).length === 2,
-    );
-    const before = await claims();
-    await cluster.delete(persistentVolumeClaimKind, 'data-db-1');
-    await cluster.patch(statefulSetKind, 'db', { metadata: { annotations: { look: 'again' } } });
-    await cluster.until('again', async () => (await claims()).length === 2, 10_000);
-    t.not((await claims())[1]?.uid, before[1]?.uid);
-    t.same(cluster.errors, []);
-    full = true;
-    await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 3 } });
-    const message =
-      'FailedCreate: create Claim data-db-2 for Pod db-2 in StatefulSet db failed error: exceeded quota';
-    await cluster.until(
-      'the failure is reported',
-      async () => (await cluster.events('FailedCreate')).includes(message),
-      10_000,
-    );
-  },
-);
+t.test('a claim deleted before its pod is scheduled is recreated; a refused claim is reported', async (t) => {
+  let full = false;
+  const cluster = await TestCluster.start(t, {
+    controllers: ['statefulset', 'persistentvolumeclaim-protection'],
+    nodes: [],
+    refuse: ({ method, path }) =>
+      full && method === 'POST' && path.endsWith('/persistentvolumeclaims') ? 'exceeded quota' : undefined,
+  });
+  await cluster.create(
+    statefulSetKind,
+    set(2, { volumeClaimTemplates: [claimTemplate], podManagementPolicy: 'Parallel' }),
+  );
+  const claims = async () =>
+    (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind)).map(({ metadata }) => metadata);
+  await cluster.until(
+    'both',
+    async () => (await claims()).length === 2 && (await names(cluster)).length === 2,
+  );
+  const before = await claims();
+  await cluster.delete(persistentVolumeClaimKind, 'data-db-1');
+  await cluster.patch(statefulSetKind, 'db', { metadata: { annotations: { look: 'again' } } });
+  await cluster.until('again', async () => (await claims()).length === 2, 10_000);
+  t.not((await claims())[1]?.uid, before[1]?.uid);
+  t.same(cluster.errors, []);
+  full = true;
+  await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 3 } });
+  const message =
+    'FailedCreate: create Claim data-db-2 for Pod db-2 in StatefulSet db failed error: exceeded quota';
+  await cluster.until(
+    'the failure is reported',
+    async () => (await cluster.events('FailedCreate')).includes(message),
+    10_000,
+  );
+});
 
 t.test('minReadySeconds delays the next pod', async (t) => {
   const cluster = await start(t);
@@ -306,7 +303,7 @@ t.test('maxUnavailable is the number of pods that are replaced at once', async (
   t.equal(steps.length, 2);
 });
 
-t.test('the set controls the claims that go with it, unless they have another controller', async (t) => {
+t.test('the set controls claims that are deleted with it, unless they have another controller', async (t) => {
   const cluster = await start(t);
   const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
   await cluster.create(

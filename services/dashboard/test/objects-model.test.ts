@@ -291,7 +291,7 @@ t.test('log lines: split anywhere, limited in number, without terminal codes', a
   t.same(cutAt('abc', ''), ['abc']);
 });
 
-t.test('the history combines polls, omits routine messages and counts heartbeats', async (t) => {
+t.test('the history merges polls, omits noisy fields and counts changes per bar', async (t) => {
   const change = (revision: number, name = 'web') =>
     ({
       revision,

@@ -37,29 +37,26 @@ t.test('the colour of a pod shows its most important problem', async (t) => {
   for (const [of, status, tone] of cases) t.equal(podTone(of, status), tone, status);
 });
 
-t.test(
-  'what a pod asks for: containers and sidecars, or its largest init container, and overhead',
-  async (t) => {
-    const container = (cpu: string, memory: string, more: object = {}) => ({
-      name: 'c',
-      resources: { requests: { cpu, memory } },
-      ...more,
-    });
-    const asks = pod({
-      spec: {
-        containers: [container('100m', '64Mi'), container('0.4', '64Mi')],
-        initContainers: [container('50m', '32Mi', { restartPolicy: 'Always' }), container('1', '1Mi')],
-        overhead: { cpu: '10m' },
-      },
-    });
-    const { cpu, memoryBytes } = podAmounts(asks, 'requests');
-    t.equal(cpu.toFixed(3), '1.060', 'the init container with the sidecar before it');
-    t.equal(memoryBytes, (64 + 64 + 32) * 2 ** 20, 'the containers with the sidecar');
-    t.same(podAmounts(asks, 'limits'), { cpu: 0.01, memoryBytes: 0 });
-    t.same([0, 0.25, 1.5, 2].map(cpuText), ['0', '250m', '1.5', '2']);
-    t.same([0, 512, 1536, 2 ** 30 * 12].map(bytesText), ['0', '512B', '1.5Ki', '12Gi']);
-  },
-);
+t.test('pod requests: containers and sidecars, or the largest init container, plus overhead', async (t) => {
+  const container = (cpu: string, memory: string, more: object = {}) => ({
+    name: 'c',
+    resources: { requests: { cpu, memory } },
+    ...more,
+  });
+  const asks = pod({
+    spec: {
+      containers: [container('100m', '64Mi'), container('0.4', '64Mi')],
+      initContainers: [container('50m', '32Mi', { restartPolicy: 'Always' }), container('1', '1Mi')],
+      overhead: { cpu: '10m' },
+    },
+  });
+  const { cpu, memoryBytes } = podAmounts(asks, 'requests');
+  t.equal(cpu.toFixed(3), '1.060', 'the init container with the sidecar before it');
+  t.equal(memoryBytes, (64 + 64 + 32) * 2 ** 20, 'the containers with the sidecar');
+  t.same(podAmounts(asks, 'limits'), { cpu: 0.01, memoryBytes: 0 });
+  t.same([0, 0.25, 1.5, 2].map(cpuText), ['0', '250m', '1.5', '2']);
+  t.same([0, 512, 1536, 2 ** 30 * 12].map(bytesText), ['0', '512B', '1.5Ki', '12Gi']);
+});
 
 const deployment = (
   spec: Partial<Deployment['spec']>,
@@ -78,7 +75,7 @@ const deployment = (
   ...(status === undefined ? {} : { status }),
 });
 
-t.test('the status of a Deployment has the fields that kubectl rollout status reads', async (t) => {
+t.test('the progress of a rollout uses the checks of kubectl rollout status', async (t) => {
   const full = {
     observedGeneration: 1,
     replicas: 3,
@@ -205,7 +202,7 @@ t.test('restart and undo write the same as kubectl', async (t) => {
   t.equal(undoPatch({ kind: 'Pod' }), undefined);
 });
 
-t.test('describe node: requests of its pods, except ended ones', async (t) => {
+t.test('the load of a node is the requests of its pods, except finished ones', async (t) => {
   const node: Node = {
     apiVersion: 'v1',
     kind: 'Node',

@@ -39,7 +39,7 @@ t.test('a member that leads or is gone has no timer', async (t) => {
   }
 });
 
-t.test('a report that differs only in its timer is no step of the time line', async (t) => {
+t.test('a report that differs only in its timer adds no step to the time line', async (t) => {
   const history = historyOf([1_000, 1_400], [1_200, 1_450], [1_400, 1_250]);
   history.add(1_600, name, { ...follower, lastIndex: 10 });
   t.equal(history.step(1_000, 1), 1_600);

@@ -109,7 +109,7 @@ for (const [what, question, ...answer] of rows)
     t.equal(ask(name, type), answer.join('\n'));
   });
 
-t.test('circular aliases are refused', async (t) => {
+t.test('a cycle of aliases does not loop forever', async (t) => {
   const lines = ask('loop.shop.svc.ZONE', 'A').split('\n');
   t.equal(lines.length, 9);
   t.equal(lines.at(-1), 'CNAME loop.shop.svc.ZONE');

@@ -18,7 +18,7 @@ function query(name: string): Query {
   return received.query;
 }
 
-t.test('with an egress socket, it is used to ask other servers', async (t) => {
+t.test('with an egress socket, upstream queries go through that socket', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
   // Not in testdir(), whose path may be too long for a socket.
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-egress-'));

@@ -123,7 +123,7 @@ t.test('names are written only once', async (t) => {
   );
 });
 
-t.test('requests that are empty, broken or of another kind', async (t) => {
+t.test('packets that are not requests, are broken or are of another kind', async (t) => {
   const good = question('a.b');
   const changed = (at: number, value: number) => {
     const copy = Buffer.from(good);
@@ -144,7 +144,7 @@ t.test('requests that are empty, broken or of another kind', async (t) => {
   t.match(error, { id: 7, flag_qr: true, rcode: 'FORMERR', questions: [] });
 });
 
-t.test('a label key with a dot is one key', async (t) => {
+t.test('a DNS label that contains a dot stays one label', async (t) => {
   const message = question('web-shop.svc.cluster.local');
   message[12 + 4] = '.'.charCodeAt(0);
   t.same(query(message).question.labels, ['web.shop', 'svc', 'cluster', 'local']);
@@ -161,7 +161,7 @@ t.test('random bytes never throw', async () => {
     return writeResponse(received.query, response, udpLimit(received.query)).length > 0;
   };
   fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => check(Buffer.from(bytes))));
-  // Also with a valid beginning, so that the bytes reach the later parts.
+  // Also mutate a valid query, so that the parser gets beyond the header.
   const changes = fc.array(fc.tuple(fc.nat(head.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
   fc.assert(
     fc.property(changes, fc.uint8Array({ maxLength: 100 }), (edits, more) => {

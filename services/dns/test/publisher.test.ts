@@ -69,7 +69,7 @@ function answer(code: number, value: object) {
 const simulation = createSimulation({ seed: 1 });
 const pass = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
-/** Starts two servers. `ends` has a function for each that tells the other one of its end. */
+/** Starts two servers. `ends` has a function for each that reports its exit to the other. */
 async function startBoth(api = new Api()) {
   const ends = new Map<string, () => void>();
   const silent = new Set<string>();

@@ -133,7 +133,7 @@ t.test('before objects are loaded, cluster names fail and other names are resolv
   t.same(dataOf(await byUdp(address, question('example.com'))), ['192.0.2.7']);
 });
 
-t.test('outside names are resolved without asking for cluster names', async (t) => {
+t.test('outside names are forwarded once, and cluster names never', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7', 'db.example.com': '192.0.2.8' });
   const { address } = await start(t, [upstream.address]);
   const answer = await byUdp(address, question('Example.com', 'A', 9));
@@ -232,7 +232,7 @@ t.test('a DNS question with any changed bytes gets a response or none, but cause
   );
 });
 
-t.test('packets that are no questions do not affect others', async (t) => {
+t.test('packets that are not queries do not affect other clients', async (t) => {
   const bound = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
   const { address } = await start(t);
   const [server] = bound().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));

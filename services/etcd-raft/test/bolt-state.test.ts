@@ -177,7 +177,7 @@ t.test('a snapshot restores every revision, history, leases, users and alarms', 
   );
 });
 
-t.test('writes and compactions during a read do not affect it', async (t) => {
+t.test('writes and compactions do not affect a snapshot that is being read', async (t) => {
   const state = newState();
   for (let at = 0; at < 3_000; at += 1) apply(state, [put(`k${at % 500}`, `${at}`.repeat(40))]);
   const whole = await gather((await saveState(state, turn)).chunks);
@@ -195,22 +195,19 @@ t.test('writes and compactions during a read do not affect it', async (t) => {
   t.equal(state.store.counts.versions, 501);
 });
 
-t.test(
-  'one that is not read to its end does not hold compaction off, nor one that never began',
-  async (t) => {
-    const state = newState();
-    for (let at = 0; at < 2_000; at += 1) apply(state, [put('k', 'v'.repeat(400))]);
-    const [begun, never] = [await saveState(state, turn), await saveState(state, turn)];
-    await begun.chunks.next();
-    state.store.compact(state.store.revision);
-    apply(state, []);
-    await begun.chunks.return?.();
-    await never.chunks.return?.();
-    await state.store.physicallyCompacted();
-    t.equal(state.store.counts.versions, 1);
-    t.same(await never.chunks.next(), { done: true, value: undefined });
-  },
-);
+t.test('an abandoned snapshot does not block compaction, whether or not it was begun', async (t) => {
+  const state = newState();
+  for (let at = 0; at < 2_000; at += 1) apply(state, [put('k', 'v'.repeat(400))]);
+  const [begun, never] = [await saveState(state, turn), await saveState(state, turn)];
+  await begun.chunks.next();
+  state.store.compact(state.store.revision);
+  apply(state, []);
+  await begun.chunks.return?.();
+  await never.chunks.return?.();
+  await state.store.physicallyCompacted();
+  t.equal(state.store.counts.versions, 1);
+  t.same(await never.chunks.next(), { done: true, value: undefined });
+});
 
 t.test('replacing the state ends all reads of the old one', async (t) => {
   const state = newState();

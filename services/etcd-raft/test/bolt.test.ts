@@ -133,7 +133,7 @@ t.test('written values are parsed to the same values', async (t) => {
   );
 });
 
-t.test('a file that is no database is refused; one valid meta page is enough', async (t) => {
+t.test('a file that is not a database is refused; one valid meta page is enough', async (t) => {
   const many = Array.from({ length: 400 }, (_, at) => [`${at}`.padStart(17, '0'), 'v'.repeat(50)] as const);
   const good = await written(buckets({ many }));
   const spoilt = (change: (bytes: Buffer) => void) => {

@@ -51,7 +51,7 @@ t.test('by default, a killed leader is replaced before an election timeout is ov
   }
 });
 
-t.test('without elections on disconnect, a killed leader is missed after the election timeout', async (t) => {
+t.test('without elections on disconnect, a killed leader is noticed after the timeout', async (t) => {
   for (const seed of [1, 2, 3]) {
     const tookMs = await withCluster({ seed, electOnDisconnect: false }, failoverMs);
     // The timers started with the last heartbeat.

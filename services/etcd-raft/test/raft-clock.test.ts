@@ -54,7 +54,7 @@ t.test('a follower that hears from its leader rarely wakes up for timers', async
   t.ok(time.wakes() <= 12, `${time.wakes()} wake-ups in 10 s`);
 });
 
-t.test('a silent leader is replaced within two election timeouts', async (t) => {
+t.test('a follower gives up on a silent leader within two election timeouts', async (t) => {
   const raft = follower();
   const time = clocked(raft);
   await time.pass(electionTimeoutMs - tickMs);

@@ -204,28 +204,25 @@ t.test('all members apply the same entries in the same order, also after a resta
   for (const id of initial) t.same(group.of(id).journal.lines, lines);
 });
 
-t.test(
-  'a newcomer gets the first configuration with a snapshot, learns, is promoted, and replaces another',
-  async (t) => {
-    const group = await started(2);
-    await group.run(async () => {
-      await propose(group, 3);
-      await group.start('d', []);
-      const { node } = group.leader();
-      t.equal(await node.changeMembership([{ type: 'addLearner', id: 'd' }], Buffer.from('learn')), 'learn');
-      await group.until(() => group.of('d').journal.lines.length === 3);
-      t.equal(group.of('d').node.status().role, 'learner');
-      await node.changeMembership([{ type: 'promote', id: 'd' }], Buffer.from(''));
-      const gone = initial.find((id) => id !== node.status().id) ?? '';
-      await node.changeMembership([{ type: 'remove', id: gone }], Buffer.from(''));
-      group.crash(gone);
-      await propose(group, 2);
-      await group.until(() => group.of('d').journal.lines.length === 5);
-    });
-    t.same(group.of('d').journal.configuration, group.leader().node.status().configuration);
-    t.equal(group.leader().node.status().configuration.voters.length, 3);
-  },
-);
+t.test('a new member gets a snapshot, catches up, is promoted, and replaces another', async (t) => {
+  const group = await started(2);
+  await group.run(async () => {
+    await propose(group, 3);
+    await group.start('d', []);
+    const { node } = group.leader();
+    t.equal(await node.changeMembership([{ type: 'addLearner', id: 'd' }], Buffer.from('learn')), 'learn');
+    await group.until(() => group.of('d').journal.lines.length === 3);
+    t.equal(group.of('d').node.status().role, 'learner');
+    await node.changeMembership([{ type: 'promote', id: 'd' }], Buffer.from(''));
+    const gone = initial.find((id) => id !== node.status().id) ?? '';
+    await node.changeMembership([{ type: 'remove', id: gone }], Buffer.from(''));
+    group.crash(gone);
+    await propose(group, 2);
+    await group.until(() => group.of('d').journal.lines.length === 5);
+  });
+  t.same(group.of('d').journal.configuration, group.leader().node.status().configuration);
+  t.equal(group.leader().node.status().configuration.voters.length, 3);
+});
 
 t.test('a replacement is acknowledged when its joint configuration has ended', async (t) => {
   const group = await started(3);
@@ -252,23 +249,20 @@ t.test('leadership can be transferred, also back', async (t) => {
   });
 });
 
-t.test(
-  'a leader whose disk does not answer steps down, and its proposals end with an unknown fate',
-  async (t) => {
-    const group = await started(5);
-    const { node } = group.leader();
-    const { id } = node.status();
-    group.simulation.diskFaults(id).syncMsMax = 30_000;
-    await group.run(async () => {
-      t.match(await refusal(node.enqueue(Buffer.from('x'))), {
-        reason: 'leadershipLost',
-        mayHaveCommitted: true,
-      });
-      await group.until(() => group.hasLeader());
-      t.not(group.leader().node.status().id, id);
+t.test('a leader with a stalled disk steps down, and its proposals have an unknown outcome', async (t) => {
+  const group = await started(5);
+  const { node } = group.leader();
+  const { id } = node.status();
+  group.simulation.diskFaults(id).syncMsMax = 30_000;
+  await group.run(async () => {
+    t.match(await refusal(node.enqueue(Buffer.from('x'))), {
+      reason: 'leadershipLost',
+      mayHaveCommitted: true,
     });
-  },
-);
+    await group.until(() => group.hasLeader());
+    t.not(group.leader().node.status().id, id);
+  });
+});
 
 t.test('an interrupted snapshot continues where it ended', async (t) => {
   const group = await started(6);
@@ -349,7 +343,7 @@ t.test('timeouts can be changed at any time; impossible ones are refused', async
   t.ok(group.simulation.nowMs - from >= 2_500, 'the others waited the new time');
 });
 
-t.test('nobody waits for a leader whose process has ended', async (t) => {
+t.test('a leader whose process has exited is replaced without an election timeout', async (t) => {
   for (const seed of [1, 2, 3, 4, 5]) {
     const group = await started(seed);
     for (const { node } of group.running.values())

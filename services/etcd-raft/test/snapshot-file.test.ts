@@ -8,7 +8,7 @@ const configuration = { voters: ['a'], votersOutgoing: [], learners: [] };
 const text = (chunk: Uint8Array) => Buffer.from(chunk).toString();
 
 t.test(
-  'the newest whole snapshot is loaded; of a damaged one its reader hears, and gets an older one',
+  'the newest intact snapshot is loaded; after a damaged one the reader gets an older one',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('a');

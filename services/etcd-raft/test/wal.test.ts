@@ -44,27 +44,24 @@ async function fill(world: World, count: number): Promise<void> {
   await wal.close();
 }
 
-t.test(
-  'what was appended is there after a restart; a later entry replaces those from its index on',
-  async (t) => {
-    const contents = await simulated(1, async (world) => {
-      await fill(world, 5);
-      const { wal } = await open(world);
-      await wal.append({ hardState: { ...hardState, term: 2 }, entries: [entry(4, 2)] });
-      return (await open(world)).contents;
-    });
-    t.same(
-      contents.entries.map(({ index, term }) => [index, term]),
-      [
-        [1, 1],
-        [2, 1],
-        [3, 1],
-        [4, 2],
-      ],
-    );
-    t.equal(contents.hardState.term, 2);
-  },
-);
+t.test('appended entries survive a restart; a later entry replaces those from its index on', async (t) => {
+  const contents = await simulated(1, async (world) => {
+    await fill(world, 5);
+    const { wal } = await open(world);
+    await wal.append({ hardState: { ...hardState, term: 2 }, entries: [entry(4, 2)] });
+    return (await open(world)).contents;
+  });
+  t.same(
+    contents.entries.map(({ index, term }) => [index, term]),
+    [
+      [1, 1],
+      [2, 1],
+      [3, 1],
+      [4, 2],
+    ],
+  );
+  t.equal(contents.hardState.term, 2);
+});
 
 /** The end of the last frame. Zeros follow it. */
 async function writtenBytes(world: World): Promise<number> {
@@ -118,19 +115,16 @@ t.test('a segment rarely grows, and a full one is cut after its last frame', asy
   t.equal(count, 102);
 });
 
-t.test(
-  'a damaged record with a whole one behind it is refused, with the file, the place and what to do',
-  async (t) => {
-    const damaged = simulated(1, async (world) => {
-      await fill(world, 5);
-      const file = await world.disk.open(segment);
-      await file.write(300, [new Uint8Array([1, 2, 3, 4])]);
-      return open(world);
-    });
-    await t.rejects(damaged, WalCorruptionError);
-    await t.rejects(damaged, /0000000000000001\.wal is damaged at byte \d+.*kubelab replace/);
-  },
-);
+t.test('a damaged record before an intact one is refused, with file, offset and advice', async (t) => {
+  const damaged = simulated(1, async (world) => {
+    await fill(world, 5);
+    const file = await world.disk.open(segment);
+    await file.write(300, [new Uint8Array([1, 2, 3, 4])]);
+    return open(world);
+  });
+  await t.rejects(damaged, WalCorruptionError);
+  await t.rejects(damaged, /0000000000000001\.wal is damaged at byte \d+.*kubelab replace/);
+});
 
 t.test('after a crash during an unsynced write, all acknowledged data are found', async (t) => {
   for (let seed = 1; seed <= 60; seed += 1) {
@@ -166,25 +160,22 @@ t.test('after a full disk has failed one append, all further ones fail', async (
   });
 });
 
-t.test(
-  'a vote outlives the segments that are released, also when a crash came while one was begun',
-  async (t) => {
-    const found = await simulated(1, async (world) => {
-      const { wal } = await open(world);
-      await wal.append({ hardState: { term: 7, votedFor: 'b', commit: 0 }, entries: [entry(1)] });
-      await wal.close();
-      // A segment without a header: the process crashed right after it created the file.
-      await (await world.disk.open(segment)).truncate(await writtenBytes(world));
-      await (await world.disk.open('/wal/0000000000000002.wal', { create: true })).close();
-      const again = (await open(world)).wal;
-      await again.append({ entries: [entry(2)] });
-      await again.releaseTo(1);
-      return { names: await world.disk.list('/wal'), contents: (await open(world)).contents };
-    });
-    t.same(found.names, ['0000000000000002.wal']);
-    t.same(found.contents.hardState, { term: 7, votedFor: 'b', commit: 0 });
-  },
-);
+t.test('a vote survives the release of segments, even after a crash while starting one', async (t) => {
+  const found = await simulated(1, async (world) => {
+    const { wal } = await open(world);
+    await wal.append({ hardState: { term: 7, votedFor: 'b', commit: 0 }, entries: [entry(1)] });
+    await wal.close();
+    // A segment without a header: the process crashed right after it created the file.
+    await (await world.disk.open(segment)).truncate(await writtenBytes(world));
+    await (await world.disk.open('/wal/0000000000000002.wal', { create: true })).close();
+    const again = (await open(world)).wal;
+    await again.append({ entries: [entry(2)] });
+    await again.releaseTo(1);
+    return { names: await world.disk.list('/wal'), contents: (await open(world)).contents };
+  });
+  t.same(found.names, ['0000000000000002.wal']);
+  t.same(found.contents.hardState, { term: 7, votedFor: 'b', commit: 0 });
+});
 
 t.test('a log of another format is refused with instructions', async (t) => {
   const opened = simulated(1, async (world) => {

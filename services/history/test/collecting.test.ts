@@ -162,7 +162,7 @@ await t.test(
   },
 );
 
-await t.test('only a fault that sends signals explains an end', async (t) => {
+await t.test('only a fault that sends signals can be the cause of an exit', async (t) => {
   const { simulation, pass, source, ask } = await setUp();
   source.tracer.step({
     kind: 'fault.injected',
@@ -176,7 +176,7 @@ await t.test('only a fault that sends signals explains an end', async (t) => {
   t.match(await ask('incidents'), { incidents: [{ title: 'a slow link' }, { title: 'dns-0 ended' }] });
 });
 
-await t.test('incidents are for operators, and only the web page asks in the name of others', async (t) => {
+await t.test('incidents are for operators, and only the web page may impersonate', async (t) => {
   const { ask } = await setUp();
   const as = (...organizations: string[]) => ({ as: { commonName: 'ann', organizations } });
   const page = tlsOf('dashboard-0', operatorsGroup);

@@ -40,7 +40,7 @@ t.test('a pattern with more states than the table has room for finds the same li
   t.same(await grep('a.{11}b$', bodyOf(lines)), expected);
 });
 
-t.test('bytes that are no UTF-8 count as U+FFFD', async (t) => {
+t.test('invalid UTF-8 counts as U+FFFD', async (t) => {
   const body = bodyOf([Uint8Array.of(0x61, 0xff, 0x62), Uint8Array.of(0x61, 0xe2), 'ab']);
   t.same(await grep('\uFFFD', body), ['a\uFFFDb', 'a\uFFFD']);
   t.same(await grep('a.b', body), ['a\uFFFDb']);

@@ -78,7 +78,7 @@ t.test('pages go back in time over all parts, also if lines arrived late', async
   const { write, ask } = await simulatedStore();
   const padding = 'x'.repeat(300);
   const batches = numbered(40, 'batch').map((batch) => numbered(30, `${padding} ${batch}`));
-  // Two batches have each time, and the writer passes through all budgets.
+  // Every two batches share a timestamp, and the pod exceeds one budget after the other.
   for (const [index, texts] of batches.entries()) await write(originOf('loud'), 10 + (index >> 1), texts);
   await write(originOf('partitioned'), 5, ['late']);
   const read: string[] = [];

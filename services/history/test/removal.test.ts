@@ -92,7 +92,7 @@ await t.test('the incident of a failed component ends when it leaves the cluster
   t.same(await incidents(), ['scheduler-0 ended: resolved']);
 });
 
-await t.test('it also ends if the component leaves while history-0 does not run', async (t) => {
+await t.test('the incident also ends if the component leaves while history-0 is down', async (t) => {
   const { components, pass, incidents, endScheduler, stopHistory, startHistory } = await setUp();
   endScheduler();
   await pass(120);

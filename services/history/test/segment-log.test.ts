@@ -31,7 +31,7 @@ function setUp(seed = 1) {
 const range = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, at) => first + at);
 
-await t.test('the oldest blocks go when the log is full, and the cursor stays', async (t) => {
+await t.test('the oldest blocks are removed when the log is full, and the cursor is kept', async (t) => {
   const { open, run } = setUp();
   const { log, append, numbers } = await open();
   for (const number of range(1, 300)) await append(number);
@@ -45,7 +45,7 @@ await t.test('the oldest blocks go when the log is full, and the cursor stays', 
   t.equal(again.log.cursor('a')?.last, 300);
 });
 
-await t.test('blocks are found by their time, and go when they are too old', async (t) => {
+await t.test('blocks are found by their time, and removed when they are too old', async (t) => {
   const { simulation, open, run } = setUp();
   const { world, log, append, numbers } = await open();
   for (const hour of range(1, 30)) {

@@ -49,7 +49,7 @@ export function simulatedHistory(names: readonly string[], options: Partial<Hist
       await serveWire({ world, telemetry, links }, { address: listen, tls, services: [debug, ...services] });
       return telemetry;
     },
-    /** Permissions are asked of the host `apiserver-0`. */
+    /** history-0 checks permissions at the host `apiserver-0`. */
     startHistory: async () => {
       const { world, faults } = faultyWorld(simulation.world('history-0'));
       const running = await startHistory(world, {

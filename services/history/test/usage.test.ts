@@ -134,7 +134,7 @@ t.test('long periods count each sample once, also late ones and after a restart'
   t.ok((await ask({ sinceMs: 0, untilMs: Number.MAX_SAFE_INTEGER })).points <= 720);
 });
 
-t.test('summaries go on if the samples are lost, and answer in their place', async (t) => {
+t.test('if samples are lost, summaries continue and are served instead', async (t) => {
   const { add, ask, restart } = await openKeeper();
   for (const minute of [0, 1, 2, 3]) await add(minute * minuteMs, [pod('db', { cpu: 1 })]);
   await restart('/data/usage');
@@ -160,7 +160,7 @@ t.test('with 200 pods, the default size keeps samples for a day and summaries fo
   );
 });
 
-t.test('it requires the permissions of metrics.k8s.io, and refuses wrong requests', async (t) => {
+t.test('queries need the permissions of metrics.k8s.io, and invalid ones are refused', async (t) => {
   const { ask, required } = await openKeeper();
   await ask({ namespace: 'shop' });
   await ask({ namespace: 'shop', name: 'db' });

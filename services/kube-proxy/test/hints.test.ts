@@ -36,49 +36,46 @@ const chosen = (endpoints: Endpoint[], more: { zone?: string; local?: boolean } 
   return (listener?.backends ?? []).map(({ host }) => host.split('.').at(-1));
 };
 
-t.test(
-  'hints of zones are followed where all ready endpoints have them and one is meant for here',
-  async (t) => {
-    const both = [endpoint('1', zone('a')), endpoint('2', zone('b'))];
-    const cases: readonly (readonly [string, Endpoint[], { zone?: string; local?: boolean }, string[]])[] = [
-      ['own zone', both, { zone: 'a' }, ['1']],
-      ['no zone is known', both, {}, ['1', '2']],
-      ['none is meant for this zone', both, { zone: 'c' }, ['1', '2']],
-      ['one has no hint', [...both, endpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],
+t.test('zone hints apply if all ready endpoints have them and one names this zone', async (t) => {
+  const both = [endpoint('1', zone('a')), endpoint('2', zone('b'))];
+  const cases: readonly (readonly [string, Endpoint[], { zone?: string; local?: boolean }, string[]])[] = [
+    ['own zone', both, { zone: 'a' }, ['1']],
+    ['no zone is known', both, {}, ['1', '2']],
+    ['none is meant for this zone', both, { zone: 'c' }, ['1', '2']],
+    ['one has no hint', [...both, endpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],
+    [
+      'what is not ready needs none',
+      [...both, endpoint('3', { conditions: { ready: false } })],
+      { zone: 'a' },
+      ['1'],
+    ],
+    [
+      'a policy of Local comes before',
       [
-        'what is not ready needs none',
-        [...both, endpoint('3', { conditions: { ready: false } })],
-        { zone: 'a' },
-        ['1'],
+        endpoint('1', { ...zone('b'), nodeName: 'node-1' }),
+        endpoint('2', { ...zone('a'), nodeName: 'node-2' }),
       ],
+      { zone: 'a', local: true },
+      ['1'],
+    ],
+    [
+      'its own node first',
       [
-        'a policy of Local comes before',
-        [
-          endpoint('1', { ...zone('b'), nodeName: 'node-1' }),
-          endpoint('2', { ...zone('a'), nodeName: 'node-2' }),
-        ],
-        { zone: 'a', local: true },
-        ['1'],
+        endpoint('1', { hints: { forNodes: [{ name: 'node-2' }], forZones: [{ name: 'a' }] } }),
+        endpoint('2', { hints: { forNodes: [{ name: 'node-1' }], forZones: [{ name: 'a' }] } }),
       ],
+      { zone: 'a' },
+      ['2'],
+    ],
+    [
+      'only ends are left of the zone',
       [
-        'its own node first',
-        [
-          endpoint('1', { hints: { forNodes: [{ name: 'node-2' }], forZones: [{ name: 'a' }] } }),
-          endpoint('2', { hints: { forNodes: [{ name: 'node-1' }], forZones: [{ name: 'a' }] } }),
-        ],
-        { zone: 'a' },
-        ['2'],
+        endpoint('1', { ...zone('a'), conditions: { ready: false, serving: true, terminating: true } }),
+        endpoint('2', zone('b')),
       ],
-      [
-        'only ends are left of the zone',
-        [
-          endpoint('1', { ...zone('a'), conditions: { ready: false, serving: true, terminating: true } }),
-          endpoint('2', zone('b')),
-        ],
-        { zone: 'a' },
-        ['2'],
-      ],
-    ];
-    for (const [title, endpoints, more, wanted] of cases) t.same(chosen(endpoints, more), wanted, title);
-  },
-);
+      { zone: 'a' },
+      ['2'],
+    ],
+  ];
+  for (const [title, endpoints, more, wanted] of cases) t.same(chosen(endpoints, more), wanted, title);
+});

@@ -106,7 +106,7 @@ t.test('connections avoid nodes that accept them but do not answer health checks
   const states = new Map<string, 'paused' | 'dead'>();
   let checkCount = 0;
   let nowMs = 0;
-  // Each round is long after the one before. Within it, time passes as usual.
+  // The clock jumps ahead between rounds, and runs normally within a round.
   const clock = { ...world.clock, monotonicMs: () => nowMs + world.clock.monotonicMs() };
   const checks = new HealthChecks({ ...world, clock }, ({ name }) => ({
     check: () => {
@@ -148,7 +148,7 @@ t.test('connections avoid nodes that accept them but do not answer health checks
   t.equal(await reached(), 'node-2', 'also the first connection after a quiet time avoids a paused node');
 });
 
-t.test('a Service tells where its ports are published, and what to do about the others', async (t) => {
+t.test('a Service shows where its ports are published, with advice for the other ports', async (t) => {
   const ports = [
     { port: 80, nodePort: 30_099 },
     { port: 80, nodePort: 30_099, protocol: 'UDP' },

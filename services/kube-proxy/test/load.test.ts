@@ -20,7 +20,7 @@ interface Test {
 interface TestBackend extends Backend {
   /** Refuses new connections. */
   close(): void;
-  /** Breaks the present ones too, like a killed process. */
+  /** Breaks existing connections too, like a killed process. */
   kill(): void;
   readonly sockets: ReadonlySet<Socket>;
 }

@@ -33,8 +33,8 @@ const deny: NetworkPolicy = {
 };
 
 /**
- * A filter with the given policies, which writes down what it runs. Every run ends with
- * the next of `exitCodes`, or 0.
+ * A filter with the given policies, which records the commands that it runs. Every run ends with the next of
+ * `exitCodes`, or 0.
  */
 function filterWith(policies: NetworkPolicy[], ownNode: Node, exitCodes: number[] = []) {
   const runs: string[] = [];

@@ -236,7 +236,7 @@ t.test('the kernel does not translate loopback addresses', async (t) => {
   t.same(hosts('127.0.0.1'), []);
 });
 
-t.test('text that is no address does not get into the rules', async (t) => {
+t.test('text that is not an address does not get into the rules', async (t) => {
   const balancer = service(
     { type: 'LoadBalancer' },
     { status: { loadBalancer: { ingress: [{ ip: '10.97.0.1 }\nflush ruleset' }, { ip: 'pending' }] } } },

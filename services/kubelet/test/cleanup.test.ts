@@ -45,7 +45,7 @@ t.test('a container that its kubelet did not record in time leaves nothing behin
   t.notOk(await world.processes.isAlive(unknown), 'neither does it outlive its node');
 });
 
-t.test('a node ends although its kubelet is still removing a pod', async (t) => {
+t.test('a node can be stopped while its kubelet is still removing a pod', async (t) => {
   const directory = freshDirectory();
   t.teardown(() => world.disk.remove(directory));
   const pod = `${directory}/pods/uid-going`;
@@ -57,28 +57,25 @@ t.test('a node ends although its kubelet is still removing a pod', async (t) => 
   await t.resolves(stopAllPods({ ...world, disk: { ...world.disk, list } }, { dataDirectory: directory }));
 });
 
-t.test(
-  'pods that ended with their node start at once, however often; those that fail wait as before',
-  async (t) => {
-    const directory = freshDirectory();
-    const api = new PodApi();
-    let kubelet = await startKubelet(directory, api);
-    t.teardown(() => kubelet.destroy());
-    api.putPod(shellPod('healthy', 'exec sleep 600'));
-    const main = () => api.pod('healthy')?.status?.containerStatuses?.[0];
-    for (const restartCount of [0, 1, 2, 3]) {
-      await eventually('it runs', () => main()?.restartCount === restartCount && main()?.state?.running);
-      await kubelet.stop();
-      await stopAllPods(world, { dataDirectory: `${directory}/node` });
-      kubelet = await startKubelet(directory, api);
-    }
-    await eventually('it runs', () => main()?.restartCount === 4 && main()?.state?.running);
-    t.match(main()?.lastState?.terminated, { exitCode: 137 });
-    t.notOk(api.reasons().includes('BackOff'));
-    api.putPod(shellPod('fails', 'exit 1'));
-    await eventually('it waits', () => api.reasons().includes('BackOff'));
-  },
-);
+t.test('pods stopped with their node always restart at once; failing pods keep their back-off', async (t) => {
+  const directory = freshDirectory();
+  const api = new PodApi();
+  let kubelet = await startKubelet(directory, api);
+  t.teardown(() => kubelet.destroy());
+  api.putPod(shellPod('healthy', 'exec sleep 600'));
+  const main = () => api.pod('healthy')?.status?.containerStatuses?.[0];
+  for (const restartCount of [0, 1, 2, 3]) {
+    await eventually('it runs', () => main()?.restartCount === restartCount && main()?.state?.running);
+    await kubelet.stop();
+    await stopAllPods(world, { dataDirectory: `${directory}/node` });
+    kubelet = await startKubelet(directory, api);
+  }
+  await eventually('it runs', () => main()?.restartCount === 4 && main()?.state?.running);
+  t.match(main()?.lastState?.terminated, { exitCode: 137 });
+  t.notOk(api.reasons().includes('BackOff'));
+  api.putPod(shellPod('fails', 'exit 1'));
+  await eventually('it waits', () => api.reasons().includes('BackOff'));
+});
 
 t.test('after its node ended, a pod runs its init containers again, also in a moved folder', async (t) => {
   const [first, second] = [freshDirectory(), freshDirectory()];

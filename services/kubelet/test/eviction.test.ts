@@ -59,7 +59,7 @@ t.test('eviction order: usage above the request, then priority, then the differe
   );
 });
 
-t.test('explanations as text', async (t) => {
+t.test('the eviction message has the text of Kubernetes', async (t) => {
   const [threshold] = parseThresholds('memory.available<100Mi');
   t.ok(threshold);
   if (threshold === undefined) return;
@@ -70,7 +70,7 @@ t.test('explanations as text', async (t) => {
   );
 });
 
-t.test('one pod is replaced at a time, until there are enough again', async (t) => {
+t.test('one pod is evicted per check, until enough memory is free', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('node-1');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');

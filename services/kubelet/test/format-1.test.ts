@@ -44,7 +44,7 @@ t.test('records of a newer kubelet are left alone', async (t) => {
   await t.rejects(stopAllPods(world, { dataDirectory }), newer);
 });
 
-t.test('version 0.3.0 finds no pod with users of its own, which it would run as root', async (t) => {
+t.test('a pod with hostUsers: false is hidden from version 0.3.0, which would run it as root', async (t) => {
   const dataDirectory = t.testdir();
   copyTo(dataDirectory, (text) => text.replace('"userns":"NODE"', '"userns":"POD"'));
   const known = async () => {

@@ -75,7 +75,7 @@ t.test('the disk usage is that of all files, at any depth', async (t) => {
   t.equal(await diskUse(`${folder}/absent`), 0);
 });
 
-t.test('memory limits count the memory of each container separately', async (t) => {
+t.test('memory limits count the private memory of a container', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
@@ -87,7 +87,7 @@ t.test('memory limits count the memory of each container separately', async (t) 
   api.putPod(shellPod('greedy', grows(16), never, memory('10Mi')));
   api.putPod(shellPod('modest', grows(2), never, memory('10Mi')));
   api.putPod(shellPod('free', grows(16), never));
-  // Like a server with prepared workers: each has the text, but they share its pages.
+  // Like a server with preforked workers: each has the text, but they share its pages.
   const workers = 'for one in 1 2 3 4 5 6 7 8 9; do (sleep 60; :) & done';
   api.putPod(shellPod('forked', grows(16).replace('echo', `${workers}; echo`), never, memory('100Mi')));
   const running = (name: string) => () => main(api.pod(name))?.state?.running;

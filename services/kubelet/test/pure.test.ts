@@ -30,7 +30,7 @@ t.test('addresses are taken from the CIDR, except its ends and those in use', as
   t.equal(nextAddress('10.0.0.0/30', new Set(['10.0.0.2']), 1), undefined);
 });
 
-t.test('a request for a path below a mount goes to its directory', async (t) => {
+t.test('a path below a mount is mapped to its host directory', async (t) => {
   const mounts = [{ containerPath: '/srv', hostPath: '/v/a' }];
   t.same(
     ['/srv', '/srv/x', '/srvx'].map((text) => hostPathOf(text, mounts)),

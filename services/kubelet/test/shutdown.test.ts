@@ -50,7 +50,7 @@ t.test(
   },
 );
 
-t.test('a pod that does not stop keeps its process group until SIGKILL after its grace period', async (t) => {
+t.test('a pod that ignores SIGTERM is killed when the grace period of its group ends', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('deaf', { terminationGracePeriodSeconds: 3600 }, stopsAfter('3600s'));
   await kubelet.pass(1_000);

@@ -13,7 +13,7 @@ t.test('the stat line in /proc is parsed, whatever the name of the command', asy
   t.equal(parseStat(''), undefined);
 });
 
-t.test('the usage of a container includes its exec sessions and their child processes', async (t) => {
+t.test('the usage of a container includes its process sessions and their descendants', async (t) => {
   const row = (pid: number, parent: number, session: number) => ({
     pid,
     parent,

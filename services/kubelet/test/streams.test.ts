@@ -160,7 +160,7 @@ t.test('a terminal has echo, a size, and one output', async (t) => {
   t.match(caller.heard(channels.stdout), /go\r\n27 91\r\nxterm\r\n/);
 });
 
-t.test('processes beside a container end with it, and with their client', async (t) => {
+t.test('exec commands end with their container, and when their client disconnects', async (t) => {
   const kubelet = await running(t, 'ends', 'sleep 60', { restartPolicy: 'Never' });
   const pidOf = async (caller: Caller) => {
     const pid = Number(await eventually('it says its pid', () => caller.heard(channels.stdout) || undefined));

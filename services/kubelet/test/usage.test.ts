@@ -15,7 +15,7 @@ import { eventually, freshDirectory, log, main, PodApi, shellPod, startKubelet, 
 interface Run {
   readonly pod: string;
   readonly attempt: number;
-  /** Absent: it has ended. */
+  /** Absent: the container has exited. */
   readonly cpuSeconds?: number;
   readonly bytes?: number;
 }

@@ -83,7 +83,7 @@ t.test('a snapshot copies only nodes that changed', async (t) => {
   t.equal(snapshot.nodes.length, 99);
 });
 
-t.test('pods alternate between zones', async (t) => {
+t.test('the order of nodes alternates between zones', async (t) => {
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();
   for (const [name, where] of [
@@ -146,7 +146,7 @@ t.test('counts that missed too many changes are computed again, with the same re
   t.equal(snapshot.count(byZone).in('a'), 1);
 });
 
-t.test('the lowest count if another domain joined', async (t) => {
+t.test('the lowest count, assuming another count for one domain', async (t) => {
   const cache = new SchedulerCache();
   const counts = new DomainCounts(byZone);
   t.equal(counts.lowest(), 0, 'of nothing');

@@ -276,7 +276,7 @@ t.test('resources for a nominated pod are not given to pods with a lower priorit
   t.match(world.decide(high()), { kind: 'fits', node: { name: 'a' } }, 'its own place is its own');
 });
 
-t.test('asking for a decision does not preempt pods', async (t) => {
+t.test('a what-if request does not preempt pods', async (t) => {
   const { decide, preempted } = cluster({ nodes: [a], pods: [low('x', 'a')] });
   t.match(decide(high(), { dryRun: true }), { kind: 'unfit', nominatedNode: undefined });
   t.same(preempted, []);

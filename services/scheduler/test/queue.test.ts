@@ -68,7 +68,7 @@ t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
   }
 });
 
-t.test('an event within the backoff waits for its end, a later one does not', async (t) => {
+t.test('after an event, a pod waits for the rest of its backoff, if there is any', async (t) => {
   const { queue, add, refuse, at } = setUp();
   add(pod('p'));
   refuse('NodeResourcesFit');
@@ -125,7 +125,7 @@ t.test('a pod that is deleted while it is scheduled is not added again', async (
   t.same(queue.sizes, { active: 0, backoff: 0, unschedulable: 0, gated: 0 });
 });
 
-t.test('the end of the first pod does not affect a later pod of the same name', async (t) => {
+t.test('finishing the attempt for a deleted pod does not affect a later pod of that name', async (t) => {
   const { queue, add } = setUp();
   add(pod('db-0'));
   const first = queue.tryTake();

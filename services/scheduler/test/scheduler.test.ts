@@ -177,23 +177,20 @@ t.test('scheduling gates delay a pod; without them it is scheduled', async (t) =
   t.equal(on('p'), 'a');
 });
 
-t.test(
-  'preemption: victims are marked, deleted and told; the pod takes the place it was promised',
-  async (t) => {
-    const { api, run, on, put } = await setUp(t);
-    api.put('nodes', node('a'));
-    put(pod('low', { on: 'a', priority: 0, ...asks('4') }));
-    await run(100);
-    put(pod('high', { priority: 10, ...asks('4') }));
-    await run(50);
-    t.equal(api.get('pods', 'default/low'), undefined);
-    t.match(
-      api.events.find(({ reason }) => reason === 'Preempted'),
-      { name: 'low', message: 'Preempted by pod uid-default-high on node a' },
-    );
-    t.equal(on('high'), 'a', 'without a backoff');
-  },
-);
+t.test('preemption: victims are marked, deleted and get an Event; the pod gets its node', async (t) => {
+  const { api, run, on, put } = await setUp(t);
+  api.put('nodes', node('a'));
+  put(pod('low', { on: 'a', priority: 0, ...asks('4') }));
+  await run(100);
+  put(pod('high', { priority: 10, ...asks('4') }));
+  await run(50);
+  t.equal(api.get('pods', 'default/low'), undefined);
+  t.match(
+    api.events.find(({ reason }) => reason === 'Preempted'),
+    { name: 'low', message: 'Preempted by pod uid-default-high on node a' },
+  );
+  t.equal(on('high'), 'a', 'without a backoff');
+});
 
 t.test('a preemption that failed is repeated after a backoff', async (t) => {
   const { api, run, on, put } = await setUp(t);
@@ -259,7 +256,7 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
   t.equal(on('stranger'), undefined);
 });
 
-t.test('decisions are stored; asking for one changes nothing', async (t) => {
+t.test('decisions are stored; a what-if request changes nothing', async (t) => {
   const { api, run, scheduler, put } = await setUp(t);
   api.put('nodes', node('a'));
   api.put('nodes', node('b', { unschedulable: true }));

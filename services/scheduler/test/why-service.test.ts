@@ -55,11 +55,11 @@ t.test('operators have access, components and users do not', async (t) => {
     });
 });
 
-t.test('a standby sends requests to the active one', async (t) => {
+t.test('a standby scheduler refuses requests', async (t) => {
   await t.rejects(ask('debug.decisions', { pod: 'default/p' }, false), { code: 'failedPrecondition' });
 });
 
-t.test('decisions by name; questions with defaults', async (t) => {
+t.test('decisions are found by name; a what-if pod gets defaults', async (t) => {
   t.match(await ask('debug.decisions', { pod: 'default/p' }), {
     decisions: [{ pod: 'default/p' }],
     pod: { node: 'a' },
@@ -70,7 +70,7 @@ t.test('decisions by name; questions with defaults', async (t) => {
   t.same(asked, [`q by ${schedulerName}`]);
 });
 
-t.test('invalid questions are refused with a reason', async (t) => {
+t.test('invalid requests are refused with a reason', async (t) => {
   await t.rejects(ask('debug.decisions', {}), { code: 'invalidArgument' });
   await t.rejects(ask('debug.whatIf', { pod: { kind: 'Node' } }), { code: 'invalidArgument' });
   const broken = { ...pod('q'), spec: { containers: 'none' } };

@@ -427,7 +427,7 @@ t.test('rules that could take too long are refused', async (t) => {
     [],
     'a simple loop over all that a request can hold',
   );
-  // Istio's ServiceEntry has such a rule. Kubernetes takes the elements of a computed list for short.
+  // Istio's ServiceEntry has such a rule. Kubernetes assumes that the elements of a computed list are short.
   const computed = '(has(self.l) ? self.l : []).exists(x, x.contains("/"))';
   t.same(costs({ items: { ...text, maxLength: 64 }, maxItems: 256 }, computed), []);
   t.match(costs({ items: text, maxItems: 256 }, 'self.l.exists(x, x.contains("/"))'), [/exceeds budget/]);
@@ -439,7 +439,7 @@ t.test('short expressions and long texts take limited time and memory', async (t
   const environment = new CelEnvironment({ variables: { x: types.string } });
   const evaluate = (expression: string, x = '') =>
     environment.compile(expression).evaluate((name) => (name === 'x' ? x : undefined), { limit: 1_000_000 });
-  /** Binds a0 to a short list, and each further variable to a value with the one before twice. */
+  /** Binds a0 to a short list, and each further variable to a value that contains the previous one twice. */
   const doubled = (grow: (before: string) => string, result: string) => {
     const names = Array.from({ length: 40 }, (_, at) => `cel.bind(a${at + 1}, ${grow(`a${at}`)}, `);
     return `cel.bind(a0, [1, 1], ${names.join('')}${result}${')'.repeat(41)}`;

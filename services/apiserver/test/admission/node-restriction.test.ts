@@ -55,7 +55,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     );
   });
 
-  t.test('its lease', async (t) => {
+  t.test('a kubelet may write only its own Lease', async (t) => {
     const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
     const make = (name: string) =>
       call('POST', leases, { ...asNode1, body: { metadata: { name }, spec: {} } });
@@ -88,7 +88,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     );
   });
 
-  t.test('invalid mirror pods', async (t) => {
+  t.test('mirror pods must not refer to other objects', async (t) => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'node-1', uid: nodeUid, controller: true };
     const make = (more: { owners?: object[]; mirror?: boolean; spec?: object }) =>
       call('POST', pods, {

@@ -34,7 +34,7 @@ const policy = (spec: object): ValidatingAdmissionPolicy => ({
   spec: { matchConstraints: on(['*']), failurePolicy: 'Fail', ...spec },
 });
 
-t.test('validation of admission policies', async (t) => {
+t.test('a policy accepts or denies an object', async (t) => {
   const object = { metadata: { name: 'x' }, spec: { replicas: 7, image: 'a:1' } };
   const cases: readonly [string, object, readonly string[]][] = [
     ['it holds', { validations: [{ expression: 'object.spec.replicas <= 7' }] }, []],

@@ -231,7 +231,7 @@ t.test('a webhook with a Service is called by the name of the Service, at its ad
   );
 });
 
-t.test('a policy with an expression that does not compile is refused', async (t) => {
+t.test('a configuration with an expression that does not compile is refused', async (t) => {
   const { server } = await withHooks();
   const matchConditions = [{ name: 'x', expression: 'object.' }];
   const body = { metadata: { name: 'x' }, webhooks: [hook('x', { matchConditions })] };

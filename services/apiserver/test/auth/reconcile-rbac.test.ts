@@ -26,7 +26,7 @@ const binding = (name: string, users: readonly string[], annotations: Record<str
     subjects: users.map((user) => ({ kind: 'User', name: user, apiGroup: 'rbac.authorization.k8s.io' })),
   }) satisfies ClusterRoleBinding;
 
-t.test('a line is a rule', (t) => {
+t.test('a line of a role table is parsed into a rule', (t) => {
   t.same(ruleOf('read | - | pods pods/log'), {
     apiGroups: [''],
     resources: ['pods', 'pods/log'],

@@ -310,17 +310,14 @@ t.test('no component is cluster-admin, or in such a group', (t) => {
   t.end();
 });
 
-t.test(
-  'every default binding binds a default role, and aggregated roles begin with what they aggregate',
-  (t) => {
-    const names = new Set(bootstrapRoles.map((role) => role.metadata.name));
-    for (const { metadata, roleRef } of bootstrapBindings) t.ok(names.has(roleRef.name), metadata.name);
-    for (const name of ['admin', 'edit', 'view']) {
-      const role = bootstrapRoles.find((candidate) => candidate.metadata.name === name);
-      if (role === undefined) throw new Error(`no role ${name}`);
-      t.ok((role.rules ?? []).length > 10, name);
-      t.same(role.rules, aggregatedRules(role, bootstrapRoles), name);
-    }
-    t.end();
-  },
-);
+t.test('default bindings bind default roles, and aggregated roles start with their rules', (t) => {
+  const names = new Set(bootstrapRoles.map((role) => role.metadata.name));
+  for (const { metadata, roleRef } of bootstrapBindings) t.ok(names.has(roleRef.name), metadata.name);
+  for (const name of ['admin', 'edit', 'view']) {
+    const role = bootstrapRoles.find((candidate) => candidate.metadata.name === name);
+    if (role === undefined) throw new Error(`no role ${name}`);
+    t.ok((role.rules ?? []).length > 10, name);
+    t.same(role.rules, aggregatedRules(role, bootstrapRoles), name);
+  }
+  t.end();
+});

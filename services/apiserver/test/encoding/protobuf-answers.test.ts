@@ -267,7 +267,7 @@ t.test('a server answers in protobuf', async (t) => {
     }
   });
 
-  await t.test('a watch is frames of events', async (t) => {
+  await t.test('a watch sends one frame per event', async (t) => {
     const pods = '/api/v1/namespaces/default/configmaps';
     const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
     const stop = new AbortController();

@@ -56,7 +56,7 @@ t.test('every served kind has a protobuf message that begins with its metadata',
   }
 });
 
-t.test('int-or-string schemas accept both JSON types', async (t) => {
+t.test('union types of schemas are decoded to their JSON form', async (t) => {
   const schema = message(
     field(5, 'object'),
     field(30, field(1, 1)),

@@ -146,7 +146,7 @@ t.test('discovery and schema', async (t) => {
     }
   });
 
-  t.test('the protobuf names can be read by Go', async (t) => {
+  t.test('the media type of the protobuf document is valid for Go', async (t) => {
     const accept = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
     const { headers, text } = await call('GET', '/openapi/v2', { headers: { accept } });
     t.equal(headers['content-type'], 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf');

@@ -9,7 +9,10 @@ const selector = { app: 'a' };
 const none = { clusterIP: 'None' };
 const external = { type: 'ExternalName', externalName: 'a.b' };
 
-/** A Service as it was created, and its policy, families and number of addresses. An error is a text. */
+/**
+ * A Service as it was created, and its policy, families and number of addresses. A string is an expected
+ * error.
+ */
 type Row = readonly [spec: object, expected: readonly [string, readonly string[], number] | string];
 
 const singleStack: readonly Row[] = [
@@ -28,7 +31,7 @@ const singleStack: readonly Row[] = [
     'spec.clusterIPs[0]: Invalid value: ["fd00::5"]: IPv6 is not configured on this cluster',
   ],
   [{ selector, ...none }, ['SingleStack', ['IPv4'], 1]],
-  // Its endpoints come from the user, who may have both families.
+  // A headless Service without a selector may have both families, because the user writes its endpoints.
   [none, ['RequireDualStack', ['IPv4', 'IPv6'], 1]],
   [{ ...none, ipFamilyPolicy: 'SingleStack' }, ['SingleStack', ['IPv4'], 1]],
   [{ ...none, ipFamilies: ['IPv6'] }, ['RequireDualStack', ['IPv6', 'IPv4'], 1]],
@@ -87,7 +90,7 @@ async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promi
     t.same(found, expected, JSON.stringify(spec));
     if (answer.code !== 201) continue;
     t.equal(answer.at('spec.clusterIPs.0'), answer.at('spec.clusterIP'));
-    // One family instead of two would release the second one.
+    // Skip these rows: sending only one family again would release the second.
     if ('ipFamilies' in spec) continue;
     const again = await call('PUT', `${services}/s${at}`, { body });
     t.same(again.at('spec'), answer.at('spec'), 'the same manifest again changes nothing');

@@ -2,36 +2,33 @@ import t from 'tap';
 import { readNodePorts } from '../../src/objects/strategies/node-ports.js';
 import { readyServer } from '../harness.js';
 
-t.test(
-  'TCP ports get the preferred NodePorts in order, and nothing gets a reserved one unasked',
-  async (t) => {
-    const nodePorts = {
-      preferred: readNodePorts('preferred', ['30080-30083']),
-      // Few ports are left, so that a random choice would hit the preferred ones.
-      reserved: readNodePorts('reserved', ['30000-30080', '30087-32767']),
-    };
-    const server = await readyServer(undefined, undefined, undefined, { nodePorts });
-    t.teardown(() => server.stop());
-    const create = (spec: object) =>
-      server.call('POST', '/api/v1/namespaces/default/services', {
-        body: {
-          metadata: { generateName: 's-' },
-          spec: { type: 'NodePort', ports: [{ port: 80 }], ...spec },
-        },
-      });
-    const nodePort = async (spec = {}) => Number((await create(spec)).at('spec.ports.0.nodePort'));
-    const local = await create({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' });
-    t.equal(local.at('spec.ports.0.nodePort'), 30_081);
-    const others = [
-      Number(local.at('spec.healthCheckNodePort')),
-      await nodePort({ ports: [{ port: 53, protocol: 'UDP' }] }),
-    ];
-    t.same([await nodePort(), await nodePort()], [30_082, 30_083]);
-    t.same([...others, await nodePort()].toSorted(), [30_084, 30_085, 30_086]);
-    t.match((await create({})).at('message'), /range is full/);
-    t.equal(await nodePort({ ports: [{ port: 80, nodePort: 30_080 }] }), 30_080);
-  },
-);
+t.test('TCP ports get the preferred NodePorts in order; reserved ones must be requested', async (t) => {
+  const nodePorts = {
+    preferred: readNodePorts('preferred', ['30080-30083']),
+    // Few ports are left, so that a random choice would hit the preferred ones.
+    reserved: readNodePorts('reserved', ['30000-30080', '30087-32767']),
+  };
+  const server = await readyServer(undefined, undefined, undefined, { nodePorts });
+  t.teardown(() => server.stop());
+  const create = (spec: object) =>
+    server.call('POST', '/api/v1/namespaces/default/services', {
+      body: {
+        metadata: { generateName: 's-' },
+        spec: { type: 'NodePort', ports: [{ port: 80 }], ...spec },
+      },
+    });
+  const nodePort = async (spec = {}) => Number((await create(spec)).at('spec.ports.0.nodePort'));
+  const local = await create({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' });
+  t.equal(local.at('spec.ports.0.nodePort'), 30_081);
+  const others = [
+    Number(local.at('spec.healthCheckNodePort')),
+    await nodePort({ ports: [{ port: 53, protocol: 'UDP' }] }),
+  ];
+  t.same([await nodePort(), await nodePort()], [30_082, 30_083]);
+  t.same([...others, await nodePort()].toSorted(), [30_084, 30_085, 30_086]);
+  t.match((await create({})).at('message'), /range is full/);
+  t.equal(await nodePort({ ports: [{ port: 80, nodePort: 30_080 }] }), 30_080);
+});
 
 t.test('the flags take only NodePorts', async (t) => {
   for (const text of ['80', '30099-30080', '32000-33000', 'all'])

@@ -241,7 +241,7 @@ t.test('objects', async (t) => {
     );
   });
 
-  t.test('a node has its initial status, and an object only one controller', async (t) => {
+  t.test('a new Node keeps its status; an object can have only one controller', async (t) => {
     const node = { metadata: { name: 'n' }, status: { capacity: { memory: '1.1Gi' } } };
     const made = await call('POST', '/api/v1/nodes', { body: node });
     t.equal(made.at('status.capacity.memory'), '1181116006400m');

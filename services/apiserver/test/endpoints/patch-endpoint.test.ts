@@ -271,7 +271,7 @@ for (const row of rows) {
 }
 
 t.test(
-  'who creates owns what was sent and its defaults, not what admission and the server add',
+  'the creator owns the sent fields and defaults, but not what admission or the server adds',
   async (t) => {
     const body = {
       metadata: { name: 'p', labels: { a: 'b' } },

@@ -346,7 +346,7 @@ t.test('reading', async (t) => {
     t.equal(second.at('metadata.resourceVersion'), now);
   });
 
-  t.test('an unterminated token is not read beyond its list', async (t) => {
+  t.test('a forged continue token cannot reach another collection', async (t) => {
     const secrets = '/api/v1/namespaces/reading/secrets';
     await call('POST', secrets, { body: { metadata: { name: 's' } } });
     const start = '../../secrets/reading/';
@@ -415,7 +415,7 @@ t.test('reading', async (t) => {
     }
   });
 
-  t.test('a long list in pages has the same objects as a short one', async (t) => {
+  t.test('a long list is streamed in pieces, with the same form as a short one', async (t) => {
     const big = 'x'.repeat(100_000);
     for (const name of ['l1', 'l2', 'l3', 'l4'])
       await call('POST', '/api/v1/namespaces/default/secrets', {

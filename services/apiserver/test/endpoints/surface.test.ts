@@ -15,7 +15,7 @@ function list(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-t.test('the surface', async (t) => {
+t.test('the API surface', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
@@ -156,48 +156,45 @@ t.test('the surface', async (t) => {
     },
   );
 
-  t.test(
-    'who asks for a certificate is written by the server; approval writes its conditions alone',
-    async (t) => {
-      const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
-      const request = Buffer.from('-----BEGIN CERTIFICATE REQUEST-----\nAA==\n').toString('base64');
-      const spec = {
-        request,
-        signerName: 'example.com/s',
-        usages: ['client auth'],
-        username: 'root',
-        groups: ['g'],
-      };
-      const user = { name: 'jane', groups: ['system:masters'], extra: { a: ['b'] } };
-      const made = await call('POST', path, { body: { metadata: { name: 'c' }, spec }, user });
-      t.match(made.at('spec'), { username: 'jane', groups: ['system:masters'], extra: { a: ['b'] } });
-      const approved = { type: 'Approved', status: 'True', reason: 'Test' };
-      const conditions = [approved, { type: 'Other', status: 'True' }];
-      const certificate = btoa('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
-      const status = { conditions, certificate };
-      const body = { ...Object(made.json), spec: { ...spec, username: 'root' }, status };
-      const put = await call('PUT', `${path}/c/approval`, { body });
-      t.equal(put.at('spec.username'), 'jane');
-      t.match(put.at('status'), { conditions, certificate: undefined });
-      t.match(put.at('status.conditions.0'), { lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ });
-      const patch = { metadata: { annotations: { by: 'hand' } } };
-      const noted = await call('PATCH', `${path}/c/approval`, { body: patch, headers: merge });
-      t.same(noted.at('metadata.annotations'), { by: 'hand' });
-      t.same(noted.at('status'), put.at('status'));
-      const issued = await call('PATCH', `${path}/c/status`, {
-        body: { status: { certificate } },
-        headers: merge,
-      });
-      t.match(issued.at('status'), { conditions: [approved], certificate });
-      t.match(
-        (await call('GET', path, { query: { fieldSelector: 'spec.signerName=example.com/s' } })).at(
-          'items.0.metadata.name',
-        ),
-        'c',
-      );
-      t.same((await call('GET', path, { query: { fieldSelector: 'spec.signerName=x' } })).at('items'), []);
-    },
-  );
+  t.test('the server records the requester of a certificate; approval changes only conditions', async (t) => {
+    const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
+    const request = Buffer.from('-----BEGIN CERTIFICATE REQUEST-----\nAA==\n').toString('base64');
+    const spec = {
+      request,
+      signerName: 'example.com/s',
+      usages: ['client auth'],
+      username: 'root',
+      groups: ['g'],
+    };
+    const user = { name: 'jane', groups: ['system:masters'], extra: { a: ['b'] } };
+    const made = await call('POST', path, { body: { metadata: { name: 'c' }, spec }, user });
+    t.match(made.at('spec'), { username: 'jane', groups: ['system:masters'], extra: { a: ['b'] } });
+    const approved = { type: 'Approved', status: 'True', reason: 'Test' };
+    const conditions = [approved, { type: 'Other', status: 'True' }];
+    const certificate = btoa('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
+    const status = { conditions, certificate };
+    const body = { ...Object(made.json), spec: { ...spec, username: 'root' }, status };
+    const put = await call('PUT', `${path}/c/approval`, { body });
+    t.equal(put.at('spec.username'), 'jane');
+    t.match(put.at('status'), { conditions, certificate: undefined });
+    t.match(put.at('status.conditions.0'), { lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ });
+    const patch = { metadata: { annotations: { by: 'hand' } } };
+    const noted = await call('PATCH', `${path}/c/approval`, { body: patch, headers: merge });
+    t.same(noted.at('metadata.annotations'), { by: 'hand' });
+    t.same(noted.at('status'), put.at('status'));
+    const issued = await call('PATCH', `${path}/c/status`, {
+      body: { status: { certificate } },
+      headers: merge,
+    });
+    t.match(issued.at('status'), { conditions: [approved], certificate });
+    t.match(
+      (await call('GET', path, { query: { fieldSelector: 'spec.signerName=example.com/s' } })).at(
+        'items.0.metadata.name',
+      ),
+      'c',
+    );
+    t.same((await call('GET', path, { query: { fieldSelector: 'spec.signerName=x' } })).at('items'), []);
+  });
 
   t.test(
     'replicas are read and written through the scale subresource, with the selector as text',
@@ -251,27 +248,24 @@ t.test('the surface', async (t) => {
     t.equal(next.at('metadata.generation'), 2);
   });
 
-  t.test(
-    'others are asked about by SubjectAccessReview, within a namespace by LocalSubjectAccessReview',
-    async (t) => {
-      const attributes = { verb: 'get', resource: 'pods', namespace: 'default' };
-      const ask = async (user: string, groups: readonly string[]) =>
-        (
-          await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
-            body: { spec: { user, groups, resourceAttributes: attributes } },
-          })
-        ).at('status.allowed');
-      t.same([await ask('jane', []), await ask('jane', ['system:masters'])], [false, true]);
-      const local = (namespace: string) =>
-        call('POST', `/apis/authorization.k8s.io/v1/namespaces/${namespace}/localsubjectaccessreviews`, {
-          body: { spec: { user: 'x', resourceAttributes: attributes } },
-        });
-      t.equal((await local('default')).at('status.allowed'), false);
-      t.equal((await local('kube-system')).code, 422);
-      const nobody = await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
-        body: { spec: {} },
+  t.test('SubjectAccessReview and LocalSubjectAccessReview check other users', async (t) => {
+    const attributes = { verb: 'get', resource: 'pods', namespace: 'default' };
+    const ask = async (user: string, groups: readonly string[]) =>
+      (
+        await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
+          body: { spec: { user, groups, resourceAttributes: attributes } },
+        })
+      ).at('status.allowed');
+    t.same([await ask('jane', []), await ask('jane', ['system:masters'])], [false, true]);
+    const local = (namespace: string) =>
+      call('POST', `/apis/authorization.k8s.io/v1/namespaces/${namespace}/localsubjectaccessreviews`, {
+        body: { spec: { user: 'x', resourceAttributes: attributes } },
       });
-      t.match(failed(nobody), [422, /at least one of user or group must be specified/]);
-    },
-  );
+    t.equal((await local('default')).at('status.allowed'), false);
+    t.equal((await local('kube-system')).code, 422);
+    const nobody = await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
+      body: { spec: {} },
+    });
+    t.match(failed(nobody), [422, /at least one of user or group must be specified/]);
+  });
 });

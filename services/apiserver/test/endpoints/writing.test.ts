@@ -270,48 +270,45 @@ t.test('writing', async (t) => {
     });
   });
 
-  t.test(
-    'containers are added to a running pod, and amounts changed, by subresources of their own',
-    async (t) => {
-      await make(pods, pod('live'));
-      const debug = {
-        spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', targetContainerName: 'c' }] },
-      };
-      const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
-      const added = await call('PATCH', `${pods}/live/ephemeralcontainers`, {
-        body: debug,
+  t.test('subresources add containers to a running pod, and resize it', async (t) => {
+    await make(pods, pod('live'));
+    const debug = {
+      spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', targetContainerName: 'c' }] },
+    };
+    const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
+    const added = await call('PATCH', `${pods}/live/ephemeralcontainers`, {
+      body: debug,
+      headers: strategic,
+    });
+    t.equal(added.code, 200, failed(added));
+    t.match(added.at('spec.ephemeralContainers.0'), { name: 'debug', imagePullPolicy: 'Always' });
+    const none = [{ op: 'remove', path: '/spec/ephemeralContainers' }];
+    t.match(
+      failed(await call('PATCH', `${pods}/live/ephemeralcontainers`, { body: none, headers: json })),
+      /^422 .*spec.ephemeralContainers: Forbidden: existing ephemeral containers "debug" may not be removed/,
+    );
+    t.match(
+      failed(await call('PATCH', `${pods}/live`, { body: { spec: { hostname: 'x' } }, headers: merge })),
+      /^422 .*pod updates may not change fields other than/,
+    );
+    const resize = (resources: object) =>
+      call('PATCH', `${pods}/live/resize`, {
+        body: { spec: { containers: [{ name: 'c', resources }] } },
         headers: strategic,
       });
-      t.equal(added.code, 200, failed(added));
-      t.match(added.at('spec.ephemeralContainers.0'), { name: 'debug', imagePullPolicy: 'Always' });
-      const none = [{ op: 'remove', path: '/spec/ephemeralContainers' }];
-      t.match(
-        failed(await call('PATCH', `${pods}/live/ephemeralcontainers`, { body: none, headers: json })),
-        /^422 .*spec.ephemeralContainers: Forbidden: existing ephemeral containers "debug" may not be removed/,
-      );
-      t.match(
-        failed(await call('PATCH', `${pods}/live`, { body: { spec: { hostname: 'x' } }, headers: merge })),
-        /^422 .*pod updates may not change fields other than/,
-      );
-      const resize = (resources: object) =>
-        call('PATCH', `${pods}/live/resize`, {
-          body: { spec: { containers: [{ name: 'c', resources }] } },
-          headers: strategic,
-        });
-      const resized = await resize({ requests: { cpu: '200m' } });
-      t.equal(resized.at('spec.containers.0.resources.requests.cpu'), '200m', failed(resized));
-      t.match(
-        failed(
-          await resize({ limits: { cpu: '200m', memory: '1Mi' }, requests: { cpu: '200m', memory: '1Mi' } }),
-        ),
-        /Pod QOS Class may not change as a result of resizing/,
-      );
-      t.match(
-        failed(await resize({ requests: { 'ephemeral-storage': '1' } })),
-        /only cpu and memory resources are mutable/,
-      );
-    },
-  );
+    const resized = await resize({ requests: { cpu: '200m' } });
+    t.equal(resized.at('spec.containers.0.resources.requests.cpu'), '200m', failed(resized));
+    t.match(
+      failed(
+        await resize({ limits: { cpu: '200m', memory: '1Mi' }, requests: { cpu: '200m', memory: '1Mi' } }),
+      ),
+      /Pod QOS Class may not change as a result of resizing/,
+    );
+    t.match(
+      failed(await resize({ requests: { 'ephemeral-storage': '1' } })),
+      /only cpu and memory resources are mutable/,
+    );
+  });
 });
 
 t.test('if a generated name exists, another one is generated', async (t) => {

@@ -239,7 +239,7 @@ t.test('objects that cannot be converted do not matter to other namespaces', asy
   await eventually('all are listed', async () => (await call('GET', beta)).at('items.0.spec') !== undefined);
 });
 
-t.test('only labels, annotations and the spec of a webhook conversion are used', async (t) => {
+t.test('a conversion webhook cannot change metadata except labels and annotations', async (t) => {
   const { state, call } = await begin(t);
   await call('POST', v1, {
     body: { ...v1Type, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },

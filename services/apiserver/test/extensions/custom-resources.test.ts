@@ -418,7 +418,7 @@ t.test('a definition that is deleted while its status is being written disappear
     if (first?.type !== 'put' || !Buffer.from(first.value).includes('InitialNamesAccepted')) return;
     server.store.afterTxn = () => undefined;
     await server.call('DELETE', path);
-    // A list waits until the cache has the deletion.
+    // This list returns only after the cache has seen the deletion.
     await server.call('GET', definitions);
   };
   t.equal((await server.call('POST', definitions, { body: made })).code, 201);

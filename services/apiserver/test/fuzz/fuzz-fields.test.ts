@@ -120,7 +120,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
   });
 }
 
-t.test('there were enough', async (t) => {
+t.test('enough of the random objects were accepted', async (t) => {
   t.ok(kept > 100, `${kept} objects were kept`);
 });
 

@@ -166,34 +166,31 @@ for (const { kind, path, body } of targets) {
       await holds(t, 'a patch', property, runs);
     });
   }
-  t.test(
-    `${kind.kind}: parts of objects that could be, applied and merged by several managers`,
-    async (t) => {
-      const property = fc.asyncProperty(
-        fc.gen(),
-        fc.constantFrom(...Object.keys(types)),
-        async (draw, type) => {
-          await fresh();
-          const part = object(draw, kind.schema, 0);
-          const whole = {
-            apiVersion: kind.group === '' ? 'v1' : `${kind.group}/${kind.version}`,
-            kind: kind.kind,
-            metadata: { name: 'x' },
-            ...part,
-          };
-          const given = type.includes('json-patch')
-            ? Object.entries(part).map(([name, value]) => ({ op: 'add', path: `/${name}`, value }))
-            : whole;
-          const fieldManager = draw(fc.constantFrom, 'm', 'n', 'o');
-          await patched(
-            own,
-            type,
-            given,
-            draw(fc.boolean) ? { fieldManager, force: 'true' } : { fieldManager },
-          );
-        },
-      );
-      await holds(t, 'a patch', property, runs);
-    },
-  );
+  t.test(`${kind.kind}: several managers apply and merge random partial objects`, async (t) => {
+    const property = fc.asyncProperty(
+      fc.gen(),
+      fc.constantFrom(...Object.keys(types)),
+      async (draw, type) => {
+        await fresh();
+        const part = object(draw, kind.schema, 0);
+        const whole = {
+          apiVersion: kind.group === '' ? 'v1' : `${kind.group}/${kind.version}`,
+          kind: kind.kind,
+          metadata: { name: 'x' },
+          ...part,
+        };
+        const given = type.includes('json-patch')
+          ? Object.entries(part).map(([name, value]) => ({ op: 'add', path: `/${name}`, value }))
+          : whole;
+        const fieldManager = draw(fc.constantFrom, 'm', 'n', 'o');
+        await patched(
+          own,
+          type,
+          given,
+          draw(fc.boolean) ? { fieldManager, force: 'true' } : { fieldManager },
+        );
+      },
+    );
+    await holds(t, 'a patch', property, runs);
+  });
 }

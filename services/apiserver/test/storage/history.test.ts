@@ -9,38 +9,35 @@ const configMaps = '/api/v1/namespaces/default/configmaps';
 const secrets = '/api/v1/namespaces/default/secrets';
 const mebibyte = 2 ** 20;
 
-t.test(
-  'compaction frees what caches keep of large objects, and leaves quiet kinds their events',
-  async (t) => {
-    const server = await readyServer(undefined, undefined, undefined, { compactionIntervalMs: 200 });
-    t.teardown(() => server.stop());
-    const { call, world, apiserver } = server;
-    await call('GET', secrets); // Loads the cache, so that it keeps all events of this test.
-    const begin = String((await call('GET', configMaps)).at('metadata.resourceVersion'));
-    await call('POST', secrets, { body: { metadata: { name: 'quiet' } } });
-    const body = { metadata: { name: 'large' }, data: { text: 'x'.repeat(mebibyte / 2) } };
-    for (let round = 0; round < 3; round += 1) {
-      t.equal((await call('POST', configMaps, { body })).code, 201);
-      t.equal((await call('DELETE', `${configMaps}/large`)).code, 200);
+t.test('compaction frees the cached events of large objects, but keeps those of quiet kinds', async (t) => {
+  const server = await readyServer(undefined, undefined, undefined, { compactionIntervalMs: 200 });
+  t.teardown(() => server.stop());
+  const { call, world, apiserver } = server;
+  await call('GET', secrets); // Loads the cache, so that it keeps all events of this test.
+  const begin = String((await call('GET', configMaps)).at('metadata.resourceVersion'));
+  await call('POST', secrets, { body: { metadata: { name: 'quiet' } } });
+  const body = { metadata: { name: 'large' }, data: { text: 'x'.repeat(mebibyte / 2) } };
+  for (let round = 0; round < 3; round += 1) {
+    t.equal((await call('POST', configMaps, { body })).code, 201);
+    t.equal((await call('DELETE', `${configMaps}/large`)).code, 200);
+  }
+  /** Returns the first message of a watch that starts at the beginning of the test. */
+  const first = async (path: string) => {
+    const stop = new AbortController();
+    const query = { watch: 'true', resourceVersion: begin };
+    const transport = createInProcessTransport(world, apiserver.handler, admin);
+    const stream = await transport.stream({ method: 'GET', path, query, signal: stop.signal });
+    for await (const { bytes } of stream) {
+      stop.abort();
+      return Buffer.from(bytes).toString();
     }
-    /** Returns the first message of a watch that starts at the beginning of the test. */
-    const first = async (path: string) => {
-      const stop = new AbortController();
-      const query = { watch: 'true', resourceVersion: begin };
-      const transport = createInProcessTransport(world, apiserver.handler, admin);
-      const stream = await transport.stream({ method: 'GET', path, query, signal: stop.signal });
-      for await (const { bytes } of stream) {
-        stop.abort();
-        return Buffer.from(bytes).toString();
-      }
-      return '';
-    };
-    t.match(await first(configMaps), /"type":"ADDED"/, 'the window still reaches back');
-    await eventually('old events are dropped', async () => (await first(configMaps)).includes('"code":410'));
-    t.match(await first(secrets), /"type":"ADDED".*"name":"quiet"/, 'a small window stays');
-    t.equal((await call('GET', secrets)).at('items.0.metadata.name'), 'quiet');
-  },
-);
+    return '';
+  };
+  t.match(await first(configMaps), /"type":"ADDED"/, 'the window still reaches back');
+  await eventually('old events are dropped', async () => (await first(configMaps)).includes('"code":410'));
+  t.match(await first(secrets), /"type":"ADDED".*"name":"quiet"/, 'a small window stays');
+  t.equal((await call('GET', secrets)).at('items.0.metadata.name'), 'quiet');
+});
 
 t.test('history is compacted each interval, and earlier after many writes', async (t) => {
   const store = openMemoryStore(createRealWorld({ host: 'test' }));

@@ -17,7 +17,7 @@ const event = (value: string) => ({
   lease: 0n,
 });
 
-t.test('an object from an own write equals the decoded one, also after it left the window', async (t) => {
+t.test('a cached own write equals the decoded object, even after it left the event window', async (t) => {
   const own = new OwnWrites();
   const kv = event(text('ü\n"resourceVersion"'));
   own.add(key, new WrittenValue(kv.value.toString()));

@@ -10,7 +10,7 @@ const put = (store: Store, key: string, value: string) =>
   store.txn({ compare: [], success: [{ type: 'put', key: bytes(key), value: bytes(value) }], failure: [] });
 const keyOf = (name: string) => `/registry/core/configmaps/default/${name}`;
 
-t.test('a stored value that is no object is logged, and the others are served', async (t) => {
+t.test('a stored value that is not an object is logged, and the others are served', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   await put(store, '/registry/core/configmaps/default/before', '{"half":');
   await put(store, '/registry/rbac.authorization.k8s.io/clusterroles/view', 'not json');

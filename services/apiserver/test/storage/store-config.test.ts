@@ -27,7 +27,7 @@ t.test('flags of the store', async (t) => {
   const read = (flags: Partial<StoreFlags>) => readStoreFlags(world, { ...none, ...flags }, own);
   const a = { host: 'a', port: 1 };
 
-  t.test('an external store is used with the certificate of this component', async (t) => {
+  t.test('the built-in store is used with the certificate of this component', async (t) => {
     t.same(await read({}), { type: 'kubelab', servers: [a], tls: own });
   });
 

@@ -7,7 +7,7 @@ const merge = { 'content-type': 'application/merge-patch+json' };
 const container = { name: 'c', image: 'i:1' };
 const labels = { a: 'b' };
 
-t.test('what is stored and answered agrees with kube-apiserver 1.33', async (t) => {
+t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const make = async (path: string, body: object) => {
@@ -323,7 +323,7 @@ t.test('an apply or update that creates an object needs the right to create', as
   };
   await server.call('POST', `${rbac}/roles`, { body: { metadata, rules } });
   await server.call('POST', `${rbac}/rolebindings`, { body: binding });
-  // A list waits for the caches.
+  // This list returns only after the caches are up to date.
   await server.call('GET', `${rbac}/rolebindings`);
   const path = `${v1}/limitranges/a`;
   const request = {

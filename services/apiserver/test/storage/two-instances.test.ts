@@ -60,7 +60,7 @@ t.test('two instances', async (t) => {
     t.ok(items(rest).some((item) => pick(item, 'metadata.name') === 'p3'));
   });
 
-  t.test('names are generated once', async (t) => {
+  t.test('generated names are unique', async (t) => {
     const made = await Promise.all(
       Array.from({ length: 100 }, (_, at) =>
         instance(at).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
@@ -70,7 +70,7 @@ t.test('two instances', async (t) => {
     t.equal(new Set(made.map((answer) => answer.at('metadata.name'))).size, made.length);
   });
 
-  t.test('addresses and ports are unique, although several hosts ask at the same time', async (t) => {
+  t.test('addresses and ports are unique, even with concurrent requests to both servers', async (t) => {
     const spec = { type: 'NodePort', ports: [{ port: 80 }] };
     const made = await Promise.all(
       Array.from({ length: 40 }, (_, at) =>

@@ -89,7 +89,7 @@ t.test('HTTP/2', async (t) => {
     const { etag } = (await ask(client, { ':path': '/openapi/v2' })).head;
     const same = await ask(client, { ':path': '/openapi/v2', 'if-none-match': String(etag) });
     t.same([same.head[':status'], same.bytes.length], [304, 0]);
-    // Go's clients take an empty response for failed if a reset (type 3) follows its headers (type 1).
+    // Go's clients treat an empty response as failed if a reset (type 3) follows its headers (type 1).
     const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem, ALPNProtocols: ['h2'] };
     const socket = connectTls({ host: '127.0.0.1', port: Number(new URL(url).port), ...tls });
     t.same(await frameTypes(socket, '/openapi/v2', String(etag)), [1]);
@@ -139,7 +139,7 @@ t.test('HTTP/2', async (t) => {
     await t.rejects(broken, { code: 'ERR_HTTP2_STREAM_ERROR' }, 'the part is not taken for the whole');
   });
 
-  t.test('who asks, and on whose behalf', async (t) => {
+  t.test('authentication and impersonation', async (t) => {
     const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
     const review = async (session: ClientHttp2Session, headers: OutgoingHttpHeaders) => {
       const all = { ':method': 'POST', ':path': path, 'content-type': 'application/json', ...headers };

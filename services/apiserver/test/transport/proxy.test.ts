@@ -178,7 +178,7 @@ t.test('proxied programs and logs', async (t) => {
     t.ok(open() < before + 5, `${before} connections before, ${open()} afterwards`);
   });
 
-  t.test('a Service has only endpoints of its own namespace', async (t) => {
+  t.test('the proxy of a Service reaches only pods of its own namespace', async (t) => {
     const service = { metadata: { name: 'proxy' }, spec: { ports: [{ port: 80, protocol: 'TCP' }] } };
     t.equal((await server.call('POST', '/api/v1/namespaces/default/services', { body: service })).code, 201);
     const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';

@@ -166,7 +166,7 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   t.ok(closed > 0);
 });
 
-t.test('the end of a kubelet is reported on the error stream', async (t) => {
+t.test('a lost kubelet connection is reported on the error stream', async (t) => {
   const client = new Client();
   const { stream, incoming } = fakeWireStream();
   const wanted = { stdin: false, stdout: true, stderr: false, tty: false };

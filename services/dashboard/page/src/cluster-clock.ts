@@ -10,7 +10,7 @@ export interface ClockReading {
   readonly speed: number;
 }
 
-/** Outside of these speeds, a moving dot would seem to stand, or could not be seen. */
+/** Outside of these speeds, a moving dot would seem to stand still, or could not be seen. */
 const animationSpeeds = { min: 0.2, max: 2 };
 
 let latest = { nowMs: Date.now(), browserMs: Date.now(), animationMs: 0, frameMs: 0 };

@@ -8,7 +8,10 @@ import type { View } from './view.js';
 export type Lazy = Pick<View, 'title' | 'load'>;
 
 const loaded = new Map<Lazy, ComponentType>();
-/** Only the first load of a view waits for its styles, and fails without them. So its result is shared. */
+/**
+ * Only the first import of a view waits for its styles and fails if they are missing, so all callers share
+ * it.
+ */
 const loading = new Map<Lazy, ReturnType<Lazy['load']>>();
 
 function load(view: Lazy): ReturnType<Lazy['load']> {

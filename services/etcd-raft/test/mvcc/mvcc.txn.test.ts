@@ -98,32 +98,29 @@ t.test('nested compares read the state before the transaction, reads see its wri
   await end();
 });
 
-t.test(
-  'everything can be cleared and put anew in one transaction: two changes of a key in a revision',
-  async (t) => {
-    const { store, end } = memory.open();
-    store.txn(request(put('a', '1'), put('b', '1')), undefined);
-    const result = store.txn(request(remove('\0', '\0'), put('b', '2')), undefined);
-    t.match(result, { revision: 3, responses: [{ deleted: 2 }, { type: 'put' }] });
-    const changes = store.changes(everything, { from: 3, eventsMax: 10, prevKv: true });
-    if (changes instanceof StoreError) throw changes;
-    t.same(
-      changes.events.map(({ type, kv, prevKv }) => [type, text(kv.key), text(prevKv?.value ?? bytes(''))]),
-      [
-        ['delete', 'a', '1'],
-        ['delete', 'b', '1'],
-        ['put', 'b', '1'],
-      ],
-    );
-    t.match(store.range(everything), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
-    t.match(store.range({ ...everything, revision: 2 }), { count: 2 });
-    store.compact(3);
-    store.commit(1);
-    await store.physicallyCompacted();
-    t.match(store.range(everything), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
-    await end();
-  },
-);
+t.test('one transaction can delete all keys and put them again, in one revision', async (t) => {
+  const { store, end } = memory.open();
+  store.txn(request(put('a', '1'), put('b', '1')), undefined);
+  const result = store.txn(request(remove('\0', '\0'), put('b', '2')), undefined);
+  t.match(result, { revision: 3, responses: [{ deleted: 2 }, { type: 'put' }] });
+  const changes = store.changes(everything, { from: 3, eventsMax: 10, prevKv: true });
+  if (changes instanceof StoreError) throw changes;
+  t.same(
+    changes.events.map(({ type, kv, prevKv }) => [type, text(kv.key), text(prevKv?.value ?? bytes(''))]),
+    [
+      ['delete', 'a', '1'],
+      ['delete', 'b', '1'],
+      ['put', 'b', '1'],
+    ],
+  );
+  t.match(store.range(everything), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
+  t.match(store.range({ ...everything, revision: 2 }), { count: 2 });
+  store.compact(3);
+  store.commit(1);
+  await store.physicallyCompacted();
+  t.match(store.range(everything), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
+  await end();
+});
 
 t.test('each revision keeps the trace context of its write', async (t) => {
   for (const kind of kinds) {

@@ -197,7 +197,7 @@ function check(watching: Watching, model: Model): void {
 }
 
 for (const kind of kinds)
-  t.test(`${kind.name}: a slow reader holds up nobody, and reads on from history in order`, async (t) => {
+  t.test(`${kind.name}: a slow reader delays no others, and catches up from history`, async (t) => {
     const { store, end } = kind.open();
     const slow = new Reader();
     const fast = new Reader();
@@ -234,40 +234,37 @@ t.test('equal watches share their responses', async (t) => {
   await end();
 });
 
-t.test(
-  'a revision that is large comes in fragments where they are allowed, and goes on within it',
-  async (t) => {
-    const { store, end } = memory.open();
-    const whole = new Reader();
-    const parts = new Reader();
-    store.hub.watch(everything, whole);
-    store.hub.watch({ ...everything, fragment: true }, parts);
-    parts.room = 2;
-    const value = 'v'.repeat(300_000);
-    const puts = Array.from({ length: 12 }, (_, at) => put(`k${10 + at}`, value));
-    store.txn(request(...puts), undefined);
-    store.txn(request(put('z', '')), undefined);
-    store.commit(1);
-    t.equal(whole.responses[0]?.events.length, 12, 'else a revision stays whole');
-    t.equal(parts.responses.length, 2);
-    parts.goOn(1);
-    await turn();
-    parts.goOn();
-    await level(store);
-    t.same(
-      parts.responses.map(({ events, fragment }) => [events.length, fragment]),
-      [
-        [3, true],
-        [3, true],
-        [3, true],
-        [3, false],
-        [1, false],
-      ],
-    );
-    t.same(parts.received, whole.received);
-    await end();
-  },
-);
+t.test('a large revision is sent in fragments if allowed, and resumes between them', async (t) => {
+  const { store, end } = memory.open();
+  const whole = new Reader();
+  const parts = new Reader();
+  store.hub.watch(everything, whole);
+  store.hub.watch({ ...everything, fragment: true }, parts);
+  parts.room = 2;
+  const value = 'v'.repeat(300_000);
+  const puts = Array.from({ length: 12 }, (_, at) => put(`k${10 + at}`, value));
+  store.txn(request(...puts), undefined);
+  store.txn(request(put('z', '')), undefined);
+  store.commit(1);
+  t.equal(whole.responses[0]?.events.length, 12, 'else a revision stays whole');
+  t.equal(parts.responses.length, 2);
+  parts.goOn(1);
+  await turn();
+  parts.goOn();
+  await level(store);
+  t.same(
+    parts.responses.map(({ events, fragment }) => [events.length, fragment]),
+    [
+      [3, true],
+      [3, true],
+      [3, true],
+      [3, false],
+      [1, false],
+    ],
+  );
+  t.same(parts.received, whole.received);
+  await end();
+});
 
 t.test('a watch from before the compacted revision is cancelled with that revision', async (t) => {
   const { store, end } = memory.open();

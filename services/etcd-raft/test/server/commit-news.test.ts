@@ -45,7 +45,7 @@ t.test('the next entries contain the previous commit; after the last one it is s
   t.same(sent, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
 });
 
-t.test('a reader gets the revision to read only after that is committed', async (t) => {
+t.test('a ReadIndex reply never overtakes the commit index', async (t) => {
   const { news, sent, until } = listen();
   news.send(commit(1));
   news.send({ ...about, type: 'readIndexReply', context: 1, index: 1 });

@@ -84,26 +84,23 @@ t.test('leases do not bypass permissions', async (t) => {
   });
 });
 
-t.test(
-  'a password is asked for, a new one ends the tokens of the old; without auth all is open again',
-  async (t) => {
-    const { group, root } = await secured(3);
-    await group.run(async () => {
-      const { auth } = group.follower();
-      const failed = 'etcdserver: authentication failed, invalid user ID or password';
-      t.equal(await refused(auth.authenticate('root', 'wrong', caller())), failed);
-      t.equal(await refused(auth.authenticate('nobody', 'secret', caller())), failed);
-      t.match(await auth.status(caller(root)), { enabled: true });
-      await auth.userChangePassword('root', 'other', caller(root));
-      t.equal(await refused(auth.userList(caller(root))), 'etcdserver: invalid auth token');
-      const { token } = await auth.authenticate('root', 'other', caller());
-      t.same((await auth.userList(caller(token))).users, ['root']);
-      await auth.disable(caller(token));
-      t.equal(
-        await refused(auth.authenticate('root', 'other', caller())),
-        'etcdserver: authentication is not enabled',
-      );
-      t.equal(await refused(group.leader().txn(txnOf(put('k', '1')), caller())), 'it was not refused');
-    });
-  },
-);
+t.test('a login needs the password; a new one revokes old tokens; disabling auth opens all', async (t) => {
+  const { group, root } = await secured(3);
+  await group.run(async () => {
+    const { auth } = group.follower();
+    const failed = 'etcdserver: authentication failed, invalid user ID or password';
+    t.equal(await refused(auth.authenticate('root', 'wrong', caller())), failed);
+    t.equal(await refused(auth.authenticate('nobody', 'secret', caller())), failed);
+    t.match(await auth.status(caller(root)), { enabled: true });
+    await auth.userChangePassword('root', 'other', caller(root));
+    t.equal(await refused(auth.userList(caller(root))), 'etcdserver: invalid auth token');
+    const { token } = await auth.authenticate('root', 'other', caller());
+    t.same((await auth.userList(caller(token))).users, ['root']);
+    await auth.disable(caller(token));
+    t.equal(
+      await refused(auth.authenticate('root', 'other', caller())),
+      'etcdserver: authentication is not enabled',
+    );
+    t.equal(await refused(group.leader().txn(txnOf(put('k', '1')), caller())), 'it was not refused');
+  });
+});

@@ -47,7 +47,7 @@ t.test('any member grants and renews leases; their keys are deleted with them in
   });
 });
 
-t.test('the response to a renewal has an earlier revision', async (t) => {
+t.test('the response to a renewal has a revision from before the renewal', async (t) => {
   const group = await cluster(6);
   await group.run(async () => {
     const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 60 }, caller());

@@ -60,7 +60,7 @@ t.test('clients get an address that they can reach', async (t) => {
   ]);
 });
 
-t.test('a new member learns and votes, and then the old one can leave', async (t) => {
+t.test('a new member joins as a learner and is promoted; then the old one can leave', async (t) => {
   const group = await cluster(2);
   await group.run(async () => {
     for (let at = 0; at < 100; at += 1) await group.leader().txn(txnOf(put(`k${at}`, 'x')), caller());
@@ -135,27 +135,24 @@ t.test('changes that are invalid, or could cost the majority, are refused', asyn
   });
 });
 
-t.test(
-  'while a member is down, none is added that votes and none goes that is there; it may go itself',
-  async (t) => {
-    const group = await cluster(6);
-    await group.run(async () => {
-      const [down = '', up = ''] = three.filter((name) => name !== group.leaderName());
-      const ids = { down: await idOf(group, down), up: await idOf(group, up) };
-      group.crash(down);
-      const add = (host: string, isLearner: boolean) =>
-        refused(group.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
-      // The leader notices a silent member after two election timeouts.
-      await group.wait(1_000);
-      const unhealthy = 'etcdserver: unhealthy cluster';
-      t.equal(await add('d', false), unhealthy);
-      t.equal(await refused(group.leader().memberRemove(ids.up, caller())), unhealthy);
-      t.equal(await add('d', true), 'it was not refused');
-      t.equal(await refused(group.leader().memberRemove(ids.down, caller())), 'it was not refused');
-      t.equal(await add('e', false), 'it was not refused');
-    });
-  },
-);
+t.test('while a member is down, no voter is added, and only that member can be removed', async (t) => {
+  const group = await cluster(6);
+  await group.run(async () => {
+    const [down = '', up = ''] = three.filter((name) => name !== group.leaderName());
+    const ids = { down: await idOf(group, down), up: await idOf(group, up) };
+    group.crash(down);
+    const add = (host: string, isLearner: boolean) =>
+      refused(group.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
+    // The leader notices a silent member after two election timeouts.
+    await group.wait(1_000);
+    const unhealthy = 'etcdserver: unhealthy cluster';
+    t.equal(await add('d', false), unhealthy);
+    t.equal(await refused(group.leader().memberRemove(ids.up, caller())), unhealthy);
+    t.equal(await add('d', true), 'it was not refused');
+    t.equal(await refused(group.leader().memberRemove(ids.down, caller())), 'it was not refused');
+    t.equal(await add('e', false), 'it was not refused');
+  });
+});
 
 t.test('leadership is transferred to the named member', async (t) => {
   const group = await cluster(4);

@@ -165,7 +165,7 @@ function watcher(): Seen {
   return seen;
 }
 
-t.test('watches deliver past and new events, and end with the history', async (t) => {
+t.test('watches deliver past and new events, and are cancelled at a compacted revision', async (t) => {
   const group = await cluster(6, { watchProgressNotifyIntervalMs: 1_000 });
   await group.run(async () => {
     const server: EtcdServer = group.follower();
@@ -228,35 +228,32 @@ t.test('watches leave a partitioned member, and miss no events', async (t) => {
   });
 });
 
-t.test(
-  'the store is full: puts are refused everywhere until space was made and the alarm taken back',
-  async (t) => {
-    const group = await cluster(7, { quotaBackendBytes: 64 * 1024 });
-    await group.run(async () => {
-      const full = 'etcdserver: mvcc: database space exceeded';
-      let answer = '';
-      for (let at = 0; at < 100 && answer !== full; at += 1)
-        answer = await refused(group.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
-      t.equal(answer, full);
-      const { alarms } = await group
-        .follower()
-        .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
-      t.match(alarms, [{ alarm: 'noSpace' }]);
-      for (const name of three) {
-        t.equal(await refused(group.of(name).txn(txnOf(put('small', '1')), caller())), full);
-        t.equal(await refused(group.of(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
-        t.match((await group.of(name).status(caller())).errors[0], / alarm:NOSPACE /);
-      }
-      const deleted = await group.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
-      t.match(deleted.responses, [{ type: 'deleteRange', deleted: 1 }]);
-      await group.follower().compact({ revision: deleted.header.revision, physical: true }, caller());
-      await group.wait(1_000);
-      for (const name of three) await group.of(name).defragment(caller());
-      await group.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
-      t.equal(await refused(group.leader().txn(txnOf(put('small', '1')), caller())), 'it was not refused');
-    });
-  },
-);
+t.test('a full store refuses puts until space is freed and the alarm is cleared', async (t) => {
+  const group = await cluster(7, { quotaBackendBytes: 64 * 1024 });
+  await group.run(async () => {
+    const full = 'etcdserver: mvcc: database space exceeded';
+    let answer = '';
+    for (let at = 0; at < 100 && answer !== full; at += 1)
+      answer = await refused(group.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
+    t.equal(answer, full);
+    const { alarms } = await group
+      .follower()
+      .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
+    t.match(alarms, [{ alarm: 'noSpace' }]);
+    for (const name of three) {
+      t.equal(await refused(group.of(name).txn(txnOf(put('small', '1')), caller())), full);
+      t.equal(await refused(group.of(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
+      t.match((await group.of(name).status(caller())).errors[0], / alarm:NOSPACE /);
+    }
+    const deleted = await group.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
+    t.match(deleted.responses, [{ type: 'deleteRange', deleted: 1 }]);
+    await group.follower().compact({ revision: deleted.header.revision, physical: true }, caller());
+    await group.wait(1_000);
+    for (const name of three) await group.of(name).defragment(caller());
+    await group.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
+    t.equal(await refused(group.leader().txn(txnOf(put('small', '1')), caller())), 'it was not refused');
+  });
+});
 
 t.test('after a crash of all members, all acknowledged writes are there', async (t) => {
   const group = await cluster(8, { snapshotEntries: 20, snapshotKeepEntries: 5 });

@@ -17,7 +17,7 @@ async function started(cluster: EtcdCluster): Promise<void> {
   await cluster.wait(1_000);
   await write(cluster, 'kept');
   await cluster.wait(200);
-  // The log records that an entry is committed together with the next one.
+  // The commit of an entry reaches the log only with the next entry.
   await write(cluster, 'later');
   await cluster.wait(200);
 }
@@ -64,7 +64,7 @@ t.test('a member that has lost its log does not run under its old id', async (t)
   });
 });
 
-t.test('two emptied members found no store while the third is down, nor after its return', async (t) => {
+t.test('two wiped members do not bootstrap a store while the third is down, nor later', async (t) => {
   const cluster = new EtcdCluster(2, { waitForMembers: true });
   await cluster.run(async () => {
     await started(cluster);
@@ -139,7 +139,10 @@ t.test('a fenced member does not start, and only the last attempt installs', asy
   });
 });
 
-/** Restores under a client that watches. Returns what a client that relies on revisions would get wrong. */
+/**
+ * Restores the store while a client is watching. Returns what a client that relies on revisions would get
+ * wrong.
+ */
 async function mistakesAfterRestore(revision: number): Promise<string[]> {
   const cluster = new EtcdCluster(6, { waitForMembers: true });
   return cluster.run(async () => {

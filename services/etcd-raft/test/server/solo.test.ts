@@ -65,22 +65,19 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
   );
 });
 
-t.test(
-  'a watch from now on begins by saying where now is, and answers when progress is asked for',
-  async (t) => {
-    const store = opened(t);
-    await write(store, put('b'));
-    const watch = store.watch({ ...all, progressNotify: true });
-    const responses = watch[Symbol.asyncIterator]();
-    t.match((await responses.next()).value, { header: { revision: 2 }, events: [] });
-    await write(store, put('zz'));
-    watch.requestProgress();
-    t.match((await responses.next()).value, { header: { revision: 3 }, events: [] });
-    const ended = responses.next();
-    watch.close();
-    t.equal((await ended).done, true);
-  },
-);
+t.test('a watch without a start revision first reports the current one, and reports progress', async (t) => {
+  const store = opened(t);
+  await write(store, put('b'));
+  const watch = store.watch({ ...all, progressNotify: true });
+  const responses = watch[Symbol.asyncIterator]();
+  t.match((await responses.next()).value, { header: { revision: 2 }, events: [] });
+  await write(store, put('zz'));
+  watch.requestProgress();
+  t.match((await responses.next()).value, { header: { revision: 3 }, events: [] });
+  const ended = responses.next();
+  watch.close();
+  t.equal((await ended).done, true);
+});
 
 t.test('compacted revisions are refused, for reads and watches', async (t) => {
   const store = opened(t);

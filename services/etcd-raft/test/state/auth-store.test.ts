@@ -171,7 +171,7 @@ t.test('a token is valid while it is used, however many others exist', async (t)
   t.equal(tokens.verify(used, 6 * tokenTtlMs), undefined);
 });
 
-t.test('a password matches only its own hash, and an absent password none', async (t) => {
+t.test('a password matches only its own hash, and a missing hash matches nothing', async (t) => {
   const hasher = createPasswordHasher();
   const hash = await hasher.hash('secret', new Uint8Array(16));
   t.notMatch(hash, 'secret');

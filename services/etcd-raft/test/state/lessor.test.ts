@@ -45,27 +45,24 @@ t.test(
   },
 );
 
-t.test(
-  'a renewal counts from now, not past expiry, and not before its checkpoint is taken back',
-  async (t) => {
-    const leases = lessor();
-    leases.promote(0, 500);
-    leases.grant(1n, 10, 0);
-    t.same(leases.renew(1n, 9_999), { ttl: 10 });
-    t.equal(leases.remainingMs(1n, 9_999), 10_000);
-    t.equal(leases.renew(1n, 19_999), 'expired');
-    t.equal(leases.renew(2n, 0), 'notFound');
-    leases.grant(3n, 1_000, 0);
-    leases.checkpoint([{ id: 3n, remainingTtl: 700 }], 300_000);
-    t.equal(leases.renew(3n, 300_000), 'checkpointed');
-    leases.checkpoint([{ id: 3n, remainingTtl: 0 }], 300_001);
-    t.same(leases.renew(3n, 300_002), { ttl: 1_000 });
-    leases.demote();
-    t.equal(leases.renew(3n, 300_003), 'notFound');
-  },
-);
+t.test('a renewal counts from now, fails after expiry, and needs its checkpoint cleared', async (t) => {
+  const leases = lessor();
+  leases.promote(0, 500);
+  leases.grant(1n, 10, 0);
+  t.same(leases.renew(1n, 9_999), { ttl: 10 });
+  t.equal(leases.remainingMs(1n, 9_999), 10_000);
+  t.equal(leases.renew(1n, 19_999), 'expired');
+  t.equal(leases.renew(2n, 0), 'notFound');
+  leases.grant(3n, 1_000, 0);
+  leases.checkpoint([{ id: 3n, remainingTtl: 700 }], 300_000);
+  t.equal(leases.renew(3n, 300_000), 'checkpointed');
+  leases.checkpoint([{ id: 3n, remainingTtl: 0 }], 300_001);
+  t.same(leases.renew(3n, 300_002), { ttl: 1_000 });
+  leases.demote();
+  t.equal(leases.renew(3n, 300_003), 'notFound');
+});
 
-t.test('only leases longer than the interval are saved, each interval', async (t) => {
+t.test('only leases longer than the interval are checkpointed, once per interval', async (t) => {
   const leases = lessor();
   leases.promote(0, 0);
   leases.grant(1n, 300, 0);

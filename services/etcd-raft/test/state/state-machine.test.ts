@@ -110,7 +110,7 @@ t.test('the same entries result in the same state, in any batches, and after a s
     applyAll(interrupted, commands.slice(0, 150), 2, 7);
     const chunks = [...interrupted.snapshot()].map((chunk) => new Uint8Array(chunk));
     const restored = open();
-    // The restore must remove everything that it contained.
+    // The restore must remove everything that the target contained.
     begin(restored);
     applyAll(restored, commandsOf(seed, 50), 2, 10);
     await restored.restore(chunks);

@@ -16,7 +16,7 @@ t.test('log entries have the format of CRI: time, stream, partial or full, text'
   t.end();
 });
 
-t.test('messages are decoded to the same bytes, however they are split', (t) => {
+t.test('output is decoded to the same bytes, however it is split', (t) => {
   const output = `a\n\n${'long'.repeat(contentBytesMax)}\r\n${'x'.repeat(contentBytesMax)}\nend without end`;
   for (const size of [1, 7, 1_000, output.length]) {
     let log = '';

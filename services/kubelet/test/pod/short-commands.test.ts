@@ -17,7 +17,7 @@ t.test('a command that ended before its process was observed counts as run', asy
     while (process !== undefined && (await isAlive(process))) await world.timers.sleep(5);
     return undefined;
   };
-  // The test's world would wait for the end of this process.
+  // Start the log writer in the real world. The test's wrapped world would wait for it to exit.
   const dataDirectory = `${directory}/node`;
   await new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath }).ensure();
   const runtime = await ProcessRuntime.open({

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { Starts } from '../../src/pod/starts.js';
 
-t.test('running work is finished; afterwards nothing starts, and nobody is informed', async (t) => {
+t.test('close() waits for running work; later work neither starts nor settles', async (t) => {
   const starts = new Starts();
   const seen: string[] = [];
   let finish = () => {};

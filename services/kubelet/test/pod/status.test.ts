@@ -204,7 +204,7 @@ t.test('containers that end by themselves, by restart policy', async (t) => {
   }
 });
 
-t.test('one of two has ended', async (t) => {
+t.test('one of two containers has exited', async (t) => {
   const both = pod({ policy: 'Never', names: ['a', 'b'] });
   const made = status(both, { a: { runs: [run('a', 0, 1)] }, b: { ...up, runs: [run('b', 0)] } });
   t.equal(made.phase, 'Running');

@@ -91,7 +91,7 @@ t.test('a long token is renewed after a day', async (t) => {
   t.equal(tokens.refreshInMs('pod-uid'), 86_400_000);
 });
 
-t.test('a certificate that cannot be renewed is used until it expires', async (t) => {
+t.test('a token that cannot be renewed is used until it expires', async (t) => {
   const { api, tokens, pass } = await setUp();
   const source = { expirationSeconds: 1000 };
   await tokens.get(pod, source);

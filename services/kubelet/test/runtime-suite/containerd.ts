@@ -73,7 +73,7 @@ export async function startContainerd(directory: string, podCidr: string): Promi
 
 function importImages(directory: string, socket: string): void {
   const applets = execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n');
-  // busybox has no or lesser versions of these.
+  // busybox lacks these programs, or has only limited versions.
   const own = ['/usr/bin/perl', '/usr/bin/pgrep', '/usr/bin/ps', '/usr/bin/stty', '/usr/bin/tar'];
   const links = applets.map((name) => `usr/bin/${name}`).filter((path) => !own.includes(`/${path}`));
   const programs = {

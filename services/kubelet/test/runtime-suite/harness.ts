@@ -62,7 +62,7 @@ const openers: Readonly<Record<RuntimeUnderTest, Opener>> = {
     return runtime;
   },
 };
-/** One for all kubelets of the test. */
+/** One containerd for all kubelets of the test. */
 let containerd: Promise<Containerd> | undefined;
 
 /** A node with one runtime, and helpers for the suite's cases. */

@@ -28,14 +28,14 @@ else {
       await runScript(machine.world, `nft add table ${table}`);
     const during = await list();
     t.match(during, /kl-00000001-out/);
-    // Its data folder outlived a crash of the machine.
+    // Clean up an old cluster whose data folder has survived a crash of the machine.
     await removePodNetwork(machine.world, { ...network, name: 'kl-0000000f' });
     t.equal(await list(), during);
     await removePodNetwork(machine.world, network);
     t.notMatch(await list(), /kl-|10\.94|10\.95|fd00/);
   });
 
-  t.test('the rule for other networks comes back after nft flush ruleset', async (t) => {
+  t.test('the masquerade rule is restored after nft flush ruleset', async (t) => {
     t.teardown(endHosts);
     const machine = await startMachine('machine');
     const { log } = silentTelemetry(world, 'kubelet', 'test');

@@ -70,7 +70,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.same(await nodeB.present(app), first);
   });
 
-  await t.test('images with the same base share its files, and store only their own', async (t) => {
+  await t.test('images with the same base share its files, and do not change those of others', async (t) => {
     const [first, second] = [await nodeA.present(app), await nodeB.pull(other, undefined)];
     const inode = (root = '') => lstatSync(`${root}/data`).ino;
     t.equal(inode(first?.rootfs), inode(second.rootfs));
@@ -129,7 +129,7 @@ t.test('all nodes of a machine share images', async (t) => {
       await store.put({ ...image, ...old });
       await store.put({ ...image, ...old, name: 'docker.io/library/mine:1', source: 'file' });
     }
-    // An image whose files somebody removed keeps nobody from the others.
+    // An image with missing files must not block the clean-up of the others.
     const gone = { digest: `sha256:${'0'.repeat(64)}`, size: 1 };
     if (image !== undefined)
       await store.put({ ...image, ...old, name: 'docker.io/library/gone:1', manifest: gone });

@@ -176,7 +176,8 @@ t.test('a node of the namespace runtime', async (t) => {
       const start = runtime.StartContainer;
       let starts = 0;
       runtime.StartContainer = (id) => {
-        // As another container of the pod could do after the kubelet has checked the path.
+        // Replace the folder, as another container of the pod could do after the kubelet has checked the
+        // path.
         starts += 1;
         rmSync(part, { recursive: true });
         if (starts === 1) symlinkSync(outside, part);
@@ -305,38 +306,34 @@ t.test('a node of the namespace runtime', async (t) => {
     },
   );
 
-  await t.test(
-    'what an earlier kubelet began and did not come to write down is ended, not doubled',
-    async (t) => {
-      const pod = create(node, 'begun', { containers: [script('exec sleep 300')] });
-      await pod.ready();
-      const folder = `${node.directory}/node/pods/uid-begun/containers/main_0`;
-      const init = await recordedProcess(world, `${folder}/init`);
-      assert.ok(init);
-      await node.kubelet.stop();
-      const file = JSON.parse(readFileSync(`${folder}/container.json`, 'utf8'));
-      await world.disk.writeFileAtomic(
-        `${folder}/container.json`,
-        JSON.stringify({ ...file, startedAtMs: 0, process: undefined }),
-      );
-      await node.restart();
-      for (let n = 0; n < 1_000 && (await world.processes.isAlive(init)); n += 1)
-        await world.timers.sleep(25);
-      t.notOk(await world.processes.isAlive(init));
-      // The kernel knows the first one until somebody has asked how it ended.
-      const another = async () => {
-        const recorded = await recordedProcess(world, `${folder}/init`);
-        return recorded?.startToken === init.startToken ? undefined : recorded;
-      };
-      let found = await another();
-      for (let n = 0; n < 1_000 && found === undefined; n += 1) {
-        await world.timers.sleep(25);
-        found = await another();
-      }
-      t.ok(found, 'another runs');
-      await pod.ready();
-    },
-  );
+  await t.test('a container that an earlier kubelet did not record is killed, not duplicated', async (t) => {
+    const pod = create(node, 'begun', { containers: [script('exec sleep 300')] });
+    await pod.ready();
+    const folder = `${node.directory}/node/pods/uid-begun/containers/main_0`;
+    const init = await recordedProcess(world, `${folder}/init`);
+    assert.ok(init);
+    await node.kubelet.stop();
+    const file = JSON.parse(readFileSync(`${folder}/container.json`, 'utf8'));
+    await world.disk.writeFileAtomic(
+      `${folder}/container.json`,
+      JSON.stringify({ ...file, startedAtMs: 0, process: undefined }),
+    );
+    await node.restart();
+    for (let n = 0; n < 1_000 && (await world.processes.isAlive(init)); n += 1) await world.timers.sleep(25);
+    t.notOk(await world.processes.isAlive(init));
+    // The killed process stays a zombie until it is reaped, so look for one with another start time.
+    const another = async () => {
+      const recorded = await recordedProcess(world, `${folder}/init`);
+      return recorded?.startToken === init.startToken ? undefined : recorded;
+    };
+    let found = await another();
+    for (let n = 0; n < 1_000 && found === undefined; n += 1) {
+      await world.timers.sleep(25);
+      found = await another();
+    }
+    t.ok(found, 'another runs');
+    await pod.ready();
+  });
 
   await t.test(
     'a pod whose pause process was killed gets its namespaces anew, and its address',

@@ -37,7 +37,7 @@ const nodes = [octet, octet + 1].map((number) => {
   };
 });
 const prober = fileURLToPath(new URL('./prober.js', import.meta.url));
-/** An open connection has this time, so that a busy machine does not fail the test. */
+/** A generous timeout for connections that should succeed, so that a busy machine does not fail the test. */
 const openMs = 20_000;
 const closedMs = 250;
 

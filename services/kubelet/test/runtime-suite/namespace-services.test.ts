@@ -24,13 +24,13 @@ import {
 } from './network-lab.js';
 import { runScript } from './run-script.js';
 
-/** A client that is not answered waits this long. */
+/** The timeout for requests that should get no answer. */
 const silent: Partial<Question> = { waitMs: 400 };
 const telemetry = silentTelemetry(world, 'kube-proxy', 'test');
 const serviceCidr = '10.95.0.0/16';
 const udp: Partial<Question> = { protocol: 'UDP' };
 
-/** Asks until all these answers have come. Returns any other answer. */
+/** Asks until all these answers have arrived. Returns any other answer. */
 async function hears(
   { from, to }: { readonly from: Host; readonly to: string },
   answers: readonly string[],
@@ -257,7 +257,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     t.equal(await b.ask(at(addresses.balancer, 80)), `${inA} ${of(inB)}`);
   });
 
-  await t.test('NetworkPolicies judge the pod that answers', async (t) => {
+  await t.test('NetworkPolicies apply to the endpoint behind a Service', async (t) => {
     await apply([web], { web: [inA] });
     const pods = [inA, inB, inC].map(
       (podIP, index): Pod => ({
@@ -339,7 +339,7 @@ async function testTwoMachines(t: Test): Promise<void> {
   await testOwnConnections(t, nodeA);
 }
 
-/** A node always reaches its own pods. `c`, which is on another one, is isolated here. */
+/** A node always reaches its own pods. `c`, which is on another node, is isolated here. */
 async function testOwnConnections(t: Test, one: Host): Promise<void> {
   await runScript(one.world, 'ip addr add 10.95.0.1/32 dev lo'); // As kube-proxy does (addresses.ts).
   const c: Pod = {

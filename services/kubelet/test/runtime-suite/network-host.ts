@@ -9,7 +9,7 @@ export interface Question {
   readonly address: string;
   readonly port: number;
   readonly protocol: 'TCP' | 'UDP';
-  /** The time in which an answer has to come. */
+  /** The timeout for the answer. */
   readonly waitMs: number;
   /** The client's own port. Default: any. */
   readonly localPort?: number;
@@ -66,7 +66,7 @@ function byUdp({ address, port, waitMs, localPort = 0 }: Question): Promise<stri
     socket.on('message', (data) => end(String(data)));
     socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => end(code));
     socket.bind(localPort, () =>
-      // Only a connected socket hears that a datagram was refused.
+      // Only a connected socket learns that a datagram was refused.
       socket.connect(port, address, () => {
         again = setInterval(send, repeatMs); // UDP has no retransmission of its own.
         send();

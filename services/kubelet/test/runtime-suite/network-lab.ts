@@ -12,7 +12,7 @@ import { runScript } from './run-script.js';
 /** Machines and pods in network namespaces, without a cluster. */
 
 const program = fileURLToPath(new URL('./network-host.js', import.meta.url));
-/** An answer has this time, so that a busy machine does not fail the test. */
+/** A generous timeout for answers, so that a busy machine does not fail the test. */
 export const answerMs = 20_000;
 
 /** A process in a network namespace of its own: a pod, or a machine. */
@@ -61,7 +61,7 @@ export async function startHost(name: string): Promise<Host> {
   return { child, pid, world: { ...world, processes }, ask };
 }
 
-/** Connects two hosts with a cable. The addresses are those of its ends. */
+/** Connects two hosts with a veth pair. The addresses are those of its ends. */
 export async function connectHosts(
   [host, ...hostAddresses]: readonly [Host, ...string[]],
   [other, ...otherAddresses]: readonly [Host, ...string[]],
@@ -137,7 +137,7 @@ export const service = (name: string, spec: Partial<ServiceSpec>, status?: Servi
   },
   ...(status === undefined ? {} : { status }),
 });
-/** Endpoints are pods of the node in their address, which is that of IPv4. */
+/** `addresses` are the pods' IPv4 addresses, whose third byte is the number of their node. */
 export const slice = (
   name: string,
   addresses: readonly string[],

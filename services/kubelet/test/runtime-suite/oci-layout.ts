@@ -70,7 +70,7 @@ function packed({ files = {}, links = {}, programs = [], members }: Layer): Buff
     for (const [path, text] of Object.entries(files)) writeFileSync(put(path), text);
     for (const [path, target] of Object.entries(links)) symlinkSync(target, put(path));
     for (const program of programs) {
-      // Of a static program, ldd says that it has no libraries.
+      // For a static program, ldd lists no libraries.
       const { stdout: listed } = spawnSync('ldd', [program], { encoding: 'utf8' });
       const libraries = [...listed.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path);
       for (const path of [program, ...libraries]) cpSync(path, put(path), { dereference: true, mode: 0 });

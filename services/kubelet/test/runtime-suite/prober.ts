@@ -9,7 +9,7 @@ export interface Probe {
   readonly address: string;
   readonly port: number;
   readonly protocol: 'TCP' | 'UDP';
-  /** The time in which an answer has to come. */
+  /** The timeout for the answer. */
   readonly waitMs: number;
   /** Asks for an echo on a TCP connection that stays open for later probes of this address. */
   readonly isKept?: true;

@@ -8,7 +8,8 @@ type Answers = { readonly [Name in keyof Calls]?: (request: RequestOf<Name>) => 
 
 /**
  * Serves the Container Runtime Interface at a Unix socket. It has one sandbox after RunPodSandbox, and no
- * containers. `answers` replaces answers; an error there is the runtime's. Returns a function that ends it.
+ * containers. `answers` replaces answers; an error that it throws is returned as the runtime's error. Returns
+ * a function that ends it.
  */
 export async function serveCri(socket: string, answers: Answers): Promise<() => void> {
   let items: ResponseOf<'listPodSandbox'>['items'] = [];

@@ -80,7 +80,7 @@ t.test('a container joins the namespaces that its pod has', async (t) => {
   t.equal(of({ hostUsers: false }), `mount cgroup pid ${ofPod} /proc/7/fd/10`);
 });
 
-t.test('where the kubelet has one id, a user namespace makes it that of another user', async (t) => {
+t.test('with a single id, a user namespace maps it to the user of the container', async (t) => {
   const of = (uid: number) =>
     specOf({ hasSingleId: true, identity: { uid, gid: uid, groups: [uid, 7], home: '/' } });
   t.same(of(999).linux.uidMappings, [{ containerID: 999, hostID: 0, size: 1 }]);
@@ -119,34 +119,31 @@ t.test('default capabilities, and the effect of add and drop', async (t) => {
   t.same(of([], ['ALL'], true), available);
 });
 
-t.test(
-  'volumes come in the order of their depth, at the places to which the image’s links lead',
-  async (t) => {
-    const of = (paths: readonly string[], more: Partial<VolumeMountsOptions> = {}) =>
-      volumeMounts({
-        directory: '/c',
-        sandboxDirectory: '/pod',
-        mounts: paths.map((containerPath) => ({ containerPath, hostPath: '/volume', locked: [] })),
-        resolved: new Map([
-          ['/var/run', '/run'],
-          ['/var/run/link', '/elsewhere'],
-        ]),
-        imageVolumes: [],
-        shm: undefined,
-        hasOwnUsers: false,
-        ...more,
-      })
-        .mounts.filter(({ source }) => !source.startsWith('/pod/'))
-        .map(({ source, destination }) => `${source}:${destination}`);
-    t.same(of(['/var/run/link', '/var/run/', '/dev']), ['/volume:/run', '/volume:/dev', '/volume:/run/link']);
-    const imageVolumes = ['/data', '/more'].map((path) => ({ path, content: path }));
-    t.same(of(['/data', '/dev/shm'], { imageVolumes }), [
-      '/volume:/data',
-      '/c/stage/1:/more',
-      '/volume:/dev/shm',
-    ]);
-  },
-);
+t.test('volumes are mounted in order of depth, at the targets of the image’s links', async (t) => {
+  const of = (paths: readonly string[], more: Partial<VolumeMountsOptions> = {}) =>
+    volumeMounts({
+      directory: '/c',
+      sandboxDirectory: '/pod',
+      mounts: paths.map((containerPath) => ({ containerPath, hostPath: '/volume', locked: [] })),
+      resolved: new Map([
+        ['/var/run', '/run'],
+        ['/var/run/link', '/elsewhere'],
+      ]),
+      imageVolumes: [],
+      shm: undefined,
+      hasOwnUsers: false,
+      ...more,
+    })
+      .mounts.filter(({ source }) => !source.startsWith('/pod/'))
+      .map(({ source, destination }) => `${source}:${destination}`);
+  t.same(of(['/var/run/link', '/var/run/', '/dev']), ['/volume:/run', '/volume:/dev', '/volume:/run/link']);
+  const imageVolumes = ['/data', '/more'].map((path) => ({ path, content: path }));
+  t.same(of(['/data', '/dev/shm'], { imageVolumes }), [
+    '/volume:/data',
+    '/c/stage/1:/more',
+    '/volume:/dev/shm',
+  ]);
+});
 
 t.test('sysctls of the machine’s namespaces are refused, and a pod’s own replace the defaults', async (t) => {
   const of = (name: string, more: object = {}) =>
@@ -166,32 +163,29 @@ t.test('sysctls of the machine’s namespaces are refused, and a pod’s own rep
   t.same(sysctlsOf(sandboxOf({ hostNetwork: true }), 1), []);
 });
 
-t.test(
-  'the built-in runtime refuses what only crun and runc have, with the line that installs one',
-  async (t) => {
-    const directory = freshDirectory();
-    mkdirSync(directory);
-    t.teardown(() => rmSync(directory, { recursive: true }));
-    const launcher = await Launcher.install(world, { architecture: 'amd64', directory });
-    const run = (spec: ReturnType<typeof specOf>) =>
-      runCommand(
-        { world, launcher, withoutPivotRoot: false },
-        { directory, spec, runtime: { name: 'built-in' }, cgroups: [] },
-        { steps: [] },
-      );
-    const meminfo = { destination: '/proc/meminfo', type: 'bind', source: '/x', options: [] };
-    for (const [spec, feature] of [
-      [{ ...specOf(), process: { ...specOf().process, apparmorProfile: 'x' } }, 'AppArmor profiles'],
-      [specOf({ seccomp: { defaultAction: 'SCMP_ACT_NOTIFY' } }), 'the seccomp action SCMP_ACT_NOTIFY'],
-      [specOf({ volumes: [meminfo] }), 'a mount at /proc/meminfo'],
-    ] as const)
-      await t.rejects(run(spec), {
-        reason: 'CreateContainerError',
-        message: `support ${feature}; install crun or runc (Debian`,
-      });
-    await t.rejects(Launcher.install(world, { architecture: 's390x', directory }), /x86-64 or ARM64/);
-  },
-);
+t.test('the built-in runtime refuses features of crun and runc, and says how to install them', async (t) => {
+  const directory = freshDirectory();
+  mkdirSync(directory);
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const launcher = await Launcher.install(world, { architecture: 'amd64', directory });
+  const run = (spec: ReturnType<typeof specOf>) =>
+    runCommand(
+      { world, launcher, withoutPivotRoot: false },
+      { directory, spec, runtime: { name: 'built-in' }, cgroups: [] },
+      { steps: [] },
+    );
+  const meminfo = { destination: '/proc/meminfo', type: 'bind', source: '/x', options: [] };
+  for (const [spec, feature] of [
+    [{ ...specOf(), process: { ...specOf().process, apparmorProfile: 'x' } }, 'AppArmor profiles'],
+    [specOf({ seccomp: { defaultAction: 'SCMP_ACT_NOTIFY' } }), 'the seccomp action SCMP_ACT_NOTIFY'],
+    [specOf({ volumes: [meminfo] }), 'a mount at /proc/meminfo'],
+  ] as const)
+    await t.rejects(run(spec), {
+      reason: 'CreateContainerError',
+      message: `support ${feature}; install crun or runc (Debian`,
+    });
+  await t.rejects(Launcher.install(world, { architecture: 's390x', directory }), /x86-64 or ARM64/);
+});
 
 t.test('the errors of all runtimes read like those of runc with containerd', async (t) => {
   const line = (level: string, msg: string) => `${JSON.stringify({ level, msg })}\n`;

@@ -34,7 +34,7 @@ const run = promisify(execFile);
 const inNamespaces = (program: string, ...args: readonly string[]) =>
   run('unshare', ['--user', '--map-root-user', '--mount', '--', program, ...args]);
 
-/** Runs a module where it may mount, with the functions that it needs. Returns what it prints. */
+/** Runs a module in a process that may mount, with the functions that it needs. Returns what it prints. */
 const withMounts = async (text: string) => {
   const source = (path: string) => JSON.stringify(new URL(path, import.meta.url));
   const head = `
@@ -272,7 +272,7 @@ t.test('a container that was just removed has no log to rotate', async (t) => {
   t.equal(await rotateLog(createRealWorld({ host: 'remote-test' }), t.testdir({})), false);
 });
 
-t.test('a full disk loses the images that no container uses, the longest unused first', async (t) => {
+t.test('on a full disk, unused images are removed, the least recently used first', async (t) => {
   const directory = t.testdir({});
   const socket = `${await mkdtemp(`${tmpdir()}/cri-`)}/s`;
   const removed: string[] = [];

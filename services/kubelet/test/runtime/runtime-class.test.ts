@@ -80,7 +80,7 @@ t.test('a pod whose RuntimeClass has an unknown handler waits, with the event of
   t.equal(main(api.pod('kata'))?.state?.running, undefined);
 });
 
-/** Probes reset their connections, which is no reason to end. */
+/** Probes reset their connections, which must not crash the server. */
 const answer = '(s) => s.on("error", () => {}).end("hello")';
 const server = `require("net").createServer(${answer}).listen(8080, process.env.POD_IP)`;
 

@@ -38,7 +38,7 @@ function verdict(
   }
 }
 
-t.test('RuntimeDefault refuses what reaches around namespaces, unless a capability allows it', async () => {
+t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability allows them', async () => {
   const plain = compileProfile(defaultProfile('amd64', []), known);
   const admin = compileProfile(defaultProfile('amd64', ['CAP_SYS_ADMIN']), known);
   for (const name of ['read', 'openat', 'execve', 'futex_waitv', 'seccomp', 'ptrace'])
@@ -105,7 +105,7 @@ t.test('a wrong profile is refused with its name and the reason', async () => {
   });
 });
 
-t.test('a profile that a program in Go wrote has null for what is absent', async () => {
+t.test('a profile may have null for absent fields, as Go writes it', async () => {
   const rule = '{"names":["read"],"action":"SCMP_ACT_ERRNO","errnoRet":null,"args":null}';
   const text = `{"defaultAction":"SCMP_ACT_ALLOW","architectures":null,"syscalls":[${rule}]}`;
   assert.equal(verdict(compileProfile(parseProfile('a.json', Buffer.from(text)), known), 'read'), errno + 1);

@@ -149,7 +149,8 @@ async function carryOut(
 ): Promise<void> {
   const { key, set, pods, current, update } = about;
   const informer = context.informer<Pod>(podKind);
-  // Skip pods that are already gone or terminating. No further event would confirm their expected deletion.
+  // Skip pods that have changed since they were read. If one is already deleted, no event would confirm its
+  // deletion.
   const steps = planned.filter((step) =>
     step.do === 'create'
       ? !hasStaleClaim(context, set, step.ordinal)

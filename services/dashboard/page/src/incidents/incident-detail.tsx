@@ -18,7 +18,7 @@ const sheet = new CSSStyleSheet();
 sheet.replaceSync(storyStyles);
 document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];
 
-/** Tells an incident, and adds its new steps. With the id `last`, it turns to each new incident. */
+/** Shows an incident, and appends new steps. With the id `last`, it switches to each new incident. */
 export function IncidentDetail({ id }: { readonly id: string }) {
   const request = { id: /^\d+$/.test(id) ? Number(id) : id };
   const { answer, error } = useAnswer<Incident>('incident', request, ({ state }) => refreshMs[state]);
@@ -93,7 +93,7 @@ function linksOf({
 }: IncidentStep): { text: string; href: string }[] {
   const period = around({ startMs: timeMs, lastMs: timeMs });
   const pod = podOf(subject);
-  // The supervisor and history-0 only watch a component end. The reason is in the log of that component.
+  // The supervisor and history-0 only observe a component's exit. The cause is in that component's own log.
   const component = (kind.startsWith('component.') ? componentOf(subject) : undefined) ?? instance;
   const ofPod =
     pod && viewLink('/logs', { ...pod, sinceMs: period.sinceMs - podLogMs, untilMs: period.untilMs });

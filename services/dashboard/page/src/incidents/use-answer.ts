@@ -11,7 +11,7 @@ export interface Asked<Answer> {
   readonly error: ApiError | TypeError | undefined;
 }
 
-/** Asks history-0 again and again while the page is visible. `pauseMs` gets each answer. */
+/** Polls history-0 while the page is visible. `pauseMs` computes the next delay from each answer. */
 export function useAnswer<Answer>(
   method: string,
   request: object,

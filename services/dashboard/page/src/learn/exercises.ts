@@ -14,7 +14,7 @@ import { achieve } from './progress.js';
 const engine = 'chaos-0';
 const retryMs = 2_000;
 
-/** The exercise that is set up in the cluster, also if a command has started it. */
+/** The exercise that is set up in the cluster, even if it was started from the command line. */
 export const openExercise = signal<OpenExercise | undefined>(undefined);
 /** The action that is under way, in words, or ''. */
 export const activity = signal('');
@@ -44,7 +44,7 @@ export function followExercises(): void {
   );
 }
 
-/** chaos-0 sorts topics by the alphabet, but a newcomer should begin with this one. */
+/** Moves the easiest topic to the front. chaos-0 sorts topics alphabetically. */
 export function easiestFirst(exercises: readonly ExerciseSummary[]): ExerciseSummary[] {
   const rank = ({ topic }: ExerciseSummary) => (topic === 'First steps' ? 0 : 1);
   return exercises.toSorted((a, b) => rank(a) - rank(b));
@@ -91,7 +91,7 @@ export async function perform(action: ExerciseAction, name: string): Promise<voi
 }
 
 /**
- * Yields the latest message of a stream each time. After a reload, a tab repeats all events of a set-up, and
+ * Yields the latest message of a stream each time. After a reload, a tab replays all events of a set-up, and
  * only the last one can be a task that is still to do.
  */
 async function* headsOf<Head>(method: string, head: object): AsyncGenerator<Head> {
@@ -108,7 +108,7 @@ async function* headsOf<Head>(method: string, head: object): AsyncGenerator<Head
   try {
     while (inbox.latest !== undefined || inbox.end === undefined) {
       if (inbox.latest === undefined) await new Promise<void>((resolve) => (wake = resolve));
-      // The worker's answer arrives after all repeated events.
+      // A round trip to the worker, whose answer arrives after all replayed events.
       await tab.value?.openStreams();
       const { latest } = inbox;
       inbox.latest = undefined;

@@ -140,7 +140,7 @@ function Steps({ numbers, run }: { readonly numbers: readonly number[]; readonly
       {numbers.map((number) => {
         const { state, text = '' } = run.steps.get(number) ?? {};
         const title = run.lab.steps[number - 1] ?? text;
-        // The message repeats the step before it says what was seen.
+        // The message begins with the step's title. Show only the observation after it.
         const seen = text === title ? '' : text.replace(`${title}: `, '');
         return (
           <li key={number} class={`lab-step lab-${state}`}>

@@ -41,7 +41,7 @@ export function Material<Answer>(props: {
   );
 }
 
-/** Returns the message of a failed request. Other errors are thrown again. */
+/** Returns the message of a failed request. Other errors are rethrown. */
 export function problemOf(error: unknown): string {
   if (error instanceof ApiError || error instanceof TypeError) return error.message;
   throw error;

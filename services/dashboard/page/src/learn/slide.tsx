@@ -7,7 +7,7 @@ export function Slide(props: {
   readonly title: string;
   /** A small line above the title. */
   readonly above?: string | undefined;
-  /** Another page starts at its top. */
+  /** The text scrolls back to the top when this changes. */
   readonly page: number;
   readonly children: ComponentChildren;
   readonly foot: ComponentChildren;

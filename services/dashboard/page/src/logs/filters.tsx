@@ -25,7 +25,7 @@ const podFields = [
   ['selector', 'Labels', 'app=web'],
 ] as const;
 
-/** Searches for a text in any case, or for a regular expression. */
+/** Searches for a text ignoring case, or for a regular expression. */
 export function Search({ address: { grep }, onChange }: Props) {
   const [wantsPattern, setWantsPattern] = useState(false);
   const plain = wantsPattern ? undefined : plainTextOf(grep);
@@ -135,7 +135,7 @@ function ComponentField({ address: { component = '' }, onChange }: Props) {
   );
 }
 
-/** Shows the conditions that have no field. A click removes one. */
+/** Shows the filter conditions that have no input field. A click removes one. */
 function Conditions({ address: { container, node, traceId, sinceMs, untilMs }, onChange }: Props) {
   const conditions = {
     container: container && `Container ${container}`,

@@ -33,7 +33,7 @@ export function Lines(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly 
     const element = box.current;
     if (element === null) return;
     const addedAbove = drawn.current.firstNumber - firstNumber;
-    // Older lines were asked for, so the last of them come into view.
+    // After older lines were loaded, scroll so that the newest of them are visible.
     const shift = addedAbove * linePixels - (addedAbove > 0 ? height / 2 : 0);
     const staysAtEnd = drawn.current.isAtEnd && addedAbove <= 0 && opened === undefined;
     if (staysAtEnd) element.scrollTop = element.scrollHeight;

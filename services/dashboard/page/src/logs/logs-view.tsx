@@ -14,7 +14,10 @@ import { useLog } from './use-log.js';
 
 const followsLog = ({ paused, untilMs }: LogAddress) => paused === undefined && untilMs === undefined;
 
-/** Each change is a new address, so the browser's Back undoes it. Two may come before the view is redrawn. */
+/**
+ * Each change is a new address, so the browser's Back undoes it. Two changes may happen before the view is
+ * redrawn.
+ */
 function change(changes: LogAddress): void {
   go(logsLink(changed(addressOf(new URLSearchParams(location.hash.split('?')[1])), changes)));
 }

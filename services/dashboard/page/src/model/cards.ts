@@ -23,7 +23,7 @@ export interface Card {
   readonly title: string;
   readonly words: string;
   readonly look: 'client' | 'running' | 'learner' | 'starting' | 'unready' | 'silent' | 'down';
-  /** It is the leader of the store, or the active one of its kind. */
+  /** The component is the store's leader, or the active instance of its kind. */
   readonly leads: boolean;
   readonly restarts: number;
 }

@@ -21,8 +21,8 @@ export class ElectionTimers {
   }
 
   /**
-   * The timer runs down from the last report. The next report says when it was last reset, and counts from
-   * then on. Undefined: the member has no timer at this moment, or it is not known.
+   * Returns the timer at a moment. It counts down from the previous report, or from the reset that the next
+   * report shows. Undefined: the member has no timer at this moment, or it is not known.
    */
   at(atMs: number): RaftElectionTimer | undefined {
     const index = this.#reports.findLastIndex((report) => report.atMs <= atMs);

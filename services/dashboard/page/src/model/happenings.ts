@@ -11,7 +11,7 @@ const lagMsMax = 3_000;
 /** The loser of an election, or a member that was restarted, hears from the leader sooner than this. */
 const cutOffMs = 1_500;
 const replacementsMs = 10_000;
-/** A component that is removed is stopped at most this long before. */
+/** A stop at most this long before a component's removal counts as part of the removal. */
 const removalMs = 10_000;
 
 export interface Happening {
@@ -19,7 +19,7 @@ export interface Happening {
   readonly name: string;
   readonly text: string;
   readonly tone: 'good' | 'warn' | 'bad' | 'accent';
-  /** The step that the component `name` records for it. */
+  /** The step that the component `name` records for this happening. */
   readonly step?: IncidentStep['kind'];
 }
 
@@ -42,7 +42,9 @@ interface Member {
 export class Happenings {
   #looks: ReadonlyMap<string, Look> = new Map();
   readonly #absences = new Map<string, Happening>();
-  /** The active instance of each kind. One that is silent for a moment and then continues is no event. */
+  /**
+   * The active instance of each kind. One that is silent for a moment and then continues causes no happening.
+   */
   readonly #active = new Map<string, string>();
   /** The latest term that had a leader. */
   #term = 0;
@@ -71,7 +73,7 @@ export class Happenings {
     this.#findCutOff(atMs);
     const active = looks.filter(({ role }) => role === 'active').map(({ name }) => name);
     for (const name of active) {
-      // With two claims, one is stale. The next look shows which.
+      // If two instances claim to be active, one claim is stale. The next update shows which.
       if (active.some((other) => other !== name && kindOf(other) === kindOf(name))) continue;
       const before = this.#active.get(kindOf(name)) ?? name;
       this.#active.set(kindOf(name), name);
@@ -155,7 +157,7 @@ export class Happenings {
     for (const name of this.#looks.keys()) {
       if (looks.some((look) => look.name === name)) continue;
       const absence = this.#absences.get(name);
-      // Its stop was a part of the removal, and no failure.
+      // The component's stop was part of its removal, not a failure.
       if (absence !== undefined && atMs - absence.atMs < removalMs)
         this.#list = this.#list.filter((other) => other !== absence);
       for (const known of [this.#absences, this.#members, this.#seekingSinceMs, this.#cutOff])

@@ -50,7 +50,7 @@ export interface Contents {
   readonly podsHeight: number;
   /** Some nodes have no component of their own, so they need the box `otherNodes`. */
   readonly hasOtherNodes: boolean;
-  /** Nodes whose kubelet is no component, and that get a box of their own. Default: none. */
+  /** Nodes whose kubelet is not a component, and that get a box of their own. Default: none. */
   readonly foreignNodes?: readonly string[];
 }
 
@@ -73,7 +73,7 @@ const sideWidth = 208;
 const railRoom = 44;
 const memberWidth = { min: 116, max: 140 };
 const apiWidth = 132;
-/** The width of apiservers that stand in two rows. */
+/** The width of apiservers that are arranged in two rows. */
 const apiWidthMin = 116;
 const inOneRowMax = 4;
 const machinePadding = 8;
@@ -81,7 +81,7 @@ const machineCardWidthMin = 106;
 const machineWidthMin = 2 * (machineCardWidthMin + machinePadding) + gap;
 const narrowWidthMin = 2 * (margin + machineWidthMin) + gap;
 const scaleMax = 1.5;
-/** The drawing does not shrink further to fit a low frame. It scrolls instead. */
+/** The drawing does not shrink further to fit a short frame. It scrolls instead. */
 const scaleMin = 0.6;
 const scaleStep = 0.02;
 /** A wide layout is preferred if it has this share of the narrow one's scale. */

@@ -11,7 +11,7 @@ export interface PodGroup {
 /** `named`: with the end of their names. `large` and `small`: squares. */
 export type PodSize = 'named' | 'large' | 'small';
 
-/** With more groups than this, those of a single pod share one. */
+/** With more groups than this, all groups with a single pod are merged into one. */
 const groupsMax = 8;
 /** The space that a pod takes with its gap, as in pods.css. */
 const footprints: readonly (readonly [PodSize, Size])[] = [
@@ -52,7 +52,9 @@ export function podSizeOf(groups: readonly PodGroup[], room: Size): PodSize {
   return footprints.find(([, footprint]) => fits(footprint))?.[0] ?? 'small';
 }
 
-/** Returns the least room for pods in each machine. It grows in few steps, so that the drawing stays calm. */
+/**
+ * Returns the least room for pods in each machine. It grows in few steps, so that the drawing rarely shifts.
+ */
 export function podsHeightFor(mostPods: number): number {
   return mostPods <= 60 ? 48 : mostPods <= 150 ? 112 : 192;
 }

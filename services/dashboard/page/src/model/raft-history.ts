@@ -58,7 +58,7 @@ export class RaftHistory {
     else if (before !== undefined) this.#note(eventOf(atMs, name, before.status, status));
   }
 
-  /** Records that all other members have left the cluster. Returns whether there was one. */
+  /** Records that all other members have left the cluster. Returns whether any member was removed. */
   keepOnly(timeMs: number, names: readonly string[]): boolean {
     const left = [...this.#members].filter(
       ([name, samples]) => !names.includes(name) && samples.at(-1)?.isRemoved !== true,
@@ -75,7 +75,7 @@ export class RaftHistory {
     if (event !== undefined) this.#events = [...this.#events, event].slice(-eventsMax);
   }
 
-  /** Sorted by name. They include removed members. */
+  /** The members' names, sorted. They include removed members. */
   get names(): string[] {
     return [...this.#members.keys()].sort();
   }
@@ -133,7 +133,7 @@ export class RaftHistory {
   }
 }
 
-/** Returns a text that is equal for equal states. The timer differs in each report, which is no change. */
+/** Returns a text that is equal for equal states. It omits the timer, which differs in each report. */
 function withoutTimer(status: RaftMemberStatus | undefined): string {
   return JSON.stringify({ ...status, electionTimer: undefined });
 }

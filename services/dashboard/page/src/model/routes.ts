@@ -28,7 +28,7 @@ export function plannedLinks(names: readonly string[]): Set<string> {
   const keys = new Set<string>();
   for (const name of [clientName, ...names]) {
     const calls = instanceNamed(name)?.description.calls ?? [];
-    // The others use the API too, but by HTTPS or without waiting for it.
+    // Components that declare no calls use the API too, by HTTPS or without waiting for it.
     const kinds = calls.length > 0 ? calls : ['apiserver'];
     for (const other of names)
       if (other !== name && kinds.includes(instanceNamed(other)?.description.kind ?? ''))

@@ -43,7 +43,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
   const template = useTemplate(columns, rows, now);
   const at = rows.findIndex(({ key }) => key === active);
   const onKeyDown = (event: KeyboardEvent) => {
-    // Leave the keys of the sort buttons to them.
+    // Ignore keys that are pressed on the sort buttons.
     if (event.target !== event.currentTarget) return;
     const page = Math.max(1, Math.floor(view.height / rowPixels) - 1);
     const next = nextOf(event.key, at, rows.length, page);

@@ -153,7 +153,7 @@ async function readDecisions(names: readonly string[], key: string): Promise<Dec
     const { decision } = await askHistory<{ decision?: unknown }>('decision', { uid: pod.uid });
     return [decision, ...remembered].filter(isDecision);
   } catch (error) {
-    // A cluster need not have history-0. The notice about a missing decision names it.
+    // A cluster need not have history-0. The notice about a missing decision mentions that.
     if (error instanceof ApiError) return remembered;
     throw error;
   }

@@ -20,7 +20,7 @@ export type Phase =
   | { readonly type: 'starting' }
   /** The inputs of a link, a reload or a rewind are run again. */
   | { readonly type: 'replaying'; readonly doneMs: number; readonly totalMs: number }
-  /** `notice` is for the user, for example that a link is of another version. */
+  /** `notice` is for the user, for example that a link is from another version. */
   | { readonly type: 'ready'; readonly notice?: string }
   /** The link is invalid, or the worker has failed. The user can start over. */
   | { readonly type: 'failed'; readonly message: string };
@@ -42,7 +42,10 @@ export interface PendingMessage {
   readonly bytes: number;
   readonly sentAtMs: number;
   readonly arrivesAtMs: number;
-  /** A dropped datagram is lost. Dropping another message breaks its connection, because TCP loses none. */
+  /**
+   * A dropped datagram is lost. Dropping another message breaks its connection, because TCP never loses
+   * single messages.
+   */
   readonly isDatagram: boolean;
   readonly raft?: { readonly term: number; readonly rejected?: boolean; readonly entries?: number };
 }

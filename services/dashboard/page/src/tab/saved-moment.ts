@@ -5,7 +5,7 @@ import type { Beginning } from './protocol.js';
 const storageKey = `kubelab-moment:${location.pathname}`;
 let isLeaving = false;
 
-/** A link comes first, then the work before a reload, then a new cluster. */
+/** Chooses the initial state: that of a link, else the one saved before a reload, else a new cluster. */
 export function chooseBeginning(): Beginning {
   const { query } = route.peek();
   const moment = query.get('moment');

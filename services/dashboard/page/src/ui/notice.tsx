@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 
-/** A message in place of content that is missing, or about it. */
+/** A message about content, or in place of missing content. */
 export function Notice(props: {
   readonly tone?: 'plain' | 'good' | 'warn' | 'bad';
   readonly title: string;

@@ -108,7 +108,7 @@ function usePlot(props: Props) {
   return element;
 }
 
-/** Describes a chart to those who cannot see it. */
+/** Describes a chart for screen readers. */
 function summaryOf(chart: Chart, answer: UsageAnswer): string {
   const { title, unit } = figures[chart.figure];
   const peaks = chart.lines.map(({ label, values }) => {
@@ -159,7 +159,7 @@ function CursorLine({ chart, answer, cursor }: Props) {
   );
 }
 
-/** The keyboard's way to the cursor. Screen readers read the values as those of a slider. */
+/** Lets the keyboard move the cursor. Screen readers read the values as those of a slider. */
 function CursorSlider({ chart, answer, cursor, label }: Props & { readonly label: string }) {
   const { figure } = chart;
   const last = answer.points - 1;

@@ -105,7 +105,7 @@ export function Prompt() {
   );
 }
 
-/** A key that phones lack. The field keeps the focus, so that their keyboard stays open. */
+/** A button for a key that phones lack. The field keeps the focus, so that their keyboard stays open. */
 function Key(props: { readonly text: string; readonly label?: string; readonly press: () => void }) {
   return (
     <button

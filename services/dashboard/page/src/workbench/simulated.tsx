@@ -1,4 +1,4 @@
-/** Says which parts of the cluster in a tab are real. */
+/** Explains which parts of the cluster in a tab are real. */
 export function Simulated() {
   return (
     <>

@@ -70,7 +70,7 @@ export function stepIntoElection(): void {
   exclusively(async () => {
     filter.value = 'election';
     await cluster().pause();
-    // The answer comes only when time passes.
+    // Not awaited: the answer arrives only when the cluster's time advances.
     attempt(inject({ kind: 'kill', target: 'leader' }, 'Kill the leader'));
     await look('election');
     await advance();

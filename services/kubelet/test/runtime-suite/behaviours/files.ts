@@ -320,7 +320,7 @@ export const files: readonly Behaviour[] = [
       await talk.write(new TextEncoder().encode('typed\n'));
       assert.match(await output, /\d+ \d+[\s\S]*<typed>/);
       assert.equal(await talk.exited, 3);
-      // A command may end before its terminal is served. Its output is complete, and ends.
+      // A command may exit before its terminal is read. Its output must still be complete, and must end.
       for (let round = 0; round < 5; round += 1) {
         const short = await pod.talk(['echo', 'short'], true);
         assert.match(await textOf(short.stdout), /^short\r\n/);

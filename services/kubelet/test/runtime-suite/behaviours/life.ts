@@ -40,7 +40,8 @@ export const life: readonly Behaviour[] = [
     name: 'exit codes determine the status and the phase',
     run: async (node) => {
       const codes = [0, 3, 255];
-      // containerd notes the start after a container has started: a shorter one can end before that.
+      // containerd records the start time late, so without the sleep a container could finish before its
+      // start.
       const pods = codes.map((code) =>
         create(node, `exits-${code}`, { ...never, containers: [script(`sleep 0.5; exit ${code}`)] }),
       );

@@ -9,7 +9,7 @@ import { type Node, TestPod, world } from '../harness.js';
 
 const mebibyte = 2 ** 20;
 
-/** Reads /metrics/cadvisor. The result looks up a series of the pod; a missing one is NaN. */
+/** Reads /metrics/cadvisor. The returned function looks up a series of the pod; a missing one is NaN. */
 export async function cadvisorOf({ kubelet: { runtime }, directory }: Node, pod: string) {
   const cadvisor = new Cadvisor({ world, log, runtime, machine: readMachine(), dataDirectory: directory });
   const lines = (await cadvisor.page()).split('\n').filter((line) => line.includes(`pod="${pod}"`));

@@ -13,7 +13,7 @@ interface Section {
   readonly blocks: readonly Token[];
 }
 
-/** Only extensions of marked create other tokens than its own, and the page has none. */
+/** A safe type guard: unknown token types come only from extensions of marked, and the page uses none. */
 export function isToken<Type extends MarkedToken['type']>(
   token: Token,
   type: Type,

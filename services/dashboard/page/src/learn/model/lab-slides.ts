@@ -7,7 +7,7 @@ export interface LabRun {
     number,
     { readonly state: 'running' | 'passed' | 'failed'; readonly text: string }
   >;
-  /** The lessons so far. The lab waits at a lesson until it has the learner's expectation. */
+  /** The lessons so far. The lab waits at a lesson until the learner has entered a prediction. */
   readonly lessons: readonly Taught[];
   readonly result?: 'passed' | 'failed';
   readonly error?: string;
@@ -19,7 +19,10 @@ interface Taught {
   readonly expected?: string;
 }
 
-/** A lab shows its goal. For each lesson follow the question, and then the steps with the answer. */
+/**
+ * A lab first shows its goal. Each lesson then has a slide with the question, and one with the steps and the
+ * answer.
+ */
 export type LabSlide =
   | { readonly kind: 'goal'; readonly steps: readonly number[] }
   | ({ readonly kind: 'question' } & Taught)

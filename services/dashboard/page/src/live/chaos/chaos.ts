@@ -101,7 +101,8 @@ export async function heal(id?: string): Promise<void> {
 export async function setVerdict(on: boolean): Promise<void> {
   await showingErrors(async () => {
     const report = await call<VerdictReport>(engine, on ? 'verdict.start' : 'verdict.stop');
-    // The answer to a stop has the last result as its state, and can arrive after the news that it is off.
+    // The reply to a stop still has the last result as its state, and may arrive after the stream has
+    // reported `off`.
     verdict.value = on ? report : { ...report, state: 'off' };
   });
 }

@@ -3,7 +3,9 @@ import { clusterNowMs } from '../../cluster-clock.js';
 import type { RaftHistory } from '../../model/raft-history.js';
 
 const frameMs = 50;
-/** A timer with a smaller share left is drawn as a warning. Heartbeats reset it long before. */
+/**
+ * Below this remaining fraction, a timer is drawn as a warning. Heartbeats normally reset it much earlier.
+ */
 const lowShare = 0.45;
 
 interface ElectionTimerProps {

@@ -9,7 +9,10 @@ import { components, onRaft } from '../live.js';
 export const raftHistory = new RaftHistory();
 export const raftChanges = signal(0);
 
-/** The time of the latest report. A busy page handles reports late, so its clock would not fit them. */
+/**
+ * The time of the latest report. A busy page handles reports late, so the page's clock would be ahead of
+ * them.
+ */
 let reportedMs = 0;
 
 onRaft(({ atMs, members, gone }) => {

@@ -3,8 +3,8 @@ import { instanceNamed } from '@kubelab/topology';
 import { linkKey } from '../../model/rates.js';
 
 /**
- * Returns the links that active faults block or slow down, which the drawing marks. The first of a kind among
- * a fault's `targets` is the instance that `leader` or `active KIND` meant.
+ * Returns the links that active faults block or slow down, which the drawing marks. The first instance of a
+ * kind among a fault's `targets` is the instance that `leader` or `active KIND` meant.
  */
 export function brokenLinks(
   faults: readonly { readonly fault: Fault; readonly targets?: readonly string[] }[],

@@ -9,7 +9,10 @@ import { askHistory } from '../../past.js';
 const linesShown = 6;
 const pollMs = 2_000;
 
-/** Shows the latest log lines of a component, latest first. history-0 has them also while it is down. */
+/**
+ * Shows the latest log lines of a component, latest first. history-0 has them even while the component is
+ * down.
+ */
 export function ComponentLog({ name }: { readonly name: string }) {
   const lines = useSignal<readonly LogLine[] | undefined>(undefined);
   const problem = useSignal('');

@@ -110,7 +110,7 @@ export class FlowCanvas {
     this.#canvas.style.height = `${height}px`;
     this.#context.setTransform(ratio * scale, 0, 0, ratio * scale, 0, 0);
     this.#sparks = [];
-    // Its new size has cleared the canvas, so the next frame must not be skipped.
+    // The resize has cleared the canvas, so the next frame must not be skipped.
     this.#drawnMs = 0;
     this.#run();
   }
@@ -134,7 +134,7 @@ export class FlowCanvas {
   }
 
   flow(flows: readonly Flow[]): void {
-    // Messages during a pause mean a step, after which the standing sparks have arrived.
+    // Messages arrive during a pause only when the user steps. The frozen sparks have then been delivered.
     if (this.#clock.isPaused()) this.#sparks = [];
     if (this.#still || this.#clock.isPaused()) return;
     this.#run();

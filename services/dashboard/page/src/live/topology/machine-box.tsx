@@ -9,14 +9,17 @@ import { PodGroups } from './pod-groups.js';
 
 const padding = 10;
 
-/** The box of a machine: the state of its node, and its pods. The cards of its components lie above it. */
+/**
+ * The box of a machine: the state of its node, and its pods. The cards of its components are drawn on top of
+ * it.
+ */
 export function MachineBox(props: {
   readonly box: Machine;
   readonly load: Load | undefined;
   readonly kubelet: Card['look'];
   /** Docker has a container for the machine, with a name of its own. */
   readonly isContainer: boolean;
-  /** Its kubelet is no component of kubelab, so the box has no cards. */
+  /** The node's kubelet is not a component of kubelab, so the box has no cards. */
   readonly isForeign: boolean;
 }) {
   const { box, load, kubelet, isContainer, isForeign } = props;

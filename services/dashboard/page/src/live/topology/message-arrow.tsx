@@ -6,7 +6,7 @@ import { moveAlong, trackOf } from '../../model/track.js';
 import { nextMessage } from '../next-message.js';
 import { boxStyle } from './box-style.js';
 
-/** Marks the next message of a paused cluster: its sender, its way and its receiver. */
+/** Marks the next message of a paused cluster: its sender, its route and its receiver. */
 export function MessageArrow({ layout }: { readonly layout: Layout }) {
   const message = nextMessage.value;
   if (message === undefined) return null;

@@ -17,7 +17,7 @@ export interface Load {
 export interface Placement {
   loadOf(box: string): Load;
   readonly hasOtherNodes: boolean;
-  /** Nodes that have a box of their own although their kubelet is no component. */
+  /** Nodes that have a box of their own although their kubelet is not a component. */
   readonly foreignNodes: readonly string[];
   /** The number of pods in the fullest box. */
   readonly mostPods: number;

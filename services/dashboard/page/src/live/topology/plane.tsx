@@ -72,7 +72,7 @@ function useDrawing(props: PlaneProps, layout: Layout | undefined, scale: number
   useEffect(() => {
     const broken = brokenLinks(faults, names);
     const isAbsent = (name: string) => absent.split(',').includes(name);
-    // Observers ask every component. These links would hide the cluster's own, so they need a selection.
+    // Observers poll every component. Their links would hide the others, so they appear only when selected.
     const isWanted = ({ key, a, b }: LinkRate) =>
       planned.has(key) || [key, a, b].includes(selected) || !(isObserver(a) || isObserver(b));
     const busy = new Set(

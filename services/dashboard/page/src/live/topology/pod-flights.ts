@@ -5,7 +5,7 @@ import type { PodMove } from '../../model/pod-places.js';
 const flightMs = 1_800;
 const arcHeight = 26;
 const staggerMs = 140;
-/** Limit of flights that start together. Further replacements appear in their place. */
+/** Limit of flights that start together. Further replacements appear without an animation. */
 const flightsMax = 40;
 const markMs = 4_000;
 

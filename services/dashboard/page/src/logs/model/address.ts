@@ -6,11 +6,11 @@ const timeFields = ['sinceMs', 'untilMs'] as const;
 
 /** The state of the view. Its address has the same names: `#/logs?namespace=default&pod=web-1`. */
 export interface LogAddress extends LogFilter {
-  /** Without it, the view follows the log unless the period has an end. */
+  /** If absent, the view follows the log unless the period has an end. */
   readonly paused?: true | undefined;
 }
 
-/** Ignores values that cannot be right, such as a time that is no number. */
+/** Ignores values that cannot be right, such as a time that is not a number. */
 export function addressOf(query: URLSearchParams): LogAddress {
   const given = (name: string) => query.get(name) || undefined;
   const time = (name: string) =>

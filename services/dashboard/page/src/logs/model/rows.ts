@@ -23,7 +23,7 @@ export class LogRows {
     return this.#rows;
   }
 
-  /** The number of the first row. A row keeps its number when others come or go before it. */
+  /** The number of the first row. A row keeps its number when others are added or removed above it. */
   get firstNumber(): number {
     return this.#firstNumber;
   }
@@ -69,7 +69,7 @@ export class LogRows {
 export interface ReadableLine {
   /** For a component: `debug`, `info`, `warn` or `error`. */
   readonly level?: string;
-  /** It has several lines if a component has logged the stack of an error. */
+  /** The text has several lines if a component has logged the stack of an error. */
   readonly text: string;
 }
 

@@ -136,7 +136,7 @@ function Travel({ scope }: { readonly scope: ChangeQuery }) {
   );
 }
 
-/** Says how far back the history and the shown changes reach, and what is missing. */
+/** Shows how far back the history and the shown changes reach, and what is missing. */
 function Reach({ page: { changes, more, oldestMs, gaps } }: { readonly page: ChangeList }) {
   const dropped = gaps.reduce((sum, { count }) => sum + count, 0);
   const older = () => setQuery({ until: String(Math.ceil(changes[0]?.timeMs ?? 0)), at: '' });

@@ -12,12 +12,12 @@ export interface LogLine {
 }
 
 /**
- * Splits a container's log into lines. Chunks of the stream may end anywhere. Keeps the newest `max`
- * lines and counts the dropped ones.
+ * Splits a container's log into lines. Chunks of the stream may end anywhere. Keeps the newest `max` lines
+ * and counts the dropped ones.
  *
  * Every line is requested with its time (`timestamps=true`), whether the time is shown or not. After a stream
  * ends or breaks, the next one starts at the time of the last line, and the repeated lines are skipped. Lines
- * can share a time, so the class counts the lines that have the last one.
+ * can share a time, so the class counts the lines with the latest time.
  */
 export class LogLines {
   readonly #max: number;

@@ -48,10 +48,10 @@ export function nodeCard(node: Node, status: string): NodeCard {
   };
 }
 
-/** With more than these, they share the box of the hollow nodes. */
+/** With more foreign nodes than this, they share the box of the hollow nodes. */
 const foreignNodesMax = 8;
 
-/** Returns the real nodes whose kubelet is none of the components, such as one that joined by kubeadm. */
+/** Returns the real nodes whose kubelet is not one of the components, such as one that joined by kubeadm. */
 export function foreignNodesOf(nodes: readonly NodeCard[], components: readonly string[]): string[] {
   const foreign = nodes.filter(({ name, labels }) => labels.type !== 'hollow' && !components.includes(name));
   return foreign.length > foreignNodesMax ? [] : foreign.map(({ name }) => name).sort();

@@ -15,7 +15,7 @@ interface EventLine {
   readonly source: string;
   readonly count: number;
   readonly lastMs: number;
-  /** Only the history has it. */
+  /** The Event has expired in the API, and comes from history-0. */
   readonly isExpired?: boolean;
 }
 

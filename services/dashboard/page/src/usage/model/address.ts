@@ -82,20 +82,23 @@ export function queryOf(address: Address): UsageQuery {
   return { scope, name: scope === 'nodes' ? node : component, limit: seriesMax };
 }
 
-/** Shows a period. One that is too short or too long keeps its middle, and none reaches into the future. */
+/**
+ * Returns the changes that show a period. Its length is clamped around its middle, and it never extends into
+ * the future.
+ */
 export function showing({ sinceMs, untilMs }: Period, nowMs: number): Changes {
   const lengthMs = Math.min(lengthMaxMs, Math.max(lengthMinMs, untilMs - sinceMs));
   const endMs = Math.round(Math.min(nowMs, (sinceMs + untilMs + lengthMs) / 2));
   return { sinceMs: String(Math.round(endMs - lengthMs)), untilMs: String(endMs), last: undefined };
 }
 
-/** Moves both ends of a period by these parts of its length. */
+/** Moves both ends of a period by these fractions of its length. */
 export function moved({ sinceMs, untilMs }: Period, [start, end]: readonly [number, number]): Period {
   const lengthMs = untilMs - sinceMs;
   return { sinceMs: sinceMs + start * lengthMs, untilMs: untilMs + end * lengthMs };
 }
 
-/** Returns the changes that look into a series: a namespace has workloads, and a workload has pods. */
+/** Returns the changes that drill down into a series: a namespace has workloads, and a workload has pods. */
 export function inside({ scope, by }: Address, { name, namespace }: UsageSeries): Changes {
   if (scope === 'components') return { component: name };
   if (scope === 'nodes') return { of: 'pods', node: name };

@@ -13,9 +13,9 @@ export interface CommandRun {
   readonly id: number;
   readonly line: string;
   readonly output: readonly Output[];
-  /** The text for whose changes the command waits. */
+  /** The text that the command waits for the user to edit. */
   readonly edit?: { readonly name: string; readonly text: string } | undefined;
-  /** Undefined while it runs. */
+  /** The exit code. Undefined while the command runs. */
   readonly code?: number;
 }
 

@@ -264,7 +264,7 @@ function checkWords(name, lines) {
     if (laterWords.test(line))
       report(name, index + 1, 'promises later work: do it, or say what is not done in the docs');
     if (typesGivenUp.test(line) && !isComment(line))
-      report(name, index + 1, 'gives a type up: say what the value is');
+      report(name, index + 1, 'bypasses the type checker: give the value its real type');
   });
 }
 

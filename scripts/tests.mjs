@@ -30,7 +30,7 @@ export async function runTests(files, options) {
   console.log(`TAP version 14\n1..${files.length}`);
   const [results, daemons] = [[], watchDaemons()];
   const how = { limitSeconds, env, live: files.length === 1, daemons };
-  const tell = (result, last) => {
+  const printResult = (result, last) => {
     results.push(result);
     const summary = `${results.length} - ${result.file} # ${timesOf(result)}, ${result.passed} passed`;
     if (result.ok) return console.log(`ok ${summary}`);
@@ -40,7 +40,7 @@ export async function runTests(files, options) {
   const runAll = async (groups, workers, last) => {
     const broken = [];
     const onResult = (result) => {
-      tell(result, last);
+      printResult(result, last);
       if (!result.ok) broken.push(result.file);
     };
     const work = async (queue) => {
@@ -75,7 +75,7 @@ export async function runTests(files, options) {
       console.log(`# FLAKY: ${file} failed, and passed alone: the test or the code needs mending`);
   }
   daemons.stop();
-  tellSlowest(results);
+  printSlowest(results);
   const minutes = ((performance.now() - startedMs) / 60_000).toFixed(1);
   const sum = (what) => results.reduce((total, result) => total + result[what], 0);
   console.log(
@@ -99,7 +99,7 @@ function grouped(files, groupOf) {
 const timesOf = ({ tookMs, cpuSeconds }) => `${(tookMs / 1000).toFixed(1)} s, CPU ${cpuSeconds.toFixed(1)} s`;
 
 /** Shows where the time of a run went. */
-function tellSlowest(results) {
+function printSlowest(results) {
   if (results.length === 1) return;
   const cpuSeconds = results.reduce((sum, result) => sum + result.cpuSeconds, 0);
   console.log(`# most processor time, of ${cpuSeconds.toFixed(0)} s in all:`);

@@ -216,7 +216,7 @@ function addClients(
     .description('print a link that signs you in to the web page; it works once')
     .option('--open', 'open it in the browser', false)
     .option('--kubeconfig <file>', 'of a cluster that runs elsewhere')
-    .option('--port <port>', 'where its page listens for HTTPS; HTTP is the next', wholeNumber)
+    .option('--port <port>', 'the HTTPS port of its page; HTTP uses the next port', wholeNumber)
     .action(async (options: DashboardOptions) => {
       const { dashboard } = await import('./commands/access/dashboard.js');
       await dashboard(host, data(), options);

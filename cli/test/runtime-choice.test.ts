@@ -44,7 +44,7 @@ t.test('new clusters have containers where the machine allows them', async (t) =
       { before: undefined, nodes: 2, ...cluster },
       {
         containers: async () => (missing.length === 0 ? found : { missing }),
-        tell: (line) => lines.push(line),
+        printNote: (line) => lines.push(line),
       },
     );
   t.same(await choose({}, {}), { runtime: 'namespace', ...found });

@@ -203,7 +203,7 @@ async function many(from: number, count: number): Promise<boolean> {
     },
   );
   progress('');
-  for (const seed of crashed) process.stderr.write(`seed ${seed}: its process ended, or came to no end\n`);
+  for (const seed of crashed) process.stderr.write(`seed ${seed}: its process crashed or timed out\n`);
   const bad = failed + crashed.length;
   if (json) return bad === 0;
   const [first] = failures;
@@ -272,9 +272,7 @@ async function cluster(): Promise<boolean> {
 }
 
 process.on('unhandledRejection', (error) => {
-  process.stderr.write(
-    `sim: a promise was rejected and nobody looked: ${error instanceof Error ? error.stack : String(error)}\n`,
-  );
+  process.stderr.write(`sim: unhandled rejection: ${error instanceof Error ? error.stack : String(error)}\n`);
   process.exit(3);
 });
 

@@ -288,7 +288,7 @@ class Run {
     const [watch] = behind();
     if (watch !== undefined)
       return late('watch', `${watch.options.name} came to ${watch.complete}, not to ${revision},`);
-    return late('convergence', `members did not come to one state (${this.#store.describeStates()})`);
+    return late('convergence', `members did not converge (${this.#store.describeStates()})`);
   }
 
   /** Crashes one member for good. The others must still be a majority. */

@@ -64,7 +64,7 @@ async function removeAll(
   });
   if (!areGone)
     throw new UsageError(
-      `${summaryOf(left)} did not go within ${timeoutMs / 1_000} s. A node or the controller-manager may be down; see 'kubelab status'`,
+      `${summaryOf(left)} still existed after ${timeoutMs / 1_000} s. A node or the controller-manager may be down; see 'kubelab status'`,
     );
 }
 

@@ -77,7 +77,7 @@ async function readSource(host: CommandHost, given: string): Promise<ExerciseSou
 async function* eventsOf(engine: WireClient, method: string, head: object): AsyncGenerator<SetUpEvent> {
   const options = { deadlineMs: Number.POSITIVE_INFINITY };
   for await (const message of engine.openStream(method, { head, payload: noBytes }, options)) {
-    if (!isEvent(message.head)) throw new Error('chaos-0 sent something else than a step of the set-up');
+    if (!isEvent(message.head)) throw new Error('chaos-0 sent a malformed set-up step');
     yield message.head;
   }
 }

@@ -137,5 +137,5 @@ function drained(gunzip: ReturnType<typeof createGunzip>): Promise<void> {
 
 function asBytes(value: unknown): Uint8Array {
   if (value instanceof Uint8Array) return value;
-  throw new Error('gunzip gave something else than bytes');
+  throw new Error('gunzip did not return bytes');
 }

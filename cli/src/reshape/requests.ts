@@ -37,7 +37,7 @@ export function additionOf(
     return { action: 'add', kind, own: { program: { path: programPath(host, flags.program), args } } };
   if (args.length > 0)
     throw new UsageError(
-      `'${args[0]}' is too much: one component is added, and it gets the lowest free number`,
+      `'${args[0]}' is an extra argument: one component is added, and it gets the lowest free number`,
       2,
     );
   const wishes = {

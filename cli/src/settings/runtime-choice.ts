@@ -19,7 +19,7 @@ export async function runtimeFor(
   cluster: { readonly before: Choice | undefined; readonly nodes: number },
   machine: {
     containers(chosen: Choice): Promise<Containers>;
-    tell(line: string): void;
+    printNote(line: string): void;
   },
 ): Promise<Chosen> {
   const chosen = chooseRuntime(asked, cluster.before);
@@ -32,7 +32,7 @@ export async function runtimeFor(
   const other = cluster.before === undefined ? '--runtime process' : 'A new cluster with --runtime process';
   if (chosen.runtime !== undefined)
     throw new UsageError(`--runtime namespace needs ${needs}. ${other} works without it (docs/runtimes.md)`);
-  machine.tell(`${note}pods are processes of this machine, because containers need ${needs}`);
+  machine.printNote(`${note}pods are processes of this machine, because containers need ${needs}`);
   return { runtime: 'process' };
 }
 

@@ -30,7 +30,7 @@ const tunings = [
     option: '--elect-on-disconnect',
     value: '<true|false>',
     variable: 'KUBELAB_ELECT_ON_DISCONNECT',
-    about: 'with false, the store misses a killed leader only after the election timeout, as etcd does',
+    about: 'with false, the store detects a killed leader only after the election timeout, as etcd does',
     usual: true,
     parse: trueOrFalse,
   },

@@ -44,7 +44,7 @@ export const addShake: AddCommands = (program, host, _data, withCode) => {
     .option('--patience <time>', 'silence after which another state is a difference (default: 3s)', shortTime)
     .option(
       '--timeout <time>',
-      'limit for the first request, and for a step without rest (default: 60s)',
+      'time limit for the first request, and for a step to settle (default: 60s)',
       shortTime,
     )
     .option(

@@ -223,9 +223,7 @@ export class KindClient<T extends KubeObject> {
   async #object(request: ApiRequest): Promise<T> {
     const value = await this.#call(request);
     if (!this.#isMine(value))
-      throw statusErrors.internal(
-        `${request.method} ${request.path} answered with something else than a ${this.kind.kind}`,
-      );
+      throw statusErrors.internal(`${request.method} ${request.path} did not return a ${this.kind.kind}`);
     return withoutNulls(this.kind, value);
   }
 

@@ -19,7 +19,7 @@ export function debugPages(options: PagesOptions): WireService['pages'] {
     'kubelab_component_ready',
     '1 if the component is ready. A standby is ready, too.',
   );
-  const role = metrics.gauge('kubelab_component_role', '1 for the part it plays now.', ['role']);
+  const role = metrics.gauge('kubelab_component_role', '1 for the current role of the component.', ['role']);
   metrics.collect(() => {
     const running = options.running();
     ready.set({}, running?.ready() === true ? 1 : 0);

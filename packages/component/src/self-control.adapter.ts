@@ -107,7 +107,7 @@ function holdAddress({ listen, name }: SelfControlOptions): Address {
   if (port <= 65_535) return { host: listen.host, port };
   throw new WireError(
     'failedPrecondition',
-    `${name} listens above ${65_535 - holdPortOffset}: it could not be told to go on`,
+    `${name} listens above ${65_535 - holdPortOffset}: there is no port left for the request to resume it`,
   );
 }
 
@@ -220,7 +220,7 @@ function startHelper(options: SelfControlOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     const fail = (why: string) => {
       child.kill('SIGKILL');
-      reject(new WireError('internal', `${name} could not be put to sleep: ${why}`));
+      reject(new WireError('internal', `${name} could not be paused: ${why}`));
     };
     const patience = setTimeout(() => fail('its helper does not start'), helperStartMs);
     child.once('error', (error) => fail(error.message));

@@ -198,7 +198,7 @@ t.test('restart stops a component gracefully, kill does not', async (t) => {
   t.equal(await ended(), 'SIGKILL');
 });
 
-t.test('with --exit-with-parent the cluster ends when the process that started it was killed', async (t) => {
+t.test('with --exit-with-parent a component exits when the process that started it was killed', async (t) => {
   const script = `
     const [input, ...command] = process.argv.slice(1);
     const options = { stdio: [input, 'ignore', 'ignore'], detached: true };

@@ -78,7 +78,8 @@ export async function signRequest(
   },
 ): Promise<string> {
   const request = await parse(pem);
-  if (request === undefined) throw new Error('this is no certificate request that its own key signed');
+  if (request === undefined)
+    throw new Error('the certificate request is malformed, or not signed by its own key');
   const issuer = new X509Certificate(authority.certPem);
   const names = namesOf(request);
   const flags = options.usages.reduce((sum, usage) => sum | (keyUsages[usage] ?? 0), 0);

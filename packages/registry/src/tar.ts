@@ -173,7 +173,7 @@ function numberAt(header: Buffer, start: number, length: number): number {
       .toString('latin1')
       .replace(/[\0 ]+/g, ' ')
       .trim();
-    if (!/^[0-7]*$/.test(digits)) throw new TarError('a header with a number that is none');
+    if (!/^[0-7]*$/.test(digits)) throw new TarError('a header with an invalid number');
     return sizeOf(Number.parseInt(digits || '0', 8));
   }
   let value = (field[0] ?? 0) & 0x7f;

@@ -89,7 +89,7 @@ function written(some: readonly RecordingEntry[], bytesMax?: number): string {
   return lines.join('');
 }
 
-t.test('encoded messages of every kind are decoded, also from split bytes', async (t) => {
+t.test('entries of every kind are read back, also from split text', async (t) => {
   const text = written(entries);
   const plain: unknown = JSON.parse(JSON.stringify({ header, entries, truncated: false }));
   t.same(parseRecording(text), plain);

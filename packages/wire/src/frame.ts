@@ -280,7 +280,7 @@ export function* decodeFrames(data: Uint8Array): Generator<ReceivedFrame, void, 
     if (at + 5 > buffer.byteLength) throw new ProtocolError('frame too short');
     const end = at + 4 + buffer.readUInt32LE(at);
     if (end > buffer.byteLength || end < at + 5)
-      throw new ProtocolError('a frame of another length than it says');
+      throw new ProtocolError('a frame that does not match its length field');
     latest = new FrameReader(buffer, at + 4, end).frame(latest);
     yield { frame: latest, bytes: end - at };
     at = end;

@@ -39,7 +39,7 @@ export function decodeDocument(
     typeof data === 'string' ? data : new TextDecoder().decode(data),
   );
   if (typeof found !== 'number' || !Number.isSafeInteger(found) || found < 1)
-    throw new DamagedDocumentError(`its format is ${JSON.stringify(found)}, which is no number from 1 on`);
+    throw new DamagedDocumentError(`its format is ${JSON.stringify(found)}, which is not a positive integer`);
   if (found > format) throw new NewerFormatError(what, { found, known: format });
   return fields;
 }

@@ -97,7 +97,7 @@ function storyOf(bounds: Bounds, subject: Subject, steps: readonly Action[]): st
   const group = new Group(bounds, subject);
   const story: string[] = [];
   for (const step of steps) {
-    story.push(group.tell(step));
+    story.push(group.describeAction(step));
     attempt(group, step);
   }
   return [...story, group.describe()];

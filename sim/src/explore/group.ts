@@ -109,7 +109,7 @@ export class Group {
   }
 
   /** Describes an action before it is applied. */
-  tell(action: Action): string {
+  describeAction(action: Action): string {
     switch (action.type) {
       case 'campaign':
         return `${names[action.at]} hears no leader and stands`;
@@ -118,9 +118,9 @@ export class Group {
       case 'crash':
         return `${names[action.at]} crashes and starts again`;
       case 'next':
-        return tellPending(this.#pending[action.place], 'comes');
+        return describePending(this.#pending[action.place], 'comes');
       case 'lose':
-        return tellPending(this.#pending[0], 'is lost');
+        return describePending(this.#pending[0], 'is lost');
       default:
         return action satisfies never;
     }
@@ -299,7 +299,7 @@ export class Group {
   }
 }
 
-function tellPending(item: Pending | undefined, what: string): string {
+function describePending(item: Pending | undefined, what: string): string {
   if (item === undefined) return 'nothing waits';
   return item.type === 'write'
     ? `${names[item.at]}'s disk has written`

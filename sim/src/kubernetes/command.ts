@@ -130,7 +130,7 @@ async function many(command: ClusterCommand, { print, progress }: Output): Promi
     },
   );
   progress('');
-  for (const seed of crashed) print(`seed ${seed}: its process ended, or came to no end`);
+  for (const seed of crashed) print(`seed ${seed}: its process crashed or timed out`);
   const bad = failed + crashed.length;
   if (json) return bad === 0;
   const perMinute = ((passed + failed) / seconds) * 60;

@@ -173,7 +173,7 @@ function volumes(history: History): string[] {
   const left = all.filter(({ spec }) => !claims.some(({ metadata }) => metadata.uid === spec?.claimRef?.uid));
   return [
     ...unbound.map((name) => `claim ${name} is used and has no volume`),
-    ...left.map(({ metadata }) => `volume ${metadata.name} is left of a claim that is gone`),
+    ...left.map(({ metadata }) => `volume ${metadata.name} remains after its claim was deleted`),
   ];
 }
 
@@ -202,7 +202,7 @@ function leftEndpoints(history: History): string[] {
   const named = ({ metadata }: KubeObject) => `${metadata.namespace}/${metadata.name}`;
   const services = new Set(history.list('Service').map(named));
   const left = history.list('Endpoints').filter((endpoints) => !services.has(named(endpoints)));
-  return left.map((endpoints) => `Endpoints ${named(endpoints)} are left of a Service that is gone`);
+  return left.map((endpoints) => `Endpoints ${named(endpoints)} remain after their Service was deleted`);
 }
 
 /** Every namespace must have its default objects. */

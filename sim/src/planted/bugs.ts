@@ -21,7 +21,7 @@ const noQuorumForOldTerms = 'if (log.termAt(index) !== term)';
 /** Mistakes in services/etcd-raft. */
 export const storeBugs = {
   ackBeforeFsync: {
-    effect: 'votes and acknowledgements leave before the disk has them',
+    effect: 'votes and acknowledgements are sent before they are persisted',
     edits: [
       {
         file: 'server/replication/raft-node.js',
@@ -69,7 +69,7 @@ export const storeBugs = {
     ],
   },
   leaseReadWithoutCheck: {
-    effect: 'a leader answers reads by its lease without looking whether it holds',
+    effect: 'a leader answers reads by its lease without checking that the lease is valid',
     edits: [
       {
         file: 'raft/leader.js',
@@ -161,7 +161,7 @@ export const controllerBugs = {
     ],
   },
   endpointsKeepDeleted: {
-    effect: 'a slice keeps the endpoints of pods that went',
+    effect: 'a slice keeps the endpoints of deleted pods',
     edits: [
       {
         file: 'controllers/services/slice-writer.js',
@@ -172,7 +172,7 @@ export const controllerBugs = {
     ],
   },
   collectorTakesShared: {
-    effect: 'what goes in the foreground takes with it what others own, too',
+    effect: 'foreground deletion also deletes dependents that have another owner',
     edits: [
       {
         file: 'controllers/garbage-collector.js',
@@ -182,7 +182,7 @@ export const controllerBugs = {
     ],
   },
   quotaKeepsUsage: {
-    effect: 'a quota counts on what is gone',
+    effect: 'a quota keeps counting deleted objects',
     edits: [
       {
         file: 'controllers/resource-quota.js',

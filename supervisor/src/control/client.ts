@@ -71,7 +71,7 @@ export function connectSupervisor(
   };
   const statusFrom = async (method: string, request: object) => {
     const head = await call(method, request, statusMs);
-    if (!isClusterStatus(head)) throw new Error('the supervisor answered with something else than a status');
+    if (!isClusterStatus(head)) throw new Error('the supervisor sent a malformed status');
     return head;
   };
   return {

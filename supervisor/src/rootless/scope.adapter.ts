@@ -43,7 +43,7 @@ export async function scopeFor({ name, id }: User): Promise<Scope> {
     await run(program, [...args, 'true'], { timeout: 10_000 });
     return {
       launcher,
-      until: `systemd leaves the controller memory to your user (docs/runtimes.md#limits-without-root)`,
+      until: `systemd delegates the memory controller to your user (docs/runtimes.md#limits-without-root)`,
     };
   } catch (error) {
     const stderr = String(Reflect.get(Object(error), 'stderr') ?? '').trim();

@@ -88,10 +88,10 @@ export async function clusterOf(
     const missing = await missingForNamespaces(world);
     return missing.length === 0 ? {} : { missing };
   };
-  const tell = (line: string) => terminal.progress(line);
+  const printNote = (line: string) => terminal.progress(line);
   const cluster = {
     ...asked,
-    ...(await runtimeFor(flags, { before, nodes: asked.nodes }, { containers, tell })),
+    ...(await runtimeFor(flags, { before, nodes: asked.nodes }, { containers, printNote })),
   };
   if (!flags.prepared) await requireFittingRuntime(world, cluster);
   for (const [kind, instances] of Object.entries(flags.described?.instances ?? {}))

@@ -26,7 +26,7 @@ function addSetUpContainers(program: Command, host: CommandHost, data: () => str
     .option('--published <default=port>', 'the number of a port on this machine', addPort, {})
     .requiredOption('--kubeconfig <file>', 'where the kubeconfig goes')
     .option('--folder <path>', "the machine's name for the kubeconfig's folder, which gets `compose`")
-    .option('--owner-of <file>', 'gives the kubeconfig and its folder to whom this file belongs')
+    .option('--owner-of <file>', 'a file whose owner becomes the owner of the kubeconfig and its folder')
     .option('--nodes <n>', 'nodes', wholeNumber, defaultNodes)
     .option('--members <n>', 'members of the store', wholeNumber, defaultMembers)
     .option('--address <ip>', 'where this machine publishes the endpoint and the page', '127.0.0.1')

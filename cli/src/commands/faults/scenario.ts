@@ -162,7 +162,7 @@ function eventLines(terminal: Terminal, event: ScenarioEvent): string[] {
 
 function eventOf(head: unknown): ScenarioEvent {
   if (isEvent(head)) return head;
-  throw new Error('chaos-0 told something else than a step of a scenario');
+  throw new Error('chaos-0 sent a malformed scenario step');
 }
 
 function isEvent(head: unknown): head is ScenarioEvent {
@@ -172,7 +172,7 @@ function isEvent(head: unknown): head is ScenarioEvent {
 async function labsOf(client: WireClient): Promise<readonly LabSummary[]> {
   const { head } = await client.request(liveMethods.labs, { head: {}, payload: noBytes });
   if (isLabs(head)) return head.labs;
-  throw new Error('chaos-0 answered with something else than labs');
+  throw new Error('chaos-0 sent a malformed list of labs');
 }
 
 function isLabs(head: unknown): head is { labs: LabSummary[] } {

@@ -165,7 +165,7 @@ export function reportLines(text: readonly string[]): string[] {
 
 export function reportOf(head: unknown): VerdictReport {
   if (isReport(head)) return head;
-  throw new Error('chaos-0 answered with something else than a verdict');
+  throw new Error('chaos-0 sent a malformed verdict');
 }
 
 function isReport(head: unknown): head is VerdictReport {

@@ -178,6 +178,6 @@ function stateOf({ revision, version, record, kv }: Link): StoredState {
     return { revision, version, object, trace: change.trace, change };
   }
   const object: unknown = JSON.parse(Buffer.from(kv?.value ?? []).toString());
-  if (!isObject(object)) throw new Error('the store holds something else than an object');
+  if (!isObject(object)) throw new Error('the stored value is not an object');
   return { revision, version, object, trace: kv?.trace };
 }

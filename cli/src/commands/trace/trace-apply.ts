@@ -125,7 +125,7 @@ async function targetOf(client: Client, object: KubeObject, fallback: string): P
   const kind = findKind(wanted) ?? (await findCustomKind(client, isWanted));
   if (kind === undefined)
     throw new UsageError(
-      `no kind ${object.kind} of ${object.apiVersion} is known; a CustomResourceDefinition has to be there before`,
+      `no kind ${object.kind} of ${object.apiVersion} is known; apply its CustomResourceDefinition first`,
     );
   const namespace = kind.namespaced ? (object.metadata.namespace ?? fallback) : undefined;
   const label = `${kind.singular}/${object.metadata.name}`;

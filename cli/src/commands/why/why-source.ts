@@ -79,7 +79,7 @@ function classProblem({ metadata, spec }: Ingress, classes: readonly IngressClas
   if (controller === ingressControllerName) return undefined;
   return controller === undefined
     ? `there is no IngressClass "${name}", so no ingress controller serves the Ingress`
-    : `the Ingress belongs to another controller, ${controller}: ask about the pod of that one`;
+    : `the Ingress belongs to another controller, ${controller}: ask about its pod instead`;
 }
 
 /** Returns each Service and port of an Ingress once. */

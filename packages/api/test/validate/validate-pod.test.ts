@@ -402,7 +402,7 @@ t.test('the selector of a workload must match its template, and is immutable', a
     ]);
 });
 
-t.test('expressions of a selector are validated, without exceptions', async (t) => {
+t.test('expressions of a selector are validated', async (t) => {
   const expression = (requirement: object) =>
     ofDeployment({ selector: { matchExpressions: [requirement] } }).filter(
       (text) => !text.endsWith('invalid label selector'),

@@ -72,7 +72,7 @@ function search<State, Operation>(
   const { verdict, undecided, configurations } = checkLinearizable(model, history, options);
   if (verdict !== 'violation') return { undecided, configurations, finding: undefined };
   const found = findCounterexample(model, history, options);
-  if (found === undefined) throw new Error('a history that was found to violate has no counterexample');
+  if (found === undefined) throw new Error('a non-linearizable history has no counterexample');
   const story = describeCounterexample(found);
   const finding: Finding = {
     property: 'linearizability',

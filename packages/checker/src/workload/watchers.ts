@@ -40,7 +40,7 @@ export async function runWatcher(parts: WatcherParts): Promise<void> {
     if (outcome.compactRevision > recorder.compactedTo || outcome.compactRevision <= next - 1) {
       recorder.fail(
         'watch',
-        `${name} wanted revision ${next} and was told that all before ${outcome.compactRevision} is compacted; asked for was ${recorder.compactedTo} at most`,
+        `${name} wanted revision ${next} and was told that all before ${outcome.compactRevision} is compacted; the highest requested compaction was ${recorder.compactedTo}`,
       );
       return;
     }

@@ -164,7 +164,7 @@ function notConnected(timeoutMs: number): GrpcError {
 }
 
 function noAnswer(): GrpcError {
-  return new GrpcError({ code: grpcCodes.internal, details: 'the call ended well but without an answer' });
+  return new GrpcError({ code: grpcCodes.internal, details: 'the call succeeded without a response' });
 }
 
 /**

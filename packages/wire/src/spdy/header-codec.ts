@@ -27,7 +27,7 @@ export class HeaderCodec {
     let at = 4;
     const text = (): string => {
       const length = at + 4 <= data.length ? view.getUint32(at) : data.length;
-      if (at + 4 + length > data.length) throw new SpdyError('a header block ends in a header');
+      if (at + 4 + length > data.length) throw new SpdyError('a header block is truncated');
       at += 4 + length;
       return Buffer.from(data.subarray(at - length, at)).toString('utf8');
     };

@@ -3,7 +3,7 @@
 // writes our own compact tables:
 //   packages/api/src/generated/schema.ts     fields of all types: name, type, list and map semantics, patches
 //   packages/api/src/generated/resources.ts  stable resources: plural, scope, verbs, subresources, type
-//   packages/api/src/generated/types.ts      TypeScript interfaces of the kinds that kubelab's components use
+//   packages/api/src/generated/types.ts      TypeScript interfaces of the stored kinds and a few others
 // Names, types, merge keys, enums and defaults are facts of the API; descriptions are not copied. The
 // document may lack enums and defaults, because src/rules/ has those of Kubernetes' code.
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -187,69 +187,17 @@ if (resourceRows.length > 0) {
 
 /* ---------------------------------------------------------------- TypeScript types */
 
+/** Code works with the stored versions of these kinds. */
+const otherVersions = ['io.k8s.api.autoscaling.v1.HorizontalPodAutoscaler', 'io.k8s.api.events.v1.Event'];
+const storedTypes = [...resources.values()].filter((entry) => entry.verbs.has('watch')).map(schemaOf);
 const roots = [
-  'api.core.v1.Namespace',
-  'api.core.v1.Node',
-  'api.core.v1.Pod',
-  'api.core.v1.Service',
-  'api.core.v1.Endpoints',
-  'api.core.v1.ConfigMap',
-  'api.core.v1.Secret',
-  'api.core.v1.ServiceAccount',
-  'api.core.v1.Event',
-  'api.core.v1.Binding',
-  'api.apps.v1.ReplicaSet',
-  'api.apps.v1.Deployment',
-  'api.discovery.v1.EndpointSlice',
-  'api.coordination.v1.Lease',
-  'api.rbac.v1.Role',
-  'api.rbac.v1.RoleBinding',
-  'api.rbac.v1.ClusterRole',
-  'api.rbac.v1.ClusterRoleBinding',
-  'api.autoscaling.v1.Scale',
-  'api.authorization.v1.SelfSubjectAccessReview',
-  'api.authentication.v1.SelfSubjectReview',
-  'api.core.v1.PodTemplate',
-  'api.core.v1.ReplicationController',
-  'api.core.v1.PersistentVolume',
-  'api.core.v1.PersistentVolumeClaim',
-  'api.core.v1.ResourceQuota',
-  'api.core.v1.LimitRange',
-  'api.apps.v1.ControllerRevision',
-  'api.apps.v1.DaemonSet',
-  'api.apps.v1.StatefulSet',
-  'api.batch.v1.Job',
-  'api.batch.v1.CronJob',
-  'api.autoscaling.v2.HorizontalPodAutoscaler',
-  'api.policy.v1.PodDisruptionBudget',
-  'api.networking.v1.Ingress',
-  'api.networking.v1.IngressClass',
-  'api.networking.v1.NetworkPolicy',
-  'api.networking.v1.IPAddress',
-  'api.networking.v1.ServiceCIDR',
-  'api.storage.v1.StorageClass',
-  'api.storage.v1.CSIDriver',
-  'api.storage.v1.CSINode',
-  'api.storage.v1.CSIStorageCapacity',
-  'api.storage.v1.VolumeAttachment',
-  'api.storage.v1.VolumeAttributesClass',
-  'api.scheduling.v1.PriorityClass',
-  'api.node.v1.RuntimeClass',
-  'api.certificates.v1.CertificateSigningRequest',
-  'api.admissionregistration.v1.MutatingWebhookConfiguration',
-  'api.admissionregistration.v1.ValidatingWebhookConfiguration',
-  'api.admissionregistration.v1.ValidatingAdmissionPolicy',
-  'api.admissionregistration.v1.ValidatingAdmissionPolicyBinding',
-  'api.admissionregistration.v1.MutatingAdmissionPolicy',
-  'api.admissionregistration.v1.MutatingAdmissionPolicyBinding',
-  'api.flowcontrol.v1.FlowSchema',
-  'api.flowcontrol.v1.PriorityLevelConfiguration',
-  'apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition',
-  'kube-aggregator.pkg.apis.apiregistration.v1.APIService',
-  'api.resource.v1.DeviceClass',
-  'api.resource.v1.ResourceClaim',
-  'api.resource.v1.ResourceClaimTemplate',
-  'api.resource.v1.ResourceSlice',
+  // The first type with a name keeps it; later ones get their group as a prefix.
+  ...storedTypes.filter((name) => /\.(core|rbac)\./.test(name)),
+  ...storedTypes.filter((name) => !otherVersions.includes(name)),
+  'io.k8s.api.core.v1.Binding',
+  'io.k8s.api.autoscaling.v1.Scale',
+  'io.k8s.api.authorization.v1.SelfSubjectAccessReview',
+  'io.k8s.api.authentication.v1.SelfSubjectReview',
 ];
 const wanted = [];
 const seen = new Set();
@@ -259,7 +207,7 @@ const visit = (name) => {
   wanted.push(name);
   for (const field of schema[name]) for (const match of field.matchAll(/@([\w.-]+)/g)) visit(match[1]);
 };
-for (const root of roots) visit(`io.k8s.${root}`);
+for (const root of roots) visit(root);
 // contract.ts defines ObjectMeta and its parts.
 const byHand = new Set(
   ['ObjectMeta', 'OwnerReference', 'ManagedFieldsEntry'].map((name) => `${meta}${name}`),

@@ -75,6 +75,20 @@ export interface KindInfo {
   readonly custom?: CustomKind;
 }
 
+/** The part of a built-in kind's KindInfo that Kubernetes' OpenAPI document lacks. */
+export interface KindFacts extends Partial<Pick<KindInfo, UnpublishedField>> {
+  readonly apiVersion: string;
+  readonly kind: string;
+}
+
+type UnpublishedField =
+  | 'shortNames'
+  | 'categories'
+  | 'createOnUpdate'
+  | 'hasGeneration'
+  | 'deprecation'
+  | 'storedAs';
+
 /** Functions for one version of a custom resource, derived from its CustomResourceDefinition. */
 export interface CustomKind {
   /** Removes fields that are not in the schema, in place, and returns their paths. */

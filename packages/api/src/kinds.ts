@@ -38,129 +38,31 @@ function row(fields: Row): KindInfo {
 
 const core = (kind: string, resource: string, more: Partial<KindInfo> = {}) =>
   row({ group: '', version: 'v1', kind, resource, ...more });
-const apps = (kind: string, resource: string, more: Partial<KindInfo> = {}) =>
-  row({ group: 'apps', version: 'v1', kind, resource, ...more });
-const rbac = (kind: string, resource: string, more: Partial<KindInfo> = {}) =>
-  row({
-    group: 'rbac.authorization.k8s.io',
-    version: 'v1',
-    kind,
-    resource,
-    createOnUpdate: true,
-    schema: `io.k8s.api.rbac.v1.${kind}`,
-    ...more,
-  });
 const review = (group: string, kind: string, resource: string, namespaced = false) =>
   row({ group, version: 'v1', kind, resource, namespaced, verbs: ['create'] });
 
-const proxyVerbs = ['create', 'delete', 'get', 'patch', 'update'];
-
-export const namespaceKind = core('Namespace', 'namespaces', {
-  shortNames: ['ns'],
-  namespaced: false,
-  verbs: allVerbs.filter((verb) => verb !== 'deletecollection'),
-  subresources: [status, { name: 'finalize', verbs: ['update'] }],
-});
-export const nodeKind = core('Node', 'nodes', {
-  shortNames: ['no'],
-  namespaced: false,
-  subresources: [status, { name: 'proxy', verbs: proxyVerbs, kind: 'NodeProxyOptions', version: 'v1' }],
-});
-export const podKind = core('Pod', 'pods', {
-  shortNames: ['po'],
-  hasGeneration: true,
-  categories: ['all'],
-  subresources: [
-    status,
-    { name: 'binding', verbs: ['create'], kind: 'Binding', version: 'v1' },
-    { name: 'eviction', verbs: ['create'], group: 'policy', version: 'v1', kind: 'Eviction' },
-    { name: 'ephemeralcontainers', verbs: ['get', 'patch', 'update'] },
-    { name: 'resize', verbs: ['get', 'patch', 'update'] },
-    { name: 'log', verbs: ['get'] },
-    { name: 'exec', verbs: ['create', 'get'], kind: 'PodExecOptions', version: 'v1' },
-    { name: 'attach', verbs: ['create', 'get'], kind: 'PodAttachOptions', version: 'v1' },
-    { name: 'portforward', verbs: ['create', 'get'], kind: 'PodPortForwardOptions', version: 'v1' },
-    { name: 'proxy', verbs: proxyVerbs, kind: 'PodProxyOptions', version: 'v1' },
-  ],
-});
-export const serviceKind = core('Service', 'services', {
-  shortNames: ['svc'],
-  categories: ['all'],
-  createOnUpdate: true,
-  subresources: [status, { name: 'proxy', verbs: proxyVerbs, kind: 'ServiceProxyOptions', version: 'v1' }],
-});
-export const endpointsKind = core('Endpoints', 'endpoints', {
-  shortNames: ['ep'],
-  singular: 'endpoints',
-  createOnUpdate: true,
-  deprecation: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
-});
-export const configMapKind = core('ConfigMap', 'configmaps', { shortNames: ['cm'] });
-export const secretKind = core('Secret', 'secrets');
-export const serviceAccountKind = core('ServiceAccount', 'serviceaccounts', {
-  shortNames: ['sa'],
-  subresources: [
-    { name: 'token', verbs: ['create'], group: 'authentication.k8s.io', version: 'v1', kind: 'TokenRequest' },
-  ],
-});
-export const eventKind = core('Event', 'events', { shortNames: ['ev'], createOnUpdate: true });
-export const deploymentKind = apps('Deployment', 'deployments', {
-  shortNames: ['deploy'],
-  categories: ['all'],
-  subresources: [scale, status],
-  hasGeneration: true,
-});
-export const replicaSetKind = apps('ReplicaSet', 'replicasets', {
-  shortNames: ['rs'],
-  categories: ['all'],
-  subresources: [scale, status],
-  hasGeneration: true,
-});
-export const endpointSliceKind = row({
-  group: 'discovery.k8s.io',
-  version: 'v1',
-  kind: 'EndpointSlice',
-  resource: 'endpointslices',
-  hasGeneration: true,
-});
-export const leaseKind = row({
-  group: 'coordination.k8s.io',
-  version: 'v1',
-  kind: 'Lease',
-  resource: 'leases',
-  createOnUpdate: true,
-});
-export const roleKind = rbac('Role', 'roles');
-export const roleBindingKind = rbac('RoleBinding', 'rolebindings');
-export const clusterRoleKind = rbac('ClusterRole', 'clusterroles', { namespaced: false });
-export const clusterRoleBindingKind = rbac('ClusterRoleBinding', 'clusterrolebindings', {
-  namespaced: false,
-});
-
-const further = kindRows().map((found) => row(found));
+const listed = kindRows().map(row);
 
 /** All stored kinds. */
-export const kinds: readonly KindInfo[] = [
-  configMapKind,
-  endpointsKind,
-  eventKind,
-  namespaceKind,
-  nodeKind,
-  podKind,
-  secretKind,
-  serviceAccountKind,
-  serviceKind,
-  deploymentKind,
-  replicaSetKind,
-  leaseKind,
-  endpointSliceKind,
-  clusterRoleKind,
-  clusterRoleBindingKind,
-  roleKind,
-  roleBindingKind,
-  ...further.filter((kind) => kind.storedAs === undefined),
-];
+export const kinds: readonly KindInfo[] = listed.filter((kind) => kind.storedAs === undefined);
 
+export const namespaceKind = storedKind('Namespace');
+export const nodeKind = storedKind('Node');
+export const podKind = storedKind('Pod');
+export const serviceKind = storedKind('Service');
+export const endpointsKind = storedKind('Endpoints');
+export const configMapKind = storedKind('ConfigMap');
+export const secretKind = storedKind('Secret');
+export const serviceAccountKind = storedKind('ServiceAccount');
+export const eventKind = storedKind('Event');
+export const deploymentKind = storedKind('Deployment');
+export const replicaSetKind = storedKind('ReplicaSet');
+export const endpointSliceKind = storedKind('EndpointSlice');
+export const leaseKind = storedKind('Lease');
+export const roleKind = storedKind('Role');
+export const roleBindingKind = storedKind('RoleBinding');
+export const clusterRoleKind = storedKind('ClusterRole');
+export const clusterRoleBindingKind = storedKind('ClusterRoleBinding');
 export const definitionKind = storedKind('CustomResourceDefinition');
 export const networkPolicyKind = storedKind('NetworkPolicy');
 
@@ -171,7 +73,7 @@ function storedKind(name: string): KindInfo {
 }
 
 /** Further versions of stored kinds: HorizontalPodAutoscaler in autoscaling/v1 and Event in events.k8s.io. */
-export const viewKinds: readonly KindInfo[] = further.filter((kind) => kind.storedAs !== undefined);
+export const viewKinds: readonly KindInfo[] = listed.filter((kind) => kind.storedAs !== undefined);
 
 /** Review kinds, such as SubjectAccessReview. The apiserver evaluates them but does not store them. */
 export const reviewKinds: readonly KindInfo[] = [
@@ -233,8 +135,12 @@ const groupOrder = [
   'flowcontrol.apiserver.k8s.io',
 ];
 
+/** Groups that `groupOrder` does not name come last. */
+const groupRank = ({ group }: KindInfo) =>
+  groupOrder.includes(group) ? groupOrder.indexOf(group) : groupOrder.length;
+
 const everyKind = [...kinds, ...viewKinds, ...reviewKinds, componentStatusKind, bindingKind].sort(
-  (a, b) => groupOrder.indexOf(a.group) - groupOrder.indexOf(b.group),
+  (a, b) => groupRank(a) - groupRank(b),
 );
 const byKind = new Map(everyKind.map((kind) => [`${kind.group}/${kind.version}/${kind.kind}`, kind]));
 const byResource = new Map(everyKind.map((kind) => [`${kind.group}/${kind.version}/${kind.resource}`, kind]));

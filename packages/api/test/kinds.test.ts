@@ -1,6 +1,8 @@
+import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { resources } from '../src/generated/resources.js';
 import { schema } from '../src/generated/schema.js';
+import { generatedTables } from '../src/generated-tables.adapter.js';
 import {
   findKind,
   findResourceByName,
@@ -55,6 +57,11 @@ t.test(
     t.equal(everyKind.length, resources.length - unserved.length);
   },
 );
+
+t.test('the generated tables are current; `npm run generate` writes them', async (t) => {
+  for (const [path, text] of Object.entries(generatedTables()))
+    t.equal(readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8'), text, path);
+});
 
 t.test('names identify one kind, also short names', async (t) => {
   t.equal(findResourceByName('hpa')?.version, 'v2');

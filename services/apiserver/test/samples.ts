@@ -2,6 +2,8 @@
 export interface Sample {
   readonly name?: string;
   readonly status?: object;
+  /** Kubernetes' columns (pkg/printers/internalversion). Those after the bar appear only with `-o wide`. */
+  readonly headers?: string;
   readonly cells?: readonly unknown[];
   readonly [field: string]: unknown;
 }
@@ -37,14 +39,19 @@ const deviceRequest = { name: 'gpu', exactly: { deviceClassName: 'gpu.example.co
 
 /** Samples by kind, or by `group/version kind` if two kinds have the same name. */
 export const samples: Readonly<Record<string, Sample>> = {
-  ConfigMap: { data: { a: '1' }, cells: ['sample', 1] },
-  Endpoints: { subsets: [{ addresses: [{ ip: '10.0.0.1' }], ports: [{ port: 80 }] }] },
+  ConfigMap: { headers: 'Name Data Age', data: { a: '1' }, cells: ['sample', 1] },
+  Endpoints: {
+    headers: 'Name Endpoints Age',
+    subsets: [{ addresses: [{ ip: '10.0.0.1' }], ports: [{ port: 80 }] }],
+  },
   'v1 Event': {
+    headers: 'Last-Seen Type Reason Object Message | Subobject Source First-Seen Count Name',
     involvedObject: { kind: 'Pod', name: 'x', namespace: 'default' },
     reason: 'Test',
     type: 'Normal',
   },
   'events.k8s.io/v1 Event': {
+    headers: 'Last-Seen Type Reason Object Message | Subobject Source First-Seen Count Name',
     regarding: { kind: 'Pod', name: 'x', namespace: 'default' },
     eventTime: '2026-01-01T00:00:00.000000Z',
     reportingController: 'example.com/test',
@@ -54,10 +61,17 @@ export const samples: Readonly<Record<string, Sample>> = {
     type: 'Normal',
     note: 'tested',
   },
-  LimitRange: { spec: { limits: [{ type: 'Container', max: { cpu: '1' } }] } },
-  Namespace: { status: { phase: 'Active' }, cells: ['sample', 'Active'] },
-  Node: { status: { conditions: [condition('Ready')] }, cells: ['sample', 'Ready', '<none>'] },
+  LimitRange: { headers: 'Name Created-At', spec: { limits: [{ type: 'Container', max: { cpu: '1' } }] } },
+  Namespace: { headers: 'Name Status Age', status: { phase: 'Active' }, cells: ['sample', 'Active'] },
+  Node: {
+    headers:
+      'Name Status Roles Age Version | Internal-IP External-IP OS-Image Kernel-Version Container-Runtime',
+    status: { conditions: [condition('Ready')] },
+    cells: ['sample', 'Ready', '<none>'],
+  },
   PersistentVolume: {
+    headers:
+      'Name Capacity Access-Modes Reclaim-Policy Status Claim StorageClass VolumeAttributesClass Reason Age | VolumeMode',
     spec: {
       capacity: storage,
       accessModes: ['ReadWriteOnce'],
@@ -68,38 +82,67 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['sample', '1Gi', 'RWO', 'Retain', 'Available', '', 'slow', '<unset>', ''],
   },
   PersistentVolumeClaim: {
+    headers: 'Name Status Volume Capacity Access-Modes StorageClass VolumeAttributesClass Age | VolumeMode',
     spec: { accessModes: ['ReadWriteMany'], resources: { requests: storage }, volumeName: 'v' },
     status: { phase: 'Bound', capacity: storage, accessModes: ['ReadWriteMany'] },
     cells: ['sample', 'Bound', 'v', '1Gi', 'RWX', 'standard', '<unset>'],
   },
-  Pod: { spec: { containers }, status: { phase: 'Running' }, cells: ['sample', '0/1', 'Running', '0'] },
-  PodTemplate: { template, cells: ['sample', 'c', 'nginx:1', 'app=web'] },
+  Pod: {
+    headers: 'Name Ready Status Restarts Age | IP Node Nominated-Node Readiness-Gates',
+    spec: { containers },
+    status: { phase: 'Running' },
+    cells: ['sample', '0/1', 'Running', '0'],
+  },
+  PodTemplate: {
+    headers: 'Name Containers Images Pod-Labels',
+    template,
+    cells: ['sample', 'c', 'nginx:1', 'app=web'],
+  },
   ReplicationController: {
+    headers: 'Name Desired Current Ready Age | Containers Images Selector',
     spec: { template },
     status: { replicas: 1, readyReplicas: 1 },
     cells: ['sample', 1, 1, 1],
   },
   ResourceQuota: {
+    headers: 'Name Request Limit Age',
     spec: { hard: { 'limits.cpu': '2', pods: '10' } },
     status: { hard: { 'limits.cpu': '2', pods: '10' }, used: { 'limits.cpu': '1', pods: '3' } },
     cells: ['sample', 'pods: 3/10', 'limits.cpu: 1/2'],
   },
-  Secret: { stringData: { a: '1' }, cells: ['sample', 'Opaque', 1] },
-  ServiceAccount: { cells: ['sample', 0] },
-  Service: { spec: { ports: [{ port: 80 }] }, status: { conditions: [condition('Ready')] } },
-  ControllerRevision: { revision: 3, data: { spec: { any: ['thing'] } }, cells: ['sample', '<none>', 3] },
+  Secret: { headers: 'Name Type Data Age', stringData: { a: '1' }, cells: ['sample', 'Opaque', 1] },
+  ServiceAccount: { headers: 'Name Secrets Age', cells: ['sample', 0] },
+  Service: {
+    headers: 'Name Type Cluster-IP External-IP Port(s) Age | Selector',
+    spec: { ports: [{ port: 80 }] },
+    status: { conditions: [condition('Ready')] },
+  },
+  ControllerRevision: {
+    headers: 'Name Controller Revision Age',
+    revision: 3,
+    data: { spec: { any: ['thing'] } },
+    cells: ['sample', '<none>', 3],
+  },
   DaemonSet: {
+    headers: 'Name Desired Current Ready Up-to-date Available Node-Selector Age | Containers Images Selector',
     spec: { selector, template },
     status: { desiredNumberScheduled: 2, currentNumberScheduled: 1, numberMisscheduled: 0, numberReady: 1 },
     cells: ['sample', 2, 1, 1, 0, 0, '<none>'],
   },
   Deployment: {
+    headers: 'Name Ready Up-to-date Available Age | Containers Images Selector',
     spec: { selector, template },
     status: { replicas: 1, readyReplicas: 1 },
     cells: ['sample', '1/1', 0, 0],
   },
-  ReplicaSet: { spec: { selector, template }, status: { replicas: 1 }, cells: ['sample', 1, 1, 0] },
+  ReplicaSet: {
+    headers: 'Name Desired Current Ready Age | Containers Images Selector',
+    spec: { selector, template },
+    status: { replicas: 1 },
+    cells: ['sample', 1, 1, 0],
+  },
   StatefulSet: {
+    headers: 'Name Ready Age | Containers Images',
     spec: {
       selector,
       template,
@@ -115,6 +158,7 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['sample', '1/1'],
   },
   'autoscaling/v2 HorizontalPodAutoscaler': {
+    headers: 'Name Reference Targets MinPods MaxPods Replicas Age',
     spec: {
       scaleTargetRef,
       maxReplicas: 5,
@@ -134,16 +178,19 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['sample', 'Deployment/web', 'cpu: <unknown>/50%, <unknown>/10', '1', 5, 1],
   },
   'autoscaling/v1 HorizontalPodAutoscaler': {
+    headers: 'Name Reference Targets MinPods MaxPods Replicas Age',
     spec: { scaleTargetRef, minReplicas: 2, maxReplicas: 5, targetCPUUtilizationPercentage: 70 },
     status: { desiredReplicas: 2, currentReplicas: 2, currentCPUUtilizationPercentage: 35 },
     cells: ['sample', 'Deployment/web', 'cpu: 35%/70%', '2', 5, 2],
   },
   CronJob: {
+    headers: 'Name Schedule Timezone Suspend Active Last-Schedule Age | Containers Images Selector',
     spec: { schedule: '*/5 * * * *', timeZone: 'Etc/UTC', jobTemplate: { spec: { template: once } } },
     status: { active: [{ name: 'x' }] },
     cells: ['sample', '*/5 * * * *', 'Etc/UTC', 'False', 1, '<none>'],
   },
   Job: {
+    headers: 'Name Status Completions Duration Age | Containers Images Selector',
     spec: { completions: 3, template: once },
     status: {
       succeeded: 1,
@@ -154,6 +201,7 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['sample', 'Complete', '1/3', '90s'],
   },
   CertificateSigningRequest: {
+    headers: 'Name Age SignerName Requestor RequestedDuration Condition',
     spec: {
       request: Buffer.from(csr).toString('base64'),
       signerName: 'example.com/signer',
@@ -163,9 +211,15 @@ export const samples: Readonly<Record<string, Sample>> = {
     status: { certificate: btoa('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n') },
     cells: ['sample', /./, 'example.com/signer', 'kubernetes-admin', '60m', 'Pending,Issued'],
   },
-  Lease: { spec: { holderIdentity: 'me' }, cells: ['sample', 'me'] },
-  EndpointSlice: { addressType: 'IPv4', endpoints: [{ addresses: ['10.0.0.1'] }], ports: [{ port: 80 }] },
+  Lease: { headers: 'Name Holder Age', spec: { holderIdentity: 'me' }, cells: ['sample', 'me'] },
+  EndpointSlice: {
+    headers: 'Name AddressType Ports Endpoints Age',
+    addressType: 'IPv4',
+    endpoints: [{ addresses: ['10.0.0.1'] }],
+    ports: [{ port: 80 }],
+  },
   Ingress: {
+    headers: 'Name Class Hosts Address Ports Age',
     spec: {
       ingressClassName: 'nginx',
       rules: [
@@ -184,15 +238,18 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['sample', 'nginx', 'a.example.com', '192.0.2.1', '80, 443'],
   },
   IngressClass: {
+    headers: 'Name Controller Parameters Age',
     spec: { controller: 'example.com/c', parameters: { apiGroup: 'e.com', kind: 'P', name: 'x' } },
     cells: ['sample', 'example.com/c', 'P.e.com/x'],
   },
   IPAddress: {
+    headers: 'Name ParentRef',
     name: '10.96.0.9',
     spec: { parentRef: { resource: 'services', namespace: 'default', name: 'web' } },
     cells: ['10.96.0.9', 'services/default/web'],
   },
   NetworkPolicy: {
+    headers: 'Name Pod-Selector Age',
     spec: {
       podSelector: selector,
       egress: [{ to: [{ ipBlock: { cidr: '10.0.0.0/8' } }], ports: [{ port: 53 }] }],
@@ -200,28 +257,42 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['sample', 'app=web'],
   },
   ServiceCIDR: {
+    headers: 'Name CIDRs Age',
     spec: { cidrs: ['10.1.0.0/16'] },
     status: { conditions: [condition('Ready')] },
     cells: ['sample', '10.1.0.0/16'],
   },
-  RuntimeClass: { handler: 'runc', cells: ['sample', 'runc'] },
+  RuntimeClass: { headers: 'Name Handler Age', handler: 'runc', cells: ['sample', 'runc'] },
   PodDisruptionBudget: {
+    headers: 'Name Min-Available Max-Unavailable Allowed-Disruptions Age',
     spec: { minAvailable: '50%', selector },
     status: { disruptionsAllowed: 1, currentHealthy: 2, desiredHealthy: 1, expectedPods: 2 },
     cells: ['sample', '50%', 'N/A', 1],
   },
-  ClusterRole: { rules: policyRules },
-  Role: { rules: policyRules },
-  ClusterRoleBinding: { roleRef, subjects, cells: ['sample', 'ClusterRole/view', /./, 'jane'] },
-  RoleBinding: { roleRef, subjects, cells: ['sample', 'ClusterRole/view', /./, 'jane'] },
-  DeviceClass: { spec: { selectors: [{ cel: { expression: 'true' } }] } },
+  ClusterRole: { headers: 'Name Created-At', rules: policyRules },
+  Role: { headers: 'Name Created-At', rules: policyRules },
+  ClusterRoleBinding: {
+    headers: 'Name Role Age | Users Groups ServiceAccounts',
+    roleRef,
+    subjects,
+    cells: ['sample', 'ClusterRole/view', /./, 'jane'],
+  },
+  RoleBinding: {
+    headers: 'Name Role Age | Users Groups ServiceAccounts',
+    roleRef,
+    subjects,
+    cells: ['sample', 'ClusterRole/view', /./, 'jane'],
+  },
+  DeviceClass: { headers: 'Name Age', spec: { selectors: [{ cel: { expression: 'true' } }] } },
   ResourceClaim: {
+    headers: 'Name State Age',
     spec: { devices: { requests: [deviceRequest] } },
     status: { allocation: { devices: {} }, reservedFor: [{ resource: 'pods', name: 'x', uid: 'u' }] },
     cells: ['sample', 'allocated,reserved'],
   },
-  ResourceClaimTemplate: { spec: { spec: { devices: { requests: [deviceRequest] } } } },
+  ResourceClaimTemplate: { headers: 'Name Age', spec: { spec: { devices: { requests: [deviceRequest] } } } },
   ResourceSlice: {
+    headers: 'Name Node Driver Pool Age',
     spec: {
       driver: 'gpu.example.com',
       nodeName: 'node-1',
@@ -230,24 +301,46 @@ export const samples: Readonly<Record<string, Sample>> = {
     },
     cells: ['sample', 'node-1', 'gpu.example.com', 'p'],
   },
-  PriorityClass: { value: 1000, cells: ['sample', 1000, false, /./, 'PreemptLowerPriority'] },
+  PriorityClass: {
+    headers: 'Name Value Global-Default Age PreemptionPolicy',
+    value: 1000,
+    cells: ['sample', 1000, false, /./, 'PreemptLowerPriority'],
+  },
   CSIDriver: {
+    headers: 'Name AttachRequired PodInfoOnMount StorageCapacity TokenRequests RequiresRepublish Modes Age',
     spec: { tokenRequests: [{ audience: 'a' }] },
     cells: ['sample', true, false, false, 'a', false, 'Persistent'],
   },
-  CSINode: { spec: { drivers: [{ name: 'd', nodeID: 'n' }] }, cells: ['sample', 1] },
-  CSIStorageCapacity: { storageClassName: 'slow', capacity: '10Gi', cells: ['sample', /^\d{4}-.+Z$/] },
+  CSINode: {
+    headers: 'Name Drivers Age',
+    spec: { drivers: [{ name: 'd', nodeID: 'n' }] },
+    cells: ['sample', 1],
+  },
+  CSIStorageCapacity: {
+    headers: 'Name Created-At',
+    storageClassName: 'slow',
+    capacity: '10Gi',
+    cells: ['sample', /^\d{4}-.+Z$/],
+  },
   StorageClass: {
+    headers: 'Name Provisioner ReclaimPolicy VolumeBindingMode AllowVolumeExpansion Age',
     provisioner: 'example.com/p',
     cells: ['sample', 'example.com/p', 'Delete', 'Immediate', false],
   },
   VolumeAttachment: {
+    headers: 'Name Attacher PV Node Attached Age',
     spec: { attacher: 'd', nodeName: 'node-1', source: { persistentVolumeName: 'v' } },
     status: { attached: true },
     cells: ['sample', 'd', 'v', 'node-1', true],
   },
-  VolumeAttributesClass: { driverName: 'd', parameters: { a: 'b' }, cells: ['sample', 'd'] },
+  VolumeAttributesClass: {
+    headers: 'Name DriverName Age',
+    driverName: 'd',
+    parameters: { a: 'b' },
+    cells: ['sample', 'd'],
+  },
   MutatingAdmissionPolicy: {
+    headers: 'Name Mutations ParamKind Age',
     spec: {
       matchConstraints,
       reinvocationPolicy: 'Never',
@@ -255,9 +348,14 @@ export const samples: Readonly<Record<string, Sample>> = {
     },
     cells: ['sample', 1, '<unset>'],
   },
-  MutatingAdmissionPolicyBinding: { spec: { policyName: 'p' }, cells: ['sample', 'p', '<unset>'] },
-  MutatingWebhookConfiguration: { webhooks: [webhook], cells: ['sample', 1] },
+  MutatingAdmissionPolicyBinding: {
+    headers: 'Name PolicyName ParamRef Age',
+    spec: { policyName: 'p' },
+    cells: ['sample', 'p', '<unset>'],
+  },
+  MutatingWebhookConfiguration: { headers: 'Name Webhooks Age', webhooks: [webhook], cells: ['sample', 1] },
   ValidatingAdmissionPolicy: {
+    headers: 'Name Validations ParamKind Age',
     spec: {
       matchConstraints,
       paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
@@ -267,6 +365,7 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['sample', 1, 'v1/ConfigMap'],
   },
   ValidatingAdmissionPolicyBinding: {
+    headers: 'Name PolicyName ParamRef Age',
     spec: {
       policyName: 'p',
       validationActions: ['Deny'],
@@ -274,8 +373,9 @@ export const samples: Readonly<Record<string, Sample>> = {
     },
     cells: ['sample', 'p', 'n/x'],
   },
-  ValidatingWebhookConfiguration: { webhooks: [webhook], cells: ['sample', 1] },
+  ValidatingWebhookConfiguration: { headers: 'Name Webhooks Age', webhooks: [webhook], cells: ['sample', 1] },
   CustomResourceDefinition: {
+    headers: 'Name Created-At',
     name: 'things.example.com',
     spec: {
       group: 'example.com',
@@ -298,6 +398,7 @@ export const samples: Readonly<Record<string, Sample>> = {
     status: { acceptedNames: { plural: 'things', kind: 'Thing' }, conditions: [condition('Established')] },
   },
   APIService: {
+    headers: 'Name Service Available Age',
     name: 'v1.metrics.example.com',
     spec: {
       group: 'metrics.example.com',
@@ -311,6 +412,7 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['v1.metrics.example.com', 'kube-system/metrics', 'True'],
   },
   FlowSchema: {
+    headers: 'Name PriorityLevel MatchingPrecedence DistinguisherMethod Age MissingPL',
     spec: {
       priorityLevelConfiguration: { name: 'global-default' },
       distinguisherMethod: { type: 'ByUser' },
@@ -327,6 +429,7 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['sample', 'global-default', 1000, 'ByUser', /./, 'False'],
   },
   PriorityLevelConfiguration: {
+    headers: 'Name Type NominalConcurrencyShares Queues HandSize QueueLengthLimit Age',
     spec: { type: 'Limited', limited: { limitResponse: { type: 'Queue', queuing: {} } } },
     status: { conditions: [condition('Test')] },
     cells: ['sample', 'Limited', 30, 64, 8, 50],

@@ -1,2 +1,3 @@
+export { controllers } from './controllers/index.js';
 export { nodeMonitorGraceMsDefault } from './controllers/nodes/node-silence.js';
-export { type ControllerManagerConfig, controllers, startControllerManager } from './start.js';
+export { type ControllerManagerConfig, startControllerManager } from './start.js';

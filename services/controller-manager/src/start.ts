@@ -13,91 +13,10 @@ import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import { type Controller, runControllers } from './controller.js';
-import { bootstrapSigner, tokenCleaner } from './controllers/auth/bootstrap-tokens.js';
-import {
-  certificateApprover,
-  certificateCleaner,
-  certificateSigner,
-} from './controllers/auth/certificates.js';
-import { clusterRoleAggregationController } from './controllers/auth/clusterrole-aggregation.js';
-import { serviceAccountTokenController } from './controllers/auth/service-account-tokens.js';
-import { resourceClaimController } from './controllers/devices/resource-claims.js';
-import { garbageCollector } from './controllers/garbage-collector.js';
-import { cronJobController } from './controllers/jobs/cronjob.js';
-import { jobController } from './controllers/jobs/job.js';
-import { ttlAfterFinishedController } from './controllers/jobs/ttl-after-finished.js';
-import { namespaceController } from './controllers/namespaces/namespace.js';
-import { rootCaPublisher, serviceAccountController } from './controllers/namespaces/namespace-defaults.js';
-import { nodeIpamController } from './controllers/nodes/node-ipam.js';
-import { nodeLifecycleController } from './controllers/nodes/node-lifecycle.js';
-import { nodeTtlController } from './controllers/nodes/node-ttl.js';
-import { podGarbageCollector } from './controllers/nodes/pod-garbage-collector.js';
-import { taintEvictionController } from './controllers/nodes/taint-eviction.js';
-import { resourceQuotaController } from './controllers/resource-quota.js';
-import { autoscalerController } from './controllers/scaling/autoscaler.js';
-import { disruptionController } from './controllers/scaling/disruption.js';
-import { endpointsController } from './controllers/services/endpoints.js';
-import { endpointSliceController } from './controllers/services/endpointslice.js';
-import { endpointSliceMirroringController } from './controllers/services/mirroring.js';
-import { serviceCidrController } from './controllers/services/service-cidr.js';
-import { attachDetachController } from './controllers/volumes/attach-detach.js';
-import { ephemeralVolumeController } from './controllers/volumes/ephemeral-volume.js';
-import {
-  attributesClassProtection,
-  claimProtection,
-  volumeProtection,
-} from './controllers/volumes/storage-protection.js';
-import { volumeBinderController } from './controllers/volumes/volume-binder.js';
-import { volumeExpander } from './controllers/volumes/volume-expander.js';
-import { daemonSetController } from './controllers/workloads/daemonset.js';
-import { deploymentController } from './controllers/workloads/deployment.js';
-import { replicaSetController, replicationController } from './controllers/workloads/replicaset.js';
-import { statefulSetController } from './controllers/workloads/statefulset.js';
+import { controllers } from './controllers/index.js';
+import { rootCaPublisher } from './controllers/namespaces/namespace-defaults.js';
 
 export const leaseName = 'kube-controller-manager';
-
-/** All controllers, in the order in which a workload needs them. */
-export const controllers: readonly Controller[] = [
-  deploymentController,
-  replicaSetController,
-  replicationController,
-  statefulSetController,
-  daemonSetController,
-  jobController,
-  cronJobController,
-  ttlAfterFinishedController,
-  autoscalerController,
-  disruptionController,
-  endpointsController,
-  endpointSliceController,
-  endpointSliceMirroringController,
-  serviceCidrController,
-  volumeBinderController,
-  attachDetachController,
-  claimProtection,
-  volumeProtection,
-  attributesClassProtection,
-  volumeExpander,
-  ephemeralVolumeController,
-  resourceClaimController,
-  nodeIpamController,
-  nodeLifecycleController,
-  taintEvictionController,
-  nodeTtlController,
-  namespaceController,
-  garbageCollector,
-  podGarbageCollector,
-  serviceAccountController,
-  rootCaPublisher,
-  certificateApprover,
-  certificateSigner,
-  certificateCleaner,
-  resourceQuotaController,
-  clusterRoleAggregationController,
-  serviceAccountTokenController,
-  bootstrapSigner,
-  tokenCleaner,
-];
 
 export interface ControllerManagerConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;

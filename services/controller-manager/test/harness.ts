@@ -3,7 +3,7 @@ import { SimulatedCluster, type SimulatedParts, simulateApiserver } from '@kubel
 import { type ApiRequest, type ApiTransport, Client, EventRecorder, Informer, keyOf } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { type ControllerOptions, runControllers } from '../src/controller.js';
-import { controllers as every } from '../src/start.js';
+import { controllers as every } from '../src/controllers/index.js';
 
 /** How the simulated kubelets treat a pod: when it becomes ready and how it ends. */
 export interface PodScript {

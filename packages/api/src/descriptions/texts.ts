@@ -1,4 +1,5 @@
 import { createRequire } from 'node:module';
+import { textFiles } from '../generated/text-files.js';
 
 /**
  * The texts of `kubectl explain`, in files of this folder by area of the API. The files are CommonJS (.cts)
@@ -15,81 +16,43 @@ import { createRequire } from 'node:module';
  * information, while kinds always have one.
  *
  * The type `*` stands for all types and `*List` for all lists, for fields with the same meaning everywhere.
+ * `npm run generate` finds new files and groups.
  */
 const require: (file: string) => unknown = createRequire(import.meta.url);
-
-type Area = () => readonly unknown[];
-
-const shared: Area = () => [require('./shared.cjs')];
-const workloads: Area = () => [require('./workloads.cjs')];
-const network: Area = () => [require('./network.cjs')];
-const access: Area = () => [require('./access.cjs')];
-const platform: Area = () => [require('./platform.cjs')];
-const extension: Area = () => [require('./extension.cjs')];
-
-/**
- * Areas by the first part of the type name. Loading all of them at once would block
- * the event loop for about 15 ms.
- */
-const areas: Readonly<Record<string, Area>> = {
-  '*': shared,
-  '*List': shared,
-  core: () => [
-    require('./core-pod.cjs'),
-    require('./core-pod-status.cjs'),
-    require('./core-node.cjs'),
-    require('./core-storage.cjs'),
-    require('./core-legacy-volumes.cjs'),
-  ],
-  apps: workloads,
-  batch: workloads,
-  autoscaling: workloads,
-  networking: network,
-  discovery: network,
-  coordination: network,
-  events: network,
-  rbac: access,
-  policy: access,
-  authentication: access,
-  authorization: access,
-  certificates: access,
-  meta: platform,
-  pkg: platform,
-  storage: platform,
-  scheduling: platform,
-  node: platform,
-  resource: () => [require('./devices.cjs')],
-  admissionregistration: extension,
-  apiextensions: extension,
-  apiregistration: extension,
-  flowcontrol: extension,
-};
 
 /** `apps.v1.Deployment` or `apps.v1.DeploymentSpec/replicas`, with its text. */
 export type Described = readonly [key: string, text: string];
 
-const known = new Map<Area, ReadonlyMap<string, string>>();
+const loaded = new Map<string, ReadonlyMap<string, string>>();
 
-/** Returns the text for a key. Its area is loaded at the first call and kept in memory. */
+/**
+ * Returns the text for a key. It loads only files of the key's group, and keeps them in memory. Loading all
+ * files at once would block the event loop for about 15 ms.
+ */
 export function textOf(key: string): string | undefined {
-  const group = /^[^./]*/.exec(key)?.[0] ?? '';
-  const area = Object.hasOwn(areas, group) ? areas[group] : undefined;
-  if (area === undefined) return undefined;
-  const texts = known.get(area) ?? new Map(readArea(area));
-  known.set(area, texts);
-  return texts.get(key);
+  for (const file of textFiles.get(groupOfKey(key)) ?? []) {
+    const texts = loaded.get(file) ?? new Map(textsOfFile(file));
+    loaded.set(file, texts);
+    if (texts.has(key)) return texts.get(key);
+  }
+  return undefined;
+}
+
+/** Returns `apps` for `apps.v1.Deployment`, and `*List` for `*List/items`. */
+export function groupOfKey(key: string): string {
+  return /^[^./]*/.exec(key)?.[0] ?? '';
 }
 
 /** Returns all texts, file by file. Repeated keys are kept. */
 export function readTexts(): readonly Described[] {
-  return [...new Set(Object.values(areas))].flatMap(readArea);
+  return [...new Set([...textFiles.values()].flat())].flatMap(textsOfFile);
 }
 
-function readArea(area: Area): readonly Described[] {
-  return area().flatMap((text) => {
-    if (typeof text !== 'string') throw new Error('a file of descriptions does not export a text');
-    return parseTexts(text);
-  });
+/** `name` has no extension. */
+export function textsOfFile(name: string): readonly Described[] {
+  const text = require(`./${name}.cjs`);
+  if (typeof text !== 'string') throw new Error(`descriptions/${name}.cts does not export a text`);
+  return parseTexts(text);
 }
 
 export function parseTexts(area: string): readonly Described[] {

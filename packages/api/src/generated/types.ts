@@ -1,6 +1,90 @@
 // Made by scripts/import-openapi.mjs from Kubernetes' published OpenAPI. Not to be edited.
 import type { KubeObject, ObjectMeta } from '../contract.js';
 
+export interface ConfigMap extends KubeObject {
+  binaryData?: Record<string, string>;
+  data?: Record<string, string>;
+  immutable?: boolean;
+}
+
+export interface Endpoints extends KubeObject {
+  subsets?: EndpointSubset[];
+}
+
+export interface EndpointSubset {
+  addresses?: EndpointAddress[];
+  notReadyAddresses?: EndpointAddress[];
+  ports?: EndpointPort[];
+}
+
+export interface EndpointAddress {
+  hostname?: string;
+  ip: string;
+  nodeName?: string;
+  targetRef?: ObjectReference;
+}
+
+export interface ObjectReference {
+  apiVersion?: string;
+  fieldPath?: string;
+  kind?: string;
+  name?: string;
+  namespace?: string;
+  resourceVersion?: string;
+  uid?: string;
+}
+
+export interface EndpointPort {
+  appProtocol?: string;
+  name?: string;
+  port: number;
+  protocol?: string;
+}
+
+export interface Event extends KubeObject {
+  action?: string;
+  count?: number;
+  eventTime?: string;
+  firstTimestamp?: string;
+  involvedObject: ObjectReference;
+  lastTimestamp?: string;
+  message?: string;
+  reason?: string;
+  related?: ObjectReference;
+  reportingComponent?: string;
+  reportingInstance?: string;
+  series?: EventSeries;
+  source?: EventSource;
+  type?: string;
+}
+
+export interface EventSeries {
+  count?: number;
+  lastObservedTime?: string;
+}
+
+export interface EventSource {
+  component?: string;
+  host?: string;
+}
+
+export interface LimitRange extends KubeObject {
+  spec?: LimitRangeSpec;
+}
+
+export interface LimitRangeSpec {
+  limits: LimitRangeItem[];
+}
+
+export interface LimitRangeItem {
+  default?: Record<string, string>;
+  defaultRequest?: Record<string, string>;
+  max?: Record<string, string>;
+  maxLimitRequestRatio?: Record<string, string>;
+  min?: Record<string, string>;
+  type: string;
+}
+
 export interface Namespace extends KubeObject {
   spec?: NamespaceSpec;
   status?: NamespaceStatus;
@@ -23,64 +107,65 @@ export interface NamespaceCondition {
   type: string;
 }
 
-export interface Node extends KubeObject {
-  spec?: NodeSpec;
-  status?: NodeStatus;
+export interface PersistentVolumeClaim extends KubeObject {
+  spec?: PersistentVolumeClaimSpec;
+  status?: PersistentVolumeClaimStatus;
 }
 
-export interface NodeSpec {
-  configSource?: NodeConfigSource;
-  externalID?: string;
-  podCIDR?: string;
-  podCIDRs?: string[];
-  providerID?: string;
-  taints?: Taint[];
-  unschedulable?: boolean;
+export interface PersistentVolumeClaimSpec {
+  accessModes?: string[];
+  dataSource?: TypedLocalObjectReference;
+  dataSourceRef?: TypedObjectReference;
+  resources?: VolumeResourceRequirements;
+  selector?: LabelSelector;
+  storageClassName?: string;
+  volumeAttributesClassName?: string;
+  volumeMode?: string;
+  volumeName?: string;
 }
 
-export interface NodeConfigSource {
-  configMap?: ConfigMapNodeConfigSource;
-}
-
-export interface ConfigMapNodeConfigSource {
-  kubeletConfigKey: string;
+export interface TypedLocalObjectReference {
+  apiGroup?: string;
+  kind: string;
   name: string;
-  namespace: string;
-  resourceVersion?: string;
-  uid?: string;
 }
 
-export interface Taint {
-  effect: string;
+export interface TypedObjectReference {
+  apiGroup?: string;
+  kind: string;
+  name: string;
+  namespace?: string;
+}
+
+export interface VolumeResourceRequirements {
+  limits?: Record<string, string>;
+  requests?: Record<string, string>;
+}
+
+export interface LabelSelector {
+  matchExpressions?: LabelSelectorRequirement[];
+  matchLabels?: Record<string, string>;
+}
+
+export interface LabelSelectorRequirement {
   key: string;
-  timeAdded?: string;
-  value?: string;
+  operator: string;
+  values?: string[];
 }
 
-export interface NodeStatus {
-  addresses?: NodeAddress[];
-  allocatable?: Record<string, string>;
+export interface PersistentVolumeClaimStatus {
+  accessModes?: string[];
+  allocatedResourceStatuses?: Record<string, string>;
+  allocatedResources?: Record<string, string>;
   capacity?: Record<string, string>;
-  conditions?: NodeCondition[];
-  config?: NodeConfigStatus;
-  daemonEndpoints?: NodeDaemonEndpoints;
-  declaredFeatures?: string[];
-  features?: NodeFeatures;
-  images?: ContainerImage[];
-  nodeInfo?: NodeSystemInfo;
+  conditions?: PersistentVolumeClaimCondition[];
+  currentVolumeAttributesClassName?: string;
+  modifyVolumeStatus?: ModifyVolumeStatus;
   phase?: string;
-  runtimeHandlers?: NodeRuntimeHandler[];
-  volumesAttached?: AttachedVolume[];
-  volumesInUse?: string[];
 }
 
-export interface NodeAddress {
-  address: string;
-  type: string;
-}
-
-export interface NodeCondition {
-  lastHeartbeatTime?: string;
+export interface PersistentVolumeClaimCondition {
+  lastProbeTime?: string;
   lastTransitionTime?: string;
   message?: string;
   reason?: string;
@@ -88,61 +173,9 @@ export interface NodeCondition {
   type: string;
 }
 
-export interface NodeConfigStatus {
-  active?: NodeConfigSource;
-  assigned?: NodeConfigSource;
-  error?: string;
-  lastKnownGood?: NodeConfigSource;
-}
-
-export interface NodeDaemonEndpoints {
-  kubeletEndpoint?: DaemonEndpoint;
-}
-
-export interface DaemonEndpoint {
-  Port: number;
-}
-
-export interface NodeFeatures {
-  supplementalGroupsPolicy?: boolean;
-}
-
-export interface ContainerImage {
-  names?: string[];
-  sizeBytes?: number;
-}
-
-export interface NodeSystemInfo {
-  architecture: string;
-  bootID: string;
-  containerRuntimeVersion: string;
-  kernelVersion: string;
-  kubeProxyVersion: string;
-  kubeletVersion: string;
-  machineID: string;
-  operatingSystem: string;
-  osImage: string;
-  swap?: NodeSwapStatus;
-  systemUUID: string;
-}
-
-export interface NodeSwapStatus {
-  capacity?: number;
-}
-
-export interface NodeRuntimeHandler {
-  features?: NodeRuntimeHandlerFeatures;
-  name?: string;
-}
-
-export interface NodeRuntimeHandlerFeatures {
-  recursiveReadOnlyMounts?: boolean;
-  userNamespaces?: boolean;
-}
-
-export interface AttachedVolume {
-  devicePath: string;
-  name: string;
+export interface ModifyVolumeStatus {
+  status: string;
+  targetVolumeAttributesClassName?: string;
 }
 
 export interface Pod extends KubeObject {
@@ -243,17 +276,6 @@ export interface PodAffinityTerm {
   namespaceSelector?: LabelSelector;
   namespaces?: string[];
   topologyKey: string;
-}
-
-export interface LabelSelector {
-  matchExpressions?: LabelSelectorRequirement[];
-  matchLabels?: Record<string, string>;
-}
-
-export interface LabelSelectorRequirement {
-  key: string;
-  operator: string;
-  values?: string[];
 }
 
 export interface PodAntiAffinity {
@@ -729,36 +751,6 @@ export interface PersistentVolumeClaimTemplate {
   spec: PersistentVolumeClaimSpec;
 }
 
-export interface PersistentVolumeClaimSpec {
-  accessModes?: string[];
-  dataSource?: TypedLocalObjectReference;
-  dataSourceRef?: TypedObjectReference;
-  resources?: VolumeResourceRequirements;
-  selector?: LabelSelector;
-  storageClassName?: string;
-  volumeAttributesClassName?: string;
-  volumeMode?: string;
-  volumeName?: string;
-}
-
-export interface TypedLocalObjectReference {
-  apiGroup?: string;
-  kind: string;
-  name: string;
-}
-
-export interface TypedObjectReference {
-  apiGroup?: string;
-  kind: string;
-  name: string;
-  namespace?: string;
-}
-
-export interface VolumeResourceRequirements {
-  limits?: Record<string, string>;
-  requests?: Record<string, string>;
-}
-
 export interface FCVolumeSource {
   fsType?: string;
   lun?: number;
@@ -1098,6 +1090,83 @@ export interface PodResourceClaimStatus {
   resourceClaimName?: string;
 }
 
+export interface PodTemplate extends KubeObject {
+  template?: PodTemplateSpec;
+}
+
+export interface PodTemplateSpec {
+  metadata?: ObjectMeta;
+  spec?: PodSpec;
+}
+
+export interface ReplicationController extends KubeObject {
+  spec?: ReplicationControllerSpec;
+  status?: ReplicationControllerStatus;
+}
+
+export interface ReplicationControllerSpec {
+  minReadySeconds?: number;
+  replicas?: number;
+  selector?: Record<string, string>;
+  template?: PodTemplateSpec;
+}
+
+export interface ReplicationControllerStatus {
+  availableReplicas?: number;
+  conditions?: ReplicationControllerCondition[];
+  fullyLabeledReplicas?: number;
+  observedGeneration?: number;
+  readyReplicas?: number;
+  replicas: number;
+}
+
+export interface ReplicationControllerCondition {
+  lastTransitionTime?: string;
+  message?: string;
+  reason?: string;
+  status: string;
+  type: string;
+}
+
+export interface ResourceQuota extends KubeObject {
+  spec?: ResourceQuotaSpec;
+  status?: ResourceQuotaStatus;
+}
+
+export interface ResourceQuotaSpec {
+  hard?: Record<string, string>;
+  scopeSelector?: ScopeSelector;
+  scopes?: string[];
+}
+
+export interface ScopeSelector {
+  matchExpressions?: ScopedResourceSelectorRequirement[];
+}
+
+export interface ScopedResourceSelectorRequirement {
+  operator: string;
+  scopeName: string;
+  values?: string[];
+}
+
+export interface ResourceQuotaStatus {
+  hard?: Record<string, string>;
+  used?: Record<string, string>;
+}
+
+export interface Secret extends KubeObject {
+  data?: Record<string, string>;
+  immutable?: boolean;
+  stringData?: Record<string, string>;
+  type?: string;
+}
+
+export interface ServiceAccount extends KubeObject {
+  automountServiceAccountToken?: boolean;
+  imagePullSecrets?: LocalObjectReference[];
+  secrets?: ObjectReference[];
+}
+
 export interface Service extends KubeObject {
   spec?: ServiceSpec;
   status?: ServiceStatus;
@@ -1174,383 +1243,126 @@ export interface PortStatus {
   protocol: string;
 }
 
-export interface Endpoints extends KubeObject {
-  subsets?: EndpointSubset[];
+export interface Node extends KubeObject {
+  spec?: NodeSpec;
+  status?: NodeStatus;
 }
 
-export interface EndpointSubset {
-  addresses?: EndpointAddress[];
-  notReadyAddresses?: EndpointAddress[];
-  ports?: EndpointPort[];
+export interface NodeSpec {
+  configSource?: NodeConfigSource;
+  externalID?: string;
+  podCIDR?: string;
+  podCIDRs?: string[];
+  providerID?: string;
+  taints?: Taint[];
+  unschedulable?: boolean;
 }
 
-export interface EndpointAddress {
-  hostname?: string;
-  ip: string;
-  nodeName?: string;
-  targetRef?: ObjectReference;
+export interface NodeConfigSource {
+  configMap?: ConfigMapNodeConfigSource;
 }
 
-export interface ObjectReference {
-  apiVersion?: string;
-  fieldPath?: string;
-  kind?: string;
-  name?: string;
-  namespace?: string;
+export interface ConfigMapNodeConfigSource {
+  kubeletConfigKey: string;
+  name: string;
+  namespace: string;
   resourceVersion?: string;
   uid?: string;
 }
 
-export interface EndpointPort {
-  appProtocol?: string;
-  name?: string;
-  port: number;
-  protocol?: string;
-}
-
-export interface ConfigMap extends KubeObject {
-  binaryData?: Record<string, string>;
-  data?: Record<string, string>;
-  immutable?: boolean;
-}
-
-export interface Secret extends KubeObject {
-  data?: Record<string, string>;
-  immutable?: boolean;
-  stringData?: Record<string, string>;
-  type?: string;
-}
-
-export interface ServiceAccount extends KubeObject {
-  automountServiceAccountToken?: boolean;
-  imagePullSecrets?: LocalObjectReference[];
-  secrets?: ObjectReference[];
-}
-
-export interface Event extends KubeObject {
-  action?: string;
-  count?: number;
-  eventTime?: string;
-  firstTimestamp?: string;
-  involvedObject: ObjectReference;
-  lastTimestamp?: string;
-  message?: string;
-  reason?: string;
-  related?: ObjectReference;
-  reportingComponent?: string;
-  reportingInstance?: string;
-  series?: EventSeries;
-  source?: EventSource;
-  type?: string;
-}
-
-export interface EventSeries {
-  count?: number;
-  lastObservedTime?: string;
-}
-
-export interface EventSource {
-  component?: string;
-  host?: string;
-}
-
-export interface Binding extends KubeObject {
-  target: ObjectReference;
-}
-
-export interface ReplicaSet extends KubeObject {
-  spec?: ReplicaSetSpec;
-  status?: ReplicaSetStatus;
-}
-
-export interface ReplicaSetSpec {
-  minReadySeconds?: number;
-  replicas?: number;
-  selector: LabelSelector;
-  template?: PodTemplateSpec;
-}
-
-export interface PodTemplateSpec {
-  metadata?: ObjectMeta;
-  spec?: PodSpec;
-}
-
-export interface ReplicaSetStatus {
-  availableReplicas?: number;
-  conditions?: ReplicaSetCondition[];
-  fullyLabeledReplicas?: number;
-  observedGeneration?: number;
-  readyReplicas?: number;
-  replicas: number;
-  terminatingReplicas?: number;
-}
-
-export interface ReplicaSetCondition {
-  lastTransitionTime?: string;
-  message?: string;
-  reason?: string;
-  status: string;
-  type: string;
-}
-
-export interface Deployment extends KubeObject {
-  spec?: DeploymentSpec;
-  status?: DeploymentStatus;
-}
-
-export interface DeploymentSpec {
-  minReadySeconds?: number;
-  paused?: boolean;
-  progressDeadlineSeconds?: number;
-  replicas?: number;
-  revisionHistoryLimit?: number;
-  selector: LabelSelector;
-  strategy?: DeploymentStrategy;
-  template: PodTemplateSpec;
-}
-
-export interface DeploymentStrategy {
-  rollingUpdate?: RollingUpdateDeployment;
-  type?: string;
-}
-
-export interface RollingUpdateDeployment {
-  maxSurge?: number | string;
-  maxUnavailable?: number | string;
-}
-
-export interface DeploymentStatus {
-  availableReplicas?: number;
-  collisionCount?: number;
-  conditions?: DeploymentCondition[];
-  observedGeneration?: number;
-  readyReplicas?: number;
-  replicas?: number;
-  terminatingReplicas?: number;
-  unavailableReplicas?: number;
-  updatedReplicas?: number;
-}
-
-export interface DeploymentCondition {
-  lastTransitionTime?: string;
-  lastUpdateTime?: string;
-  message?: string;
-  reason?: string;
-  status: string;
-  type: string;
-}
-
-export interface EndpointSlice extends KubeObject {
-  addressType: string;
-  endpoints?: Endpoint[];
-  ports?: DiscoveryEndpointPort[];
-}
-
-export interface Endpoint {
-  addresses: string[];
-  conditions?: EndpointConditions;
-  deprecatedTopology?: Record<string, string>;
-  hints?: EndpointHints;
-  hostname?: string;
-  nodeName?: string;
-  targetRef?: ObjectReference;
-  zone?: string;
-}
-
-export interface EndpointConditions {
-  ready?: boolean;
-  serving?: boolean;
-  terminating?: boolean;
-}
-
-export interface EndpointHints {
-  forNodes?: ForNode[];
-  forZones?: ForZone[];
-}
-
-export interface ForNode {
-  name: string;
-}
-
-export interface ForZone {
-  name: string;
-}
-
-export interface DiscoveryEndpointPort {
-  appProtocol?: string;
-  name?: string;
-  port?: number;
-  protocol?: string;
-}
-
-export interface Lease extends KubeObject {
-  spec?: LeaseSpec;
-}
-
-export interface LeaseSpec {
-  acquireTime?: string;
-  holderIdentity?: string;
-  leaseDurationSeconds?: number;
-  leaseTransitions?: number;
-  preferredHolder?: string;
-  renewTime?: string;
-  strategy?: string;
-}
-
-export interface Role extends KubeObject {
-  rules?: PolicyRule[];
-}
-
-export interface PolicyRule {
-  apiGroups?: string[];
-  nonResourceURLs?: string[];
-  resourceNames?: string[];
-  resources?: string[];
-  verbs: string[];
-}
-
-export interface RoleBinding extends KubeObject {
-  roleRef: RoleRef;
-  subjects?: Subject[];
-}
-
-export interface RoleRef {
-  apiGroup?: string;
-  kind: string;
-  name: string;
-}
-
-export interface Subject {
-  apiGroup?: string;
-  kind: string;
-  name: string;
-  namespace?: string;
-}
-
-export interface ClusterRole extends KubeObject {
-  aggregationRule?: AggregationRule;
-  rules?: PolicyRule[];
-}
-
-export interface AggregationRule {
-  clusterRoleSelectors?: LabelSelector[];
-}
-
-export interface ClusterRoleBinding extends KubeObject {
-  roleRef: RoleRef;
-  subjects?: Subject[];
-}
-
-export interface Scale extends KubeObject {
-  spec?: ScaleSpec;
-  status?: ScaleStatus;
-}
-
-export interface ScaleSpec {
-  replicas?: number;
-}
-
-export interface ScaleStatus {
-  replicas: number;
-  selector?: string;
-}
-
-export interface SelfSubjectAccessReview extends KubeObject {
-  spec: SelfSubjectAccessReviewSpec;
-  status?: SubjectAccessReviewStatus;
-}
-
-export interface SelfSubjectAccessReviewSpec {
-  nonResourceAttributes?: NonResourceAttributes;
-  resourceAttributes?: ResourceAttributes;
-}
-
-export interface NonResourceAttributes {
-  path?: string;
-  verb?: string;
-}
-
-export interface ResourceAttributes {
-  fieldSelector?: FieldSelectorAttributes;
-  group?: string;
-  labelSelector?: LabelSelectorAttributes;
-  name?: string;
-  namespace?: string;
-  resource?: string;
-  subresource?: string;
-  verb?: string;
-  version?: string;
-}
-
-export interface FieldSelectorAttributes {
-  rawSelector?: string;
-  requirements?: FieldSelectorRequirement[];
-}
-
-export interface FieldSelectorRequirement {
+export interface Taint {
+  effect: string;
   key: string;
-  operator: string;
-  values?: string[];
+  timeAdded?: string;
+  value?: string;
 }
 
-export interface LabelSelectorAttributes {
-  rawSelector?: string;
-  requirements?: LabelSelectorRequirement[];
+export interface NodeStatus {
+  addresses?: NodeAddress[];
+  allocatable?: Record<string, string>;
+  capacity?: Record<string, string>;
+  conditions?: NodeCondition[];
+  config?: NodeConfigStatus;
+  daemonEndpoints?: NodeDaemonEndpoints;
+  declaredFeatures?: string[];
+  features?: NodeFeatures;
+  images?: ContainerImage[];
+  nodeInfo?: NodeSystemInfo;
+  phase?: string;
+  runtimeHandlers?: NodeRuntimeHandler[];
+  volumesAttached?: AttachedVolume[];
+  volumesInUse?: string[];
 }
 
-export interface SubjectAccessReviewStatus {
-  allowed: boolean;
-  denied?: boolean;
-  evaluationError?: string;
-  reason?: string;
+export interface NodeAddress {
+  address: string;
+  type: string;
 }
 
-export interface SelfSubjectReview extends KubeObject {
-  status?: SelfSubjectReviewStatus;
-}
-
-export interface SelfSubjectReviewStatus {
-  userInfo?: UserInfo;
-}
-
-export interface UserInfo {
-  extra?: Record<string, string[]>;
-  groups?: string[];
-  uid?: string;
-  username?: string;
-}
-
-export interface PodTemplate extends KubeObject {
-  template?: PodTemplateSpec;
-}
-
-export interface ReplicationController extends KubeObject {
-  spec?: ReplicationControllerSpec;
-  status?: ReplicationControllerStatus;
-}
-
-export interface ReplicationControllerSpec {
-  minReadySeconds?: number;
-  replicas?: number;
-  selector?: Record<string, string>;
-  template?: PodTemplateSpec;
-}
-
-export interface ReplicationControllerStatus {
-  availableReplicas?: number;
-  conditions?: ReplicationControllerCondition[];
-  fullyLabeledReplicas?: number;
-  observedGeneration?: number;
-  readyReplicas?: number;
-  replicas: number;
-}
-
-export interface ReplicationControllerCondition {
+export interface NodeCondition {
+  lastHeartbeatTime?: string;
   lastTransitionTime?: string;
   message?: string;
   reason?: string;
   status: string;
   type: string;
+}
+
+export interface NodeConfigStatus {
+  active?: NodeConfigSource;
+  assigned?: NodeConfigSource;
+  error?: string;
+  lastKnownGood?: NodeConfigSource;
+}
+
+export interface NodeDaemonEndpoints {
+  kubeletEndpoint?: DaemonEndpoint;
+}
+
+export interface DaemonEndpoint {
+  Port: number;
+}
+
+export interface NodeFeatures {
+  supplementalGroupsPolicy?: boolean;
+}
+
+export interface ContainerImage {
+  names?: string[];
+  sizeBytes?: number;
+}
+
+export interface NodeSystemInfo {
+  architecture: string;
+  bootID: string;
+  containerRuntimeVersion: string;
+  kernelVersion: string;
+  kubeProxyVersion: string;
+  kubeletVersion: string;
+  machineID: string;
+  operatingSystem: string;
+  osImage: string;
+  swap?: NodeSwapStatus;
+  systemUUID: string;
+}
+
+export interface NodeSwapStatus {
+  capacity?: number;
+}
+
+export interface NodeRuntimeHandler {
+  features?: NodeRuntimeHandlerFeatures;
+  name?: string;
+}
+
+export interface NodeRuntimeHandlerFeatures {
+  recursiveReadOnlyMounts?: boolean;
+  userNamespaces?: boolean;
+}
+
+export interface AttachedVolume {
+  devicePath: string;
+  name: string;
 }
 
 export interface PersistentVolume extends KubeObject {
@@ -1710,764 +1522,125 @@ export interface PersistentVolumeStatus {
   reason?: string;
 }
 
-export interface PersistentVolumeClaim extends KubeObject {
-  spec?: PersistentVolumeClaimSpec;
-  status?: PersistentVolumeClaimStatus;
+export interface ClusterRoleBinding extends KubeObject {
+  roleRef: RoleRef;
+  subjects?: Subject[];
 }
 
-export interface PersistentVolumeClaimStatus {
-  accessModes?: string[];
-  allocatedResourceStatuses?: Record<string, string>;
-  allocatedResources?: Record<string, string>;
-  capacity?: Record<string, string>;
-  conditions?: PersistentVolumeClaimCondition[];
-  currentVolumeAttributesClassName?: string;
-  modifyVolumeStatus?: ModifyVolumeStatus;
-  phase?: string;
-}
-
-export interface PersistentVolumeClaimCondition {
-  lastProbeTime?: string;
-  lastTransitionTime?: string;
-  message?: string;
-  reason?: string;
-  status: string;
-  type: string;
-}
-
-export interface ModifyVolumeStatus {
-  status: string;
-  targetVolumeAttributesClassName?: string;
-}
-
-export interface ResourceQuota extends KubeObject {
-  spec?: ResourceQuotaSpec;
-  status?: ResourceQuotaStatus;
-}
-
-export interface ResourceQuotaSpec {
-  hard?: Record<string, string>;
-  scopeSelector?: ScopeSelector;
-  scopes?: string[];
-}
-
-export interface ScopeSelector {
-  matchExpressions?: ScopedResourceSelectorRequirement[];
-}
-
-export interface ScopedResourceSelectorRequirement {
-  operator: string;
-  scopeName: string;
-  values?: string[];
-}
-
-export interface ResourceQuotaStatus {
-  hard?: Record<string, string>;
-  used?: Record<string, string>;
-}
-
-export interface LimitRange extends KubeObject {
-  spec?: LimitRangeSpec;
-}
-
-export interface LimitRangeSpec {
-  limits: LimitRangeItem[];
-}
-
-export interface LimitRangeItem {
-  default?: Record<string, string>;
-  defaultRequest?: Record<string, string>;
-  max?: Record<string, string>;
-  maxLimitRequestRatio?: Record<string, string>;
-  min?: Record<string, string>;
-  type: string;
-}
-
-export interface ControllerRevision extends KubeObject {
-  data?: unknown;
-  revision: number;
-}
-
-export interface DaemonSet extends KubeObject {
-  spec?: DaemonSetSpec;
-  status?: DaemonSetStatus;
-}
-
-export interface DaemonSetSpec {
-  minReadySeconds?: number;
-  revisionHistoryLimit?: number;
-  selector: LabelSelector;
-  template: PodTemplateSpec;
-  updateStrategy?: DaemonSetUpdateStrategy;
-}
-
-export interface DaemonSetUpdateStrategy {
-  rollingUpdate?: RollingUpdateDaemonSet;
-  type?: string;
-}
-
-export interface RollingUpdateDaemonSet {
-  maxSurge?: number | string;
-  maxUnavailable?: number | string;
-}
-
-export interface DaemonSetStatus {
-  collisionCount?: number;
-  conditions?: DaemonSetCondition[];
-  currentNumberScheduled: number;
-  desiredNumberScheduled: number;
-  numberAvailable?: number;
-  numberMisscheduled: number;
-  numberReady: number;
-  numberUnavailable?: number;
-  observedGeneration?: number;
-  updatedNumberScheduled?: number;
-}
-
-export interface DaemonSetCondition {
-  lastTransitionTime?: string;
-  message?: string;
-  reason?: string;
-  status: string;
-  type: string;
-}
-
-export interface StatefulSet extends KubeObject {
-  spec?: StatefulSetSpec;
-  status?: StatefulSetStatus;
-}
-
-export interface StatefulSetSpec {
-  minReadySeconds?: number;
-  ordinals?: StatefulSetOrdinals;
-  persistentVolumeClaimRetentionPolicy?: StatefulSetPersistentVolumeClaimRetentionPolicy;
-  podManagementPolicy?: string;
-  replicas?: number;
-  revisionHistoryLimit?: number;
-  selector: LabelSelector;
-  serviceName?: string;
-  template: PodTemplateSpec;
-  updateStrategy?: StatefulSetUpdateStrategy;
-  volumeClaimTemplates?: PersistentVolumeClaim[];
-}
-
-export interface StatefulSetOrdinals {
-  start?: number;
-}
-
-export interface StatefulSetPersistentVolumeClaimRetentionPolicy {
-  whenDeleted?: string;
-  whenScaled?: string;
-}
-
-export interface StatefulSetUpdateStrategy {
-  rollingUpdate?: RollingUpdateStatefulSetStrategy;
-  type?: string;
-}
-
-export interface RollingUpdateStatefulSetStrategy {
-  maxUnavailable?: number | string;
-  partition?: number;
-}
-
-export interface StatefulSetStatus {
-  availableReplicas?: number;
-  collisionCount?: number;
-  conditions?: StatefulSetCondition[];
-  currentReplicas?: number;
-  currentRevision?: string;
-  observedGeneration?: number;
-  readyReplicas?: number;
-  replicas: number;
-  updateRevision?: string;
-  updatedReplicas?: number;
-}
-
-export interface StatefulSetCondition {
-  lastTransitionTime?: string;
-  message?: string;
-  reason?: string;
-  status: string;
-  type: string;
-}
-
-export interface Job extends KubeObject {
-  spec?: JobSpec;
-  status?: JobStatus;
-}
-
-export interface JobSpec {
-  activeDeadlineSeconds?: number;
-  backoffLimit?: number;
-  backoffLimitPerIndex?: number;
-  completionMode?: string;
-  completions?: number;
-  managedBy?: string;
-  manualSelector?: boolean;
-  maxFailedIndexes?: number;
-  parallelism?: number;
-  podFailurePolicy?: PodFailurePolicy;
-  podReplacementPolicy?: string;
-  selector?: LabelSelector;
-  successPolicy?: SuccessPolicy;
-  suspend?: boolean;
-  template: PodTemplateSpec;
-  ttlSecondsAfterFinished?: number;
-}
-
-export interface PodFailurePolicy {
-  rules: PodFailurePolicyRule[];
-}
-
-export interface PodFailurePolicyRule {
-  action: string;
-  onExitCodes?: PodFailurePolicyOnExitCodesRequirement;
-  onPodConditions?: PodFailurePolicyOnPodConditionsPattern[];
-}
-
-export interface PodFailurePolicyOnExitCodesRequirement {
-  containerName?: string;
-  operator: string;
-  values: number[];
-}
-
-export interface PodFailurePolicyOnPodConditionsPattern {
-  status?: string;
-  type: string;
-}
-
-export interface SuccessPolicy {
-  rules: SuccessPolicyRule[];
-}
-
-export interface SuccessPolicyRule {
-  succeededCount?: number;
-  succeededIndexes?: string;
-}
-
-export interface JobStatus {
-  active?: number;
-  completedIndexes?: string;
-  completionTime?: string;
-  conditions?: JobCondition[];
-  failed?: number;
-  failedIndexes?: string;
-  ready?: number;
-  startTime?: string;
-  succeeded?: number;
-  terminating?: number;
-  uncountedTerminatedPods?: UncountedTerminatedPods;
-}
-
-export interface JobCondition {
-  lastProbeTime?: string;
-  lastTransitionTime?: string;
-  message?: string;
-  reason?: string;
-  status: string;
-  type: string;
-}
-
-export interface UncountedTerminatedPods {
-  failed?: string[];
-  succeeded?: string[];
-}
-
-export interface CronJob extends KubeObject {
-  spec: CronJobSpec;
-  status?: CronJobStatus;
-}
-
-export interface CronJobSpec {
-  concurrencyPolicy?: string;
-  failedJobsHistoryLimit?: number;
-  jobTemplate: JobTemplateSpec;
-  schedule: string;
-  startingDeadlineSeconds?: number;
-  successfulJobsHistoryLimit?: number;
-  suspend?: boolean;
-  timeZone?: string;
-}
-
-export interface JobTemplateSpec {
-  metadata?: ObjectMeta;
-  spec?: JobSpec;
-}
-
-export interface CronJobStatus {
-  active?: ObjectReference[];
-  lastScheduleTime?: string;
-  lastSuccessfulTime?: string;
-}
-
-export interface HorizontalPodAutoscaler extends KubeObject {
-  spec: HorizontalPodAutoscalerSpec;
-  status?: HorizontalPodAutoscalerStatus;
-}
-
-export interface HorizontalPodAutoscalerSpec {
-  behavior?: HorizontalPodAutoscalerBehavior;
-  maxReplicas: number;
-  metrics?: MetricSpec[];
-  minReplicas?: number;
-  scaleTargetRef: CrossVersionObjectReference;
-}
-
-export interface HorizontalPodAutoscalerBehavior {
-  scaleDown?: HPAScalingRules;
-  scaleUp?: HPAScalingRules;
-}
-
-export interface HPAScalingRules {
-  policies?: HPAScalingPolicy[];
-  selectPolicy?: string;
-  stabilizationWindowSeconds?: number;
-  tolerance?: string;
-}
-
-export interface HPAScalingPolicy {
-  periodSeconds: number;
-  type: string;
-  value: number;
-}
-
-export interface MetricSpec {
-  containerResource?: ContainerResourceMetricSource;
-  external?: ExternalMetricSource;
-  object?: ObjectMetricSource;
-  pods?: PodsMetricSource;
-  resource?: ResourceMetricSource;
-  type: string;
-}
-
-export interface ContainerResourceMetricSource {
-  container: string;
-  name: string;
-  target: MetricTarget;
-}
-
-export interface MetricTarget {
-  averageUtilization?: number;
-  averageValue?: string;
-  type: string;
-  value?: string;
-}
-
-export interface ExternalMetricSource {
-  metric: MetricIdentifier;
-  target: MetricTarget;
-}
-
-export interface MetricIdentifier {
-  name: string;
-  selector?: LabelSelector;
-}
-
-export interface ObjectMetricSource {
-  describedObject: CrossVersionObjectReference;
-  metric: MetricIdentifier;
-  target: MetricTarget;
-}
-
-export interface CrossVersionObjectReference {
-  apiVersion?: string;
+export interface RoleRef {
+  apiGroup?: string;
   kind: string;
   name: string;
 }
 
-export interface PodsMetricSource {
-  metric: MetricIdentifier;
-  target: MetricTarget;
-}
-
-export interface ResourceMetricSource {
-  name: string;
-  target: MetricTarget;
-}
-
-export interface HorizontalPodAutoscalerStatus {
-  conditions?: HorizontalPodAutoscalerCondition[];
-  currentMetrics?: MetricStatus[];
-  currentReplicas?: number;
-  desiredReplicas: number;
-  lastScaleTime?: string;
-  observedGeneration?: number;
-}
-
-export interface HorizontalPodAutoscalerCondition {
-  lastTransitionTime?: string;
-  message?: string;
-  reason?: string;
-  status: string;
-  type: string;
-}
-
-export interface MetricStatus {
-  containerResource?: ContainerResourceMetricStatus;
-  external?: ExternalMetricStatus;
-  object?: ObjectMetricStatus;
-  pods?: PodsMetricStatus;
-  resource?: ResourceMetricStatus;
-  type: string;
-}
-
-export interface ContainerResourceMetricStatus {
-  container: string;
-  current: MetricValueStatus;
-  name: string;
-}
-
-export interface MetricValueStatus {
-  averageUtilization?: number;
-  averageValue?: string;
-  value?: string;
-}
-
-export interface ExternalMetricStatus {
-  current: MetricValueStatus;
-  metric: MetricIdentifier;
-}
-
-export interface ObjectMetricStatus {
-  current: MetricValueStatus;
-  describedObject: CrossVersionObjectReference;
-  metric: MetricIdentifier;
-}
-
-export interface PodsMetricStatus {
-  current: MetricValueStatus;
-  metric: MetricIdentifier;
-}
-
-export interface ResourceMetricStatus {
-  current: MetricValueStatus;
-  name: string;
-}
-
-export interface PodDisruptionBudget extends KubeObject {
-  spec?: PodDisruptionBudgetSpec;
-  status?: PodDisruptionBudgetStatus;
-}
-
-export interface PodDisruptionBudgetSpec {
-  maxUnavailable?: number | string;
-  minAvailable?: number | string;
-  selector?: LabelSelector;
-  unhealthyPodEvictionPolicy?: string;
-}
-
-export interface PodDisruptionBudgetStatus {
-  conditions?: Condition[];
-  currentHealthy?: number;
-  desiredHealthy?: number;
-  disruptedPods?: Record<string, string>;
-  disruptionsAllowed?: number;
-  expectedPods?: number;
-  observedGeneration?: number;
-}
-
-export interface Ingress extends KubeObject {
-  spec?: IngressSpec;
-  status?: IngressStatus;
-}
-
-export interface IngressSpec {
-  defaultBackend?: IngressBackend;
-  ingressClassName?: string;
-  rules?: IngressRule[];
-  tls?: IngressTLS[];
-}
-
-export interface IngressBackend {
-  resource?: TypedLocalObjectReference;
-  service?: IngressServiceBackend;
-}
-
-export interface IngressServiceBackend {
-  name: string;
-  port?: ServiceBackendPort;
-}
-
-export interface ServiceBackendPort {
-  name?: string;
-  number?: number;
-}
-
-export interface IngressRule {
-  host?: string;
-  http?: HTTPIngressRuleValue;
-}
-
-export interface HTTPIngressRuleValue {
-  paths: HTTPIngressPath[];
-}
-
-export interface HTTPIngressPath {
-  backend: IngressBackend;
-  path?: string;
-  pathType: string;
-}
-
-export interface IngressTLS {
-  hosts?: string[];
-  secretName?: string;
-}
-
-export interface IngressStatus {
-  loadBalancer?: IngressLoadBalancerStatus;
-}
-
-export interface IngressLoadBalancerStatus {
-  ingress?: IngressLoadBalancerIngress[];
-}
-
-export interface IngressLoadBalancerIngress {
-  hostname?: string;
-  ip?: string;
-  ports?: IngressPortStatus[];
-}
-
-export interface IngressPortStatus {
-  error?: string;
-  port: number;
-  protocol: string;
-}
-
-export interface IngressClass extends KubeObject {
-  spec?: IngressClassSpec;
-}
-
-export interface IngressClassSpec {
-  controller?: string;
-  parameters?: IngressClassParametersReference;
-}
-
-export interface IngressClassParametersReference {
+export interface Subject {
   apiGroup?: string;
   kind: string;
   name: string;
   namespace?: string;
+}
+
+export interface ClusterRole extends KubeObject {
+  aggregationRule?: AggregationRule;
+  rules?: PolicyRule[];
+}
+
+export interface AggregationRule {
+  clusterRoleSelectors?: LabelSelector[];
+}
+
+export interface PolicyRule {
+  apiGroups?: string[];
+  nonResourceURLs?: string[];
+  resourceNames?: string[];
+  resources?: string[];
+  verbs: string[];
+}
+
+export interface RoleBinding extends KubeObject {
+  roleRef: RoleRef;
+  subjects?: Subject[];
+}
+
+export interface Role extends KubeObject {
+  rules?: PolicyRule[];
+}
+
+export interface MutatingAdmissionPolicy extends KubeObject {
+  spec?: MutatingAdmissionPolicySpec;
+}
+
+export interface MutatingAdmissionPolicySpec {
+  failurePolicy?: string;
+  matchConditions?: MatchCondition[];
+  matchConstraints?: MatchResources;
+  mutations?: Mutation[];
+  paramKind?: ParamKind;
+  reinvocationPolicy?: string;
+  variables?: Variable[];
+}
+
+export interface MatchCondition {
+  expression: string;
+  name: string;
+}
+
+export interface MatchResources {
+  excludeResourceRules?: NamedRuleWithOperations[];
+  matchPolicy?: string;
+  namespaceSelector?: LabelSelector;
+  objectSelector?: LabelSelector;
+  resourceRules?: NamedRuleWithOperations[];
+}
+
+export interface NamedRuleWithOperations {
+  apiGroups?: string[];
+  apiVersions?: string[];
+  operations?: string[];
+  resourceNames?: string[];
+  resources?: string[];
   scope?: string;
 }
 
-export interface NetworkPolicy extends KubeObject {
-  spec?: NetworkPolicySpec;
+export interface Mutation {
+  applyConfiguration?: ApplyConfiguration;
+  jsonPatch?: JSONPatch;
+  patchType: string;
 }
 
-export interface NetworkPolicySpec {
-  egress?: NetworkPolicyEgressRule[];
-  ingress?: NetworkPolicyIngressRule[];
-  podSelector?: LabelSelector;
-  policyTypes?: string[];
+export interface ApplyConfiguration {
+  expression?: string;
 }
 
-export interface NetworkPolicyEgressRule {
-  ports?: NetworkPolicyPort[];
-  to?: NetworkPolicyPeer[];
+export interface JSONPatch {
+  expression?: string;
 }
 
-export interface NetworkPolicyPort {
-  endPort?: number;
-  port?: number | string;
-  protocol?: string;
+export interface ParamKind {
+  apiVersion?: string;
+  kind?: string;
 }
 
-export interface NetworkPolicyPeer {
-  ipBlock?: IPBlock;
-  namespaceSelector?: LabelSelector;
-  podSelector?: LabelSelector;
-}
-
-export interface IPBlock {
-  cidr: string;
-  except?: string[];
-}
-
-export interface NetworkPolicyIngressRule {
-  from?: NetworkPolicyPeer[];
-  ports?: NetworkPolicyPort[];
-}
-
-export interface IPAddress extends KubeObject {
-  spec: IPAddressSpec;
-}
-
-export interface IPAddressSpec {
-  parentRef: ParentReference;
-}
-
-export interface ParentReference {
-  group?: string;
+export interface Variable {
+  expression: string;
   name: string;
+}
+
+export interface MutatingAdmissionPolicyBinding extends KubeObject {
+  spec?: MutatingAdmissionPolicyBindingSpec;
+}
+
+export interface MutatingAdmissionPolicyBindingSpec {
+  matchResources?: MatchResources;
+  paramRef?: ParamRef;
+  policyName?: string;
+}
+
+export interface ParamRef {
+  name?: string;
   namespace?: string;
-  resource: string;
-}
-
-export interface ServiceCIDR extends KubeObject {
-  spec?: ServiceCIDRSpec;
-  status?: ServiceCIDRStatus;
-}
-
-export interface ServiceCIDRSpec {
-  cidrs?: string[];
-}
-
-export interface ServiceCIDRStatus {
-  conditions?: Condition[];
-}
-
-export interface StorageClass extends KubeObject {
-  allowVolumeExpansion?: boolean;
-  allowedTopologies?: TopologySelectorTerm[];
-  mountOptions?: string[];
-  parameters?: Record<string, string>;
-  provisioner: string;
-  reclaimPolicy?: string;
-  volumeBindingMode?: string;
-}
-
-export interface TopologySelectorTerm {
-  matchLabelExpressions?: TopologySelectorLabelRequirement[];
-}
-
-export interface TopologySelectorLabelRequirement {
-  key: string;
-  values: string[];
-}
-
-export interface CSIDriver extends KubeObject {
-  spec: CSIDriverSpec;
-}
-
-export interface CSIDriverSpec {
-  attachRequired?: boolean;
-  fsGroupPolicy?: string;
-  nodeAllocatableUpdatePeriodSeconds?: number;
-  podInfoOnMount?: boolean;
-  preventPodSchedulingIfMissing?: boolean;
-  requiresRepublish?: boolean;
-  seLinuxMount?: boolean;
-  serviceAccountTokenInSecrets?: boolean;
-  storageCapacity?: boolean;
-  tokenRequests?: TokenRequest[];
-  volumeLifecycleModes?: string[];
-}
-
-export interface TokenRequest {
-  audience: string;
-  expirationSeconds?: number;
-}
-
-export interface CSINode extends KubeObject {
-  spec: CSINodeSpec;
-}
-
-export interface CSINodeSpec {
-  drivers: CSINodeDriver[];
-}
-
-export interface CSINodeDriver {
-  allocatable?: VolumeNodeResources;
-  name: string;
-  nodeID: string;
-  topologyKeys?: string[];
-}
-
-export interface VolumeNodeResources {
-  count?: number;
-}
-
-export interface CSIStorageCapacity extends KubeObject {
-  capacity?: string;
-  maximumVolumeSize?: string;
-  nodeTopology?: LabelSelector;
-  storageClassName: string;
-}
-
-export interface VolumeAttachment extends KubeObject {
-  spec: VolumeAttachmentSpec;
-  status?: VolumeAttachmentStatus;
-}
-
-export interface VolumeAttachmentSpec {
-  attacher: string;
-  nodeName: string;
-  source: VolumeAttachmentSource;
-}
-
-export interface VolumeAttachmentSource {
-  inlineVolumeSpec?: PersistentVolumeSpec;
-  persistentVolumeName?: string;
-}
-
-export interface VolumeAttachmentStatus {
-  attachError?: VolumeError;
-  attached: boolean;
-  attachmentMetadata?: Record<string, string>;
-  detachError?: VolumeError;
-}
-
-export interface VolumeError {
-  errorCode?: number;
-  message?: string;
-  time?: string;
-}
-
-export interface VolumeAttributesClass extends KubeObject {
-  driverName: string;
-  parameters?: Record<string, string>;
-}
-
-export interface PriorityClass extends KubeObject {
-  description?: string;
-  globalDefault?: boolean;
-  preemptionPolicy?: string;
-  value?: number;
-}
-
-export interface RuntimeClass extends KubeObject {
-  handler: string;
-  overhead?: Overhead;
-  scheduling?: Scheduling;
-}
-
-export interface Overhead {
-  podFixed?: Record<string, string>;
-}
-
-export interface Scheduling {
-  nodeSelector?: Record<string, string>;
-  tolerations?: Toleration[];
-}
-
-export interface CertificateSigningRequest extends KubeObject {
-  spec: CertificateSigningRequestSpec;
-  status?: CertificateSigningRequestStatus;
-}
-
-export interface CertificateSigningRequestSpec {
-  expirationSeconds?: number;
-  extra?: Record<string, string[]>;
-  groups?: string[];
-  request: string;
-  signerName: string;
-  uid?: string;
-  usages?: string[];
-  username?: string;
-}
-
-export interface CertificateSigningRequestStatus {
-  certificate?: string;
-  conditions?: CertificateSigningRequestCondition[];
-}
-
-export interface CertificateSigningRequestCondition {
-  lastTransitionTime?: string;
-  lastUpdateTime?: string;
-  message?: string;
-  reason?: string;
-  status: string;
-  type: string;
+  parameterNotFoundAction?: string;
+  selector?: LabelSelector;
 }
 
 export interface MutatingWebhookConfiguration extends KubeObject {
@@ -2502,35 +1675,12 @@ export interface ServiceReference {
   port?: number;
 }
 
-export interface MatchCondition {
-  expression: string;
-  name: string;
-}
-
 export interface RuleWithOperations {
   apiGroups?: string[];
   apiVersions?: string[];
   operations?: string[];
   resources?: string[];
   scope?: string;
-}
-
-export interface ValidatingWebhookConfiguration extends KubeObject {
-  webhooks?: ValidatingWebhook[];
-}
-
-export interface ValidatingWebhook {
-  admissionReviewVersions: string[];
-  clientConfig: WebhookClientConfig;
-  failurePolicy?: string;
-  matchConditions?: MatchCondition[];
-  matchPolicy?: string;
-  name: string;
-  namespaceSelector?: LabelSelector;
-  objectSelector?: LabelSelector;
-  rules?: RuleWithOperations[];
-  sideEffects: string;
-  timeoutSeconds?: number;
 }
 
 export interface ValidatingAdmissionPolicy extends KubeObject {
@@ -2553,38 +1703,11 @@ export interface AuditAnnotation {
   valueExpression: string;
 }
 
-export interface MatchResources {
-  excludeResourceRules?: NamedRuleWithOperations[];
-  matchPolicy?: string;
-  namespaceSelector?: LabelSelector;
-  objectSelector?: LabelSelector;
-  resourceRules?: NamedRuleWithOperations[];
-}
-
-export interface NamedRuleWithOperations {
-  apiGroups?: string[];
-  apiVersions?: string[];
-  operations?: string[];
-  resourceNames?: string[];
-  resources?: string[];
-  scope?: string;
-}
-
-export interface ParamKind {
-  apiVersion?: string;
-  kind?: string;
-}
-
 export interface Validation {
   expression: string;
   message?: string;
   messageExpression?: string;
   reason?: string;
-}
-
-export interface Variable {
-  expression: string;
-  name: string;
 }
 
 export interface ValidatingAdmissionPolicyStatus {
@@ -2613,166 +1736,22 @@ export interface ValidatingAdmissionPolicyBindingSpec {
   validationActions: string[];
 }
 
-export interface ParamRef {
-  name?: string;
-  namespace?: string;
-  parameterNotFoundAction?: string;
-  selector?: LabelSelector;
+export interface ValidatingWebhookConfiguration extends KubeObject {
+  webhooks?: ValidatingWebhook[];
 }
 
-export interface MutatingAdmissionPolicy extends KubeObject {
-  spec?: MutatingAdmissionPolicySpec;
-}
-
-export interface MutatingAdmissionPolicySpec {
+export interface ValidatingWebhook {
+  admissionReviewVersions: string[];
+  clientConfig: WebhookClientConfig;
   failurePolicy?: string;
   matchConditions?: MatchCondition[];
-  matchConstraints?: MatchResources;
-  mutations?: Mutation[];
-  paramKind?: ParamKind;
-  reinvocationPolicy?: string;
-  variables?: Variable[];
-}
-
-export interface Mutation {
-  applyConfiguration?: ApplyConfiguration;
-  jsonPatch?: JSONPatch;
-  patchType: string;
-}
-
-export interface ApplyConfiguration {
-  expression?: string;
-}
-
-export interface JSONPatch {
-  expression?: string;
-}
-
-export interface MutatingAdmissionPolicyBinding extends KubeObject {
-  spec?: MutatingAdmissionPolicyBindingSpec;
-}
-
-export interface MutatingAdmissionPolicyBindingSpec {
-  matchResources?: MatchResources;
-  paramRef?: ParamRef;
-  policyName?: string;
-}
-
-export interface FlowSchema extends KubeObject {
-  spec?: FlowSchemaSpec;
-  status?: FlowSchemaStatus;
-}
-
-export interface FlowSchemaSpec {
-  distinguisherMethod?: FlowDistinguisherMethod;
-  matchingPrecedence?: number;
-  priorityLevelConfiguration: PriorityLevelConfigurationReference;
-  rules?: PolicyRulesWithSubjects[];
-}
-
-export interface FlowDistinguisherMethod {
-  type: string;
-}
-
-export interface PriorityLevelConfigurationReference {
+  matchPolicy?: string;
   name: string;
-}
-
-export interface PolicyRulesWithSubjects {
-  nonResourceRules?: NonResourcePolicyRule[];
-  resourceRules?: ResourcePolicyRule[];
-  subjects: FlowcontrolSubject[];
-}
-
-export interface NonResourcePolicyRule {
-  nonResourceURLs: string[];
-  verbs: string[];
-}
-
-export interface ResourcePolicyRule {
-  apiGroups: string[];
-  clusterScope?: boolean;
-  namespaces?: string[];
-  resources: string[];
-  verbs: string[];
-}
-
-export interface FlowcontrolSubject {
-  group?: GroupSubject;
-  kind: string;
-  serviceAccount?: ServiceAccountSubject;
-  user?: UserSubject;
-}
-
-export interface GroupSubject {
-  name: string;
-}
-
-export interface ServiceAccountSubject {
-  name: string;
-  namespace: string;
-}
-
-export interface UserSubject {
-  name: string;
-}
-
-export interface FlowSchemaStatus {
-  conditions?: FlowSchemaCondition[];
-}
-
-export interface FlowSchemaCondition {
-  lastTransitionTime?: string;
-  message?: string;
-  reason?: string;
-  status?: string;
-  type?: string;
-}
-
-export interface PriorityLevelConfiguration extends KubeObject {
-  spec?: PriorityLevelConfigurationSpec;
-  status?: PriorityLevelConfigurationStatus;
-}
-
-export interface PriorityLevelConfigurationSpec {
-  exempt?: ExemptPriorityLevelConfiguration;
-  limited?: LimitedPriorityLevelConfiguration;
-  type: string;
-}
-
-export interface ExemptPriorityLevelConfiguration {
-  lendablePercent?: number;
-  nominalConcurrencyShares?: number;
-}
-
-export interface LimitedPriorityLevelConfiguration {
-  borrowingLimitPercent?: number;
-  lendablePercent?: number;
-  limitResponse?: LimitResponse;
-  nominalConcurrencyShares?: number;
-}
-
-export interface LimitResponse {
-  queuing?: QueuingConfiguration;
-  type: string;
-}
-
-export interface QueuingConfiguration {
-  handSize?: number;
-  queueLengthLimit?: number;
-  queues?: number;
-}
-
-export interface PriorityLevelConfigurationStatus {
-  conditions?: PriorityLevelConfigurationCondition[];
-}
-
-export interface PriorityLevelConfigurationCondition {
-  lastTransitionTime?: string;
-  message?: string;
-  reason?: string;
-  status?: string;
-  type?: string;
+  namespaceSelector?: LabelSelector;
+  objectSelector?: LabelSelector;
+  rules?: RuleWithOperations[];
+  sideEffects: string;
+  timeoutSeconds?: number;
 }
 
 export interface CustomResourceDefinition extends KubeObject {
@@ -2973,6 +1952,835 @@ export interface APIServiceCondition {
   reason?: string;
   status: string;
   type: string;
+}
+
+export interface ControllerRevision extends KubeObject {
+  data?: unknown;
+  revision: number;
+}
+
+export interface DaemonSet extends KubeObject {
+  spec?: DaemonSetSpec;
+  status?: DaemonSetStatus;
+}
+
+export interface DaemonSetSpec {
+  minReadySeconds?: number;
+  revisionHistoryLimit?: number;
+  selector: LabelSelector;
+  template: PodTemplateSpec;
+  updateStrategy?: DaemonSetUpdateStrategy;
+}
+
+export interface DaemonSetUpdateStrategy {
+  rollingUpdate?: RollingUpdateDaemonSet;
+  type?: string;
+}
+
+export interface RollingUpdateDaemonSet {
+  maxSurge?: number | string;
+  maxUnavailable?: number | string;
+}
+
+export interface DaemonSetStatus {
+  collisionCount?: number;
+  conditions?: DaemonSetCondition[];
+  currentNumberScheduled: number;
+  desiredNumberScheduled: number;
+  numberAvailable?: number;
+  numberMisscheduled: number;
+  numberReady: number;
+  numberUnavailable?: number;
+  observedGeneration?: number;
+  updatedNumberScheduled?: number;
+}
+
+export interface DaemonSetCondition {
+  lastTransitionTime?: string;
+  message?: string;
+  reason?: string;
+  status: string;
+  type: string;
+}
+
+export interface Deployment extends KubeObject {
+  spec?: DeploymentSpec;
+  status?: DeploymentStatus;
+}
+
+export interface DeploymentSpec {
+  minReadySeconds?: number;
+  paused?: boolean;
+  progressDeadlineSeconds?: number;
+  replicas?: number;
+  revisionHistoryLimit?: number;
+  selector: LabelSelector;
+  strategy?: DeploymentStrategy;
+  template: PodTemplateSpec;
+}
+
+export interface DeploymentStrategy {
+  rollingUpdate?: RollingUpdateDeployment;
+  type?: string;
+}
+
+export interface RollingUpdateDeployment {
+  maxSurge?: number | string;
+  maxUnavailable?: number | string;
+}
+
+export interface DeploymentStatus {
+  availableReplicas?: number;
+  collisionCount?: number;
+  conditions?: DeploymentCondition[];
+  observedGeneration?: number;
+  readyReplicas?: number;
+  replicas?: number;
+  terminatingReplicas?: number;
+  unavailableReplicas?: number;
+  updatedReplicas?: number;
+}
+
+export interface DeploymentCondition {
+  lastTransitionTime?: string;
+  lastUpdateTime?: string;
+  message?: string;
+  reason?: string;
+  status: string;
+  type: string;
+}
+
+export interface ReplicaSet extends KubeObject {
+  spec?: ReplicaSetSpec;
+  status?: ReplicaSetStatus;
+}
+
+export interface ReplicaSetSpec {
+  minReadySeconds?: number;
+  replicas?: number;
+  selector: LabelSelector;
+  template?: PodTemplateSpec;
+}
+
+export interface ReplicaSetStatus {
+  availableReplicas?: number;
+  conditions?: ReplicaSetCondition[];
+  fullyLabeledReplicas?: number;
+  observedGeneration?: number;
+  readyReplicas?: number;
+  replicas: number;
+  terminatingReplicas?: number;
+}
+
+export interface ReplicaSetCondition {
+  lastTransitionTime?: string;
+  message?: string;
+  reason?: string;
+  status: string;
+  type: string;
+}
+
+export interface StatefulSet extends KubeObject {
+  spec?: StatefulSetSpec;
+  status?: StatefulSetStatus;
+}
+
+export interface StatefulSetSpec {
+  minReadySeconds?: number;
+  ordinals?: StatefulSetOrdinals;
+  persistentVolumeClaimRetentionPolicy?: StatefulSetPersistentVolumeClaimRetentionPolicy;
+  podManagementPolicy?: string;
+  replicas?: number;
+  revisionHistoryLimit?: number;
+  selector: LabelSelector;
+  serviceName?: string;
+  template: PodTemplateSpec;
+  updateStrategy?: StatefulSetUpdateStrategy;
+  volumeClaimTemplates?: PersistentVolumeClaim[];
+}
+
+export interface StatefulSetOrdinals {
+  start?: number;
+}
+
+export interface StatefulSetPersistentVolumeClaimRetentionPolicy {
+  whenDeleted?: string;
+  whenScaled?: string;
+}
+
+export interface StatefulSetUpdateStrategy {
+  rollingUpdate?: RollingUpdateStatefulSetStrategy;
+  type?: string;
+}
+
+export interface RollingUpdateStatefulSetStrategy {
+  maxUnavailable?: number | string;
+  partition?: number;
+}
+
+export interface StatefulSetStatus {
+  availableReplicas?: number;
+  collisionCount?: number;
+  conditions?: StatefulSetCondition[];
+  currentReplicas?: number;
+  currentRevision?: string;
+  observedGeneration?: number;
+  readyReplicas?: number;
+  replicas: number;
+  updateRevision?: string;
+  updatedReplicas?: number;
+}
+
+export interface StatefulSetCondition {
+  lastTransitionTime?: string;
+  message?: string;
+  reason?: string;
+  status: string;
+  type: string;
+}
+
+export interface HorizontalPodAutoscaler extends KubeObject {
+  spec: HorizontalPodAutoscalerSpec;
+  status?: HorizontalPodAutoscalerStatus;
+}
+
+export interface HorizontalPodAutoscalerSpec {
+  behavior?: HorizontalPodAutoscalerBehavior;
+  maxReplicas: number;
+  metrics?: MetricSpec[];
+  minReplicas?: number;
+  scaleTargetRef: CrossVersionObjectReference;
+}
+
+export interface HorizontalPodAutoscalerBehavior {
+  scaleDown?: HPAScalingRules;
+  scaleUp?: HPAScalingRules;
+}
+
+export interface HPAScalingRules {
+  policies?: HPAScalingPolicy[];
+  selectPolicy?: string;
+  stabilizationWindowSeconds?: number;
+  tolerance?: string;
+}
+
+export interface HPAScalingPolicy {
+  periodSeconds: number;
+  type: string;
+  value: number;
+}
+
+export interface MetricSpec {
+  containerResource?: ContainerResourceMetricSource;
+  external?: ExternalMetricSource;
+  object?: ObjectMetricSource;
+  pods?: PodsMetricSource;
+  resource?: ResourceMetricSource;
+  type: string;
+}
+
+export interface ContainerResourceMetricSource {
+  container: string;
+  name: string;
+  target: MetricTarget;
+}
+
+export interface MetricTarget {
+  averageUtilization?: number;
+  averageValue?: string;
+  type: string;
+  value?: string;
+}
+
+export interface ExternalMetricSource {
+  metric: MetricIdentifier;
+  target: MetricTarget;
+}
+
+export interface MetricIdentifier {
+  name: string;
+  selector?: LabelSelector;
+}
+
+export interface ObjectMetricSource {
+  describedObject: CrossVersionObjectReference;
+  metric: MetricIdentifier;
+  target: MetricTarget;
+}
+
+export interface CrossVersionObjectReference {
+  apiVersion?: string;
+  kind: string;
+  name: string;
+}
+
+export interface PodsMetricSource {
+  metric: MetricIdentifier;
+  target: MetricTarget;
+}
+
+export interface ResourceMetricSource {
+  name: string;
+  target: MetricTarget;
+}
+
+export interface HorizontalPodAutoscalerStatus {
+  conditions?: HorizontalPodAutoscalerCondition[];
+  currentMetrics?: MetricStatus[];
+  currentReplicas?: number;
+  desiredReplicas: number;
+  lastScaleTime?: string;
+  observedGeneration?: number;
+}
+
+export interface HorizontalPodAutoscalerCondition {
+  lastTransitionTime?: string;
+  message?: string;
+  reason?: string;
+  status: string;
+  type: string;
+}
+
+export interface MetricStatus {
+  containerResource?: ContainerResourceMetricStatus;
+  external?: ExternalMetricStatus;
+  object?: ObjectMetricStatus;
+  pods?: PodsMetricStatus;
+  resource?: ResourceMetricStatus;
+  type: string;
+}
+
+export interface ContainerResourceMetricStatus {
+  container: string;
+  current: MetricValueStatus;
+  name: string;
+}
+
+export interface MetricValueStatus {
+  averageUtilization?: number;
+  averageValue?: string;
+  value?: string;
+}
+
+export interface ExternalMetricStatus {
+  current: MetricValueStatus;
+  metric: MetricIdentifier;
+}
+
+export interface ObjectMetricStatus {
+  current: MetricValueStatus;
+  describedObject: CrossVersionObjectReference;
+  metric: MetricIdentifier;
+}
+
+export interface PodsMetricStatus {
+  current: MetricValueStatus;
+  metric: MetricIdentifier;
+}
+
+export interface ResourceMetricStatus {
+  current: MetricValueStatus;
+  name: string;
+}
+
+export interface CronJob extends KubeObject {
+  spec: CronJobSpec;
+  status?: CronJobStatus;
+}
+
+export interface CronJobSpec {
+  concurrencyPolicy?: string;
+  failedJobsHistoryLimit?: number;
+  jobTemplate: JobTemplateSpec;
+  schedule: string;
+  startingDeadlineSeconds?: number;
+  successfulJobsHistoryLimit?: number;
+  suspend?: boolean;
+  timeZone?: string;
+}
+
+export interface JobTemplateSpec {
+  metadata?: ObjectMeta;
+  spec?: JobSpec;
+}
+
+export interface JobSpec {
+  activeDeadlineSeconds?: number;
+  backoffLimit?: number;
+  backoffLimitPerIndex?: number;
+  completionMode?: string;
+  completions?: number;
+  managedBy?: string;
+  manualSelector?: boolean;
+  maxFailedIndexes?: number;
+  parallelism?: number;
+  podFailurePolicy?: PodFailurePolicy;
+  podReplacementPolicy?: string;
+  selector?: LabelSelector;
+  successPolicy?: SuccessPolicy;
+  suspend?: boolean;
+  template: PodTemplateSpec;
+  ttlSecondsAfterFinished?: number;
+}
+
+export interface PodFailurePolicy {
+  rules: PodFailurePolicyRule[];
+}
+
+export interface PodFailurePolicyRule {
+  action: string;
+  onExitCodes?: PodFailurePolicyOnExitCodesRequirement;
+  onPodConditions?: PodFailurePolicyOnPodConditionsPattern[];
+}
+
+export interface PodFailurePolicyOnExitCodesRequirement {
+  containerName?: string;
+  operator: string;
+  values: number[];
+}
+
+export interface PodFailurePolicyOnPodConditionsPattern {
+  status?: string;
+  type: string;
+}
+
+export interface SuccessPolicy {
+  rules: SuccessPolicyRule[];
+}
+
+export interface SuccessPolicyRule {
+  succeededCount?: number;
+  succeededIndexes?: string;
+}
+
+export interface CronJobStatus {
+  active?: ObjectReference[];
+  lastScheduleTime?: string;
+  lastSuccessfulTime?: string;
+}
+
+export interface Job extends KubeObject {
+  spec?: JobSpec;
+  status?: JobStatus;
+}
+
+export interface JobStatus {
+  active?: number;
+  completedIndexes?: string;
+  completionTime?: string;
+  conditions?: JobCondition[];
+  failed?: number;
+  failedIndexes?: string;
+  ready?: number;
+  startTime?: string;
+  succeeded?: number;
+  terminating?: number;
+  uncountedTerminatedPods?: UncountedTerminatedPods;
+}
+
+export interface JobCondition {
+  lastProbeTime?: string;
+  lastTransitionTime?: string;
+  message?: string;
+  reason?: string;
+  status: string;
+  type: string;
+}
+
+export interface UncountedTerminatedPods {
+  failed?: string[];
+  succeeded?: string[];
+}
+
+export interface CertificateSigningRequest extends KubeObject {
+  spec: CertificateSigningRequestSpec;
+  status?: CertificateSigningRequestStatus;
+}
+
+export interface CertificateSigningRequestSpec {
+  expirationSeconds?: number;
+  extra?: Record<string, string[]>;
+  groups?: string[];
+  request: string;
+  signerName: string;
+  uid?: string;
+  usages?: string[];
+  username?: string;
+}
+
+export interface CertificateSigningRequestStatus {
+  certificate?: string;
+  conditions?: CertificateSigningRequestCondition[];
+}
+
+export interface CertificateSigningRequestCondition {
+  lastTransitionTime?: string;
+  lastUpdateTime?: string;
+  message?: string;
+  reason?: string;
+  status: string;
+  type: string;
+}
+
+export interface Lease extends KubeObject {
+  spec?: LeaseSpec;
+}
+
+export interface LeaseSpec {
+  acquireTime?: string;
+  holderIdentity?: string;
+  leaseDurationSeconds?: number;
+  leaseTransitions?: number;
+  preferredHolder?: string;
+  renewTime?: string;
+  strategy?: string;
+}
+
+export interface EndpointSlice extends KubeObject {
+  addressType: string;
+  endpoints?: Endpoint[];
+  ports?: DiscoveryEndpointPort[];
+}
+
+export interface Endpoint {
+  addresses: string[];
+  conditions?: EndpointConditions;
+  deprecatedTopology?: Record<string, string>;
+  hints?: EndpointHints;
+  hostname?: string;
+  nodeName?: string;
+  targetRef?: ObjectReference;
+  zone?: string;
+}
+
+export interface EndpointConditions {
+  ready?: boolean;
+  serving?: boolean;
+  terminating?: boolean;
+}
+
+export interface EndpointHints {
+  forNodes?: ForNode[];
+  forZones?: ForZone[];
+}
+
+export interface ForNode {
+  name: string;
+}
+
+export interface ForZone {
+  name: string;
+}
+
+export interface DiscoveryEndpointPort {
+  appProtocol?: string;
+  name?: string;
+  port?: number;
+  protocol?: string;
+}
+
+export interface FlowSchema extends KubeObject {
+  spec?: FlowSchemaSpec;
+  status?: FlowSchemaStatus;
+}
+
+export interface FlowSchemaSpec {
+  distinguisherMethod?: FlowDistinguisherMethod;
+  matchingPrecedence?: number;
+  priorityLevelConfiguration: PriorityLevelConfigurationReference;
+  rules?: PolicyRulesWithSubjects[];
+}
+
+export interface FlowDistinguisherMethod {
+  type: string;
+}
+
+export interface PriorityLevelConfigurationReference {
+  name: string;
+}
+
+export interface PolicyRulesWithSubjects {
+  nonResourceRules?: NonResourcePolicyRule[];
+  resourceRules?: ResourcePolicyRule[];
+  subjects: FlowcontrolSubject[];
+}
+
+export interface NonResourcePolicyRule {
+  nonResourceURLs: string[];
+  verbs: string[];
+}
+
+export interface ResourcePolicyRule {
+  apiGroups: string[];
+  clusterScope?: boolean;
+  namespaces?: string[];
+  resources: string[];
+  verbs: string[];
+}
+
+export interface FlowcontrolSubject {
+  group?: GroupSubject;
+  kind: string;
+  serviceAccount?: ServiceAccountSubject;
+  user?: UserSubject;
+}
+
+export interface GroupSubject {
+  name: string;
+}
+
+export interface ServiceAccountSubject {
+  name: string;
+  namespace: string;
+}
+
+export interface UserSubject {
+  name: string;
+}
+
+export interface FlowSchemaStatus {
+  conditions?: FlowSchemaCondition[];
+}
+
+export interface FlowSchemaCondition {
+  lastTransitionTime?: string;
+  message?: string;
+  reason?: string;
+  status?: string;
+  type?: string;
+}
+
+export interface PriorityLevelConfiguration extends KubeObject {
+  spec?: PriorityLevelConfigurationSpec;
+  status?: PriorityLevelConfigurationStatus;
+}
+
+export interface PriorityLevelConfigurationSpec {
+  exempt?: ExemptPriorityLevelConfiguration;
+  limited?: LimitedPriorityLevelConfiguration;
+  type: string;
+}
+
+export interface ExemptPriorityLevelConfiguration {
+  lendablePercent?: number;
+  nominalConcurrencyShares?: number;
+}
+
+export interface LimitedPriorityLevelConfiguration {
+  borrowingLimitPercent?: number;
+  lendablePercent?: number;
+  limitResponse?: LimitResponse;
+  nominalConcurrencyShares?: number;
+}
+
+export interface LimitResponse {
+  queuing?: QueuingConfiguration;
+  type: string;
+}
+
+export interface QueuingConfiguration {
+  handSize?: number;
+  queueLengthLimit?: number;
+  queues?: number;
+}
+
+export interface PriorityLevelConfigurationStatus {
+  conditions?: PriorityLevelConfigurationCondition[];
+}
+
+export interface PriorityLevelConfigurationCondition {
+  lastTransitionTime?: string;
+  message?: string;
+  reason?: string;
+  status?: string;
+  type?: string;
+}
+
+export interface IngressClass extends KubeObject {
+  spec?: IngressClassSpec;
+}
+
+export interface IngressClassSpec {
+  controller?: string;
+  parameters?: IngressClassParametersReference;
+}
+
+export interface IngressClassParametersReference {
+  apiGroup?: string;
+  kind: string;
+  name: string;
+  namespace?: string;
+  scope?: string;
+}
+
+export interface Ingress extends KubeObject {
+  spec?: IngressSpec;
+  status?: IngressStatus;
+}
+
+export interface IngressSpec {
+  defaultBackend?: IngressBackend;
+  ingressClassName?: string;
+  rules?: IngressRule[];
+  tls?: IngressTLS[];
+}
+
+export interface IngressBackend {
+  resource?: TypedLocalObjectReference;
+  service?: IngressServiceBackend;
+}
+
+export interface IngressServiceBackend {
+  name: string;
+  port?: ServiceBackendPort;
+}
+
+export interface ServiceBackendPort {
+  name?: string;
+  number?: number;
+}
+
+export interface IngressRule {
+  host?: string;
+  http?: HTTPIngressRuleValue;
+}
+
+export interface HTTPIngressRuleValue {
+  paths: HTTPIngressPath[];
+}
+
+export interface HTTPIngressPath {
+  backend: IngressBackend;
+  path?: string;
+  pathType: string;
+}
+
+export interface IngressTLS {
+  hosts?: string[];
+  secretName?: string;
+}
+
+export interface IngressStatus {
+  loadBalancer?: IngressLoadBalancerStatus;
+}
+
+export interface IngressLoadBalancerStatus {
+  ingress?: IngressLoadBalancerIngress[];
+}
+
+export interface IngressLoadBalancerIngress {
+  hostname?: string;
+  ip?: string;
+  ports?: IngressPortStatus[];
+}
+
+export interface IngressPortStatus {
+  error?: string;
+  port: number;
+  protocol: string;
+}
+
+export interface IPAddress extends KubeObject {
+  spec: IPAddressSpec;
+}
+
+export interface IPAddressSpec {
+  parentRef: ParentReference;
+}
+
+export interface ParentReference {
+  group?: string;
+  name: string;
+  namespace?: string;
+  resource: string;
+}
+
+export interface NetworkPolicy extends KubeObject {
+  spec?: NetworkPolicySpec;
+}
+
+export interface NetworkPolicySpec {
+  egress?: NetworkPolicyEgressRule[];
+  ingress?: NetworkPolicyIngressRule[];
+  podSelector?: LabelSelector;
+  policyTypes?: string[];
+}
+
+export interface NetworkPolicyEgressRule {
+  ports?: NetworkPolicyPort[];
+  to?: NetworkPolicyPeer[];
+}
+
+export interface NetworkPolicyPort {
+  endPort?: number;
+  port?: number | string;
+  protocol?: string;
+}
+
+export interface NetworkPolicyPeer {
+  ipBlock?: IPBlock;
+  namespaceSelector?: LabelSelector;
+  podSelector?: LabelSelector;
+}
+
+export interface IPBlock {
+  cidr: string;
+  except?: string[];
+}
+
+export interface NetworkPolicyIngressRule {
+  from?: NetworkPolicyPeer[];
+  ports?: NetworkPolicyPort[];
+}
+
+export interface ServiceCIDR extends KubeObject {
+  spec?: ServiceCIDRSpec;
+  status?: ServiceCIDRStatus;
+}
+
+export interface ServiceCIDRSpec {
+  cidrs?: string[];
+}
+
+export interface ServiceCIDRStatus {
+  conditions?: Condition[];
+}
+
+export interface RuntimeClass extends KubeObject {
+  handler: string;
+  overhead?: Overhead;
+  scheduling?: Scheduling;
+}
+
+export interface Overhead {
+  podFixed?: Record<string, string>;
+}
+
+export interface Scheduling {
+  nodeSelector?: Record<string, string>;
+  tolerations?: Toleration[];
+}
+
+export interface PodDisruptionBudget extends KubeObject {
+  spec?: PodDisruptionBudgetSpec;
+  status?: PodDisruptionBudgetStatus;
+}
+
+export interface PodDisruptionBudgetSpec {
+  maxUnavailable?: number | string;
+  minAvailable?: number | string;
+  selector?: LabelSelector;
+  unhealthyPodEvictionPolicy?: string;
+}
+
+export interface PodDisruptionBudgetStatus {
+  conditions?: Condition[];
+  currentHealthy?: number;
+  desiredHealthy?: number;
+  disruptedPods?: Record<string, string>;
+  disruptionsAllowed?: number;
+  expectedPods?: number;
+  observedGeneration?: number;
 }
 
 export interface DeviceClass extends KubeObject {
@@ -3223,4 +3031,196 @@ export interface ResourcePool {
 export interface CounterSet {
   counters: Record<string, Counter>;
   name: string;
+}
+
+export interface PriorityClass extends KubeObject {
+  description?: string;
+  globalDefault?: boolean;
+  preemptionPolicy?: string;
+  value?: number;
+}
+
+export interface CSIDriver extends KubeObject {
+  spec: CSIDriverSpec;
+}
+
+export interface CSIDriverSpec {
+  attachRequired?: boolean;
+  fsGroupPolicy?: string;
+  nodeAllocatableUpdatePeriodSeconds?: number;
+  podInfoOnMount?: boolean;
+  preventPodSchedulingIfMissing?: boolean;
+  requiresRepublish?: boolean;
+  seLinuxMount?: boolean;
+  serviceAccountTokenInSecrets?: boolean;
+  storageCapacity?: boolean;
+  tokenRequests?: TokenRequest[];
+  volumeLifecycleModes?: string[];
+}
+
+export interface TokenRequest {
+  audience: string;
+  expirationSeconds?: number;
+}
+
+export interface CSINode extends KubeObject {
+  spec: CSINodeSpec;
+}
+
+export interface CSINodeSpec {
+  drivers: CSINodeDriver[];
+}
+
+export interface CSINodeDriver {
+  allocatable?: VolumeNodeResources;
+  name: string;
+  nodeID: string;
+  topologyKeys?: string[];
+}
+
+export interface VolumeNodeResources {
+  count?: number;
+}
+
+export interface CSIStorageCapacity extends KubeObject {
+  capacity?: string;
+  maximumVolumeSize?: string;
+  nodeTopology?: LabelSelector;
+  storageClassName: string;
+}
+
+export interface StorageClass extends KubeObject {
+  allowVolumeExpansion?: boolean;
+  allowedTopologies?: TopologySelectorTerm[];
+  mountOptions?: string[];
+  parameters?: Record<string, string>;
+  provisioner: string;
+  reclaimPolicy?: string;
+  volumeBindingMode?: string;
+}
+
+export interface TopologySelectorTerm {
+  matchLabelExpressions?: TopologySelectorLabelRequirement[];
+}
+
+export interface TopologySelectorLabelRequirement {
+  key: string;
+  values: string[];
+}
+
+export interface VolumeAttachment extends KubeObject {
+  spec: VolumeAttachmentSpec;
+  status?: VolumeAttachmentStatus;
+}
+
+export interface VolumeAttachmentSpec {
+  attacher: string;
+  nodeName: string;
+  source: VolumeAttachmentSource;
+}
+
+export interface VolumeAttachmentSource {
+  inlineVolumeSpec?: PersistentVolumeSpec;
+  persistentVolumeName?: string;
+}
+
+export interface VolumeAttachmentStatus {
+  attachError?: VolumeError;
+  attached: boolean;
+  attachmentMetadata?: Record<string, string>;
+  detachError?: VolumeError;
+}
+
+export interface VolumeError {
+  errorCode?: number;
+  message?: string;
+  time?: string;
+}
+
+export interface VolumeAttributesClass extends KubeObject {
+  driverName: string;
+  parameters?: Record<string, string>;
+}
+
+export interface Binding extends KubeObject {
+  target: ObjectReference;
+}
+
+export interface Scale extends KubeObject {
+  spec?: ScaleSpec;
+  status?: ScaleStatus;
+}
+
+export interface ScaleSpec {
+  replicas?: number;
+}
+
+export interface ScaleStatus {
+  replicas: number;
+  selector?: string;
+}
+
+export interface SelfSubjectAccessReview extends KubeObject {
+  spec: SelfSubjectAccessReviewSpec;
+  status?: SubjectAccessReviewStatus;
+}
+
+export interface SelfSubjectAccessReviewSpec {
+  nonResourceAttributes?: NonResourceAttributes;
+  resourceAttributes?: ResourceAttributes;
+}
+
+export interface NonResourceAttributes {
+  path?: string;
+  verb?: string;
+}
+
+export interface ResourceAttributes {
+  fieldSelector?: FieldSelectorAttributes;
+  group?: string;
+  labelSelector?: LabelSelectorAttributes;
+  name?: string;
+  namespace?: string;
+  resource?: string;
+  subresource?: string;
+  verb?: string;
+  version?: string;
+}
+
+export interface FieldSelectorAttributes {
+  rawSelector?: string;
+  requirements?: FieldSelectorRequirement[];
+}
+
+export interface FieldSelectorRequirement {
+  key: string;
+  operator: string;
+  values?: string[];
+}
+
+export interface LabelSelectorAttributes {
+  rawSelector?: string;
+  requirements?: LabelSelectorRequirement[];
+}
+
+export interface SubjectAccessReviewStatus {
+  allowed: boolean;
+  denied?: boolean;
+  evaluationError?: string;
+  reason?: string;
+}
+
+export interface SelfSubjectReview extends KubeObject {
+  status?: SelfSubjectReviewStatus;
+}
+
+export interface SelfSubjectReviewStatus {
+  userInfo?: UserInfo;
+}
+
+export interface UserInfo {
+  extra?: Record<string, string[]>;
+  groups?: string[];
+  uid?: string;
+  username?: string;
 }

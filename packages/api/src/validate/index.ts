@@ -1,10 +1,10 @@
+import { builtInOf } from '../built-in/index.js';
 import type { FieldError, KindInfo, KubeObject } from '../contract.js';
 import { toStored } from '../convert.js';
 import { knownKind } from '../kinds.js';
 import { Cursor } from './cursor.js';
 import { dnsSubdomain } from './formats.js';
 import { checkMetadata, qualifiedFinalizer } from './metadata.js';
-import { validatorOf } from './validators.js';
 
 /**
  * Validates a defaulted and normalized object, and returns no errors if it is valid. `old` is the object
@@ -39,7 +39,7 @@ function builtInErrors(
   old: KubeObject | undefined,
   subresource: string,
 ): FieldError[] {
-  const validator = validatorOf(kind);
+  const validator = builtInOf(kind)?.validator ?? {};
   const { storedAs } = kind;
   const { schema } = storedAs === undefined ? kind : knownKind(storedAs.group, storedAs.version, kind.kind);
   const stored = (version: KubeObject) => (storedAs === undefined ? version : toStored(kind, version));

@@ -6,7 +6,7 @@ import { labelWarnings } from './node-labels.js';
 
 const mountableKey = 'kubernetes.io/enforce-mountable-secrets';
 
-const node: Warner<Node> = {
+export const nodeWarner: Warner<Node> = {
   *warnings(object) {
     if (object.fields.spec?.externalID)
       yield 'spec.externalID: this field is deprecated, and is unused by Kubernetes';
@@ -14,7 +14,7 @@ const node: Warner<Node> = {
   },
 };
 
-const serviceAccount: Warner<ServiceAccount> = {
+export const serviceAccountWarner: Warner<ServiceAccount> = {
   *warnings(object, old) {
     const annotation = object.at('metadata').at('annotations').given(mountableKey);
     if (annotation && old?.metadata.annotations?.[mountableKey] === undefined)
@@ -22,7 +22,7 @@ const serviceAccount: Warner<ServiceAccount> = {
   },
 };
 
-const secret: Warner<Secret> = {
+export const secretWarner: Warner<Secret> = {
   *warnings({ fields: { type, data } }) {
     if (type !== 'kubernetes.io/tls') return;
     if (pemTypes(data?.['tls.crt'] ?? '').length === 0)
@@ -32,17 +32,9 @@ const secret: Warner<Secret> = {
   },
 };
 
-const runtimeClass: Warner<RuntimeClass> = {
+export const runtimeClassWarner: Warner<RuntimeClass> = {
   warnings(object) {
     const selector = object.at('scheduling').at('nodeSelector');
     return selector.entries().flatMap(([key]) => labelWarnings(key.reportedAt(selector), ''));
   },
-};
-
-export const clusterWarners = {
-  Node: node,
-
-  RuntimeClass: runtimeClass,
-  Secret: secret,
-  ServiceAccount: serviceAccount,
 };

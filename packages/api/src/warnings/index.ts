@@ -1,18 +1,7 @@
+import { builtInOf } from '../built-in/index.js';
 import type { KindInfo, KubeObject } from '../contract.js';
 import { Cursor } from '../validate/cursor.js';
 import { qualifiedFinalizer } from '../validate/metadata.js';
-import { clusterWarners } from './cluster.js';
-import type { Warner } from './contract.js';
-import { networkWarners } from './network.js';
-import { storageWarners } from './storage.js';
-import { workloadWarners } from './workloads.js';
-
-const warners: Readonly<Record<string, Warner<KubeObject>>> = {
-  ...workloadWarners,
-  ...networkWarners,
-  ...storageWarners,
-  ...clusterWarners,
-};
 
 /** Returns Kubernetes' warnings about a valid object. `old` is the object that an update replaces. */
 export function warningsFor(
@@ -22,7 +11,7 @@ export function warningsFor(
   subresource = '',
 ): string[] {
   if (kind.custom !== undefined) return subresource === '' ? finalizerWarnings(object, old) : [];
-  const [warner, root] = [warners[kind.kind], new Cursor(object, kind.schema)];
+  const [warner, root] = [builtInOf(kind)?.warner, new Cursor(object, kind.schema)];
   if (subresource === '') return [...(warner?.warnings?.(root, old) ?? [])];
   return subresource === 'status' ? [...(warner?.status?.(root) ?? [])] : [];
 }

@@ -40,7 +40,7 @@ function balancerWarnings(object: Cursor<Pick<Ingress, 'status'>>): string[] {
     .flatMap((address) => ipWarnings(address.at('ip').reportedAt(address)));
 }
 
-const service: Warner<Service> = {
+export const serviceWarner: Warner<Service> = {
   *warnings(object) {
     const spec = object.at('spec');
     const { type, clusterIP, loadBalancerIP, externalIPs, externalName, sessionAffinity } = spec.fields;
@@ -63,7 +63,7 @@ const service: Warner<Service> = {
   status: balancerWarnings,
 };
 
-const ingress: Warner<Ingress> = {
+export const ingressWarner: Warner<Ingress> = {
   *warnings(object, old) {
     if (
       old === undefined &&
@@ -75,7 +75,7 @@ const ingress: Warner<Ingress> = {
   status: balancerWarnings,
 };
 
-const endpoints: Warner<Endpoints> = {
+export const endpointsWarner: Warner<Endpoints> = {
   warnings: (object) =>
     object
       .each('subsets')
@@ -83,7 +83,7 @@ const endpoints: Warner<Endpoints> = {
       .flatMap((address) => ipWarnings(address.at('ip'))),
 };
 
-const slice: Warner<EndpointSlice> = {
+export const sliceWarner: Warner<EndpointSlice> = {
   warnings(object, old) {
     if (object.fields.addressType === 'FQDN')
       return old === undefined ? ['spec.addressType: FQDN endpoints are deprecated'] : [];
@@ -94,7 +94,7 @@ const slice: Warner<EndpointSlice> = {
   },
 };
 
-const policy: Warner<NetworkPolicy> = {
+export const policyWarner: Warner<NetworkPolicy> = {
   warnings(object) {
     const spec = object.at('spec');
     const peers = [
@@ -105,12 +105,4 @@ const policy: Warner<NetworkPolicy> = {
       .flatMap((peer) => [peer.at('ipBlock').at('cidr'), ...peer.at('ipBlock').each('except')])
       .flatMap(cidrWarnings);
   },
-};
-
-export const networkWarners = {
-  Endpoints: endpoints,
-  EndpointSlice: slice,
-  Ingress: ingress,
-  NetworkPolicy: policy,
-  Service: service,
 };

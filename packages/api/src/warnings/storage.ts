@@ -55,11 +55,11 @@ function classWarnings({ fields }: Cursor<KubeObject>): string[] {
   ];
 }
 
-const claim: Warner<PersistentVolumeClaim> = {
+export const claimWarner: Warner<PersistentVolumeClaim> = {
   warnings: (object) => [...classWarnings(object), ...claimWarnings(object.at('spec'))],
 };
 
-const volume: Warner<PersistentVolume> = {
+export const volumeWarner: Warner<PersistentVolume> = {
   *warnings(object) {
     const spec = object.at('spec');
     yield* classWarnings(object);
@@ -72,16 +72,10 @@ const volume: Warner<PersistentVolume> = {
   },
 };
 
-const storageClass: Warner<StorageClass> = {
+export const storageClassWarner: Warner<StorageClass> = {
   warnings: (object) =>
     object
       .each('allowedTopologies')
       .flatMap((term) => term.each('matchLabelExpressions'))
       .flatMap((expression) => labelWarnings(expression.at('key'), '')),
-};
-
-export const storageWarners = {
-  PersistentVolume: volume,
-  PersistentVolumeClaim: claim,
-  StorageClass: storageClass,
 };

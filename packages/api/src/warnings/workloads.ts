@@ -24,7 +24,7 @@ function workloadWarnings(object: Cursor<Workload>, old: Workload | undefined): 
   return deepEqual(object.fields.spec, old?.spec) ? [] : podWarnings(object.at('spec').at('template'));
 }
 
-const namingPods: Warner<Workload> = {
+export const podOwnerWarner: Warner<Workload> = {
   warnings: (object, old) => [
     ...(old === undefined ? nameWarnings(object) : []),
     ...workloadWarnings(object, old),
@@ -32,14 +32,14 @@ const namingPods: Warner<Workload> = {
 };
 
 /** Kubernetes warns about the old template of an updated ReplicationController. */
-const replicationController: Warner<Workload> = {
+export const replicationControllerWarner: Warner<Workload> = {
   warnings: (object, old) =>
     old === undefined
       ? [...nameWarnings(object), ...workloadWarnings(object, old)]
       : workloadWarnings(object.holding(old), object.value),
 };
 
-const pod: Warner<Pod> = {
+export const podWarner: Warner<Pod> = {
   warnings: (object, old) =>
     old === undefined ? [...nameWarnings(object, "the Pod's hostname"), ...podWarnings(object)] : [],
   status: (object) =>
@@ -48,12 +48,14 @@ const pod: Warner<Pod> = {
     ),
 };
 
-const podTemplate: Warner<PodTemplate> = {
+export const podTemplateWarner: Warner<PodTemplate> = {
   warnings: (object, old) =>
     deepEqual(object.fields.template, old?.template) ? [] : podWarnings(object.at('template')),
 };
 
-const statefulSet: Warner<StatefulSet> = {
+export const daemonSetWarner: Warner<Workload> = { warnings: workloadWarnings };
+
+export const statefulSetWarner: Warner<StatefulSet> = {
   *warnings(object, old) {
     yield* workloadWarnings(object, old);
     for (const claim of object.at('spec').each('volumeClaimTemplates'))
@@ -63,22 +65,10 @@ const statefulSet: Warner<StatefulSet> = {
   },
 };
 
-const cronJob: Warner<CronJob> = {
+export const cronJobWarner: Warner<CronJob> = {
   *warnings(object, old) {
     if (old === undefined) yield* nameWarnings(object);
     if (!deepEqual(object.fields.spec, old?.spec))
       yield* podWarnings(object.at('spec').at('jobTemplate').at('spec').at('template'));
   },
-};
-
-export const workloadWarners = {
-  CronJob: cronJob,
-  DaemonSet: { warnings: workloadWarnings },
-  Deployment: namingPods,
-  Job: namingPods,
-  Pod: pod,
-  PodTemplate: podTemplate,
-  ReplicaSet: namingPods,
-  ReplicationController: replicationController,
-  StatefulSet: statefulSet,
 };

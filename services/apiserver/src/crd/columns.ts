@@ -1,5 +1,5 @@
 import { type CustomResourceDefinitionVersion, jsonText, type KubeObject, parseJsonPath } from '@kubelab/api';
-import { age, ageColumn, type Cell, type Column, nameColumn } from '../printers/column.js';
+import { age, ageColumn, type Cell, type Column, nameColumn } from '@kubelab/api/printing';
 
 type ColumnDefinition = NonNullable<CustomResourceDefinitionVersion['additionalPrinterColumns']>[number];
 

@@ -15,7 +15,7 @@ import {
   type Schema,
   schemaValueErrors,
 } from '@kubelab/api';
-import type { Column } from '../printers/column.js';
+import type { Column } from '@kubelab/api/printing';
 import { setCustomColumns } from '../printers/custom-columns.js';
 import { type CompiledRules, compileRules } from './cel/rules.js';
 import { customColumns } from './columns.js';

@@ -1,4 +1,5 @@
 import {
+  builtInOf,
   type FieldError,
   fieldErrors,
   isObject,
@@ -89,8 +90,7 @@ export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
   const { object, gone } = await apiObjects.delete(scope, ref(request), readDeleteOptions(call));
   if (!gone && olderPolicy(optionalBody(call), call.query) === 'Background')
     return objectReply(request, 202, object);
-  if (!gone || (kind.custom === undefined && kindsAnsweredWhole.has(kind.kind)))
-    return objectReply(request, 200, object);
+  if (!gone || builtInOf(kind)?.returnsDeleted) return objectReply(request, 200, object);
   const group = kind.group === '' ? {} : { group: kind.group };
   const details = { name, ...group, kind: kind.resource, uid: object.metadata.uid };
   return reply(
@@ -109,22 +109,6 @@ function deletionScope({ scope, call }: ObjectCall): RequestScope {
   const error = fieldErrors.notSupported('dryRun', dryRun, ['All']);
   throw statusErrors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', [error]);
 }
-
-/** Kinds whose deletion returns the deleted object, like in Kubernetes. */
-const kindsAnsweredWhole = new Set([
-  'Namespace',
-  'PersistentVolume',
-  'PersistentVolumeClaim',
-  'Pod',
-  'PodTemplate',
-  'ResourceQuota',
-  'Service',
-  'ServiceAccount',
-  'CSIDriver',
-  'CSINode',
-  'StorageClass',
-  'VolumeAttachment',
-]);
 
 export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   const { kind, namespace, apiObjects, call, form } = request;

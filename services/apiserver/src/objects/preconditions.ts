@@ -1,4 +1,4 @@
-import { apiError, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
+import { apiError, builtInOf, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 import type { DeleteOptions } from '../request/delete-options.js';
 import { revisionOf } from '../storage/storage.js';
 
@@ -67,24 +67,10 @@ function isVersion(text = ''): boolean {
   return text !== '' && text !== '0';
 }
 
-/** Groups and kinds that Kubernetes updates only with a resourceVersion, like custom resources. */
-const conditional: ReadonlySet<string> = new Set([
-  'admissionregistration.k8s.io',
-  'apiextensions.k8s.io',
-  'apiregistration.k8s.io',
-  'coordination.k8s.io',
-  'node.k8s.io',
-  'policy',
-  'CSIDriver',
-  'CSINode',
-  'CSIStorageCapacity',
-  'VolumeAttachment',
-]);
-
 /** For most kinds, a PUT without a resourceVersion overwrites the current object. */
 export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
-  const { custom, group, kind } = ref.kind;
-  const isConditional = custom !== undefined || conditional.has(group) || conditional.has(kind);
+  const { custom, group } = ref.kind;
+  const isConditional = custom !== undefined || builtInOf(ref.kind)?.requiresResourceVersion;
   if (!isConditional || isVersion(sent.metadata.resourceVersion)) return;
   const message = 'Invalid value: 0: must be specified for an update';
   throw statusErrors.invalid({ group, kind: ref.kind.resource }, ref.name, [

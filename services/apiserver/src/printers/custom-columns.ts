@@ -1,5 +1,5 @@
 import type { KindInfo } from '@kubelab/api';
-import type { Column } from './column.js';
+import type { Column } from '@kubelab/api/printing';
 
 const columnsOf = new WeakMap<KindInfo, readonly Column[]>();
 

@@ -1,5 +1,5 @@
 import type { Scale } from '@kubelab/api';
-import { ageColumn, type Column, column, integer, nameColumn } from './column.js';
+import { ageColumn, type Column, column, integer, nameColumn } from '@kubelab/api/printing';
 
 /** Columns for `kubectl get deployment x --subresource=scale`. */
 export const scaleColumns: readonly Column[] = [

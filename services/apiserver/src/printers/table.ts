@@ -1,9 +1,9 @@
-import { findKind, type KindInfo, type KubeObject, toStored, withNulls } from '@kubelab/api';
-import { type Cell, type Column, nameColumn } from './column.js';
-import { columnsByKind } from './columns.js';
+import { builtInOf, type KindInfo, type KubeObject, podKind, toStored, withNulls } from '@kubelab/api';
+import { type Cell, type Column, nameColumn, podRowConditions } from '@kubelab/api/printing';
 import { columnsOfCustom } from './custom-columns.js';
 import { type MetaVersion, partialMetadata } from './partial.js';
-import { podRowConditions } from './pod-status.js';
+
+const podColumns = builtInOf(podKind)?.columns;
 
 export interface TableOptions {
   readonly nowMs: number;
@@ -70,7 +70,7 @@ function rowOf(
 ) {
   return {
     cells: cellsOf(columns, printed, nowMs),
-    conditions: columns === columnsByKind['/Pod'] ? podRowConditions(printed) : undefined,
+    conditions: columns === podColumns ? podRowConditions(printed) : undefined,
     ...(includeObject === 'None'
       ? {}
       : { object: includeObject === 'Object' ? object : partialMetadata(object, version) }),
@@ -81,13 +81,8 @@ function cellsOf(columns: readonly Column[], object: KubeObject, nowMs: number):
   return columns.map((column) => column.cell(object, nowMs));
 }
 
-/** All versions of a kind have the same columns. */
 export function columnsOf(kind: KindInfo): readonly Column[] {
-  const custom = columnsOfCustom(kind);
-  if (custom !== undefined) return custom;
-  const stored =
-    kind.storedAs === undefined ? kind : (findKind({ ...kind.storedAs, kind: kind.kind }) ?? kind);
-  return columnsByKind[`${stored.group}/${stored.kind}`] ?? anyKind;
+  return columnsOfCustom(kind) ?? builtInOf(kind)?.columns ?? anyKind;
 }
 
 const anyKind: readonly Column[] = [

@@ -41,7 +41,7 @@ function withoutZeros(value: unknown): unknown {
 
 function sampleOf(kind: KindInfo): Record<string, unknown> {
   const known = samples[`${groupVersionOf(kind)} ${kind.kind}`] ?? samples[kind.kind] ?? {};
-  const { name = 'sample', cells: _cells, ...fields } = known;
+  const { name = 'sample', headers: _headers, cells: _cells, ...fields } = known;
   return { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name }, ...fields };
 }
 

@@ -93,8 +93,6 @@ export const discoveryFacts: readonly string[] = [
   'v1 persistentvolumeclaims/status namespaced PersistentVolumeClaim get,patch,update',
   'v1 persistentvolumes cluster PersistentVolume create,delete,deletecollection,get,list,patch,update,watch',
   'v1 persistentvolumes/status cluster PersistentVolume get,patch,update',
-  'v1 bindings namespaced Binding create',
-  'v1 componentstatuses cluster ComponentStatus get,list',
   'v1 pods namespaced Pod create,delete,deletecollection,get,list,patch,update,watch',
   'v1 pods/attach namespaced PodAttachOptions create,get',
   'v1 pods/binding namespaced Binding create',

@@ -12,74 +12,6 @@ const served = [...kinds, ...viewKinds];
 const keyOf = (kind: KindInfo) => `${groupVersionOf(kind)} ${kind.kind}`;
 const failure = (answer: Answer) => (answer.code < 300 ? '' : `${answer.code} ${answer.text}`);
 
-/**
- * Columns of Kubernetes' tables (pkg/printers/internalversion). Those after the
- * bar appear only with `-o wide`.
- */
-const created = 'Name Created-At';
-const headers: Readonly<Record<string, string>> = {
-  ConfigMap: 'Name Data Age',
-  Endpoints: 'Name Endpoints Age',
-  Event: 'Last-Seen Type Reason Object Message | Subobject Source First-Seen Count Name',
-  LimitRange: created,
-  Namespace: 'Name Status Age',
-  Node: 'Name Status Roles Age Version | Internal-IP External-IP OS-Image Kernel-Version Container-Runtime',
-  PersistentVolume:
-    'Name Capacity Access-Modes Reclaim-Policy Status Claim StorageClass VolumeAttributesClass Reason Age | VolumeMode',
-  PersistentVolumeClaim:
-    'Name Status Volume Capacity Access-Modes StorageClass VolumeAttributesClass Age | VolumeMode',
-  Pod: 'Name Ready Status Restarts Age | IP Node Nominated-Node Readiness-Gates',
-  PodTemplate: 'Name Containers Images Pod-Labels',
-  ReplicationController: 'Name Desired Current Ready Age | Containers Images Selector',
-  ResourceQuota: 'Name Request Limit Age',
-  Secret: 'Name Type Data Age',
-  ServiceAccount: 'Name Secrets Age',
-  Service: 'Name Type Cluster-IP External-IP Port(s) Age | Selector',
-  ControllerRevision: 'Name Controller Revision Age',
-  DaemonSet: 'Name Desired Current Ready Up-to-date Available Node-Selector Age | Containers Images Selector',
-  Deployment: 'Name Ready Up-to-date Available Age | Containers Images Selector',
-  ReplicaSet: 'Name Desired Current Ready Age | Containers Images Selector',
-  StatefulSet: 'Name Ready Age | Containers Images',
-  HorizontalPodAutoscaler: 'Name Reference Targets MinPods MaxPods Replicas Age',
-  CronJob: 'Name Schedule Timezone Suspend Active Last-Schedule Age | Containers Images Selector',
-  Job: 'Name Status Completions Duration Age | Containers Images Selector',
-  CertificateSigningRequest: 'Name Age SignerName Requestor RequestedDuration Condition',
-  Lease: 'Name Holder Age',
-  EndpointSlice: 'Name AddressType Ports Endpoints Age',
-  Ingress: 'Name Class Hosts Address Ports Age',
-  IngressClass: 'Name Controller Parameters Age',
-  IPAddress: 'Name ParentRef',
-  NetworkPolicy: 'Name Pod-Selector Age',
-  ServiceCIDR: 'Name CIDRs Age',
-  RuntimeClass: 'Name Handler Age',
-  PodDisruptionBudget: 'Name Min-Available Max-Unavailable Allowed-Disruptions Age',
-  ClusterRole: created,
-  Role: created,
-  ClusterRoleBinding: 'Name Role Age | Users Groups ServiceAccounts',
-  RoleBinding: 'Name Role Age | Users Groups ServiceAccounts',
-  DeviceClass: 'Name Age',
-  ResourceClaim: 'Name State Age',
-  ResourceClaimTemplate: 'Name Age',
-  ResourceSlice: 'Name Node Driver Pool Age',
-  PriorityClass: 'Name Value Global-Default Age PreemptionPolicy',
-  CSIDriver: 'Name AttachRequired PodInfoOnMount StorageCapacity TokenRequests RequiresRepublish Modes Age',
-  CSINode: 'Name Drivers Age',
-  CSIStorageCapacity: created,
-  StorageClass: 'Name Provisioner ReclaimPolicy VolumeBindingMode AllowVolumeExpansion Age',
-  VolumeAttachment: 'Name Attacher PV Node Attached Age',
-  VolumeAttributesClass: 'Name DriverName Age',
-  MutatingAdmissionPolicy: 'Name Mutations ParamKind Age',
-  MutatingAdmissionPolicyBinding: 'Name PolicyName ParamRef Age',
-  MutatingWebhookConfiguration: 'Name Webhooks Age',
-  ValidatingAdmissionPolicy: 'Name Validations ParamKind Age',
-  ValidatingAdmissionPolicyBinding: 'Name PolicyName ParamRef Age',
-  ValidatingWebhookConfiguration: 'Name Webhooks Age',
-  CustomResourceDefinition: created,
-  APIService: 'Name Service Available Age',
-  FlowSchema: 'Name PriorityLevel MatchingPrecedence DistinguisherMethod Age MissingPL',
-  PriorityLevelConfiguration: 'Name Type NominalConcurrencyShares Queues HandSize QueueLengthLimit Age',
-};
-
 /** Kinds whose status the server itself writes after their creation, and a text in it. */
 const reportedByServer: Readonly<Record<string, string>> = {
   CustomResourceDefinition: 'Established',
@@ -125,7 +57,7 @@ t.test('every kind', async (t) => {
       const sample = samples[keyOf(kind)] ?? samples[kind.kind];
       if (sample === undefined) throw new Error(`no sample of ${keyOf(kind)}`);
       const namespace = kind.namespaced ? 'default' : undefined;
-      const { name = 'sample', cells, status: wanted, ...body } = sample;
+      const { name = 'sample', headers, cells, status: wanted, ...body } = sample;
       const collection = objectPath(kind, namespace);
       const path = objectPath(kind, namespace, name);
 
@@ -193,7 +125,7 @@ t.test('every kind', async (t) => {
       const of = (wide: boolean) =>
         columns.filter((column) => column.priority > 0 === wide).map((column) => column.name);
       const text = [of(false).join(' '), of(true).join(' ')].filter((part) => part !== '').join(' | ');
-      t.equal(text, headers[kind.kind]);
+      t.equal(text, headers);
       for (const cell of printed.rows[0]?.cells ?? [undefined])
         t.match(typeof cell, /^(string|number|boolean)$/, `a cell of ${kind.kind}`);
       if (cells !== undefined) t.match(printed.rows[0]?.cells, cells, 'cells');

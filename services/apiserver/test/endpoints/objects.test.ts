@@ -1,5 +1,5 @@
+import { statusText } from '@kubelab/api/printing';
 import t from 'tap';
-import { statusText } from '../../src/printers/pod-status.js';
 import { type Answer, readyServer } from '../harness.js';
 
 const pods = '/api/v1/namespaces/default/pods';

@@ -35,7 +35,13 @@ const metadata = {
 
 /** One object per kind in JSON, YAML and Protobuf. Dry runs make sure that nothing is stored. */
 const seeds = kinds.flatMap((kind) => {
-  const { name = 'sample', status: _status, cells: _cells, ...fields } = samples[kind.kind] ?? {};
+  const {
+    name = 'sample',
+    status: _status,
+    headers: _headers,
+    cells: _cells,
+    ...fields
+  } = samples[kind.kind] ?? {};
   const apiVersion = kind.group === '' ? 'v1' : `${kind.group}/${kind.version}`;
   const body = { apiVersion, kind: kind.kind, metadata: { name, ...metadata }, ...fields };
   const path = objectPath(kind, kind.namespaced ? 'default' : undefined);

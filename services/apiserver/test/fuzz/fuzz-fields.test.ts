@@ -56,6 +56,7 @@ const sampleOf = (kind: (typeof kinds)[number]) => {
   const {
     name = 'sample',
     status: _status,
+    headers: _headers,
     cells: _cells,
     ...fields
   } = samples[`${groupVersionOf(kind)} ${kind.kind}`] ?? samples[kind.kind] ?? {};

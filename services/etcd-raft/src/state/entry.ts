@@ -14,7 +14,7 @@ export interface Origin {
    */
   readonly user: string | undefined;
   /**
-   * Auth revision of the member that authorized the request. If the state has a newer one, the entry is refused
+   * Auth revision of the member that checked the request. If the state has a newer one, the entry is refused
    * (`authOldRevision`).
    */
   readonly authRevision: number;

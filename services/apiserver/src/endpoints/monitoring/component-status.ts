@@ -8,9 +8,9 @@ import {
   parseLabelSelector,
   statusErrors,
 } from '@kubelab/api';
+import { column, nameColumn } from '@kubelab/api/printing';
 import { StoreError } from '@kubelab/store';
 import type { World } from '@kubelab/world';
-import { column, nameColumn } from '../../printers/column.js';
 import { tableOf } from '../../printers/table.js';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
 import type { RequestInfo } from '../../request/request-info.js';

@@ -1,10 +1,7 @@
-import {
-  formatAge,
-  type KubeObject,
-  type LabelSelector,
-  labelSelectorText,
-  type PodSpec,
-} from '@kubelab/api';
+import type { KubeObject } from '../contract.js';
+import type { LabelSelector, PodSpec } from '../generated/types.js';
+import { labelSelectorText } from '../selectors/selectors.js';
+import { formatAge } from '../values/names.js';
 
 export type Cell = string | number | boolean | null;
 
@@ -47,4 +44,18 @@ export function containers(spec: PodSpec | undefined, field: 'name' | 'image'): 
 
 export function selectorText(selector: LabelSelector | undefined): string {
   return labelSelectorText(selector ?? {}) || none;
+}
+
+export const unset = '<unset>';
+
+export const boolean = { type: 'boolean' } as const;
+
+/** Containers and images of a pod template. */
+export function templateColumns<T extends KubeObject>(
+  template: (object: T) => PodSpec | undefined,
+): Column[] {
+  return [
+    column<T>('Containers', (object) => containers(template(object), 'name'), wide),
+    column<T>('Images', (object) => containers(template(object), 'image'), wide),
+  ];
 }

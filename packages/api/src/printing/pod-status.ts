@@ -1,4 +1,4 @@
-import type { ContainerStatus, Pod } from '@kubelab/api';
+import type { ContainerStatus, Pod } from '../generated/types.js';
 import { age, none } from './column.js';
 
 const holds = ({ status }: Pod, type: string) =>

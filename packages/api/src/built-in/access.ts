@@ -1,0 +1,96 @@
+import type { CertificateSigningRequest, ClusterRoleBinding, ServiceAccount } from '../generated/types.js';
+import { ageColumn, column, nameColumn, none, wide } from '../printing/column.js';
+import { certificateValidator } from '../validate/cluster/certificates.js';
+import { roleBindingValidator, roleValidator } from '../validate/cluster/rbac.js';
+import { formatAge } from '../values/names.js';
+import { serviceAccountWarner } from '../warnings/cluster.js';
+import type { BuiltInKind } from './contract.js';
+
+export const serviceAccount: BuiltInKind = {
+  apiVersion: 'v1',
+  kind: 'ServiceAccount',
+  shortNames: ['sa'],
+  returnsDeleted: true,
+  validator: { strictFinalizers: true },
+  warner: serviceAccountWarner,
+  columns: [
+    nameColumn,
+    column<ServiceAccount>('Secrets', ({ secrets }) => (secrets ?? []).length),
+    ageColumn,
+  ],
+};
+
+export const role: BuiltInKind = {
+  apiVersion: 'rbac.authorization.k8s.io/v1',
+  kind: 'Role',
+  createOnUpdate: true,
+  validator: roleValidator,
+};
+
+export const clusterRole: BuiltInKind = {
+  apiVersion: 'rbac.authorization.k8s.io/v1',
+  kind: 'ClusterRole',
+  createOnUpdate: true,
+  validator: roleValidator,
+};
+
+function subjectNames(kind: string) {
+  return ({ subjects }: ClusterRoleBinding) => {
+    const fitting = (subjects ?? []).filter((subject) => subject.kind === kind);
+    return fitting
+      .map((subject) =>
+        kind === 'ServiceAccount' ? `${subject.namespace ?? ''}/${subject.name}` : subject.name,
+      )
+      .join(', ');
+  };
+}
+
+const roleBindingColumns = [
+  nameColumn,
+  column<ClusterRoleBinding>('Role', ({ roleRef }) => `${roleRef.kind}/${roleRef.name}`),
+  ageColumn,
+  column<ClusterRoleBinding>('Users', subjectNames('User'), wide),
+  column<ClusterRoleBinding>('Groups', subjectNames('Group'), wide),
+  column<ClusterRoleBinding>('ServiceAccounts', subjectNames('ServiceAccount'), wide),
+];
+
+export const roleBinding: BuiltInKind = {
+  apiVersion: 'rbac.authorization.k8s.io/v1',
+  kind: 'RoleBinding',
+  createOnUpdate: true,
+  validator: roleBindingValidator,
+  columns: roleBindingColumns,
+};
+
+export const clusterRoleBinding: BuiltInKind = {
+  apiVersion: 'rbac.authorization.k8s.io/v1',
+  kind: 'ClusterRoleBinding',
+  createOnUpdate: true,
+  validator: roleBindingValidator,
+  columns: roleBindingColumns,
+};
+
+function certificateCondition({ status }: CertificateSigningRequest): string {
+  const types = (status?.conditions ?? []).map(({ type }) => type);
+  const decision = ['Denied', 'Approved'].find((type) => types.includes(type)) ?? 'Pending';
+  const failed = types.includes('Failed') ? ['Failed'] : [];
+  const issued = (status?.certificate ?? '') === '' ? [] : ['Issued'];
+  return [decision, ...failed, ...issued].join(',');
+}
+
+export const certificateSigningRequest: BuiltInKind = {
+  apiVersion: 'certificates.k8s.io/v1',
+  kind: 'CertificateSigningRequest',
+  shortNames: ['csr'],
+  validator: certificateValidator,
+  columns: [
+    nameColumn,
+    ageColumn,
+    column<CertificateSigningRequest>('SignerName', ({ spec }) => spec?.signerName ?? none),
+    column<CertificateSigningRequest>('Requestor', ({ spec }) => spec?.username ?? ''),
+    column<CertificateSigningRequest>('RequestedDuration', ({ spec }) =>
+      spec?.expirationSeconds === undefined ? none : formatAge(spec.expirationSeconds * 1000),
+    ),
+    column<CertificateSigningRequest>('Condition', certificateCondition),
+  ],
+};

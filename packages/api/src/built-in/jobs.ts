@@ -1,0 +1,84 @@
+import type { CronJob, Job } from '../generated/types.js';
+import {
+  age,
+  ageColumn,
+  column,
+  integer,
+  nameColumn,
+  none,
+  selectorText,
+  templateColumns,
+  wide,
+} from '../printing/column.js';
+import { cronJobValidator, jobValidator } from '../validate/workloads/job.js';
+import { formatAge } from '../values/names.js';
+import { cronJobWarner, podOwnerWarner } from '../warnings/workloads.js';
+import type { BuiltInKind } from './contract.js';
+
+function jobStatus({ metadata, status }: Job): string {
+  const holds = (type: string) =>
+    (status?.conditions ?? []).some((condition) => condition.type === type && condition.status === 'True');
+  if (holds('Complete')) return 'Complete';
+  if (holds('Failed')) return 'Failed';
+  if (metadata.deletionTimestamp !== undefined) return 'Terminating';
+  return ['Suspended', 'FailureTarget', 'SuccessCriteriaMet'].find(holds) ?? 'Running';
+}
+
+/** Completions such as `1/3`, or `0/1 of 4` for a parallel job without `completions`. */
+function jobCompletions({ spec, status }: Job): string {
+  const done = status?.succeeded ?? 0;
+  if (spec?.completions !== undefined) return `${done}/${spec.completions}`;
+  const parallelism = spec?.parallelism ?? 0;
+  return parallelism > 1 ? `${done}/1 of ${parallelism}` : `${done}/1`;
+}
+
+function jobDuration({ status }: Job, nowMs: number): string {
+  const { startTime, completionTime } = status ?? {};
+  if (startTime === undefined) return '';
+  return formatAge(
+    (completionTime === undefined ? nowMs : Date.parse(completionTime)) - Date.parse(startTime),
+  );
+}
+
+export const job: BuiltInKind = {
+  apiVersion: 'batch/v1',
+  kind: 'Job',
+  categories: ['all'],
+  hasGeneration: true,
+  validator: jobValidator,
+  warner: podOwnerWarner,
+  columns: [
+    nameColumn,
+    column<Job>('Status', jobStatus),
+    column<Job>('Completions', jobCompletions),
+    column<Job>('Duration', jobDuration),
+    ageColumn,
+    ...templateColumns<Job>(({ spec }) => spec?.template.spec),
+    column<Job>('Selector', ({ spec }) => selectorText(spec?.selector), wide),
+  ],
+};
+
+export const cronJob: BuiltInKind = {
+  apiVersion: 'batch/v1',
+  kind: 'CronJob',
+  shortNames: ['cj'],
+  categories: ['all'],
+  hasGeneration: true,
+  validator: cronJobValidator,
+  warner: cronJobWarner,
+  columns: [
+    nameColumn,
+    column<CronJob>('Schedule', ({ spec }) => spec?.schedule ?? ''),
+    column<CronJob>('Timezone', ({ spec }) => spec?.timeZone ?? none),
+    column<CronJob>('Suspend', ({ spec }) => (spec?.suspend === true ? 'True' : 'False'), {
+      type: 'boolean',
+    }),
+    column<CronJob>('Active', ({ status }) => (status?.active ?? []).length, integer),
+    column<CronJob>('Last Schedule', ({ status }, nowMs) =>
+      status?.lastScheduleTime === undefined ? none : age(status.lastScheduleTime, nowMs),
+    ),
+    ageColumn,
+    ...templateColumns<CronJob>(({ spec }) => spec?.jobTemplate.spec?.template.spec),
+    column<CronJob>('Selector', ({ spec }) => selectorText(spec?.jobTemplate.spec?.selector), wide),
+  ],
+};

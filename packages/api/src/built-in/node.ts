@@ -1,0 +1,57 @@
+import type { Lease, Node } from '../generated/types.js';
+import { ageColumn, column, nameColumn, none, wide } from '../printing/column.js';
+import { leaseValidator, nodeValidator } from '../validate/cluster/node.js';
+import { nodeWarner } from '../warnings/cluster.js';
+import type { BuiltInKind } from './contract.js';
+
+function nodeAddress(object: Node, type: string): string {
+  return object.status?.addresses?.find((address) => address.type === type)?.address ?? none;
+}
+
+function nodeStatus(object: Node): string {
+  const ready = object.status?.conditions?.find((condition) => condition.type === 'Ready');
+  const state = ready === undefined ? 'Unknown' : ready.status === 'True' ? 'Ready' : 'NotReady';
+  return object.spec?.unschedulable === true ? `${state},SchedulingDisabled` : state;
+}
+
+function nodeRoles(object: Node): string {
+  const prefix = 'node-role.kubernetes.io/';
+  const roles = Object.keys(object.metadata.labels ?? {})
+    .filter((label) => label.startsWith(prefix))
+    .map((label) => label.slice(prefix.length));
+  const all = new Set([...roles, object.metadata.labels?.['kubernetes.io/role']].filter(Boolean));
+  return [...all].sort().join(',') || none;
+}
+
+export const node: BuiltInKind = {
+  apiVersion: 'v1',
+  kind: 'Node',
+  shortNames: ['no'],
+  validator: nodeValidator,
+  warner: nodeWarner,
+  columns: [
+    nameColumn,
+    column<Node>('Status', nodeStatus),
+    column<Node>('Roles', nodeRoles),
+    ageColumn,
+    column<Node>('Version', (object) => object.status?.nodeInfo?.kubeletVersion ?? ''),
+    column<Node>('Internal-IP', (object) => nodeAddress(object, 'InternalIP'), wide),
+    column<Node>('External-IP', (object) => nodeAddress(object, 'ExternalIP'), wide),
+    column<Node>('OS-Image', (object) => object.status?.nodeInfo?.osImage || '<unknown>', wide),
+    column<Node>('Kernel-Version', (object) => object.status?.nodeInfo?.kernelVersion || '<unknown>', wide),
+    column<Node>(
+      'Container-Runtime',
+      (object) => object.status?.nodeInfo?.containerRuntimeVersion || '<unknown>',
+      wide,
+    ),
+  ],
+};
+
+export const lease: BuiltInKind = {
+  apiVersion: 'coordination.k8s.io/v1',
+  kind: 'Lease',
+  createOnUpdate: true,
+  requiresResourceVersion: true,
+  validator: leaseValidator,
+  columns: [nameColumn, column<Lease>('Holder', ({ spec }) => spec?.holderIdentity ?? ''), ageColumn],
+};

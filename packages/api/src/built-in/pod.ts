@@ -1,0 +1,45 @@
+import type { Pod, PodTemplate } from '../generated/types.js';
+import { ageColumn, column, containers, nameColumn, none, selectorText, wide } from '../printing/column.js';
+import { readinessGatesText, readyText, restartsText, statusText } from '../printing/pod-status.js';
+import { podTemplateValidator, podValidator } from '../validate/pod/pod.js';
+import { podTemplateWarner, podWarner } from '../warnings/workloads.js';
+import type { BuiltInKind } from './contract.js';
+
+export const pod: BuiltInKind = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  shortNames: ['po'],
+  categories: ['all'],
+  hasGeneration: true,
+  returnsDeleted: true,
+  validator: podValidator,
+  warner: podWarner,
+  columns: [
+    nameColumn,
+    column<Pod>('Ready', readyText),
+    column<Pod>('Status', statusText),
+    column<Pod>('Restarts', restartsText),
+    ageColumn,
+    column<Pod>('IP', (object) => object.status?.podIPs?.[0]?.ip ?? object.status?.podIP ?? none, wide),
+    column<Pod>('Node', (object) => object.spec?.nodeName ?? none, wide),
+    column<Pod>('Nominated Node', (object) => object.status?.nominatedNodeName ?? none, wide),
+    column<Pod>('Readiness Gates', readinessGatesText, wide),
+  ],
+};
+
+export const podTemplate: BuiltInKind = {
+  apiVersion: 'v1',
+  kind: 'PodTemplate',
+  hasGeneration: true,
+  returnsDeleted: true,
+  validator: podTemplateValidator,
+  warner: podTemplateWarner,
+  columns: [
+    nameColumn,
+    column<PodTemplate>('Containers', ({ template }) => containers(template?.spec, 'name')),
+    column<PodTemplate>('Images', ({ template }) => containers(template?.spec, 'image')),
+    column<PodTemplate>('Pod Labels', ({ template }) =>
+      selectorText({ matchLabels: template?.metadata?.labels ?? {} }),
+    ),
+  ],
+};

@@ -1,0 +1,81 @@
+import type { Deployment, ReplicaSet, ReplicationController } from '../generated/types.js';
+import {
+  ageColumn,
+  column,
+  containers,
+  integer,
+  nameColumn,
+  selectorText,
+  templateColumns,
+  wide,
+} from '../printing/column.js';
+import {
+  deploymentValidator,
+  replicaSetValidator,
+  replicationControllerValidator,
+} from '../validate/workloads/replicas.js';
+import { podOwnerWarner, replicationControllerWarner } from '../warnings/workloads.js';
+import type { BuiltInKind } from './contract.js';
+
+export const deployment: BuiltInKind = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  shortNames: ['deploy'],
+  categories: ['all'],
+  hasGeneration: true,
+  validator: deploymentValidator,
+  warner: podOwnerWarner,
+  columns: [
+    nameColumn,
+    column<Deployment>('Ready', ({ spec, status }) => `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 0}`),
+    column<Deployment>('Up-to-date', ({ status }) => status?.updatedReplicas ?? 0),
+    column<Deployment>('Available', ({ status }) => status?.availableReplicas ?? 0),
+    ageColumn,
+    column<Deployment>('Containers', ({ spec }) => containers(spec?.template.spec, 'name'), wide),
+    column<Deployment>('Images', ({ spec }) => containers(spec?.template.spec, 'image'), wide),
+    column<Deployment>('Selector', ({ spec }) => selectorText(spec?.selector), wide),
+  ],
+};
+
+export const replicaSet: BuiltInKind = {
+  apiVersion: 'apps/v1',
+  kind: 'ReplicaSet',
+  shortNames: ['rs'],
+  categories: ['all'],
+  hasGeneration: true,
+  validator: replicaSetValidator,
+  warner: podOwnerWarner,
+  columns: [
+    nameColumn,
+    column<ReplicaSet>('Desired', ({ spec }) => spec?.replicas ?? 0, integer),
+    column<ReplicaSet>('Current', ({ status }) => status?.replicas ?? 0, integer),
+    column<ReplicaSet>('Ready', ({ status }) => status?.readyReplicas ?? 0, integer),
+    ageColumn,
+    column<ReplicaSet>('Containers', ({ spec }) => containers(spec?.template?.spec, 'name'), wide),
+    column<ReplicaSet>('Images', ({ spec }) => containers(spec?.template?.spec, 'image'), wide),
+    column<ReplicaSet>('Selector', ({ spec }) => selectorText(spec?.selector), wide),
+  ],
+};
+
+export const replicationController: BuiltInKind = {
+  apiVersion: 'v1',
+  kind: 'ReplicationController',
+  shortNames: ['rc'],
+  categories: ['all'],
+  hasGeneration: true,
+  validator: replicationControllerValidator,
+  warner: replicationControllerWarner,
+  columns: [
+    nameColumn,
+    column<ReplicationController>('Desired', ({ spec }) => spec?.replicas ?? 0, integer),
+    column<ReplicationController>('Current', ({ status }) => status?.replicas ?? 0, integer),
+    column<ReplicationController>('Ready', ({ status }) => status?.readyReplicas ?? 0, integer),
+    ageColumn,
+    ...templateColumns<ReplicationController>(({ spec }) => spec?.template?.spec),
+    column<ReplicationController>(
+      'Selector',
+      ({ spec }) => selectorText({ matchLabels: spec?.selector ?? {} }),
+      wide,
+    ),
+  ],
+};

@@ -1,0 +1,93 @@
+import type { HorizontalPodAutoscaler, PodDisruptionBudget } from '../generated/types.js';
+import { isObject } from '../json/json.js';
+import { ageColumn, column, integer, nameColumn, none } from '../printing/column.js';
+import { autoscalerValidator } from '../validate/workloads/autoscaler.js';
+import { budgetValidator } from '../validate/workloads/sets.js';
+import type { BuiltInKind } from './contract.js';
+
+/** Maximum of metrics that are shown for an autoscaler. */
+const metricsShown = 2;
+
+/** Returns the type of value that the target uses. */
+function amount(value: unknown, target: unknown): string {
+  const field =
+    ['averageUtilization', 'averageValue', 'value'].find(
+      (field) => isObject(target) && target[field] !== undefined,
+    ) ?? 'value';
+  const found = isObject(value) ? value[field] : undefined;
+  if (found === undefined) return '<unknown>';
+  return field === 'averageUtilization' ? `${String(found)}%` : String(found);
+}
+
+function average(type: string, target: unknown): string {
+  const averaged = isObject(target) && target.averageValue !== undefined;
+  return averaged && (type === 'External' || type === 'Object') ? ' (avg)' : '';
+}
+
+/** `cpu: <unknown>/80%, memory: 12Mi/50Mi + 1 more...` */
+function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
+  const all = (spec?.metrics ?? []).map((metric, at) => {
+    const field = metric.type.charAt(0).toLowerCase() + metric.type.slice(1);
+    const source: unknown = Reflect.get(metric, field);
+    const found = status?.currentMetrics?.[at];
+    const now: unknown = found === undefined ? undefined : Reflect.get(found, field);
+    const { name, target } = isObject(source) ? source : {};
+    const current = isObject(now) ? now.current : undefined;
+    const prefix = typeof name === 'string' ? `${name}: ` : '';
+    return `${prefix}${amount(current, target)}/${amount(target, target)}${average(metric.type, target)}`;
+  });
+  if (all.length === 0) return none;
+  const shown = all.slice(0, metricsShown).join(', ');
+  return all.length > metricsShown ? `${shown} + ${all.length - metricsShown} more...` : shown;
+}
+
+const autoscalerColumns = [
+  nameColumn,
+  column<HorizontalPodAutoscaler>('Reference', ({ spec }) =>
+    spec === undefined ? none : `${spec.scaleTargetRef.kind}/${spec.scaleTargetRef.name}`,
+  ),
+  column<HorizontalPodAutoscaler>('Targets', autoscalerTargets),
+  column<HorizontalPodAutoscaler>('MinPods', ({ spec }) => String(spec?.minReplicas ?? '<unset>')),
+  column<HorizontalPodAutoscaler>('MaxPods', ({ spec }) => spec?.maxReplicas ?? 0),
+  column<HorizontalPodAutoscaler>('Replicas', ({ status }) => status?.currentReplicas ?? 0),
+  ageColumn,
+];
+
+export const horizontalPodAutoscaler: BuiltInKind = {
+  apiVersion: 'autoscaling/v2',
+  kind: 'HorizontalPodAutoscaler',
+  shortNames: ['hpa'],
+  categories: ['all'],
+  validator: autoscalerValidator,
+  columns: autoscalerColumns,
+};
+
+export const horizontalPodAutoscalerV1: BuiltInKind = {
+  apiVersion: 'autoscaling/v1',
+  kind: 'HorizontalPodAutoscaler',
+  shortNames: ['hpa'],
+  categories: ['all'],
+  storedAs: { group: 'autoscaling', version: 'v2' },
+  validator: autoscalerValidator,
+  columns: autoscalerColumns,
+};
+
+export const podDisruptionBudget: BuiltInKind = {
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  shortNames: ['pdb'],
+  hasGeneration: true,
+  requiresResourceVersion: true,
+  validator: budgetValidator,
+  columns: [
+    nameColumn,
+    column<PodDisruptionBudget>('Min Available', ({ spec }) => String(spec?.minAvailable ?? 'N/A')),
+    column<PodDisruptionBudget>('Max Unavailable', ({ spec }) => String(spec?.maxUnavailable ?? 'N/A')),
+    column<PodDisruptionBudget>(
+      'Allowed Disruptions',
+      ({ status }) => status?.disruptionsAllowed ?? 0,
+      integer,
+    ),
+    ageColumn,
+  ],
+};

@@ -1,0 +1,95 @@
+import type { EndpointSlice, Endpoints, Service } from '../generated/types.js';
+import { ageColumn, column, nameColumn, none, selectorText, wide } from '../printing/column.js';
+import { endpointsValidator, sliceValidator } from '../validate/network/endpoints.js';
+import { serviceValidator } from '../validate/network/service.js';
+import { endpointsWarner, serviceWarner, sliceWarner } from '../warnings/network.js';
+import type { BuiltInKind } from './contract.js';
+
+function externalIp({ spec, status }: Service): string {
+  if (spec?.type === 'ExternalName') return spec.externalName ?? none;
+  const ingress = (status?.loadBalancer?.ingress ?? []).map(
+    (address) => address.ip ?? address.hostname ?? '',
+  );
+  const all = [...new Set(ingress.sort()), ...(spec?.externalIPs ?? [])];
+  if (all.length > 0) return all.join(',');
+  return spec?.type === 'LoadBalancer' ? '<pending>' : none;
+}
+
+function servicePorts({ spec }: Service): string {
+  const ports = (spec?.ports ?? []).map(
+    ({ port, nodePort, protocol }) =>
+      `${port}${nodePort === undefined ? '' : `:${nodePort}`}/${protocol ?? 'TCP'}`,
+  );
+  return ports.length === 0 ? none : ports.join(',');
+}
+
+export const service: BuiltInKind = {
+  apiVersion: 'v1',
+  kind: 'Service',
+  shortNames: ['svc'],
+  categories: ['all'],
+  createOnUpdate: true,
+  returnsDeleted: true,
+  validator: serviceValidator,
+  warner: serviceWarner,
+  columns: [
+    nameColumn,
+    column<Service>('Type', ({ spec }) => spec?.type ?? 'ClusterIP'),
+    column<Service>('Cluster-IP', ({ spec }) => spec?.clusterIP ?? none),
+    column<Service>('External-IP', externalIp),
+    column<Service>('Port(s)', servicePorts),
+    ageColumn,
+    column<Service>('Selector', ({ spec }) => selectorText({ matchLabels: spec?.selector ?? {} }), wide),
+  ],
+};
+
+/** `a,b,c + 2 more...` */
+function firstThree(all: readonly string[]): string {
+  const shown = all.slice(0, 3).join(',');
+  return all.length > 3 ? `${shown} + ${all.length - 3} more...` : shown;
+}
+
+function endpointsText({ subsets = [] }: Endpoints): string {
+  const all = subsets.flatMap(({ addresses = [], ports = [] }) =>
+    ports.length === 0
+      ? addresses.map(({ ip }) => ip)
+      : ports.flatMap(({ port }) =>
+          addresses.map(({ ip }) => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`),
+        ),
+  );
+  return subsets.length === 0 ? none : firstThree(all);
+}
+
+export const endpoints: BuiltInKind = {
+  apiVersion: 'v1',
+  kind: 'Endpoints',
+  shortNames: ['ep'],
+  deprecation: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
+  createOnUpdate: true,
+  validator: endpointsValidator,
+  warner: endpointsWarner,
+  columns: [nameColumn, column<Endpoints>('Endpoints', endpointsText), ageColumn],
+};
+
+function sliceEndpoints({ endpoints = [] }: EndpointSlice): string {
+  return firstThree(endpoints.flatMap(({ addresses }) => addresses)) || '<unset>';
+}
+
+function slicePorts({ ports = [] }: EndpointSlice): string {
+  return firstThree(ports.map(({ port, name }) => String(port ?? name ?? '*'))) || '<unset>';
+}
+
+export const endpointSlice: BuiltInKind = {
+  apiVersion: 'discovery.k8s.io/v1',
+  kind: 'EndpointSlice',
+  hasGeneration: true,
+  validator: sliceValidator,
+  warner: sliceWarner,
+  columns: [
+    nameColumn,
+    column<EndpointSlice>('AddressType', ({ addressType }) => addressType),
+    column<EndpointSlice>('Ports', slicePorts),
+    column<EndpointSlice>('Endpoints', sliceEndpoints),
+    ageColumn,
+  ],
+};

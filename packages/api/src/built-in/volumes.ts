@@ -1,0 +1,124 @@
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  StorageClass,
+  VolumeAttributesClass,
+} from '../generated/types.js';
+import { ageColumn, column, nameColumn, unset, wide } from '../printing/column.js';
+import { claimValidator } from '../validate/storage/claim.js';
+import { attributesClassValidator, storageClassValidator } from '../validate/storage/drivers.js';
+import { volumeValidator } from '../validate/storage/volume.js';
+import { claimWarner, storageClassWarner, volumeWarner } from '../warnings/storage.js';
+import type { BuiltInKind } from './contract.js';
+
+const modeNames: Readonly<Record<string, string>> = {
+  ReadWriteOnce: 'RWO',
+  ReadOnlyMany: 'ROX',
+  ReadWriteMany: 'RWX',
+  ReadWriteOncePod: 'RWOP',
+};
+
+/** Returns abbreviations without duplicates, in Kubernetes' order: `RWO,RWX`. */
+function accessModes(modes: readonly string[] | undefined): string {
+  return Object.entries(modeNames)
+    .filter(([mode]) => modes?.includes(mode) === true)
+    .map(([, short]) => short)
+    .join(',');
+}
+
+function className({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string {
+  return metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
+}
+
+export const persistentVolume: BuiltInKind = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  shortNames: ['pv'],
+  returnsDeleted: true,
+  validator: volumeValidator,
+  warner: volumeWarner,
+  columns: [
+    nameColumn,
+    column<PersistentVolume>('Capacity', ({ spec }) => spec?.capacity?.storage ?? ''),
+    column<PersistentVolume>('Access Modes', ({ spec }) => accessModes(spec?.accessModes)),
+    column<PersistentVolume>('Reclaim Policy', ({ spec }) => spec?.persistentVolumeReclaimPolicy ?? ''),
+    column<PersistentVolume>('Status', ({ metadata, status }) =>
+      metadata.deletionTimestamp === undefined ? (status?.phase ?? '') : 'Terminating',
+    ),
+    column<PersistentVolume>('Claim', ({ spec }) =>
+      spec?.claimRef === undefined ? '' : `${spec.claimRef.namespace ?? ''}/${spec.claimRef.name ?? ''}`,
+    ),
+    column<PersistentVolume>('StorageClass', className),
+    column<PersistentVolume>('VolumeAttributesClass', ({ spec }) => spec?.volumeAttributesClassName ?? unset),
+    column<PersistentVolume>('Reason', ({ status }) => status?.reason ?? ''),
+    ageColumn,
+    column<PersistentVolume>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unset, wide),
+  ],
+};
+
+const isBound = ({ spec }: PersistentVolumeClaim) => (spec?.volumeName ?? '') !== '';
+
+export const persistentVolumeClaim: BuiltInKind = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  shortNames: ['pvc'],
+  returnsDeleted: true,
+  validator: claimValidator,
+  warner: claimWarner,
+  columns: [
+    nameColumn,
+    column<PersistentVolumeClaim>('Status', ({ metadata, status }) =>
+      metadata.deletionTimestamp === undefined ? (status?.phase ?? '') : 'Terminating',
+    ),
+    column<PersistentVolumeClaim>('Volume', ({ spec }) => spec?.volumeName ?? ''),
+    column<PersistentVolumeClaim>('Capacity', (object) =>
+      isBound(object) ? (object.status?.capacity?.storage ?? '0') : '',
+    ),
+    column<PersistentVolumeClaim>('Access Modes', (object) =>
+      isBound(object) ? accessModes(object.status?.accessModes) : '',
+    ),
+    column<PersistentVolumeClaim>('StorageClass', className),
+    column<PersistentVolumeClaim>(
+      'VolumeAttributesClass',
+      ({ spec }) => spec?.volumeAttributesClassName ?? unset,
+    ),
+    ageColumn,
+    column<PersistentVolumeClaim>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unset, wide),
+  ],
+};
+
+const isDefaultClass = ({ metadata }: StorageClass) =>
+  ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class'].some(
+    (name) => metadata.annotations?.[name] === 'true',
+  );
+
+export const storageClass: BuiltInKind = {
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'StorageClass',
+  shortNames: ['sc'],
+  returnsDeleted: true,
+  validator: storageClassValidator,
+  warner: storageClassWarner,
+  columns: [
+    column<StorageClass>('Name', (object) =>
+      isDefaultClass(object) ? `${object.metadata.name} (default)` : object.metadata.name,
+    ),
+    column<StorageClass>('Provisioner', ({ provisioner }) => provisioner),
+    column<StorageClass>('ReclaimPolicy', ({ reclaimPolicy }) => reclaimPolicy ?? 'Delete'),
+    column<StorageClass>('VolumeBindingMode', ({ volumeBindingMode }) => volumeBindingMode ?? unset),
+    column<StorageClass>('AllowVolumeExpansion', ({ allowVolumeExpansion }) => allowVolumeExpansion ?? false),
+    ageColumn,
+  ],
+};
+
+export const volumeAttributesClass: BuiltInKind = {
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'VolumeAttributesClass',
+  shortNames: ['vac'],
+  validator: attributesClassValidator,
+  columns: [
+    nameColumn,
+    column<VolumeAttributesClass>('DriverName', ({ driverName }) => driverName),
+    ageColumn,
+  ],
+};

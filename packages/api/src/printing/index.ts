@@ -1,0 +1,2 @@
+export { age, ageColumn, type Cell, type Column, column, integer, nameColumn } from './column.js';
+export { podRowConditions, statusText } from './pod-status.js';

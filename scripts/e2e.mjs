@@ -20,7 +20,7 @@ const file = `e2e/dist/${suite}/${suite}.test.js`;
 const limitSeconds = 2400;
 const env = { ...testEnvironment(), ...environments[suite]() };
 if (suite === 'swarm') {
-  // runTests ends a process group with SIGKILL, after which isolate.sh could not clean up.
+  // Bypasses runTests, whose SIGKILL would keep isolate.sh from cleaning up.
   must('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', file], {
     ...env,
     TAP_TIMEOUT: String(limitSeconds),

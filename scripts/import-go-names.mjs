@@ -39,7 +39,7 @@ function internalFields(name) {
   });
 }
 
-/** Messages print these types, and those in their fields. */
+/** Kubernetes' error messages print these types and the types nested in them. */
 const printed = new Set(
   `apps.v1.DeploymentStrategy apps.v1.DaemonSetUpdateStrategy apps.v1.StatefulSetUpdateStrategy batch.v1.JobSpec
   core.v1.PersistentVolumeSource core.v1.EventSource core.v1.Taint core.v1.NodeAddress core.v1.PodIP core.v1.HostIP

@@ -72,7 +72,7 @@ async function firstLoad() {
 
 for (let load = 1; load < loads; load += 1) await (await firstLoad()).context.close();
 const { page, devtools } = await firstLoad();
-// Processor time hardly depends on other work of the machine.
+// Measures thread CPU time, which other work on the machine hardly affects.
 await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
 
 await page.routeWebSocket('**/dashboard/live', (socket) => {

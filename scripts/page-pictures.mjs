@@ -67,7 +67,7 @@ async function showHealthyTopology(page) {
   await open('#/', '.node-leads')(page);
   await page.locator('.health-good').waitFor();
   await page.locator('.machine-lost').waitFor({ state: 'detached' });
-  // An earlier picture has moved all pods to the other node.
+  // Spreads the pods again, because an earlier picture has moved them all to one node.
   kubelab(['kubectl', 'delete', 'pods', '-l', 'app in (web, db)', '--grace-period=1']);
   await page.reload();
   await page.locator('[data-machine=node-1] .pod-ready[aria-label^=web-]').first().waitFor();

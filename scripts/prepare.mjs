@@ -24,7 +24,7 @@ export function prepare() {
     run(process.execPath, [join(root, 'scripts/build-types.mjs')], "the library's types cannot be built");
     run(process.execPath, [join(root, 'scripts/build-tab.mjs')], "the browser tab's worker cannot be built");
   });
-  // The stamp may be there although somebody deleted the output.
+  // Removes the stamp to force a rebuild if the output was deleted.
   if (!existsSync(join(root, 'services/dashboard/dist/site/index.html')))
     rmSync(join(root, 'node_modules/.kubelab-page'), { force: true });
   once('node_modules/.kubelab-page', hashOf(pageSources()), () => {

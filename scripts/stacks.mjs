@@ -9,7 +9,7 @@ const root = fileURLToPath(new URL('..', programs));
 /** The tables that build-programs.mjs wrote, by file. */
 const tables = new Map();
 
-/** A file may have no table, or has lost it when it was built again after the start of this process. */
+/** A file's table may be missing, for example if the file was rebuilt after this process started. */
 function readTable(file) {
   try {
     return JSON.parse(readFileSync(fileURLToPath(`${file}.lines`), 'utf8'));

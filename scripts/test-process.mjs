@@ -37,7 +37,7 @@ export async function runFile(file, { limitSeconds, env, live, daemons }) {
   clearTimeout(hangs);
   const countOf = (what) => Number(output.match(new RegExp(`^# \\{ .*${what}: (\\d+).*\\}$`, 'm'))?.[1] ?? 0);
   const tookMs = performance.now() - startedMs;
-  // tap exits with 0 if `t.before()` fails while several tests wait for it.
+  // Checks the output too: tap exits with 0 if `t.before()` fails while several tests wait for it.
   const ok = code === 0 && !/^not ok /m.test(output);
   return { file, ok, output, tookMs, cpuSeconds, passed: countOf('pass'), failed: countOf('fail') };
 }

@@ -34,7 +34,7 @@ function fetchProgram(program) {
     const { status, stderr, error } = spawnSync(command, args, { cwd: work, encoding: 'utf8' });
     if (status !== 0) throw new Error(`${command} failed: ${error?.message ?? stderr.trim()}`);
   };
-  // The machine's own lists of packages may be missing or out of date.
+  // Uses private package lists, because the machine's own may be missing or out of date.
   const apt = (...args) =>
     run('apt-get', '-qq', '-o', `Dir::State::Lists=${lists}`, '-o', `Dir::Cache=${work}`, ...args);
   try {

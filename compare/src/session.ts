@@ -59,7 +59,7 @@ export class RecordingSession implements Session {
       counts.set(label, count);
       return [count === 1 ? label : `${label} (${count})`, record.masked() ?? null];
     });
-    // A transcript equals its saved form, which has no undefined fields.
+    // Drops undefined fields, so that a transcript equals its saved form.
     return JSON.parse(JSON.stringify(Object.fromEntries(entries)));
   }
 

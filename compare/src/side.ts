@@ -10,7 +10,7 @@ import { failureLabel, type Transcript } from './transcript/differences.js';
 
 const sharedNode = 'node-0';
 const large = { cpu: '1000', memory: '4000Gi', pods: '5000' };
-/** Each concurrent request needs a connection. */
+/** Limits concurrent deletions, because each needs its own connection. */
 const deletionsMax = 8;
 const patience = { timeoutMs: 120_000 };
 const namespaceDefaults = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'];
@@ -149,7 +149,7 @@ function isBackground({ kind, metadata, reason }: KubeObject): boolean {
 const warmUp: Scenario = {
   name: 'warm-up',
   run: async (session) => {
-    // kubelab builds these documents in many small turns, which are slow beside running scenarios.
+    // Requests OpenAPI in advance, because kubelab is slow to build it while scenarios run.
     await session.request({ path: '/openapi/v3' });
     const template = {
       metadata: { labels: { app: 'a' } },

@@ -47,7 +47,7 @@ export function definition(
   };
 }
 
-/** Creates a definition and waits until its first version is served; then the lab's methods know `labs`. */
+/** Creates a definition and waits until its first version is served. Registers `labs` with the lab. */
 export async function define(
   lab: Lab,
   versions: readonly Version[],
@@ -75,7 +75,6 @@ export async function established(lab: Lab, name: string): Promise<void> {
   await lab.until('customresourcedefinitions', name, { status: { conditions: isEstablished } });
 }
 
-/** `{ type: 'object', properties }` */
 export function object(properties: object, more: object = {}): object {
   return { type: 'object', properties, ...more };
 }

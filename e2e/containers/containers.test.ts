@@ -47,7 +47,7 @@ t.test(
     t.not((await run('sh', ['-c', 'command -v node || command -v kubectl'], onlyDocker)).code, 0);
     await cluster.compose('down', '--volumes', '--remove-orphans');
     const up = runInBackground('sh', ['-c', `exec ${composeUp.command}`], onlyDocker);
-    // SIGKILL leaves the containers running.
+    // Stopping `up` with SIGKILL leaves its containers running.
     cleanUps.push(up.stop);
     const hasWelcomed = async () => {
       const { stdout, stderr } = up.output();

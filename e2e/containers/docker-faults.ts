@@ -140,7 +140,8 @@ const everyKind = groups.map(
       for (const { title, harm, mend } of await harmsOf(cluster, chosen)) {
         await harm();
         const harmedMs = performance.now();
-        // These two have the published ports, and exist only once.
+        // endpoint-0 and load-balancer-0 hold the published ports and have no standby, so an outage is
+        // expected.
         if (!hits('endpoint-0')) await goesOn(`after ${title}, writes`, writes, harmedMs);
         if (!hits('load-balancer-0')) await goesOn(`after ${title}, requests`, requests, harmedMs);
         // Lease takeover is checked only after a kill: a hung holder takes 15 s, and sim/test covers that.
@@ -158,7 +159,7 @@ const everyKind = groups.map(
       const lost = writes.attempts.filter(({ ok, what }) => ok && !stored.has(what));
       t.same(lost, [], `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`);
       await untilEchoRuns(cluster);
-      // The verdict runs in chaos-0, and ends with it.
+      // The verdict runs in chaos-0, so it must be restarted if chaos-0 was hit.
       if (hits('chaos-0')) await cluster.kubelab('verdict', 'start');
       await untilClean(cluster);
       t.pass('the verdict is clean');

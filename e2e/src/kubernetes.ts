@@ -59,7 +59,7 @@ export async function startRealControlPlane(
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubernetes-'));
   const file = (name: string) => join(directory, name);
   const ports = await freePorts();
-  // The apiserver cannot ask etcd before 3.4.31 for its progress, and watches of quiet kinds would time out.
+  // etcd before 3.4.31 must send progress on its own, or watches of quiet kinds time out in the apiserver.
   const progress = '--experimental-watch-progress-notify-interval=1s';
   const etcd = await startEtcd({ name: 'etcd', dataDirectory: file('etcd'), ports, flags: [progress] });
   const { client: port } = await freePorts();
@@ -76,7 +76,7 @@ export async function startRealControlPlane(
     '--bind-address=127.0.0.1',
     '--advertise-address=127.0.0.1',
     `--secure-port=${port}`,
-    // The Endpoints of the Service `kubernetes` may not have a loopback address.
+    // The endpoint reconciler is off, because the Service `kubernetes` must not have a loopback endpoint.
     '--endpoint-reconciler-type=none',
     `--tls-cert-file=${file('apiserver.crt')}`,
     `--tls-private-key-file=${file('apiserver.key')}`,

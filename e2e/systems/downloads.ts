@@ -18,7 +18,7 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
     const root = join(directory, 'root');
     const settings = join(root, 'etc/dpkg/dpkg.cfg.d');
     mkdirSync(settings, { recursive: true });
-    // Flushing each file to disk takes longer than all the rest.
+    // Turns off dpkg's fsync, which would take longer than the rest of the installation.
     writeFileSync(join(settings, 'kubelab'), 'force-unsafe-io\n');
     const debootstrap = ['debootstrap', '--variant=minbase', `--include=${packages.join(',')}`, suite, root];
     // In a mount namespace, so that a run that is killed leaves no mounts below the folder.

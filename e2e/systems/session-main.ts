@@ -25,7 +25,7 @@ t.test('from up to down', async (t) => {
     await takeTour(t, session);
     if (system.hasApplications) await runApplications(t, session);
   } catch (error) {
-    // tap would print the lines of the message as a single one.
+    // Prints the error as a comment too, because tap would join its lines into one.
     t.comment(String(error));
     throw error;
   } finally {

@@ -48,7 +48,7 @@ function kindOf(groupVersion: Pick<KindInfo, 'group' | 'version'>, served: Resou
     categories: served.categories ?? [],
     namespaced: served.scope === 'Namespaced',
     verbs: served.verbs,
-    // Only the server needs the rest.
+    // The remaining fields are placeholders. Only the server uses them.
     subresources: [],
     schema: '',
     createOnUpdate: false,

@@ -58,7 +58,7 @@ export class FaultInjector implements ClusterFaults {
   }
 
   async heal(): Promise<void> {
-    // inject() reports the injections that fail.
+    // Failed injections are skipped here, because inject() reports them.
     for (const result of await Promise.allSettled(this.#active.values()))
       if (result.status === 'fulfilled') await result.value.heal();
   }

@@ -38,7 +38,7 @@ export function startSimulatedNodes(
     startDelayMs: 0,
     containerRestartBackoffMs: 1_000,
     withEvents: true,
-    // Otherwise a test that has written the ConfigMap itself would time out without a hint.
+    // Reports invalid rules. Otherwise a test that wrote the ConfigMap itself would time out without a hint.
     onInvalidRules: (message) => {
       if (options.logLevel === 'silent') writeLog(`kubelab: ${message.replaceAll(/\p{Cc}/gu, ' ')}\n`);
     },

@@ -270,7 +270,7 @@ class Run {
     const leases = await this.#answer(untilMs, () => this.#leaseKeys(store));
     if (this.#broken()) return undefined;
     if (leases === undefined) return late('leases', 'a lease that nobody renews did not end');
-    // A watch whose position was compacted continued under another name.
+    // Ignores compacted watches, because each of them continued under another name.
     const behind = () =>
       this.#recorder.watches.filter(
         (watch) => watch.compactRevision === undefined && watch.complete < revision,

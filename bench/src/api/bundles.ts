@@ -70,7 +70,7 @@ export const bundles: readonly Bundle[] = [
   },
 ];
 
-/** The objects of a bundle, definitions first. `group` allows the same bundle several times. */
+/** The objects of a bundle, definitions first. A different `group` gives another copy of the bundle. */
 export function bundleObjects(bundle: Bundle, group: string): object[] {
   const [first, second] = group.split('.');
   const others = Array.from({ length: bundle.others }, (_, at) =>

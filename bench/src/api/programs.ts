@@ -117,7 +117,7 @@ export function kubernetesPrograms(options: {
   const apiserverArgs = flagArgs({
     '--bind-address': '127.0.0.1',
     '--secure-port': String(httpsPort),
-    // The Service `kubernetes` may not have a loopback address as its endpoint.
+    // The endpoint reconciler is off, because the Service `kubernetes` must not have a loopback endpoint.
     '--advertise-address': '127.0.0.1',
     '--endpoint-reconciler-type': 'none',
     '--tls-cert-file': certificate,

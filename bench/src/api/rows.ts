@@ -255,7 +255,7 @@ async function fanOut(
   for (let n = 0; n < writes; n += 1) {
     sentMs = performance.now();
     const labels = { fan: name };
-    // A loop that polls would take one of the processors from the servers.
+    // Waits without polling, which would take a processor away from the servers.
     const everywhere = new Promise<void>((resolve, reject) => {
       arrived = resolve;
       setTimeout(() => reject(new Error('an event never came')), 20_000).unref();

@@ -186,7 +186,7 @@ export class ApiCluster {
 
   async stop(): Promise<void> {
     this.#client.close();
-    // On SIGTERM, Node.js still writes a profile if one was requested.
+    // Uses SIGTERM, so that Node.js can still write a profile if one was requested.
     await Promise.all(
       this.#processes.reverse().map(async (child) => {
         if (child.exitCode !== null || child.signalCode !== null) return;

@@ -24,7 +24,7 @@ export function secondsUntilLink({ program, args, cwd, env }: Command): Promise<
     seconds = (performance.now() - startedMs) / 1000;
     end();
   };
-  // `docker` runs Compose as a second process of its group.
+  // Kills the whole process group, because `docker` runs Compose as a child.
   const end = () => {
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
   };

@@ -99,7 +99,7 @@ async function measure(proxy: ProxyServer, row: Row): Promise<Sample> {
   const requests = Number(/(\d+) requests in/.exec(output)?.[1]);
   const took = Number(/requests in ([\d.]+)s/.exec(output)?.[1]);
   if (!(requests > 0) || !(took > 0)) throw new Error(`unexpected output of wrk:\n${output}`);
-  // A response of 1,000,000 bytes is a megabyte.
+  // For rows with responses of 1,000,000 bytes, requests per second equal MB per second.
   return { rate: requests / took, perCpuSecond: requests / cpuSeconds };
 }
 

@@ -12,7 +12,7 @@ import { processFigures } from './process-figures.js';
 const singlePods = 11;
 const execs = 11;
 const goneWaitMs = 100;
-/** After a pod is Ready, its server may still load, and controllers write their statuses. */
+/** A pause after a pod is Ready, while its server finishes loading and controllers write statuses. */
 const settleMs = 500;
 
 /** A cluster of one node that has the image. */

@@ -90,7 +90,7 @@ async function untilReady(
 ): Promise<void> {
   const { name, timeoutMs } = addon;
   const { clock } = host.world;
-  // The other objects were just applied, and looking up a custom kind reads all definitions.
+  // Polls only the workloads. The other objects were just applied, and custom kinds are slow to look up.
   const wanted = addon.wanted.filter(({ apiVersion }) => apiVersion === 'apps/v1');
   const reportFromMs = clock.monotonicMs() + reportAfterMs;
   const reported = new Set<string>();

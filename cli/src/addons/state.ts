@@ -47,7 +47,7 @@ function whyNotReady(workload: Workload, pods: readonly Pod[]): string[] {
     .filter((pod) => pod.metadata.labels?.app === spec?.selector.matchLabels?.app)
     .flatMap((pod) => problemOf(pod) ?? []);
   const refusal = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
-  // The pods of a DaemonSet often have the same problem, on any number of nodes.
+  // Reports only the first problem, because the pods of a DaemonSet often all have the same one.
   const problem = refusal ?? problems[0];
   const summary = `${title} has ${Math.min(ready, updated)} of ${desired} pods ready`;
   return [problem === undefined ? summary : `${summary}: ${problem}`];
@@ -61,7 +61,7 @@ function countsOf(workload: Workload) {
     return { desired: desiredNumberScheduled, updated: updatedNumberScheduled, ready: numberReady };
   }
   const { replicas = 0, updatedReplicas = 0, readyReplicas = 0 } = workload.status ?? {};
-  // During a rollout, the ready pods may be those of the previous version.
+  // Subtracts the old pods, because during a rollout they may be the ready ones.
   const ready = Math.max(0, readyReplicas - (replicas - updatedReplicas));
   return { desired: workload.spec?.replicas ?? 1, updated: updatedReplicas, ready };
 }

@@ -73,7 +73,7 @@ function startAgain(pod: Pod): void {
 /** The volumes of one missing node go to one other node, because a pod may use several of them. */
 function adaptVolumes(keys: Keys, target: Target, isMissing: (name: string) => boolean): string[] {
   const moves = new Map<string, number>();
-  // On a tainted node, the volume's pod would stay Pending.
+  // Prefers untainted nodes, because the volume's pod would stay Pending on a tainted one.
   const untainted = target.nodes.filter((name) => target.own?.[name]?.taints === undefined);
   const candidates = untainted.length > 0 ? untainted : target.nodes;
   const successor = (name: string) => {

@@ -92,7 +92,7 @@ async function openSnapshot(source: Source, named: string | undefined) {
     try {
       if (member !== undefined) return await snapshotOf(source.calls, member, named !== undefined);
     } catch (error) {
-      // The member may just have lost its leadership.
+      // Retries, because the member may just have lost its leadership.
       if (isLast || !(error instanceof CallFailed)) throw error;
     }
     await timers.sleep(retryMs);
@@ -156,7 +156,7 @@ async function* volumeEntries(source: Source, volumes: readonly PersistentVolume
   for (const volume of volumes) {
     const path = archivePathOf(volume);
     const claim = `${volume.spec?.claimRef?.namespace}/${volume.spec?.claimRef?.name}`;
-    // Nodes that are processes share their folder.
+    // Nodes that are processes share their folder, so any node can read the volume.
     const node = (source.known.cluster.containers === true ? nodeOf(volume) : undefined) ?? nodes[0];
     const isOnOwnNode = node === undefined || namesIn(source.known.cluster, 'kubelet').includes(node);
     if (path === undefined || !isOnOwnNode) {
@@ -169,7 +169,7 @@ async function* volumeEntries(source: Source, volumes: readonly PersistentVolume
       throw new UsageError(
         `the data of the claim ${claim} cannot be read, because ${node ?? 'every node'} is down. Start it, or leave out --volumes`,
       );
-    // Two PersistentVolumes may name one disk.
+    // Two PersistentVolumes may name one disk, so each path is saved only once.
     if (saved.has(path)) continue;
     for await (const { payload } of source.calls.download(node, volumeMethods.read, { volume: path })) {
       saved.add(path);

@@ -10,7 +10,7 @@ export function archivePathOf(volume: PersistentVolume): string | undefined {
   const { name, annotations } = volume.metadata;
   const { csi } = volume.spec ?? {};
   if (csi?.driver === diskDriver) return ifValid(`disks/${csi.volumeHandle}`);
-  // Volumes of earlier versions lack the annotation.
+  // Volumes of earlier versions lack the annotation, so the path is checked too.
   const isInOwnFolder =
     annotations?.[inOwnFolderAnnotation] === 'true' ||
     volume.spec?.hostPath?.path.endsWith(`/volumes/${name}`);

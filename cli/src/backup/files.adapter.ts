@@ -63,7 +63,7 @@ export async function writeWhole(given: string, chunks: AsyncIterable<Uint8Array
       return (await handle.stat()).size;
     });
     await rename(part, path);
-    // Windows cannot open a folder.
+    // Syncs the folder, except on Windows, which cannot open folders.
     if (process.platform !== 'win32')
       await withHandle(await open(dirname(path), 'r'), (folder) => folder.sync());
     return bytes;

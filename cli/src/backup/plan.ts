@@ -53,7 +53,7 @@ export function planRestore(
   const target = targetOf(cluster, caPem);
   const notes = adapt(keys, target).map((difference) => `this cluster has ${difference}`);
   const all = objectsIn<PersistentVolume>(keys, 'core/persistentvolumes/');
-  // Two PersistentVolumes may name one disk.
+  // Deduplicates by path, because two PersistentVolumes may name one disk.
   const byPath = new Map(all.map((volume) => [archivePathOf(volume) ?? '', volume]));
   const volumes = [...byPath].flatMap(([path, volume]) => {
     const entries = withVolumes ? archive.volumes.get(path) : undefined;

@@ -118,7 +118,7 @@ export class RunningSite implements Site {
     const apiservers = working.filter(({ kind }) => kind === 'apiserver').map(({ name }) => name);
     // Elected components cache expectations of the old state, such as pods that a ReplicaSet has created.
     const elected = working.filter(({ kind }) => descriptionOf(kind).elected).map(({ name }) => name);
-    // An apiserver creates the built-in objects of its version, such as roles, at its start.
+    // A backup of another version also restarts the apiservers, which create their built-in objects at start.
     const restarted = this.#backup.isOfThisVersion ? elected : [...apiservers, ...elected];
     this.#awaited = [...apiservers, ...elected, ...(endsPods ? this.#nodes : [])];
     await Promise.all([

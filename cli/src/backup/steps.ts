@@ -111,7 +111,7 @@ async function stage(parts: {
         `warning: this cluster cannot give files to the users who had them, so the node's user gets ${counted(notOwned, 'file')}`,
       );
   } catch (error) {
-    // The next restore removes what cannot be removed now.
+    // Clean-up is best-effort. The next restore removes any leftovers.
     await Promise.allSettled(members.map((member) => member.unstage(id)));
     await Promise.allSettled(plan.volumes.map(({ path, node }) => site.volumes(node).unstage(path)));
     throw withAdvice(error, 'Nothing was restored');

@@ -24,7 +24,7 @@ export function editObjects<T extends KubeObject>(
   for (const { key, value } of keys.list(`/registry/${prefix}`)) {
     const object = objectIn<T>(value);
     if (object === undefined) continue;
-    // A line feed marks the values that the apiserver need not upgrade.
+    // Keeps the trailing line feed, which marks values that the apiserver need not upgrade.
     const end = value.at(-1) === 0x0a ? '\n' : '';
     const before = JSON.stringify(object);
     if (edit(object) === 'delete') keys.delete(decoder.decode(key));

@@ -14,7 +14,7 @@ import { startCommand } from './steps.js';
 const refusedMsMax = 30_000;
 const retryMs = 200;
 
-/** Both commands can be repeated, also after they were interrupted. */
+/** `add-learner` and `promote` are safe to repeat, even after an interruption. */
 export async function addLearner(host: CommandHost, directory: string, name: string): Promise<void> {
   const before = await requireKind(host, directory, 'etcd-raft');
   const member = requireMember(before, name);

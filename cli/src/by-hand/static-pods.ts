@@ -72,7 +72,7 @@ export async function makeStatic(
     instances.map(({ name }) => factsOf(facts, name)),
   );
   if (obstacle !== undefined) throw new UsageError(obstacle);
-  // A pod that found its ports in use would be restarted only after a delay.
+  // Stops the processes first. A pod that found its ports in use would go into restart backoff.
   await stopComponents(world, directory, (name) => instances.some((instance) => instance.name === name));
   await world.disk.makeDirectory(manifestFolder(cluster));
   for (const instance of instances.filter(({ name }) => !factsOf(facts, name).isStatic)) {

@@ -49,7 +49,7 @@ export async function withHistory<T>(
     deadlineMs = answerDeadlineMs,
   ): Promise<Answer> => {
     try {
-      // JSON leaves out the fields that are undefined.
+      // The round trip through JSON drops undefined fields.
       const message = { head: JSON.parse(JSON.stringify(request)), payload: noBytes };
       const { payload } = await client.request(`history.${method}`, message, { deadlineMs });
       return JSON.parse(new TextDecoder().decode(payload));

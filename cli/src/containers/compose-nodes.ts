@@ -46,7 +46,7 @@ export function machineService(node: number, network: Service['fields']): Servic
       environment: { KUBELAB_RUNTIME: runtimeExpression },
       volumes: [nodesVolume],
       sysctls: { 'net.ipv4.ip_forward': '1' },
-      // Docker Desktop has this name anyway.
+      // Defines host.docker.internal on Linux. Docker Desktop provides it anyway.
       extra_hosts: ['host.docker.internal:host-gateway'],
       ...network,
     },

@@ -16,7 +16,7 @@ export const profileServices: readonly Service[] = [
       profiles: ['tracing'],
       restart: 'unless-stopped',
       environment: { COLLECTOR_OTLP_ENABLED: 'true' },
-      // Its port has five digits and a variable, which leaves no room for KUBELAB_PORT_PREFIX.
+      // Jaeger's port already has five digits, so KUBELAB_PORT_PREFIX cannot apply. It has its own variable.
       ports: [`127.0.0.1:\${KUBELAB_JAEGER_PORT:-16686}:16686`],
       networks: ['cluster'],
     },

@@ -111,7 +111,7 @@ function supervisor(shape: Shape, variables: Variables): Service {
         'pki:/state/pki',
         ...[...instancesOf(shape).map((instance) => instance.name), 'prometheus'].map(identityVolume),
       ],
-      // Docker asks other servers for the names of stopped containers, which must not delay other lookups.
+      // A short timeout: Docker forwards lookups of stopped containers upstream, which would delay others.
       dns_opt: ['timeout:1', 'attempts:1'],
       // The supervisor reads cluster.json only at its start, so a new shape must make Compose recreate it.
       environment: { '<<': '*environment', UV_THREADPOOL_SIZE: '32', ...variables },

@@ -28,7 +28,7 @@ function yamlText(value: unknown): string {
   const document = new Document(value, { version: '1.1', aliasDuplicateObjects: false });
   visit(document, (_key, node) => {
     if (isCollection(node) && node !== document.contents) node.flow = isShort(node.toJSON());
-    // Only in quotes can a long list of addresses be folded.
+    // Quotes long strings, such as lists of addresses, so that they can be folded across lines.
     if (isScalar(node) && typeof node.value === 'string' && node.value.length > lineWidth)
       node.type = 'QUOTE_DOUBLE';
   });

@@ -61,7 +61,7 @@ async function startWithComponents(components: Components, parts: ApiserverParts
       configure: (usual) => ({
         ...usual,
         ...config,
-        // The cluster's own CA signs approved certificate requests.
+        // Also trusts the cluster's own CA, because it signs approved certificate requests.
         secureTls: { ...usual.tls, ...certificate, caPem: `${clientCaPem}\n${usual.tls.caPem}` },
         extraObjects:
           components.controllers || components.scheduler || components.simulatedNodes ? 'roles' : 'none',

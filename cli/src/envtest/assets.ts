@@ -26,7 +26,7 @@ export async function writeAssets(host: CommandHost, chosenDirectory: string | u
     etcd: answerHelp(host, 'etcd', etcdFlags) + execute(program('envtest-etcd')),
     'kube-apiserver':
       answerHelp(host, 'kube-apiserver', apiserverFlags) + execute(program('envtest-apiserver')),
-    // The command line would resolve paths from INIT_CWD, which npm sets, and not from the suite's folder.
+    // Unsets npm's INIT_CWD, so that kubelab resolves paths from the suite's folder.
     kubectl: `unset INIT_CWD\n${execute(kubectl === undefined ? [...program('kubelab'), 'envtest-kubectl'] : [kubectl])}`,
   });
   const directory =

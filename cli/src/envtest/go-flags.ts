@@ -12,7 +12,7 @@ export class GoFlags<Name extends string> {
     const flags = new Map<string, Flag>(Object.entries(known));
     const rest = [...args];
     for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-      // envtest's templates for flags may yield nothing.
+      // envtest's flag templates may expand to empty arguments.
       if (word === '') continue;
       const [, spelled, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
       if (spelled === undefined) throw new UsageError(`'${word}' is not a flag`, 2);

@@ -24,7 +24,7 @@ export async function startLoneApiserver(real: World, parts: ApiserverParts): Pr
   const { settings, serveSecure, openStore, writeLog } = parts;
   const { certificate, clientCaPem, logLevel } = settings;
   const world = { ...real, network: createInProcessNetwork(real.timers) };
-  // Without any CA, Node.js would trust the public ones.
+  // The certificate serves as its own CA, because without any CA Node.js would trust the public ones.
   const tls = { ...certificate, caPem: certificate.certPem, identity: identityOf(certificate.certPem) };
   const config: ApiserverConfig = {
     ...settings.config,

@@ -66,7 +66,7 @@ async function openKeptStore(
     });
   const close = store.close.bind(store);
   store.close = async () => {
-    // envtest deletes the folder when it stops etcd, which a suite may do first.
+    // The folder is gone if the suite stopped etcd first, because envtest then deletes it.
     if (await disk.exists(directory)) await disk.writeFileAtomic(path, store.snapshot());
     await close();
     await lock.release();

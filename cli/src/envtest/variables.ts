@@ -9,7 +9,7 @@ export type Components = Pick<StartOptions, 'controllers' | 'scheduler' | 'simul
 /** Reads the variables KUBELAB_ENVTEST_*. Throws UsageError. */
 export async function readVariables(env: Environment): Promise<Components> {
   const simulatedNodes = readNodes(env.KUBELAB_ENVTEST_NODES || '0');
-  // Without controllers and a scheduler, no pod would reach a node.
+  // Simulated nodes turn on the controllers and the scheduler by default, or no pod would reach them.
   const chosen = await readControllers(
     env.KUBELAB_ENVTEST_CONTROLLERS || (simulatedNodes > 0 ? 'all' : 'none'),
   );

@@ -36,7 +36,7 @@ export async function followIncident(
   show: (row: StoryRow) => void,
 ): Promise<Incident> {
   const shown: IncidentStep[] = [];
-  // The main chain of an ongoing incident changes with each step.
+  // The main chain is not known while the incident is ongoing, because each step can change it.
   const isKnown = first.state !== 'ongoing';
   for (let incident = first; ; incident = await askSoon(host, history, 'incident', { id: first.id })) {
     const numbers = new Map<number, number>();

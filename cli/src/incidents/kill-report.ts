@@ -28,7 +28,7 @@ export async function latestKillReport(ask: AskHistory, afterMs: number): Promis
     const toBeatMs = latest?.kill.timeMs ?? afterMs;
     if (lastMs <= toBeatMs) break;
     const incident = await ask<Incident>('incident', { id });
-    // The command has a cause if chaos-0 gave it for a fault.
+    // Skips kills with a cause, which chaos-0 issued for a fault.
     const kill = incident.steps.findLast(
       ({ subject, causes }) => subject === 'command/kill' && causes.length === 0,
     );

@@ -101,7 +101,7 @@ function rights(): KubeObject[] {
       ['kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', joiners],
       ['kubeadm:node-autoapprove-bootstrap', `${certificateRoles}:nodeclient`, joiners],
       ['kubeadm:node-autoapprove-certificate-rotation', `${certificateRoles}:selfnodeclient`, groups.nodes],
-      // A kubelet asks the API whether its caller may read logs or run commands.
+      // Lets apiservers read logs and run commands. Kubelets authorize these calls through the API.
       ['kubelab:kubelet-api', 'system:kubelet-api-admin', groups.apiservers],
       // Lets kube-proxy run with its kubelet's kubeconfig.
       ['kubelab:node-proxier', 'system:node-proxier', groups.nodes],

@@ -22,7 +22,7 @@ const upperHalf = (range: string) => `${range.split('.', 2).join('.')}.128.0/17`
 
 export function processSite(cluster: ClusterOptions, address: string): JoinSite {
   const { serviceCidr, dnsService } = networkOf(cluster);
-  // The process runtime has loopback addresses, which pods of other machines cannot have.
+  // Always uses the namespace runtime's range, because other machines cannot use loopback addresses.
   const { podRange } = networkOf({ port: cluster.port, runtime: 'namespace' });
   const gateway = cluster.runtime === 'namespace' ? address : undefined;
   const endpoint = `${address}:${cluster.port}`;

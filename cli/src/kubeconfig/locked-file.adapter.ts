@@ -32,7 +32,7 @@ export async function changeKubeconfig(
     if (backup && before !== undefined)
       await disk.writeFileAtomic(`${target}.before-kubelab`, before, { mode: privateMode });
     await disk.writeFileAtomic(target, after, { mode });
-    // With sudo, the file would belong to root, and its owner could not read it.
+    // Restores the owner. Under sudo the file would otherwise belong to root, and be unreadable to the user.
     if (old !== undefined && process.getuid?.() === 0) await chown(target, old.uid, old.gid);
     return { isPublic };
   } finally {

@@ -118,7 +118,7 @@ async function nearestFolder(host: CommandHost, folder: string): Promise<string>
 
 async function mayListenAt(port: number): Promise<boolean> {
   try {
-    // Linux checks the permission before it looks whether the port is in use.
+    // A port in use also counts as allowed, because Linux checks the permission first.
     await isPortInUse({ host: '127.0.0.1', port });
     return true;
   } catch (error) {

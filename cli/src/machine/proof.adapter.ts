@@ -49,7 +49,7 @@ export async function prove(
   await disk.makeDirectory(folder, { private: true });
   const lock = await disk.lock(folder, { holder: 'a test of containers', waitMs: lockWaitMs });
   try {
-    // An earlier proof may have been killed.
+    // Removes the leftovers of an earlier proof that was killed.
     await removeWithAllOwners(host, scratch, attempt.placement);
     await disk.makeDirectory(scratch);
     try {
@@ -82,7 +82,7 @@ async function proveIn(
     if ('abilities' in proof) await look?.(child.pid ?? 0);
     return proof;
   } finally {
-    // If the command ends by itself, the child waits until the kernel has ended all other processes inside.
+    // Prefers a normal exit to SIGKILL: the child then waits until all processes inside are gone.
     if (child.connected) child.disconnect();
     const late = setTimeout(() => child.kill('SIGKILL'), 2_000);
     await exited;

@@ -134,7 +134,7 @@ export class DockerSteps {
     try {
       return await request();
     } catch (error) {
-      // The answer may be lost although the change is stored.
+      // The change may have been stored although its answer was lost.
       if (error instanceof NoSupervisor) await this.#isSupervisorBack(silenceMsMax);
       const [before, { own = {} }] = [this.#known.cluster.own, await this.#stored()];
       const begun = Object.keys(own).filter((name) => own[name]?.phase && !before?.[name]?.phase);

@@ -61,7 +61,7 @@ export async function chooseShape(
     shape = withConfig(shape, { ...described, instances }, hasRun);
   }
   if (nodes !== undefined && nodes !== shape.nodes) {
-    // A wrong number is refused later.
+    // An invalid number of nodes passes here, and is refused later.
     const isPlain = shape.numbers?.kubelet === undefined || nodes > nodesMax;
     shape = isPlain ? { ...shape, nodes } : withNumbers(shape, 'kubelet', resized(shape, 'kubelet', nodes));
   }

@@ -24,7 +24,7 @@ export async function runtimeFor(
 ): Promise<Chosen> {
   const chosen = chooseRuntime(asked, cluster.before);
   if (chosen.runtime === 'process') return { runtime: 'process' };
-  // Hollow nodes run no pods.
+  // A cluster with only hollow nodes runs no pods, so it needs no containers.
   if (chosen.runtime === undefined && cluster.nodes === 0) return { runtime: 'process' };
   const containers = await machine.containers(chosen);
   if (!('missing' in containers)) return { ...chosen, ...containers, runtime: 'namespace' };

@@ -26,7 +26,7 @@ export function symptomOf(differences: readonly Difference[]): string {
   const sort = byWeight.find((name) => differences.some((difference) => difference.in === name));
   const places = differences
     .filter((difference) => difference.in === sort)
-    // Replicas and revisions differ only in their numbers and hashes.
+    // Masks words with digits, so that replicas and revisions of one object share a symptom.
     .map(({ object, path }) => `${object}${path}`.replace(/\w+/g, (word) => (/\d/.test(word) ? '0' : word)));
   return [sort, ...new Set(places.sort())].join('\n');
 }

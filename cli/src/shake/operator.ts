@@ -24,7 +24,7 @@ export class Operator {
   readonly #unfinished = { stdout: '', stderr: '' };
 
   constructor(options: OperatorOptions, kubeconfig: string) {
-    // With these variables, a client in a pod would prefer the cluster of that pod.
+    // Unsets these variables. If kubelab runs in a pod, clients would otherwise use that pod's cluster.
     const inCluster = { KUBERNETES_SERVICE_HOST: undefined, KUBERNETES_SERVICE_PORT: undefined };
     this.#options = {
       ...options,

@@ -115,7 +115,7 @@ export class Recorder {
     const target = this.#targetOf(request, request.subresource === '' ? object : undefined);
     if (target === undefined) return undefined;
     const isNewer = Number(object?.metadata.resourceVersion) > (this.#revisionsBefore.get(request) ?? 0);
-    // The write that removes the last finalizer is answered with the old resourceVersion.
+    // A deletion always counts as an effect: removing the last finalizer returns the old resourceVersion.
     const mayDelete = request.verb === 'delete' || object?.metadata.deletionTimestamp !== undefined;
     const hadEffect = code < 300 && (object === undefined || mayDelete || isNewer);
     this.#note({ is: 'write', action: actionOf(request), target, code, hadEffect });
@@ -135,7 +135,7 @@ export class Recorder {
     const { uid, namespace = '', name, generateName = '', ownerReferences } = metadata;
     const known = this.#identitiesByUid.get(uid ?? '');
     if (known !== undefined) return known;
-    // The pods of a StatefulSet have a generateName too, but names of their own.
+    // Checks the name's form too, because StatefulSet pods have a generateName but fixed names.
     const isGenerated = generateName !== '' && name.slice(0, -5) === generateName.slice(0, 58);
     const owner = this.#identitiesByUid.get(ownerReferences?.[0]?.uid ?? '');
     const identity = { resource, namespace, name, generateName: isGenerated ? generateName : '', owner };

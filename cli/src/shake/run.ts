@@ -362,7 +362,7 @@ class ScenarioRun {
 
   async #startOperator(): Promise<void> {
     await this.#operator.kill();
-    // A new leader would wait until the dead one's Lease has run out, which takes 15 s with client-go.
+    // Deletes the Leases, so that the new process need not wait 15 s for them to expire.
     for (const lease of this.#recorder.leases.values())
       await this.#client
         .for(leaseKind)

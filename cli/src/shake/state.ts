@@ -98,7 +98,7 @@ export class State {
     if (typeof value !== 'string') return value;
     if (scheduledResources.test(resource) && /\.(nodeName|zone|hostIP|hostIPs\[\]\.ip)$/.test(path))
       return '<a node>';
-    // Decoded, a Secret's value can be recognised in other objects.
+    // Decodes a Secret's values, so that they can be recognised in other objects.
     const isEncoded = resource === 'secrets' && path.startsWith('.data.');
     return this.#text(isEncoded ? Buffer.from(value, 'base64').toString('latin1') : value);
   }

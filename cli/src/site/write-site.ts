@@ -44,7 +44,7 @@ export async function writeSite(
   const written = await missingFolders(disk, join(folder, 'assets'));
   const write = (name: string, data: string | Uint8Array) => {
     written.push(join(folder, name));
-    // A file server often runs as another user.
+    // The files are world-readable, because a file server often runs as another user.
     return disk.writeFileAtomic(join(folder, name), data, { mode: 0o644 });
   };
 
@@ -63,7 +63,7 @@ export async function writeSite(
   );
   await write(licensesFile, licenses.join('\n'));
   await write('LICENSE.txt', await disk.readFile(join(host.root, 'LICENSE')));
-  // In docker compose this process is root, and its working directory is the user's.
+  // In docker compose this process is root, so it gives the files to the owner of the working directory.
   if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined) await giveToOwnerOf('.', written);
   host.terminal.print(`Wrote the site to ${folder} (build ${build}). Put it on any file server.`);
   host.terminal.print("To try it, run 'python3 -m http.server --bind 127.0.0.1' in that folder.");

@@ -33,9 +33,9 @@ export interface ProcessTree {
 }
 
 const pollMs = 10;
-/** A process of another user, or one that is stuck in the kernel, survives SIGKILL. */
+/** The wait is limited: a process of another user, or one stuck in the kernel, survives SIGKILL. */
 const killWaitMsMax = 5_000;
-/** A process that was not found may hold the pipes open. */
+/** The wait for output is limited, because an undetected process may hold the pipes open. */
 const outputWaitMsMax = 1_000;
 
 const unended = new Set<ProcessTree>();

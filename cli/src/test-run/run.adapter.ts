@@ -44,7 +44,7 @@ export async function runTest(
   const cluster = await startCluster({ ...options, name: flags.name }).catch(rethrowStartError);
   try {
     if (received !== undefined) return exitCodeOfSignal(received);
-    // In a pod, many clients would prefer the surrounding cluster to KUBECONFIG.
+    // Drops these variables. If kubelab runs in a pod, many clients would prefer them to KUBECONFIG.
     const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, ...inherited } = host.env;
     const env = { ...inherited, KUBECONFIG: cluster.kubeconfig.path };
     tree = await startProcessTree({ command, env, sharesTerminal });

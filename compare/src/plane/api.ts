@@ -51,7 +51,7 @@ export class Api {
   async send({ method = 'GET', path, body, headers }: Request): Promise<Answer> {
     const text = typeof body === 'string' ? body : JSON.stringify(body);
     const response = await this.transport.request({
-      // HTTPS also carries the methods that components never use, such as HEAD.
+      // The cast is safe: the HTTPS transport also sends methods that its type omits, such as HEAD.
       method: method as 'GET',
       path,
       headers: { 'user-agent': 'compare', ...headers },
@@ -112,7 +112,7 @@ function resourcesOf({ metadata: { name: group = '' }, versions }: Discovery['it
   );
 }
 
-/** A watch has several JSON values, and the answer to HEAD has none. */
+/** Falls back to text, because a watch has several JSON values, and the answer to HEAD has none. */
 function jsonOrText(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -138,7 +138,7 @@ export class ScriptedKubelet {
 
   async #remove(pod: Pod): Promise<void> {
     const { uid, finalizers = [] } = pod.metadata;
-    // The Job controller waits for the final phase.
+    // Reports a final phase first. The Job controller keeps its finalizer until it sees one.
     if (finalizers.length > 0 && !hasEnded(pod)) await this.#report(pod, { state: 'failed', exitCode: 137 });
     const body = { gracePeriodSeconds: 0, preconditions: { uid } };
     await this.#api.must({ method: 'DELETE', path: podPath(pod.metadata), headers, body }, outdated);

@@ -46,7 +46,7 @@ export class Mirror {
     const all = (await this.#api.discover()).filter(
       (kind) => kind.canWatch && kind.group !== 'events.k8s.io',
     );
-    // On a busy machine, a hundred handshakes at once would time out.
+    // Starts the watches one by one: on a busy machine, a hundred handshakes at once would time out.
     for (const resource of all) await this.#start(resource);
   }
 

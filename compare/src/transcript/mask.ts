@@ -95,7 +95,7 @@ export class Mask {
   output(text: string): unknown {
     if (/^(apiVersion: |\{\n {4}"apiVersion")/.test(text))
       return this.value(parseDocuments(text.replaceAll('\n}\n{', '\n}\n---\n{')));
-    // The widths of columns follow from random texts.
+    // Collapses the padding, because column widths depend on random names.
     const lines = this.text(withoutAges(text))
       .replace(/(?<=\S) {2,}/g, '  ')
       .split('\n');

@@ -36,7 +36,7 @@ export async function descriptionOf(session: Session, { kind, object }: Found): 
   const describer = describers.get(qualifiedResource(kind));
   if (describer?.hasEvents === false) return aligned(await describer.describe(object, session));
   const { namespace, name, uid } = object.metadata;
-  // A kubelet names its node in Events without knowing the uid.
+  // A Node's Events are selected by name, because kubelets write them without the Node's uid.
   const fieldSelector =
     kind.kind === 'Node'
       ? `involvedObject.kind=Node,involvedObject.name=${name}`

@@ -113,7 +113,7 @@ export class HealthChecks {
       if (this.#waiting === waiting) this.#waiting = undefined;
       for (const then of waiting.splice(0)) then();
     };
-    // A timer may fire a little early, and a component that has not answered must count as slow by then.
+    // Adds 10 ms, because a timer may fire early, and a silent component must count as slow by then.
     const timer = this.#world.timers.setTimeout(release, slowMs + 10);
     void checks.then(release);
   }

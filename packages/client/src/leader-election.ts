@@ -107,7 +107,7 @@ export class LeaderElector {
   constructor(options: ElectionOptions) {
     this.#options = options;
     this.#leases = options.client.for<Lease>(leaseKind);
-    // One observation takes a request and the following pause.
+    // The longest normal gap between two observations is one request plus the pause after it.
     const { world } = options;
     this.#time = new ObservedTime(world.clock, timingsOf(world).leaseLookMs + electionTimes.retryPeriodMs);
   }

@@ -199,7 +199,7 @@ async function reconcileOne(
   }
 }
 
-/** A namespace that is being deleted accepts no new objects. */
+/** Whether a request failed because its namespace is terminating. */
 export function isNamespaceEnding({ status }: ApiError): boolean {
   return status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true;
 }

@@ -27,7 +27,7 @@ const compactedHeapMax = 48 * 2 ** 20;
  * quiet, and again only after it has grown.
  */
 export function collectWhenQuiet({ timers }: Pick<World, 'timers'>): void {
-  // A collection empties pages of the heap, and only the next one returns them to the system.
+  // Collects twice: the first collection empties heap pages, and the second returns them to the system.
   const collect = () => {
     collectGarbage('major');
     if (usedMemory().heap <= compactedHeapMax) compactHeap();
@@ -59,7 +59,7 @@ export function idleCollector(collect: () => void, used: () => UsedMemory): () =
     const now = used();
     const isQuiet = now.heap + now.buffers - last.heap - last.buffers < quietBytes;
     last = now;
-    // The first collection may come in the middle of a busy period.
+    // Tracks the minimum at every check, because the first collection may happen during a busy period.
     lowest = Math.min(lowest, now.heap + now.buffers);
     checksLeft -= 1;
     if (!isQuiet) return;

@@ -49,7 +49,7 @@ export async function withLifeSteps(
       if (!isStopping) tracer.step({ kind: 'component.stopping', subject, text: 'is told to stop', causes });
       isStopping = true;
       journal.flush();
-      // Some components stop without another turn of the event loop, and the step would never be written.
+      // Yields to the event loop, so that the step is sent even if the component stops synchronously.
       await new Promise<void>((resolve) => timers.setImmediate(resolve));
       return running.stop();
     },

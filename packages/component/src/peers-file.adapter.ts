@@ -34,7 +34,7 @@ export function followPeersFile(path: string, log: Logger, reread: () => void): 
       lastProblem = error.message;
     }
   };
-  // Linux allows each user 128 watching processes by default, which a few large clusters use up.
+  // Falls back to polling. A few large clusters can use up Linux's 128 inotify instances per user.
   const poll = (error: unknown) => {
     log.warn({ error, path }, `the folder cannot be watched; the file is read every ${fallbackMs} ms`);
     setInterval(attempt, fallbackMs).unref();

@@ -186,7 +186,7 @@ export function atSampleTimes(
   const wait = (afterMs: number) => {
     const nextMs = (Math.floor(afterMs / sampleStepMs) + 1) * sampleStepMs;
     return timers.setTimeout(() => {
-      // A timer may fire a little early or late.
+      // Rounds to the nearest step, because a timer may fire a little early or late.
       const timeMs = Math.round(nowMs() / sampleStepMs) * sampleStepMs;
       timer = wait(timeMs);
       take(timeMs);

@@ -58,7 +58,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   const awaited = plan.words(signalSet(SIG.CHLD, SIG.TERM));
   plan.attempt('rt_sigprocmask', setSignalMask, awaited, 0, 8);
   const runtime = fork(plan, () => {
-    // Not every runtime gives the process a group of its own, and `kill 0` must not reach the monitor.
+    // Starts a new session, so that `kill 0` cannot reach the monitor. Not every runtime does this itself.
     plan.call('setsid', 'setsid');
     endWithParent(plan);
     plan.attempt('rt_sigprocmask', setSignalMask, plan.words(0), 0, 8);

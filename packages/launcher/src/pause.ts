@@ -69,7 +69,7 @@ export function pausePlan(options: PauseOptions): Uint8Array {
     shmOptions,
   );
   if (namespaces.uts) plan.call('sethostname', 'sethostname', hostname, Buffer.byteLength(hostname));
-  // In a container of Docker, /proc/sys is read-only.
+  // Mounts a fresh /proc, because /proc/sys is read-only in a Docker container.
   plan.attempt('mount', 'proc', '/proc', 'proc', MS.NOSUID | MS.NODEV | MS.NOEXEC);
   for (const [path, value] of options.sysctls) {
     // Only the root of the user namespace that owns an ipc namespace may change its settings.

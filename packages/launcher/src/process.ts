@@ -43,7 +43,7 @@ export function becomeProcess(
   plan.call('setgid', 'setresgid', user.gid, user.gid, user.gid);
   plan.call('setuid', 'setresuid', user.uid, user.uid, user.uid);
   setCapabilities(plan, capabilities);
-  // On some file systems, the user may enter a folder that root may not.
+  // Retries as the container's user, who on some file systems may enter a folder that root may not.
   plan.when(chdir, 'failed', () =>
     plan.call(`chdir to cwd ("${cwd}") set in config.json failed`, 'chdir', cwd),
   );

@@ -95,7 +95,7 @@ function startProcess(
     const owner = machineId(linux.uidMappings, user.uid);
     if (monitor === undefined) givePipes(plan, owner);
     else openTerminal(plan, monitor, owner);
-    // If /dev is a volume, it may have no such file.
+    // The mount may fail: if /dev is a volume, /dev/console need not exist.
     if (monitor !== undefined && makeContainer !== undefined)
       plan.attempt('mount', '/proc/self/fd/0', '/dev/console', 0, MS.BIND);
     const users = opened.find(({ type }) => type === 'user');

@@ -29,7 +29,7 @@ export async function sharedCredentials(
       if (found !== undefined) return found;
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
-      // The parser's message may contain a part of a password.
+      // Omits the parser's message, which may contain a part of a password.
       throw new RegistryError('invalid', `${path} is no valid JSON`);
     }
   }

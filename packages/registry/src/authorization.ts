@@ -63,13 +63,13 @@ async function tokenOf(
   if (server.protocol === 'https:' && url.protocol !== 'https:')
     throw new RegistryError('denied', `${server.host} names a token server without TLS: ${url.host}`);
   if (service !== undefined) url.searchParams.set('service', service);
-  // A mirror may keep the repository under another name, which appears only in the challenge.
+  // Also requests the challenge's scope, because a mirror may keep the repository under another name.
   for (const wanted of new Set([scope, ...asked.split(' ').filter((part) => part !== '')]))
     url.searchParams.append('scope', wanted);
   const response = await send(url, credentials === undefined ? {} : { authorization: basic(credentials) });
   if (response.status !== 200) {
     const isDenied = response.status === 401 || response.status === 403;
-    // Many registries refuse tokens for images that do not exist or are private.
+    // Without credentials, a refused token usually means that the image is private or does not exist.
     if (isDenied && credentials === undefined) throw await statusFailure(response, url.host);
     response.discard();
     const why = isDenied ? 'wrong user name or password' : `status ${response.status}`;

@@ -139,7 +139,7 @@ export class RegistryClient {
         if (host !== this.#own) {
           const why = `${host.url.host}: ${error.message}`;
           before.push(why);
-          // Only errors of connections have a cause.
+          // A cause marks a connection error, as opposed to an error response.
           if (error.cause !== undefined) this.#unreachable.set(host, why);
         } else if (before.length === 0) throw error;
         else throw new RegistryError(error.code, `${error.message} (mirrors: ${before.join('; ')})`);

@@ -107,7 +107,7 @@ function responseOf(request: ClientRequest): Promise<HttpResponse> {
         status: message.statusCode ?? 0,
         headers: headersOf(message),
         body: message,
-        // A connection can be used again once the answer has been read.
+        // Drains a short response, so that its connection can be reused.
         discard: () => void (isShort(request, message) ? message.resume() : message.destroy()),
       }),
     );

@@ -38,7 +38,7 @@ function entriesOf(data: PullSecretData): Entry[] {
     const credentials = credentialsOf(Object(value));
     const [, address = '', rest = ''] = /^(?:https?:\/\/)?([^/]*)(\/.*)?$/.exec(key) ?? [];
     const [, host = '', port = ''] = /^(.*?)(?::(\d+))?$/.exec(address) ?? [];
-    // Docker wrote `https://index.docker.io/v1/` for the whole registry.
+    // Drops the API version: in Docker's config, `https://index.docker.io/v1/` means the whole registry.
     const path = rest.replace(/^\/v[12]\//, '/');
     return credentials === undefined ? [] : [{ host, port, path: path === '/' ? '' : path, credentials }];
   });

@@ -40,7 +40,7 @@ export function requirePlatform(index: ImageIndex, architecture: string): Descri
   const manifests = (index.manifests ?? []).filter((manifest) => isDigest(Object(manifest).digest));
   const found = choosePlatform(manifests, architecture);
   if (found !== undefined) return found;
-  // Build attestations have the platform unknown/unknown.
+  // Skips build attestations, whose platform is unknown/unknown.
   const all = manifests.flatMap(({ platform }) => {
     const { os = 'unknown' } = platform ?? {};
     return os === 'unknown' ? [] : [`${os}/${nameOf(platform ?? {})}`];

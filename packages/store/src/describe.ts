@@ -32,7 +32,7 @@ const clusterId = /^[0-9a-f]{16}$/;
 function firstWatchedKey(reader: ByteReader): string {
   const text = reader.text();
   if (!clusterId.test(text)) return text;
-  // The member's id, the revision, the term, and whether more fragments follow.
+  // Skips the member's id, the revision, the term, and whether more fragments follow.
   reader.text();
   reader.uint();
   reader.uint();

@@ -30,7 +30,7 @@ export class EventLoopLag {
       this.#histogram.enable();
       return undefined;
     }
-    // The histogram contains the time between two measurements, which includes the pause between them.
+    // Subtracts the sampling interval, which the histogram's values include.
     const seconds = (nanoseconds: number) => Math.max(0, nanoseconds / 1e9 - resolutionMs / 1e3);
     const lag = {
       p50: seconds(histogram.percentile(50)),

@@ -36,7 +36,7 @@ export function otlpClient(options: OtlpClientOptions): OtlpPost {
   const headers = headersOf(options);
   headers.set('content-type', options.contentType);
   return async (body, signal) => {
-    // AbortSignal.any() would leave a reference in a long-lived `signal` for each request.
+    // Avoids AbortSignal.any(), which would leak one reference per request into a long-lived `signal`.
     const abort = new AbortController();
     const cancel = () => abort.abort();
     const timer = setTimeout(() => abort.abort(new Error('no answer in time')), options.deadlineMs);

@@ -24,7 +24,7 @@ export function processMetrics(metrics: Metrics): { stop(): void } {
     started.set({}, startedSeconds);
     heap.set({}, memory.heapUsed);
     external.set({}, memory.external);
-    // Measuring the delay wakes the process fifty times a second, which is too much for an idle cluster.
+    // Only scrapes start the measurement, because it wakes the process fifty times a second.
     if (!isScrape) return;
     lag.clear();
     const measured = eventLoop.read();

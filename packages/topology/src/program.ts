@@ -8,7 +8,7 @@ export function programFlags({ own: { program }, shape, dataDirectory }: Site): 
   if (program === undefined) return {};
   return {
     program: shape.containers === true ? mountedPathOf(program) : program.path,
-    // docker compose would take a dollar sign for the beginning of a variable.
+    // Escapes dollar signs, which docker compose would expand as variables.
     'program-args': JSON.stringify(program.args).replaceAll('$', '\\u0024'),
     'program-dir': shape.containers === true ? '/run/kubelab/program' : dataDirectory,
     // The supervisor cannot read an exited container's output, so a failed host stays up long enough to

@@ -200,7 +200,6 @@ export class FrameBatch {
   }
 
   #text(text: string): void {
-    // Write the length first, then the text.
     const length = Buffer.byteLength(text);
     this.#uint(length);
     this.#at += this.#block.write(text, this.#at, length, 'utf8');

@@ -12,7 +12,7 @@ export function varintBytes(value: number): number {
 export function writeVarint(target: Uint8Array, start: number, value: number): number {
   let at = start;
   let rest = value;
-  // Shifts are faster than divisions, but only keep 32 bits.
+  // Divides until the rest fits into 32 bits. From there on, the faster shifts work.
   for (; rest > 0xffff_ffff; at += 1) {
     target[at] = (rest % 0x80) | 0x80;
     rest = Math.floor(rest / 0x80);

@@ -44,7 +44,7 @@ export function observedTimeout(
   let timer: Timer;
   const look = () => {
     const leftMs = timeoutMs - time.look();
-    // Sockets are read between timers and immediates.
+    // Expires in an immediate, so that Node.js first reads any response that waits in a socket.
     timer = leftMs > 0 ? wait(leftMs) : timers.setImmediate(expired);
   };
   const wait = (leftMs: number) => timers.setTimeout(look, Math.min(lookEveryMs, leftMs));

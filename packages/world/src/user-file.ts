@@ -7,7 +7,7 @@ import type { Disk } from './world.js';
 /** The largest bundles of CustomResourceDefinitions have a few MiB. Some kinds of files have lower limits. */
 export const userFileBytesMax = 64 * 2 ** 20;
 
-/** A parser of text knows the line. The reader of the file adds its name. */
+/** The location of an error. The parser supplies the line, and the reader adds the file's name. */
 export interface FilePlace {
   readonly file?: string | undefined;
   /** Counted from 1. */
@@ -74,7 +74,7 @@ export function parseJsonText(text: string, reviver?: (key: string, value: unkno
   try {
     return JSON.parse(text, reviver);
   } catch (error) {
-    // A reviver is called recursively.
+    // With a reviver, JSON.parse recurses, so deep nesting overflows the stack.
     if (error instanceof RangeError) throw new UserFileError({}, 'the JSON is nested too deeply');
     if (!(error instanceof SyntaxError)) throw error;
     // V8 either gives a position, or quotes the text around an unexpected token.

@@ -35,7 +35,7 @@ export interface ClusterOptions {
    * placementOf().
    */
   readonly placement?: Placement | undefined;
-  /** Default: `ipv4`. Both families need the runtime `namespace`. */
+  /** Default: `ipv4`. Dual stack needs the runtime `namespace`. */
   readonly ipFamilies?: IpFamilies;
   /** How connections to Services get to their pods (services/kube-proxy/README.md). Default: `userspace`. */
   readonly proxyMode?: ProxyMode | undefined;
@@ -80,7 +80,7 @@ export interface ClusterOptions {
 export interface Published {
   /** KUBELAB_PORT_PREFIX: a digit, or empty. */
   readonly prefix: string;
-  /** The machine's numbers of the ports that have a variable of their own, by their default numbers. */
+  /** Overrides of published ports, from their own variables: the machine's port by its default number. */
   readonly ports: Readonly<Record<string, number>>;
   /** The address at which the machine reaches the API and the page's HTTPS port. */
   readonly address: string;
@@ -102,10 +102,7 @@ export const defaultMembers = 3;
 export const membersMax = 9;
 export const nodesMax = 20;
 export const hollowNodesMax = 10_000;
-/**
- * The number of ports, from the endpoint's port on, that a cluster can use (docs/architecture.md, "Ports and
- * addresses").
- */
+/** The number of ports, from the endpoint's port on, that a cluster can use (docs/ports.md). */
 export const portSpan = 101 + 2 * nodesMax;
 export const defaultPort = 6443;
 /** Returns the numbers of the cluster's components. */

@@ -5,7 +5,7 @@ import type { ComponentStatus, ControlAction, ProcessState } from '../control/co
 import type { WatchedContainer } from './watched-container.js';
 
 const pollMs = 20;
-/** On a busy machine, a component can be silent for a moment. */
+/** Tolerated time without an answer, because a component can stall briefly on a busy machine. */
 const silenceMsMax = 4_000;
 /** Together, these timeouts stay below the deadline of `supervisor.control`. */
 const returnMsMax = 20_000;

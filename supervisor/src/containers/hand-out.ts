@@ -60,7 +60,7 @@ export async function handOut(
 async function prepareFor(world: World, folder: string, name: string): Promise<void> {
   // An earlier instance with this name may have left its data.
   await requestErasure(world, folder);
-  // The store has to know a member before it starts.
+  // A new member is held until it has been added to the store's membership.
   if (instanceNamed(name)?.description.kind === 'etcd-raft')
     await world.disk.writeFileAtomic(heldFile(folder), '');
 }

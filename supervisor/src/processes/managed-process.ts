@@ -180,7 +180,7 @@ export class ManagedProcess {
     const delayMs = restartDelayMs(this.exitsInARow);
     this.#restartTimer = world.timers.setTimeout(() => {
       this.restarts += 1;
-      // `kubelab restart` has started it already.
+      // Records no restart if `kubelab restart` has already started the process.
       if (this.#child === undefined && this.#starting === undefined) recordRestart(tracer, name, delayMs);
       this.start().catch((failure: unknown) => log.error({ name, error: failure }, 'cannot be started'));
     }, delayMs);

@@ -25,7 +25,7 @@ export async function availableIds(): Promise<Ids> {
   const gid = process.getgid?.() ?? 0;
   const [subuid, subgid] = [await read('/etc/subuid'), await read('/etc/subgid')];
   const users = mappingsOf(subuid, user);
-  // Lines of /etc/subgid name the user, too.
+  // /etc/subgid is keyed by user, not by group.
   const groups = mappingsOf(subgid, user).map((range) =>
     range.inside === 0 ? { ...range, outside: gid } : range,
   );

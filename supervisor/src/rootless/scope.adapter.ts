@@ -33,7 +33,7 @@ export async function scopeFor({ name, id }: User): Promise<Scope> {
     '--quiet',
     '--collect',
     '--property=Delegate=yes',
-    // Each pod has a limit of its own for processes.
+    // The scope needs no process limit, because each pod has its own.
     '--property=TasksMax=infinity',
     '--description=kubelab',
     '--',

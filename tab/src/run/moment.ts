@@ -17,7 +17,7 @@ export interface Moment {
 
 const format = '1';
 export const momentLengthMax = 1_000_000;
-/** Each input has a time and brackets besides its own JSON. */
+/** Allows 16 extra bytes per input for its time and brackets. */
 const jsonBytesMax = limits.inputBytesMax + 16 * limits.inputsMax;
 /** Inflating a piece gives at most about 1 MiB. */
 const pieceBytes = 1_024;

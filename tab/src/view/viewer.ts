@@ -23,7 +23,7 @@ export interface Viewer {
 export async function startViewer(cluster: Cluster, timers: Timers): Promise<Viewer> {
   const world = worldOf(cluster, timers);
   const context = { world, telemetry: silentTelemetry(world, 'dashboard', viewerName), links: createLinks() };
-  // Kubelets give logs and usage only to apiservers.
+  // The viewer joins the apiservers' group, because kubelets serve logs and usage only to that group.
   const tls = tlsOf(viewerName, [groups.operators, groups.apiservers]);
   const store = cluster.mirror.reader();
   const config = simulatedApiserverConfig({

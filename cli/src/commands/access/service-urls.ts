@@ -60,7 +60,7 @@ function ofIngress(
   const schemes = (spec?.tls ?? []).length === 0 ? ['http'] : ['http', 'https'];
   const { namespace = '', name } = metadata;
   return schemes.flatMap((scheme) => {
-    // A process needs root for the ports 80 and 443.
+    // A cluster of processes uses the alternative ports, because 80 and 443 need root.
     const portName = inContainers ? scheme : `${scheme}-alt`;
     const port = ingressService.spec?.ports?.find((candidate) => candidate.name === portName);
     if (port === undefined) return [];

@@ -32,7 +32,7 @@ function podFinding(runtime: ClusterOptions['runtime'], components: readonly Com
     const advice = ["write KUBELAB_RUNTIME=namespace to the file .env, and repeat 'docker compose up -d'"];
     return { subject, ok: false, text: 'are off, so pods are processes of their nodes', advice };
   }
-  // A kubelet that lacks the rights for containers does not start.
+  // A ready kubelet proves that containers work, because it would not start without the rights for them.
   if (components.some(({ kind, ready }) => kind === 'kubelet' && ready))
     return { subject, ok: true, text: "run in the nodes' containers", advice: [] };
   const advice = ["'docker compose logs node-1' names the rights that it lacks, if that is the reason"];

@@ -84,7 +84,7 @@ export async function clusterOf(
         ociRuntime,
         ipv6: asked.ipFamilies === 'ipv4,ipv6',
       });
-    // containerd runs the containers, but the cluster connects them.
+    // containerd runs the containers, but kubelab still sets up their network.
     const missing = await missingForNamespaces(world);
     return missing.length === 0 ? {} : { missing };
   };

@@ -140,7 +140,7 @@ export async function upDetached(
   const { tls, release } = await prepare(host, cluster, options);
   // The background process reads the components from cluster.json.
   await writeCluster(world, cluster);
-  // The background process takes the folder and the addresses again before it writes anything.
+  // Releases the folder and the addresses. The background process claims them before it writes anything.
   await release();
   const paths = clusterPaths(cluster.dataDirectory);
   const outputPath = `${paths.logs}/up.out`;
@@ -215,7 +215,7 @@ async function linesOf(world: World, path: string): Promise<string[]> {
     .split('\n');
 }
 
-/** A problem with the user's own kubeconfig does not make the cluster fail, either. */
+/** A problem with the user's own kubeconfig does not make the cluster fail. */
 async function mergedOrWhy(host: CommandHost, cluster: ClusterOptions) {
   try {
     return await mergeKubeconfig(host, cluster);
@@ -244,7 +244,7 @@ async function greet(
       `three pods behind a Service (without kubectl: ${kubelab} kubectl ...)`,
     ],
     ['kubectl get pods -o wide', 'their names, nodes and addresses'],
-    // Pods of hollow nodes do not answer.
+    // Pods of hollow nodes do not answer, so curl is suggested only with real nodes.
     ...(cluster.nodes === 0 ? [] : [['curl http://127.0.0.1:30080/', 'each pod answers in turn'] as const]),
     ...storeAttempts(kubelab),
     ...(hasPage(cluster) ? [[`${kubelab} dashboard --open`, 'the web page, signed in'] as const] : []),

@@ -76,12 +76,12 @@ export async function setUpContainers(
   const lock = await lockCluster(host, dataDirectory, {
     holder: "'kubelab set-up-containers'",
     advice: 'Containers need a folder of their own: --data DIR',
-    // The supervisor has the lock while it stores a change.
+    // Waits longer for the lock, because the supervisor holds it while it stores a change.
     ...(options.folder === undefined ? {} : { waitMs: 30_000 }),
   });
   const address = options.address === everyAddress ? '127.0.0.1' : options.address;
   const published = { prefix: options.portPrefix, ports: options.published, address, folder: options.folder };
-  // The note of an unfinished change can outlive `down --volumes`.
+  // A new cluster deletes any note of an unfinished change, which can outlive `down --volumes`.
   if (!(await host.world.disk.exists(clusterPaths(dataDirectory).clusterFile)))
     await host.world.disk.remove(noteFile(clusterPaths(dirname(options.kubeconfigPath)).compose));
   const cluster: ClusterOptions = {

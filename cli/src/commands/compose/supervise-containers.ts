@@ -32,7 +32,7 @@ export interface SuperviseOptions {
   /** See ContainerOptions in set-up-containers.ts. */
   readonly net: string;
   readonly identities: string;
-  /** Compose files of version 0.8 do not set it. */
+  /** False with compose files of version 0.8, whose clusters cannot change their shape. */
   readonly reshapes: boolean;
 }
 
@@ -69,7 +69,7 @@ export async function superviseContainers(
     startReshaper: async (containers) => {
       if (!reshapes) return undefined;
       const machinery = containerMachinery({ context, tls, reissue, containers, net, identities });
-      // This container may be the first that has the key volume of a new instance.
+      // Hands out the keys again: the previous supervisor container may have lacked a new instance's volume.
       if (await isReshaped(world, dataDirectory)) await machinery.apply(cluster);
       reshaper = startReshaper({ context, tls, cluster, machinery });
       return reshaper;
@@ -97,7 +97,7 @@ export async function superviseContainers(
 /** Names the components that are not ready, and the logs to read. */
 export function waitingLines({ components: all }: ClusterStatus): string[] {
   const waiting = all.filter(({ ready }) => !ready);
-  // Components are listed after those that they wait for.
+  // Components are listed in dependency order, so the first one that is stuck is the likely cause.
   const cause = waiting.find(({ state }) => state !== 'starting') ?? waiting[0];
   if (cause === undefined) return [];
   const names = waiting.map(({ name, state }) => `${name} (${state})`).join(', ');

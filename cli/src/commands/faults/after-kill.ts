@@ -51,7 +51,7 @@ export async function prepareReport(
         }
       };
       if (hasSuccessor) await until(({ succession }) => succession !== undefined);
-      // Writes to the new leader belong to the measurement.
+      // Keeps probing for a moment, so that writes to the new leader are measured too.
       if (probe !== undefined) await world.timers.sleep(afterSuccessionMs);
       writes ??= await probe?.stop();
       return until(({ back }) => back !== undefined);

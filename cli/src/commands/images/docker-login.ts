@@ -5,7 +5,7 @@ import type { CommandHost } from '../../command-line/command-host.js';
 
 /** Docker's name for Docker Hub in its configuration. */
 const dockerHub = 'https://index.docker.io/v1/';
-/** A helper may ask the user to unlock a keyring. */
+/** A long timeout, because a credential helper may ask the user to unlock a keyring. */
 const helperMsMax = 120_000;
 const answerBytesMax = 64 * 1024;
 /** The user name with which a helper returns a refresh token of OAuth instead of a password. */

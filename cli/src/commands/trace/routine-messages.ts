@@ -63,7 +63,7 @@ export class RoutineMessages {
   isRoutine(record: MessageRecord): boolean {
     const { kind, timeMs } = record;
     if (kind.startsWith('Heartbeat') || routineKeys.test(subjectOf(record))) return true;
-    // Resolvers ask for both families, although most names have addresses of one.
+    // Empty AAAA answers are routine: resolvers query both families, and most names have only one.
     if (kind === 'dns AAAA' && record.key.endsWith(' NODATA')) return true;
     if (storeReads.test(kind) && !isObservation(record))
       return this.#ownQuestions.near(timeMs) && !this.#otherQuestions.near(timeMs);

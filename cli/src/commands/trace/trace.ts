@@ -51,7 +51,7 @@ export async function trace(
     object === undefined ? undefined : await namedObject(context, known, { text: object, namespace });
   const filter: TraceFilter = { ...given, about };
   const stop = new AbortController();
-  // One signal ends the streams of all components.
+  // Lifts the listener limit, because the streams of all components share this signal.
   setMaxListeners(0, stop.signal);
   const merger = new Merger(host, filter, {
     components: new Set(specs.map(({ name }) => name)),

@@ -166,7 +166,7 @@ export function explainConnection(
   };
 }
 
-/** An endpoint with both IP families has two addresses, and nearly always one answer. */
+/** Merges answers that differ only in the address, as those for a dual-stack endpoint usually do. */
 function withoutRepeats(answers: readonly ConnectionAnswer[]): ConnectionAnswer[] {
   const textOf = ({ address: _, ...rest }: ConnectionAnswer) => JSON.stringify(rest);
   return [...new Map([...answers].reverse().map((answer) => [textOf(answer), answer])).values()].reverse();

@@ -143,7 +143,7 @@ export function podOf(manifests: readonly KubeObject[], namespace: string): Kube
 async function dryRun(host: CommandHost, { cluster, tls }: Cluster, pod: KubeObject): Promise<unknown> {
   const addresses = addressesOf(cluster, 'apiserver');
   const transport: ApiTransport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
-  // A pod with this name may already exist, but the question is about a new one.
+  // Uses generateName, so that the dry run does not conflict with an existing pod of this name.
   const { name, ...metadata } = pod.metadata;
   const question = { ...pod, metadata: { ...metadata, generateName: `${name}-` } };
   try {

@@ -92,7 +92,7 @@ function changesAt({ path, type, value: own }: Place, elsewhere: unknown[], isFi
   ];
   const other = own === undefined ? (elsewhere[0] ?? otherValue(type, own)) : otherValue(type, own);
   const plausible = [undefined, ...(choices.length > 1 ? choices.slice(0, 5) : [other])];
-  // The odd values of an absent field are tried where it is present.
+  // An absent field gets odd values only if no other sample has that field.
   const odd = own !== undefined || (isFirst && elsewhere.length === 0) ? oddValues(type, own) : [];
   const all = [
     ...plausible.map((value): Change => ({ path, value, sort: 'plausible' })),

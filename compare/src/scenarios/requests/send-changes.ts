@@ -24,7 +24,7 @@ export async function sendChanges(session: Session, samples: readonly Sample[], 
     await send(session, subject, changes, creation(subject, collection));
     if (sample.createOnly === true) continue;
     await session.request({ method: 'POST', path: collection, body: object, select: ({ code }) => code });
-    // Some rules compare with the status that a controller writes.
+    // Waits for the controller to write the status, because some validation rules compare with it.
     if (kind.group === 'apps' && kind.hasStatus) await session.settle();
     await send(session, subject, changes, update(path));
     if (object.status !== undefined) await send(session, subject, changes, statusUpdate(subject, path));

@@ -131,7 +131,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
       await condition(session, 'horizontalpodautoscalers/first', 'ScalingActive');
       await session.create(autoscaler({ metrics: [external] }));
       await condition(session, web, 'AmbiguousSelector');
-      // The message lists both autoscalers in random order.
+      // Records only the reasons, because the message lists both autoscalers in random order.
       await session.kubectl('get hpa web -o jsonpath={.status.conditions[*].reason}');
     },
   },

@@ -118,7 +118,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
       await start(session, { updateStrategy: { rollingUpdate: { maxUnavailable: '50%' } } }, 3);
       await setImage(session, web, 'unready');
-      // The order of the nodes is random.
+      // Records only the status, because nodes are updated in random order.
       for (const step of [1, 2, 3]) {
         session.record(`step ${step}`, (await session.get(web))?.status);
         await makeReady(session);

@@ -38,7 +38,7 @@ export async function setSpec(session: Session, target: string, spec: object): P
 }
 
 export async function setImage(session: Session, target: string, image: string): Promise<void> {
-  // Controllers order revisions by their creation times, which are whole seconds.
+  // Waits a second, because controllers order revisions by creation times in whole seconds.
   await sleep(1_000);
   await session.patch(
     target,

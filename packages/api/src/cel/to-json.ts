@@ -23,7 +23,7 @@ export function toJson(value: Value): unknown {
     return value;
   }
   if (typeof value === 'string') {
-    // A list can contain a long text many times.
+    // Counts each character, because a list can refer to one long string many times.
     visit(value.length);
     return value;
   }

@@ -74,7 +74,7 @@ export function jsonText(value: unknown, indent?: number): string {
   try {
     return JSON.stringify(value, undefined, indent) ?? 'null';
   } catch (error) {
-    // JSON.stringify refuses bigints.
+    // JSON.stringify throws a TypeError for bigints, which the slower path below handles.
     if (!(error instanceof TypeError)) throw error;
   }
   const marked = JSON.stringify(

@@ -27,7 +27,7 @@ export function normalizeObject(kind: KindInfo, object: KubeObject): void {
   const { name } = object.metadata;
   if (kind.custom === undefined) normalize(kind.schema, object);
   else normalizeInside(metadataType, object.metadata);
-  // The name of an object with generateName is empty until after admission.
+  // Restores the name, which normalize() drops if it is empty, as with generateName before admission.
   object.metadata.name = name;
 }
 

@@ -145,7 +145,7 @@ function keyDefault({ type }: Field, key: string): unknown {
 export function itemKey(field: Field, item: JsonObject): string {
   const [only = '', second] = field.mapKeys;
   const text = second === undefined ? item[only] : undefined;
-  // Most lists have one key, a name.
+  // Fast path for the common case: a single string key, such as a name.
   if (typeof text === 'string') return `k:{${JSON.stringify(only)}:${JSON.stringify(text)}}`;
   const entries = [...field.mapKeys].sort().flatMap((key): [string, unknown][] => {
     const value = item[key] ?? keyDefault(field, key);

@@ -96,7 +96,7 @@ function rejected() {
   });
 }
 
-/** Kubernetes has no such limit. */
+/** The error for kubelab's own nesting limit. Kubernetes has no such limit. */
 function tooDeep() {
   return apiError('Invalid', `a patched document may not be nested deeper than ${depthMax} levels`);
 }

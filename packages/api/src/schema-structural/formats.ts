@@ -54,7 +54,7 @@ function uuid(version: string, variant = '[0-9a-f]'): RegExp {
 function isTime(text: string): boolean {
   const time = Date.parse(text);
   if (Number.isNaN(time)) return false;
-  // Date.parse accepts February 30 and returns March 1.
+  // Checks the day explicitly, because Date.parse rolls February 30 over into March.
   const [year = 0, month = 1, day = 1] = text.slice(0, 10).split('-').map(Number);
   return day <= new Date(Date.UTC(year, month, 0)).getUTCDate();
 }

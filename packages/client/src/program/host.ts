@@ -104,7 +104,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
       lease.stop();
       await world.timers.sleep(signalMs + (wasReady ? 0 : (program.failureMs ?? 0)));
       if (isStopping) return;
-      // The stack of this process says nothing about the program's error.
+      // Replaces the stack, because the host's stack is irrelevant to the program's error.
       resolve(Object.assign(new Error(message), { stack: message }));
     });
   });

@@ -93,7 +93,7 @@ export class ObservedLease {
   #lose(afterMs: number | undefined): void {
     const { telemetry, lease, name } = this.#options;
     telemetry.log.info({ lease }, 'stopped leading');
-    // A program releases the Lease when it is told to stop.
+    // A released Lease is not recorded as lost: the program releases it on a normal shutdown.
     if (this.#lease?.spec?.holderIdentity)
       recordLeaseLost({ tracer: telemetry.tracer, name: lease, identity: name }, afterMs);
     this.stop();

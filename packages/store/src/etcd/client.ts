@@ -218,7 +218,7 @@ class EtcdStore implements Store {
         if (hangs && deadlineMs >= tryDeadlineMs) this.#endpoints.hangs(endpoint);
         else if (!hangs) this.#endpoints.leave(endpoint);
         if (!mayRetry(failure, write)) throw failure;
-        // The last attempt may have had too little time to fail for the real reason.
+        // If the deadline cut the last attempt short, the previous error is the more useful one.
         const reason =
           clock.monotonicMs() >= untilMs - 1 && deadlineMs < tryDeadlineMs ? (earlier ?? failure) : failure;
         if (clock.monotonicMs() + delayMs >= untilMs) throw lateError(reason);

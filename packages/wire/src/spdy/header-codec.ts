@@ -16,7 +16,7 @@ export class HeaderCodec {
   readonly #deflate = createDeflate({ dictionary: headerDictionary });
 
   constructor() {
-    // Pending calls report errors. After close() there are none.
+    // Pending calls report errors themselves. This handler only keeps errors after close() from crashing.
     for (const stream of [this.#inflate, this.#deflate]) stream.on('error', () => undefined);
   }
 

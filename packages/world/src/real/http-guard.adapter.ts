@@ -62,7 +62,7 @@ const statusByErrorCode: Readonly<Record<string, number>> = {
 export function answerUnreadableRequests(server: Server): void {
   const draining = new WeakSet<Duplex>();
   server.on('clientError', (error, socket) => {
-    // The parser reports its error again for each piece of the rest.
+    // The parser repeats its error for each further chunk of the request. Only the first is answered.
     if (draining.has(socket)) return;
     const status = statusByErrorCode[String(Reflect.get(error, 'code'))] ?? 400;
     const response: ServerResponse | null | undefined = Reflect.get(socket, '_httpMessage');

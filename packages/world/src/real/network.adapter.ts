@@ -373,7 +373,7 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
     });
     ws.once('error', (error) => {
       settled();
-      // If the credentials cannot be read, no TLS socket exists that would close this one.
+      // Closes the TCP socket explicitly: if the credentials were unreadable, no TLS socket owns it.
       plain.destroy();
       known.delete(authority);
       const timeout = /timed out/i.test(error.message);

@@ -45,7 +45,7 @@ export async function anonymousPipes(shellPath: string): Promise<ChildPipes> {
       output += chunk.toString();
       if (paths().length === 3) resolve();
     });
-    // A shell that could start only a part of the pipeline keeps running.
+    // Stops waiting at any error output, because a shell whose pipeline partly failed does not exit.
     shell.stderr.on('data', (chunk: Buffer) => {
       errors += chunk.toString();
       resolve();

@@ -83,7 +83,7 @@ export function checkFieldReference(reference: Cursor<ObjectFieldSelector>, use:
   const { apiVersion = 'v1' } = reference.fields;
   const unconverted = (why: string) => path.invalid(`error converting fieldPath: ${why}`);
   const [, map, key] = /^([^[]+)\['(.*)'\]$/s.exec(path.text) ?? [];
-  // `spec.host` is an old name.
+  // `spec.host` is a legacy alias of `spec.nodeName`.
   const name = path.text === 'spec.host' ? 'spec.nodeName' : path.text;
   if (apiVersion !== 'v1') unconverted(`unsupported pod version: ${apiVersion}`);
   else if (map === 'metadata.labels') reference.holding(key).format(qualifiedName);

@@ -21,7 +21,7 @@ export const podValidator: Validator<Pod> = {
     checkPodAnnotations(metadata, spec);
     if (metadata.fields.annotations?.[mirrorKey] !== undefined)
       spec.given('resourceClaims')?.reportedAt('[]').forbidden('static pods do not support resource claims');
-    // Most updates change only the metadata.
+    // An unchanged spec is not validated again. Most updates change only the metadata.
     const isNewSpec = !deepEqual(spec.value, old?.spec);
     if (isNewSpec) checkOwnSpec(pod);
     if (old !== undefined) {

@@ -68,7 +68,7 @@ function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>)
       .given('failedIndexes')
       ?.invalid('cannot set non-null failedIndexes when backoffLimitPerIndex is null');
   if (completions === undefined) return;
-  // The intervals within one list do not overlap.
+  // Intervals within one list do not overlap, so any overlap after sorting is between the two lists.
   const sorted = [
     ...checkIndexes(status, 'completedIndexes', completions),
     ...checkIndexes(status, 'failedIndexes', completions),

@@ -55,7 +55,7 @@ export const daemonSetValidator: Validator<DaemonSet> = {
       'numberUnavailable',
       'collisionCount',
     );
-    // The controller omits a count of 0, which an earlier release may have stored.
+    // Treats a stored 0 as absent: earlier kubelab releases stored it, but the controller omits it.
     checkCollisionCount(status.at('collisionCount'), old.status?.collisionCount || undefined);
   },
 };

@@ -197,9 +197,11 @@ export class ChaosEngine {
     const { calls } = this.#parts;
     const asked = JSON.stringify(fault);
     const active = new Map<string, string>();
-    const leader = asked.includes('"leader"') ? await this.#who('etcd-raft', 'leader') : undefined;
+    const leader = asked.includes('"leader"')
+      ? await this.#instanceWithRole('etcd-raft', 'leader')
+      : undefined;
     for (const kind of electedKinds.filter((name) => asked.includes(`"active ${name}"`))) {
-      const name = await this.#who(kind, 'active');
+      const name = await this.#instanceWithRole(kind, 'active');
       if (name !== undefined) active.set(kind, name);
     }
     const surroundings: Surroundings = { names: calls.names, leader, active };
@@ -210,7 +212,7 @@ export class ChaosEngine {
    * Returns the instance that reports this role. If several do (a former leader may not have noticed the
    * change yet), returns the first.
    */
-  async #who(kind: string, role: string): Promise<string | undefined> {
+  async #instanceWithRole(kind: string, role: string): Promise<string | undefined> {
     const { calls } = this.#parts;
     const names = calls.names.filter((name) => kindOf(name) === kind);
     const states = await Promise.all(names.map((name) => calls.state(name).catch(notThere)));

@@ -132,7 +132,7 @@ export class FaultController {
     const { world, telemetry, client } = this.#parts;
     const definitions = client.for<CustomResourceDefinition>(definitionKind);
     const wanted: unknown = structuredClone(faultDefinition);
-    if (!isDefinition(wanted)) throw new Error('the definition of faults is no CustomResourceDefinition');
+    if (!isDefinition(wanted)) throw new Error('the definition of faults is not a CustomResourceDefinition');
     while (!this.#stopping.signal.aborted) {
       try {
         const found = await definitions.get(undefined, wanted.metadata.name).catch(absent);
@@ -167,7 +167,7 @@ export class FaultController {
       intent = parseFaultSpec(object.spec);
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
-      await this.#tell(object, { phase: 'Failed', message: error.message });
+      await this.#writeStatus(object, { phase: 'Failed', message: error.message });
       return undefined;
     }
     // The watch delivers the changed object, which triggers another reconciliation.
@@ -201,12 +201,12 @@ export class FaultController {
     if (refusal !== undefined && stillDue !== undefined) {
       // The engine rejected the fault without recording it. Retry if the reason is temporary.
       const later = refusal.code === 'unavailable';
-      await this.#tell(object, { phase: later ? 'Pending' : 'Failed', message: refusal.message });
+      await this.#writeStatus(object, { phase: later ? 'Pending' : 'Failed', message: refusal.message });
       return later ? { requeueAfterMs: retryMs } : undefined;
     }
     const { record, phase, message } = status;
     const target = targetText(intent.fault);
-    await this.#tell(object, {
+    await this.#writeStatus(object, {
       phase,
       message,
       target,
@@ -253,7 +253,7 @@ export class FaultController {
       const { notHealed } = await this.#parts.engine.heal(id);
       const [left] = notHealed;
       if (left === undefined) continue;
-      await this.#tell(object, { phase: 'Injected', message: `not healed yet: ${left.why}` });
+      await this.#writeStatus(object, { phase: 'Injected', message: `not healed yet: ${left.why}` });
       return { requeueAfterMs: retryMs };
     }
     const rest = finalizers.filter((finalizer) => finalizer !== faultFinalizer);
@@ -264,7 +264,7 @@ export class FaultController {
   }
 
   /** Writes the status if it changed, and an Event if the phase changed. */
-  async #tell(object: FaultObject, status: FaultObjectStatus): Promise<void> {
+  async #writeStatus(object: FaultObject, status: FaultObjectStatus): Promise<void> {
     const before = object.status ?? {};
     const now = { ...before, ...status };
     // Remove the end time of the previous injection.

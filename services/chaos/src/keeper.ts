@@ -147,7 +147,8 @@ export class Keeper {
       for (const { method, head } of steps) await calls.call(name, method, head);
       log.info({ name, calls: steps }, 'faults set');
       const left = await towards();
-      if (left.length > 0) throw new WireError('internal', `it did not take ${JSON.stringify(left[0])}`);
+      if (left.length > 0)
+        throw new WireError('internal', `the component did not apply ${JSON.stringify(left[0])}`);
     } catch (error) {
       // A component that writes constantly may exit because of its full disk before it can confirm the fault.
       // It gets the fault again after its restart.

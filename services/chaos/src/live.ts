@@ -66,11 +66,11 @@ export function startLive(parts: LiveParts): { readonly services: WireService[];
         'failedPrecondition',
         `the scenario '${current.title}' is running: wait for its end`,
       );
-    const tell = (event: ScenarioEvent) => {
+    const emit = (event: ScenarioEvent) => {
       stream.send({ head: event, payload: noBytes });
     };
     const around = openSurroundings(parts, verdict);
-    current = new ScenarioRun(around.parts, scenario, tell, {
+    current = new ScenarioRun(around.parts, scenario, emit, {
       stepwise: isRecord(head) && head.step === true,
     });
     try {
@@ -129,7 +129,7 @@ function reportFaults({ engine, context }: LiveParts, verdict: LiveVerdict): () 
     engine.list().flatMap(({ id, healedAtMs }) => (healedAtMs === undefined ? [] : [id])),
   );
   for (const record of engine.list()) verdict.faultChanged(record);
-  engine.beforeFaults(() => verdict.faultComes());
+  engine.beforeFaults(() => verdict.beforeFault());
   return engine.follow((record) => {
     verdict.faultChanged(record);
     if (record.state !== 'healed' || record.report !== undefined || reported.has(record.id)) return;

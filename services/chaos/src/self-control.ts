@@ -5,7 +5,7 @@ import { type ComponentCalls, isRecord } from './component-calls.js';
 import type { ProcessControl, ProcessState } from './process-control.js';
 
 /** To pause itself, a component first has to start a helper process. */
-const tellDeadlineMs = 12_000;
+const actionDeadlineMs = 12_000;
 /** A held component responds immediately, but the call needs a new connection, also on a busy machine. */
 const holdDeadlineMs = 3_000;
 
@@ -65,21 +65,21 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
       throw error;
     }
   };
-  const tell = async (name: string, action: string, wholeNode = false) => {
-    await calls.call(name, 'debug.process', { action, wholeNode }, tellDeadlineMs);
+  const requestAction = async (name: string, action: string, wholeNode = false) => {
+    await calls.call(name, 'debug.process', { action, wholeNode }, actionDeadlineMs);
   };
   return {
     state,
-    kill: (name) => tell(name, 'kill'),
-    restart: (name) => tell(name, 'restart'),
-    down: ({ name, wholeNode }) => tell(name, 'stop', wholeNode),
-    asleep: ({ name }) => tell(name, 'pause'),
+    kill: (name) => requestAction(name, 'kill'),
+    restart: (name) => requestAction(name, 'restart'),
+    down: ({ name, wholeNode }) => requestAction(name, 'stop', wholeNode),
+    asleep: ({ name }) => requestAction(name, 'pause'),
     running: async ({ name }) => {
       const now = await state(name);
       if (now === 'down') await askHeld(name, 'debug.process', { action: 'start' });
       if (now === 'asleep') await askHeld(name, 'debug.process', { action: 'resume' });
     },
-    expire: (name) => tell(name, 'expire'),
+    expire: (name) => requestAction(name, 'expire'),
     isExpired: async (name) => (await heldState(name)) === 'expired',
     renew: async (name) => void (await askHeld(name, 'debug.process', { action: 'renew' })),
     close: async () => undefined,

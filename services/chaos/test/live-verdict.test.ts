@@ -110,7 +110,7 @@ t.test('members of the store are asked for their state only while somebody needs
     await timers.sleep(10_000);
     t.equal(asked(), 0);
 
-    await verdict.faultComes();
+    await verdict.beforeFault();
     t.equal(verdict.raft.leader, name, 'the leader before a fault is known');
     verdict.faultChanged({ id: 'f1', state: 'active' });
     await timers.sleep(1_000);

@@ -135,8 +135,7 @@ function unknownError(name: string, names: readonly string[]): WireError {
 }
 
 function assertAllowed(allowed: readonly string[], method: string): void {
-  if (!isAllowed(allowed, method))
-    throw new WireError('permissionDenied', `the page has no use for ${method}`);
+  if (!isAllowed(allowed, method)) throw new WireError('permissionDenied', `the page may not call ${method}`);
 }
 
 function isAllowed(allowed: readonly string[], method: string): boolean {

@@ -79,7 +79,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
   const listen = config.sockets?.listen ?? listenForQuestions;
   const questions = await listen(world, dnsListen, (message, by) => responder.handle(message, by));
   if (dnsListen.port !== 0 && dnsListen.port !== questions.address.port)
-    log.warn({ address: questions.address }, 'the port for questions is in use; another one is used');
+    log.warn({ address: questions.address }, 'the DNS port is in use; another one is used');
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   const { watch } = watchableProcess(context, { name, address: server.address, tls });
   const { clusterIp, peers, advertiseHost: host = dnsListen.host } = config;

@@ -106,10 +106,10 @@ export interface EtcdServer {
 export interface KnownLeader {
   readonly known: boolean;
   /**
-   * Calls `tell` once, when there has been no leader for three election timeouts, or at once if that is
+   * Calls `onLost` once, when there has been no leader for three election timeouts, or at once if that is
    * already so. Returns a function that cancels the call.
    */
-  whenLost(tell: () => void): () => void;
+  whenLost(onLost: () => void): () => void;
 }
 
 /** Receives the responses of a watch. */

@@ -80,7 +80,7 @@ await t.test('lines beyond the limit of a journal are counted, and spare the oth
   t.match(await ask<Incident>('incident', { id: 'last' }), { title: 'pod default/web crashed' });
 });
 
-await t.test('with a full disk it says so, still tells incidents, and catches up afterwards', async (t) => {
+await t.test('a full disk is reported; incidents are still served, and storing resumes', async (t) => {
   const { simulation, pass, write, stored, history, ask } = await setUp();
   history.faults.disk = { full: true };
   write(100);

@@ -56,7 +56,7 @@ async function addressesOf(name, family) {
 async function findInCluster(hostname, family) {
   for (const name of candidates(hostname)) {
     const found = await addressesOf(name, family).catch((cause) => {
-      // What getaddrinfo() reports when no server answers.
+      // The error of getaddrinfo() when no server answers.
       const error = new Error(`getaddrinfo EAI_AGAIN ${hostname}`, { cause });
       throw Object.assign(error, { errno: -3001, code: 'EAI_AGAIN', syscall: 'getaddrinfo', hostname });
     });

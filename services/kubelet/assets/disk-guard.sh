@@ -1,9 +1,10 @@
 #!/bin/sh
 # usage: disk-guard.sh PIPE COMMAND...
 #
-# Stands for the cable of a disk, which a cloud can pull whatever the node does. It waits beside a pod that has a disk,
-# in a session of its own, so it also works while the kubelet is paused, partitioned or dead. It ends when it reads
-# `release`. After any other line it first runs COMMAND, which ends the pod. src/csi/disk-guard.adapter.ts starts it.
+# Simulates a forced detach, which a cloud can do without the node. One guard runs for each pod with a disk,
+# in its own session, so it works even while the kubelet is paused, partitioned or dead. It exits when it
+# reads `release` from PIPE. After any other line it first runs COMMAND, which kills the pod.
+# src/csi/disk-guard.adapter.ts starts it.
 pipe=$1
 shift
 [ -p "$pipe" ] || mkfifo -m 600 "$pipe" || exit

@@ -3,7 +3,7 @@
 # Changes nothing: it only writes in namespaces of its own.
 # usage: preflight.sh CHECK...        (the names of the `case` at the end)
 
-# Files in /proc/sys can only be read at once, and the `read` of dash takes single bytes.
+# Files in /proc/sys must be read in one call, but the `read` of dash reads single bytes.
 setting() { cat "/proc/sys/$1" 2>/dev/null || echo "$2"; }
 
 # Checks that this process may make the namespaces, mounts and interfaces of pods.

@@ -3,7 +3,7 @@
 #
 # The shim stands between the kubelet and a container's command, in a session of its own. It forwards SIGTERM
 # to the command only (as a runtime signals process 1), writes the exit code to a file even if no kubelet
-# runs, and ends the processes that the command left behind.
+# runs, and kills the processes that the command left behind.
 #
 # In the process runtime the environment belongs to the command. So the shim finds its tools without the
 # command's PATH, and its variables have a prefix.

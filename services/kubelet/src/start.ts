@@ -296,7 +296,7 @@ function shutdownOf(parts: {
     running: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
         .length,
-    tell: () => heartbeat.shutDown(),
+    reportNotReady: () => heartbeat.shutDown(),
   });
 }
 

@@ -46,7 +46,7 @@ class Caller {
     }
   }
 
-  say(channel: number, text: string, end = false): void {
+  sendText(channel: number, text: string, end = false): void {
     this.#incoming.push({ head: { channel, end }, payload: bytes(text) });
     this.#wake();
   }
@@ -61,7 +61,7 @@ class Caller {
     this.#wake();
   }
 
-  heard(channel: number | undefined): string {
+  receivedText(channel: number | undefined): string {
     return this.sent
       .filter(({ head }) => channelHead(head)?.channel === channel)
       .map(({ payload }) => new TextDecoder().decode(payload))
@@ -118,30 +118,30 @@ t.test('exec runs in the container, with its environment', async (t) => {
   );
   await ends.served;
   t.same(ends.caller.sent[0]?.head, { code: 101 });
-  t.match(ends.caller.heard(channels.stdout), /^green 127\.64\.77\.\d+\n$/);
-  t.equal(ends.caller.heard(channels.stderr), 'bad\n');
-  t.match(JSON.parse(ends.caller.heard(channels.error)), {
+  t.match(ends.caller.receivedText(channels.stdout), /^green 127\.64\.77\.\d+\n$/);
+  t.equal(ends.caller.receivedText(channels.stderr), 'bad\n');
+  t.match(JSON.parse(ends.caller.receivedText(channels.error)), {
     reason: 'NonZeroExitCode',
     details: { causes: [{ reason: 'ExitCode', message: '7' }] },
   });
 
   const cat = call(kubelet, 'kubelet.exec', exec('box', ['tee', '/data/file'], { stdin: true }));
-  cat.caller.say(channels.stdin, 'one ');
-  cat.caller.say(channels.stdin, 'two', true);
+  cat.caller.sendText(channels.stdin, 'one ');
+  cat.caller.sendText(channels.stdin, 'two', true);
   await cat.served;
-  t.equal(cat.caller.heard(channels.stdout), 'one two');
-  t.match(cat.caller.heard(channels.error), /Success/);
+  t.equal(cat.caller.receivedText(channels.stdout), 'one two');
+  t.match(cat.caller.receivedText(channels.error), /Success/);
   const packed = call(kubelet, 'kubelet.exec', exec('box', ['sh', '-c', 'cat file && ls -A']));
   await packed.served;
   t.equal(
-    packed.caller.heard(channels.stdout),
+    packed.caller.receivedText(channels.stdout),
     'one twofile\n',
     'the same mount, the same working directory',
   );
 
   const absent = call(kubelet, 'kubelet.exec', exec('box', ['nothing-of-this-name']));
   await absent.served;
-  t.match(absent.caller.heard(channels.error), /executable file not found in \$PATH/);
+  t.match(absent.caller.receivedText(channels.error), /executable file not found in \$PATH/);
   const nobody = call(kubelet, 'kubelet.exec', { ...exec('box', ['true']), container: 'other' });
   await t.rejects(nobody.served, { code: 'notFound', message: 'container not found ("other")' });
 });
@@ -153,17 +153,19 @@ t.test('a terminal has echo, a size, and one output', async (t) => {
     'kubelet.exec',
     exec('tty', ['sh', '-c', 'read line; stty size; echo $TERM'], { stdin: true, stderr: false, tty: true }),
   );
-  caller.say(channels.resize, '{"Width":91,"Height":27}\n');
-  caller.say(channels.resize, 'no size');
-  caller.say(channels.stdin, 'go\n');
+  caller.sendText(channels.resize, '{"Width":91,"Height":27}\n');
+  caller.sendText(channels.resize, 'no size');
+  caller.sendText(channels.stdin, 'go\n');
   await served;
-  t.match(caller.heard(channels.stdout), /go\r\n27 91\r\nxterm\r\n/);
+  t.match(caller.receivedText(channels.stdout), /go\r\n27 91\r\nxterm\r\n/);
 });
 
 t.test('exec commands end with their container, and when their client disconnects', async (t) => {
   const kubelet = await running(t, 'ends', 'sleep 60', { restartPolicy: 'Never' });
   const pidOf = async (caller: Caller) => {
-    const pid = Number(await eventually('it says its pid', () => caller.heard(channels.stdout) || undefined));
+    const pid = Number(
+      await eventually('it says its pid', () => caller.receivedText(channels.stdout) || undefined),
+    );
     const reference = await world.processes.reference(pid);
     if (reference === undefined) throw new Error(`${pid} does not run`);
     return reference;
@@ -182,7 +184,7 @@ t.test('exec commands end with their container, and when their client disconnect
   await kubelet.runtime.StopContainer(container?.id ?? '', 0);
   await stays.served;
   t.notOk(await world.processes.isAlive(pid), 'its container was stopped');
-  t.match(stays.caller.heard(channels.error), /"ExitCode","message":"137"/);
+  t.match(stays.caller.receivedText(channels.error), /"ExitCode","message":"137"/);
 });
 
 t.test('a restarted kubelet ends the exec commands of the previous process', async (t) => {
@@ -192,7 +194,9 @@ t.test('a restarted kubelet ends the exec commands of the previous process', asy
   api.putPod(shellPod('again', 'sleep 60'));
   await eventually('it runs', () => api.pod('again')?.status?.phase === 'Running');
   const { caller } = call(first, 'kubelet.exec', exec('again', ['sh', '-c', 'echo $$; exec sleep 60']));
-  const pid = Number(await eventually('it says its pid', () => caller.heard(channels.stdout) || undefined));
+  const pid = Number(
+    await eventually('it says its pid', () => caller.receivedText(channels.stdout) || undefined),
+  );
   const reference = await world.processes.reference(pid);
   await first.stop();
   const second = await startKubelet(directory, api);
@@ -211,8 +215,8 @@ t.test('a command returns although a background process keeps its output open', 
     exec('left', ['sh', '-c', 'sleep 50 & echo done']),
   );
   await served;
-  t.equal(caller.heard(channels.stdout), 'done\n');
-  t.match(caller.heard(channels.error), /Success/);
+  t.equal(caller.receivedText(channels.stdout), 'done\n');
+  t.match(caller.receivedText(channels.error), /Success/);
 });
 
 t.test('attach: output from now on, and input', async (t) => {
@@ -228,13 +232,17 @@ t.test('attach: output from now on, and input', async (t) => {
   const [container] = await kubelet.runtime.ListContainers();
   while ((await logTail(world, container?.logPath ?? '', 1)) === '') await world.timers.sleep(20);
   const { caller, served } = call(kubelet, 'kubelet.attach', options);
-  caller.say(channels.stdin, 'hello\n');
-  await eventually('it answers', () => caller.heard(channels.stdout).includes('got hello'));
-  caller.say(channels.stdin, '', true);
+  caller.sendText(channels.stdin, 'hello\n');
+  await eventually('it answers', () => caller.receivedText(channels.stdout).includes('got hello'));
+  caller.sendText(channels.stdin, '', true);
   await served;
-  t.equal(caller.heard(channels.stdout), 'got hello\n');
-  t.equal(caller.heard(channels.stderr), 'end of input\n');
-  t.match(caller.heard(channels.error), /Success/, 'to attach succeeded; the exit code is in the status');
+  t.equal(caller.receivedText(channels.stdout), 'got hello\n');
+  t.equal(caller.receivedText(channels.stderr), 'end of input\n');
+  t.match(
+    caller.receivedText(channels.error),
+    /Success/,
+    'to attach succeeded; the exit code is in the status',
+  );
 });
 
 t.test('attach to a container with a terminal uses the terminal', async (t) => {
@@ -244,9 +252,9 @@ t.test('attach to a container with a terminal uses the terminal', async (t) => {
   first.caller.go();
   await first.served;
   const { caller, served } = call(kubelet, 'kubelet.attach', options);
-  caller.say(channels.resize, '{"Width":101,"Height":41}');
-  caller.say(channels.stdin, 'x\n');
-  await eventually('it has its size', () => caller.heard(channels.stdout).includes('41 101'));
+  caller.sendText(channels.resize, '{"Width":101,"Height":41}');
+  caller.sendText(channels.stdin, 'x\n');
+  await eventually('it has its size', () => caller.receivedText(channels.stdout).includes('41 101'));
   caller.go();
   await served;
   const [container] = await kubelet.runtime.ListContainers();
@@ -280,11 +288,15 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
   const bound = server.address();
   const port = typeof bound === 'object' ? bound?.port : undefined;
   const { caller, served } = call(kubelet, 'kubelet.portForward', { uid: 'uid-web', port });
-  caller.say(0, 'hello');
-  await eventually('it answers', () => caller.heard(undefined).includes('hello'));
+  caller.sendText(0, 'hello');
+  await eventually('it answers', () => caller.receivedText(undefined).includes('hello'));
   caller.end();
   await served;
-  t.equal(caller.heard(undefined), 'you said hello; bye', 'half a connection may end before the other');
+  t.equal(
+    caller.receivedText(undefined),
+    'you said hello; bye',
+    'half a connection may end before the other',
+  );
   const refused = call(kubelet, 'kubelet.portForward', { uid: 'uid-web', port: 1 });
   await t.rejects(refused.served, { code: 'failedPrecondition', message: /connection refused/ });
 });

@@ -110,7 +110,7 @@ export function virtualKubelet(allocatable: Readonly<Record<string, string>> = {
     running: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
         .length,
-    tell: async () => void runtime.calls.push(`${simulation.nowMs} not ready`),
+    reportNotReady: async () => void runtime.calls.push(`${simulation.nowMs} not ready`),
   });
   return {
     simulation,

@@ -73,7 +73,7 @@ export class Extension {
       this.documents = extensionDocuments(this.path, parsed(v2.text), parsed(v3.text));
       return true;
     } catch {
-      return false; // Read again with the next check.
+      return false; // The next check reads the documents again.
     }
   }
 

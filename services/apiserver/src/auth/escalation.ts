@@ -97,11 +97,11 @@ function granting({ rules, aggregationRule, roleRef, subjects }: KubeObject): un
 
 /** Splits the wanted rules into single permissions, and returns those that no held rule contains. */
 export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
-  return wanted.flatMap(apart).filter((needed) => !held.some((rule) => covers(rule, needed)));
+  return wanted.flatMap(splitRule).filter((needed) => !held.some((rule) => covers(rule, needed)));
 }
 
 /** Splits a rule into rules with one verb, group, resource and name (or path) each. */
-function apart(rule: PolicyRule): PolicyRule[] {
+function splitRule(rule: PolicyRule): PolicyRule[] {
   const paths = (rule.nonResourceURLs ?? []).flatMap((url) =>
     rule.verbs.map((verb): PolicyRule => ({ nonResourceURLs: [url], verbs: [verb] })),
   );

@@ -169,12 +169,15 @@ export class Bootstrap {
       return true;
     } catch (error) {
       if (error instanceof UndecodableError) {
-        this.#parts.log.error({ what, error }, 'the upkeep stopped at a stored value that is not an object');
+        this.#parts.log.error(
+          { what, error },
+          'background maintenance stopped at a stored value that is not an object',
+        );
         return false;
       }
       if (!(error instanceof ApiError) && !(error instanceof StoreError)) throw error;
       if (error instanceof StoreError || error.code >= 500) this.#storeAnswers = false;
-      this.#parts.log.warn({ what, error: error.message }, 'the upkeep waits for the store');
+      this.#parts.log.warn({ what, error: error.message }, 'background maintenance waits for the store');
       return false;
     }
   }

@@ -48,7 +48,7 @@ class Client {
     await this.until((frame) => frame.type === 'synReply' && frame.stream === stream);
   }
 
-  say(...frames: readonly Uint8Array[]): void {
+  sendFrames(...frames: readonly Uint8Array[]): void {
     for (const frame of frames) this.up.put(frame);
   }
 
@@ -149,7 +149,7 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   t.equal(client.received(5), '', 'nothing is sent before every stream is open');
   await client.open(5, { streamtype: 'stdout' });
   await client.open(7, { streamType: 'stderr' });
-  client.say(dataFrames(3, bytes('hello')), finFrame(3), pingFrame(1));
+  client.sendFrames(dataFrames(3, bytes('hello')), finFrame(3), pingFrame(1));
   t.match(await sent.next(), { value: { head: { channel: 0 }, payload: bytes('hello') } });
   t.match(await sent.next(), { value: { head: { channel: 0, end: true } } });
   await client.until((frame) => frame.type === 'ping' && frame.id === 1);
@@ -202,7 +202,7 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   second.incoming.end(new WireError('failedPrecondition', 'connection refused'));
   await client.ended(7);
   t.match(client.received(5), /error forwarding port 81: connection refused/);
-  client.say(dataFrames(3, bytes('ask')), finFrame(3));
+  client.sendFrames(dataFrames(3, bytes('ask')), finFrame(3));
   t.match(await first.sent.next(), { value: { payload: bytes('ask') } });
   t.equal((await first.sent.next()).done, true, 'its half is ended, and the answer still comes');
   first.incoming.put({ head: { code: 101 }, payload: noBytes });
@@ -225,7 +225,7 @@ t.test('a client that breaks the protocol loses its connection', async (t) => {
     dial,
     close: () => {},
   });
-  client.say(synStreamFrame(1, bytes('not zlib'), false));
+  client.sendFrames(synStreamFrame(1, bytes('not zlib'), false));
   await t.rejects(served, SpdyError);
   t.ok(client.closed);
 });

@@ -131,7 +131,8 @@ async function writes(condition: Condition & { is: 'writes' }, around: Surroundi
   const { through } = condition;
   if (through !== undefined) {
     const member = through === 'former leader' ? around.leaderBefore : through;
-    if (member === undefined) return { holds: false, saw: 'nobody led when the last fault came' };
+    if (member === undefined)
+      return { holds: false, saw: 'there was no leader at the time of the last fault' };
     const failure = await around.writeThrough(member);
     const saw =
       failure === undefined ? `a write by ${member} was acknowledged` : `a write by ${member}: ${failure}`;

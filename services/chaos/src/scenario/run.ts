@@ -16,7 +16,7 @@ const warmUpMs = 20_000;
 export class ScenarioRun {
   readonly #parts: ScenarioParts;
   readonly #scenario: Scenario;
-  readonly #tell: (event: ScenarioEvent) => void;
+  readonly #emit: (event: ScenarioEvent) => void;
   readonly #isStepwise: boolean;
   readonly #steps: StepRunner;
   #continue: (() => void) | undefined;
@@ -25,12 +25,12 @@ export class ScenarioRun {
   constructor(
     parts: ScenarioParts,
     scenario: Scenario,
-    tell: (event: ScenarioEvent) => void,
+    emit: (event: ScenarioEvent) => void,
     { stepwise = false }: { readonly stepwise?: boolean } = {},
   ) {
     this.#parts = parts;
     this.#scenario = scenario;
-    this.#tell = tell;
+    this.#emit = emit;
     this.#steps = new StepRunner(parts, scenario.title);
     this.#isStepwise = stepwise;
   }
@@ -54,7 +54,7 @@ export class ScenarioRun {
     let passed = 0;
     let failed = 0;
     const at = (step: number, state: 'running' | 'passed' | 'failed', text: string) =>
-      this.#tell({ atMs: Math.round(world.clock.monotonicMs() - startedMs), step, state, text });
+      this.#emit({ atMs: Math.round(world.clock.monotonicMs() - startedMs), step, state, text });
     try {
       verdict.start();
       await this.#warmUp(startedMs, signal);
@@ -62,7 +62,7 @@ export class ScenarioRun {
         const { lesson, text } = step;
         if (this.#isStepwise && lesson !== undefined) {
           const atMs = Math.round(world.clock.monotonicMs() - startedMs);
-          this.#tell({ atMs, step: index + 1, state: 'waiting', text, lesson });
+          this.#emit({ atMs, step: index + 1, state: 'waiting', text, lesson });
           await this.#untilContinued(signal);
         }
         at(index + 1, 'running', step.text);
@@ -92,7 +92,7 @@ export class ScenarioRun {
         at(last, 'failed', `the verdict: ${violationOf(report) ?? 'violated'}`);
       }
       const faults = this.#steps.faultIds.flatMap((id) => this.#parts.engine.find(id) ?? []);
-      this.#tell({ done: true, passed, failed, faults, verdict: report });
+      this.#emit({ done: true, passed, failed, faults, verdict: report });
     }
   }
 

@@ -84,7 +84,7 @@ function statefulSet({ metadata, spec, status }: StatefulSet, podsOf: ReadonlyMa
   const isPartial = strategy?.type === 'OnDelete' || (strategy?.rollingUpdate?.partition ?? 0) > 0;
   const { currentRevision, updateRevision } = status ?? {};
   if (isPartial || currentRevision === updateRevision) return [];
-  return [`StatefulSet ${nameOf(metadata)} is on its way from ${currentRevision} to ${updateRevision}`];
+  return [`StatefulSet ${nameOf(metadata)} is updating from ${currentRevision} to ${updateRevision}`];
 }
 
 function daemonSet({ metadata, spec, status }: DaemonSet): string[] {

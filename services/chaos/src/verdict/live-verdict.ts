@@ -178,19 +178,19 @@ export class LiveVerdict {
   }
 
   /** Reports the current state and every change, at most twice a second, until the signal aborts. */
-  async follow(tell: (report: VerdictReport) => void, signal: AbortSignal): Promise<void> {
+  async follow(onReport: (report: VerdictReport) => void, signal: AbortSignal): Promise<void> {
     let lastText = '';
     while (!signal.aborted) {
       const report = this.status();
       const text = JSON.stringify(report);
-      if (text !== lastText) tell(report);
+      if (text !== lastText) onReport(report);
       lastText = text;
       await this.#parts.context.world.timers.sleep(followEveryMs);
     }
   }
 
   /** Must be called before a fault begins, because its report names the leader from before the fault. */
-  async faultComes(): Promise<void> {
+  async beforeFault(): Promise<void> {
     if (this.#polling === undefined) await this.#sample();
   }
 
@@ -233,7 +233,7 @@ export class LiveVerdict {
     };
     // The effects of a fault may appear with a short delay.
     const isCalm = () => clock.monotonicMs() > healedMs + lookEveryMs * 5;
-    const toMs = await until(() => isCalm() && this.#isWell(fromMs, healedMs, wanted()));
+    const toMs = await until(() => isCalm() && this.#hasRecovered(fromMs, healedMs, wanted()));
     const span = { fromMs, toMs, healedMs, wanted: wanted() };
     // A stopped verdict does not judge any more operations.
     if (running !== undefined)
@@ -253,7 +253,7 @@ export class LiveVerdict {
     await this.#poller.close();
   }
 
-  #isWell(fromMs: number, healedMs: number, wanted: ReadonlyMap<string, number>): boolean {
+  #hasRecovered(fromMs: number, healedMs: number, wanted: ReadonlyMap<string, number>): boolean {
     const { raft, watches, readiness } = this.#measured;
     if (raft.leader === undefined) return false;
     if (this.#running === undefined) return true;

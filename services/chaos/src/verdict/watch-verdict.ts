@@ -58,7 +58,7 @@ export class WatchVerdict {
   readonly #running = new Set<Promise<unknown>>();
   #ofApiservers: PerEntry<Address, { stop(): void; end(): void }> | undefined;
   /** Monotonic time of the last event, by watch. */
-  readonly #heardAtMs = new Map<string, number>();
+  readonly #lastEventMs = new Map<string, number>();
 
   constructor(parts: WatchVerdictParts) {
     this.#parts = parts;
@@ -80,7 +80,7 @@ export class WatchVerdict {
     const common = { client: new Client(transport), signal: over.signal };
     const watches: readonly Watching[] = [
       { ...common, name: `watch of ${apiserver}` },
-      { ...common, name: `coming and going watch of ${apiserver}`, leaves: true },
+      { ...common, name: `reconnecting watch of ${apiserver}`, leaves: true },
     ];
     const running = Promise.all(watches.map((watching) => this.#watch(watching)))
       .then(() => transport.close())
@@ -154,7 +154,7 @@ export class WatchVerdict {
     const { world, gaps } = this.#parts;
     const broke = () => {
       if (isMeasured && !signal.aborted)
-        gaps.begin(name, this.#heardAtMs.get(name) ?? world.clock.monotonicMs());
+        gaps.begin(name, this.#lastEventMs.get(name) ?? world.clock.monotonicMs());
     };
     const maps = mapsOf(client);
     let from: number | undefined;
@@ -194,7 +194,7 @@ export class WatchVerdict {
       for await (const event of maps.watch({ namespace, labelSelector, resourceVersion }, leave.signal)) {
         if (leave.signal.aborted) return;
         const nowMs = world.clock.monotonicMs();
-        this.#heardAtMs.set(name, nowMs);
+        this.#lastEventMs.set(name, nowMs);
         gaps.end(name, nowMs);
         this.#take(name, event);
       }

@@ -98,21 +98,25 @@ class BalancerOf {
       return undefined;
     }
     if (published.length === 0 && nodes.length === 0) {
-      this.#say('Warning', 'UnAvailableLoadBalancer', 'There are no available nodes for LoadBalancer');
+      this.#recordEvent(
+        'Warning',
+        'UnAvailableLoadBalancer',
+        'There are no available nodes for LoadBalancer',
+      );
       return undefined;
     }
-    const isNews = isEdited || published.length === 0;
-    if (isNews) this.#say('Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
+    const needsEvent = isEdited || published.length === 0;
+    if (needsEvent) this.#recordEvent('Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
     try {
       const ingress = await this.#balancers.ensure(service, nodes);
       if (!deepEqual(ingress, published) || !hasFinalizer(service)) await this.#publish(ingress);
     } catch (error) {
       if (!(error instanceof CloudError)) throw error;
       const message = `Error syncing load balancer: failed to ensure load balancer: ${error.message}`;
-      this.#say('Warning', 'SyncLoadBalancerFailed', message);
+      this.#recordEvent('Warning', 'SyncLoadBalancerFailed', message);
       return error;
     }
-    if (isNews) this.#say('Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
+    if (needsEvent) this.#recordEvent('Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
     return undefined;
   }
 
@@ -127,12 +131,12 @@ class BalancerOf {
   }
 
   async #remove(isOther: boolean): Promise<void> {
-    this.#say('Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
+    this.#recordEvent('Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
     await this.#balancers.ensureDeleted(this.#service);
     const { finalizers = [] } = this.#service.metadata;
     const others = finalizers.filter((entry) => entry !== finalizer);
     await this.#patch(others, isOther ? undefined : { loadBalancer: null });
-    this.#say('Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
+    this.#recordEvent('Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 
   /**
@@ -146,7 +150,7 @@ class BalancerOf {
     return this.#context.client.for<Service>(serviceKind).patch(target, 'merge', patch, this.#call);
   }
 
-  #say(type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #recordEvent(type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#context.events.record(this.#service, { type, reason, message, trace: this.#call.trace });
   }
 }

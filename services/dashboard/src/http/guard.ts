@@ -26,7 +26,7 @@ export function refusal(facts: RequestFacts): string | undefined {
   if (origin !== undefined && origin !== own) return `a page of ${origin} may not ask; this is ${own}`;
   const wantsOrigin = upgrade || !safeMethods.has(method);
   if (wantsOrigin && origin === undefined && !certificate)
-    return 'a request that changes something, or opens a WebSocket, must say its Origin';
+    return 'a request that changes something, or opens a WebSocket, must have an Origin';
   return undefined;
 }
 

@@ -10,18 +10,18 @@ export function relay(calls: Calls, component: string, method: string): SocketHa
   let send: (frame: string) => boolean = () => false;
   let close: (reason: string) => void = () => {};
   let begun = false;
-  const tell = (frame: object) => {
+  const sendOrClose = (frame: object) => {
     // Disconnect a page that reads too slowly, because a stream with missing changes would be wrong.
     if (!send(JSON.stringify(frame))) close('read too slowly');
   };
   const follow = async (head: unknown) => {
     try {
       for await (const message of calls.openStream(component, method, head, over.signal))
-        tell({ head: message.head });
-      tell({ end: true });
+        sendOrClose({ head: message.head });
+      sendOrClose({ end: true });
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      if (!over.signal.aborted) tell({ error: { code: error.code, message: error.message } });
+      if (!over.signal.aborted) sendOrClose({ error: { code: error.code, message: error.message } });
     }
     close('over');
   };

@@ -33,7 +33,7 @@ export function serveSocket(
         if (value === undefined) ws.close(1007, 'the message must be JSON');
         else handler.message(value);
       } catch {
-        ws.close(1007, 'this message makes no sense here');
+        ws.close(1007, 'this message is not valid here');
       }
     });
     ws.on('error', () => ws.terminate());

@@ -76,7 +76,7 @@ export class Viewers {
   }
 
   statesChanged(): void {
-    if (this.#viewers.size > 0) this.#tell({ states: this.#states() });
+    if (this.#viewers.size > 0) this.#broadcast({ states: this.#states() });
   }
 
   stop(): void {
@@ -124,7 +124,7 @@ export class Viewers {
   }
 
   #frame(): void {
-    this.#tellTraffic();
+    this.#sendTraffic();
     for (const viewer of this.#viewers) {
       if (viewer.edge === undefined || viewer.messages.length === 0) continue;
       viewer.send(JSON.stringify({ messages: { edge: viewer.edge, records: viewer.messages } }));
@@ -133,7 +133,7 @@ export class Viewers {
   }
 
   /** Sends all names again to pages that have just connected or missed a frame. */
-  #tellTraffic(): void {
+  #sendTraffic(): void {
     const { traffic } = this.#feed;
     const frame = traffic.take();
     if (frame.flow.length === 0) return;
@@ -149,22 +149,23 @@ export class Viewers {
       ({ component, state }) => component === 'etcd-raft' && state !== 'down',
     );
     // Forward each answer at once. Waiting for an unresponsive member would make the other answers stale.
-    await Promise.all(members.map(async ({ name }) => this.#tellRaft(members, await this.#raftOf(name))));
+    await Promise.all(members.map(async ({ name }) => this.#sendRaft(members, await this.#raftOf(name))));
   }
 
-  #tellRaft(members: readonly ComponentState[], status: unknown): void {
-    const isNews = (name: string, text: string) => {
+  #sendRaft(members: readonly ComponentState[], status: unknown): void {
+    const hasChanged = (name: string, text: string) => {
       if (this.#raftSent.get(name) === text) return false;
       this.#raftSent.set(name, text);
       return true;
     };
-    const changed = isRecord(status) && isNews(String(status.name), JSON.stringify(status)) ? [status] : [];
+    const changed =
+      isRecord(status) && hasChanged(String(status.name), JSON.stringify(status)) ? [status] : [];
     // The connection of a killed member ends immediately. This is reported before another leader is elected.
     const gone = members
       .map(({ name }) => name)
-      .filter((name) => this.#calls.client(name)?.connected === false && isNews(name, ''));
+      .filter((name) => this.#calls.client(name)?.connected === false && hasChanged(name, ''));
     if (changed.length + gone.length > 0)
-      this.#tell({ raft: { atMs: this.#context.world.clock.nowMs(), members: changed, gone } });
+      this.#broadcast({ raft: { atMs: this.#context.world.clock.nowMs(), members: changed, gone } });
   }
 
   async #raftOf(name: string): Promise<unknown> {
@@ -179,7 +180,7 @@ export class Viewers {
     }
   }
 
-  #tell(frame: object): void {
+  #broadcast(frame: object): void {
     const text = JSON.stringify(frame);
     for (const { send } of this.#viewers) send(text);
   }

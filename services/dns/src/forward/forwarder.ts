@@ -40,7 +40,7 @@ export class Forwarder {
     const own = `${transport} ${key}`;
     const waiting = this.#waiting.get(own);
     if (waiting !== undefined) return { answer: await waiting, ageSeconds: 0 };
-    if (this.#waiting.size >= waitingMax) throw new Error(`${waitingMax} questions wait for other servers`);
+    if (this.#waiting.size >= waitingMax) throw new Error(`${waitingMax} queries wait for upstream servers`);
     const asked = this.#askAll(query, transport).finally(() => this.#waiting.delete(own));
     this.#waiting.set(own, asked);
     const answer = await asked;

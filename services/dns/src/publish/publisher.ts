@@ -144,7 +144,10 @@ export class Publisher {
       if (reasonOf(error) === 'AlreadyExists') return; // Another server was faster.
       if (reasonOf(error) !== 'Invalid') throw error;
       // Trying again would not help: another Service has the address, or it is not in the cluster's range.
-      log.error({ error, clusterIp }, 'the Service kube-dns cannot get its address; pods find no names');
+      log.error(
+        { error, clusterIp },
+        'the Service kube-dns cannot get its address; pods cannot resolve names',
+      );
     }
   }
 

@@ -49,7 +49,7 @@ export async function listenForQuestions(
   });
   let closed = false;
   udp.on('message', (message, { address, port }) => {
-    if (port === 0) return; // Nobody can be answered there, and send() would throw.
+    if (port === 0) return; // send() would throw for port 0.
     const reply = (answer: Buffer | undefined) => {
       // Ignore send errors, such as an unreachable client. They affect only this packet.
       if (answer !== undefined && !closed) udp.send(answer, port, address, () => {});

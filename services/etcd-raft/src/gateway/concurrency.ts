@@ -128,7 +128,7 @@ async function acquire(
   const lease = isGiven ? request.lease : (await server.leaseGrant({ id: 0n, ttl: defaultTtl }, caller)).id;
   const prefix = prefixOf(name);
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
-  const candidate = await stand(server, { key, lease, value }, caller);
+  const candidate = await createCandidate(server, { key, lease, value }, caller);
   try {
     const header = await waitForOlder(server, { prefix, before: candidate.revision }, caller);
     const own = await server.range({ key }, caller);
@@ -143,7 +143,7 @@ async function acquire(
 }
 
 /** Creates the key, or returns the existing one if the same lease has asked before. */
-async function stand(
+async function createCandidate(
   server: EtcdServer,
   { key, lease, value }: { key: Uint8Array; lease: LeaseId; value: Uint8Array },
   caller: Caller,

@@ -112,15 +112,15 @@ export class WatchSession {
       },
       writable: () => this.#output.drained(),
       canceled: (reason) => {
-        const tell = () => this.#canceled(id, reason);
-        if (announced) tell();
-        else early.push(tell);
+        const sendCanceled = () => this.#canceled(id, reason);
+        if (announced) sendCanceled();
+        else early.push(sendCanceled);
       },
     });
     this.#header = watch.header;
     this.#output.send({ header: watch.header, watchId: id, created: true });
     announced = true;
-    for (const tell of early) tell();
+    for (const sendCanceled of early) sendCanceled();
     if (this.#progress !== undefined && this.#watches.has(id)) {
       this.#progress.waiting.add(id);
       watch.requestProgress();

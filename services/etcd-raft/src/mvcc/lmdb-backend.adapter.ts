@@ -445,7 +445,7 @@ function fileBytes(database: RootDatabase<Buffer, Buffer>): FileBytes {
   const stats = new Map<string, unknown>(Object.entries(database.getStats()));
   const number = (name: string): number => {
     const value = stats.get(name);
-    if (typeof value !== 'number') throw new Error(`lmdb does not tell ${name}`);
+    if (typeof value !== 'number') throw new Error(`lmdb does not report ${name}`);
     return value;
   };
   const pageBytes = number('pageSize');

@@ -181,7 +181,7 @@ class SnapshotReader {
   }
 
   #frame(kind: number, payload: Buffer): void {
-    if (this.#ended) throw new SnapshotError('the snapshot goes on behind its end');
+    if (this.#ended) throw new SnapshotError('the snapshot has data after its end');
     if ((kind === kinds.state) !== (this.#state === undefined))
       throw new SnapshotError('the snapshot has no single state frame');
     try {
@@ -223,7 +223,7 @@ class SnapshotReader {
     if (payload.readDoubleBE(0) !== this.#metas || payload.readDoubleBE(8) !== this.#versions)
       throw new SnapshotError('the snapshot lacks frames');
     if (payload.readUInt32BE(16) !== this.#crc)
-      throw new SnapshotError('the snapshot mixes frames of others');
+      throw new SnapshotError('the snapshot contains foreign frames');
     this.#ended = true;
   }
 }

@@ -116,12 +116,12 @@ export class WatchHub {
       idle: true,
     };
     this.#watchers.add(watcher);
-    this.#goOn(watcher);
+    this.#resume(watcher);
     return {
       header: this.#header(revision),
       requestProgress: () => {
         watcher.progressRequested = true;
-        if (watcher.state === 'synced' || watcher.state === 'future') this.#tellProgress(watcher);
+        if (watcher.state === 'synced' || watcher.state === 'future') this.#sendProgress(watcher);
       },
       cancel: () => this.#end(watcher),
     };
@@ -135,7 +135,7 @@ export class WatchHub {
     // Copy the members, because a sink may register or cancel watches while it is called.
     const audiences = groups.map((group) => ({ group, members: [...group.members] }));
     this.#published = revision;
-    for (const { group, members } of audiences) this.#tell(group, members);
+    for (const { group, members } of audiences) this.#deliverToGroup(group, members);
     if (this.#futureMin <= revision) this.#wakeFuture();
   }
 
@@ -147,7 +147,7 @@ export class WatchHub {
     for (const watcher of this.#watchers) {
       if (!watcher.progressNotify) continue;
       if (watcher.idle && (watcher.state === 'synced' || watcher.state === 'future'))
-        this.#tellProgress(watcher);
+        this.#sendProgress(watcher);
       watcher.idle = true;
     }
   }
@@ -169,7 +169,7 @@ export class WatchHub {
       if (watcher.state === 'waiting') continue;
       if (watcher.state === 'synced') watcher.position = position;
       this.#leave(watcher);
-      this.#goOn(watcher);
+      this.#resume(watcher);
     }
   }
 
@@ -195,7 +195,7 @@ export class WatchHub {
     return touched;
   }
 
-  #tell(group: Group, members: readonly Watcher[]): void {
+  #deliverToGroup(group: Group, members: readonly Watcher[]): void {
     const versions = group.gathered;
     group.gathered = [];
     for (const { response, start } of this.#responses(group, versions, this.#published))
@@ -217,7 +217,7 @@ export class WatchHub {
   }
 
   /** Depending on its position, the watch joins its group, waits for a future revision, or reads history. */
-  #goOn(watcher: Watcher): void {
+  #resume(watcher: Watcher): void {
     const { position } = watcher;
     if (position.main <= this.#published) {
       watcher.state = 'reading';
@@ -233,10 +233,10 @@ export class WatchHub {
       watcher.state = 'synced';
       this.#groupOf(watcher).members.add(watcher);
     }
-    if (watcher.progressRequested) this.#tellProgress(watcher);
+    if (watcher.progressRequested) this.#sendProgress(watcher);
   }
 
-  #tellProgress(watcher: Watcher): void {
+  #sendProgress(watcher: Watcher): void {
     const position = watcher.state === 'synced' ? { main: this.#published + 1, sub: 0 } : watcher.position;
     const notice = { header: this.#header(this.#published), events: [], fragment: false };
     watcher.progressRequested = false;
@@ -252,7 +252,7 @@ export class WatchHub {
     watcher.position = { main, sub };
     watcher.sink.writable().then(
       () => {
-        if (watcher.state === 'waiting') this.#goOn(watcher);
+        if (watcher.state === 'waiting') this.#resume(watcher);
       },
       // The reader is gone.
       () => this.#end(watcher),
@@ -263,7 +263,7 @@ export class WatchHub {
     this.#futureMin = Number.POSITIVE_INFINITY;
     for (const watcher of [...this.#future]) {
       this.#future.delete(watcher);
-      this.#goOn(watcher);
+      this.#resume(watcher);
     }
   }
 
@@ -308,7 +308,7 @@ export class WatchHub {
       if (watcher.state !== 'reading') return visited;
     }
     watcher.position = { main: through + 1, sub: 0 };
-    this.#goOn(watcher);
+    this.#resume(watcher);
     return visited;
   }
 

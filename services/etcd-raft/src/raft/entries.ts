@@ -64,7 +64,7 @@ export function encodedRuns(entries: readonly Entry[]): Uint8Array[] {
 
 function reencoded({ index, term, data, type }: Entry): Entry {
   const [made] = makeEntries(index, term, [data], type);
-  if (made === undefined) throw new Error('one entry makes one entry');
+  if (made === undefined) throw new Error('encoding an entry gave no entry');
   return made;
 }
 

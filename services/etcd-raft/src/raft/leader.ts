@@ -288,7 +288,7 @@ export class Leader {
     progress.recentActive = true;
     if (message.ok) {
       if (progress.acknowledged(Math.min(message.matchIndex, log.lastIndex))) this.maybeCommit();
-      this.#tellCommit(message.from, progress);
+      this.#sendCommit(message.from, progress);
       this.#maybeTimeoutNow(message.from, progress);
     } else {
       const retryAfter = log.lastIndexNotAfter(message.hintIndex, message.hintTerm);
@@ -309,14 +309,14 @@ export class Leader {
     this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - sizeOf(log.between(log.commit + 1, index)));
     log.commit = index;
     this.releaseReads();
-    for (const [member, progress] of this.#progress) this.#tellCommit(member, progress);
+    for (const [member, progress] of this.#progress) this.#sendCommit(member, progress);
   }
 
   /**
    * Sends the commit index to an idle follower at once, since its readers and watchers wait for it. Other
    * followers get it with their next entries.
    */
-  #tellCommit(member: MemberId, progress: Progress): void {
+  #sendCommit(member: MemberId, progress: Progress): void {
     const { log } = this.#core;
     const idle = progress.state === 'replicate' && progress.match >= log.lastIndex && !progress.paused;
     if (!idle || progress.sentCommit >= log.commit) return;
@@ -432,7 +432,7 @@ export class Leader {
     if (isJoint(configuration) || !isVoter(configuration, id)) return false;
     if (!isVoter(configuration, member)) return true;
     let ahead = 0;
-    let earlier = true; // Of several equal members, the first in the list are needed.
+    let earlier = true; // Among equally advanced members, earlier ones count as needed.
     for (const [other, { match }] of this.#progress) {
       if (other === member) earlier = false;
       else if (isVoter(configuration, other) && (match > own.match || (earlier && match === own.match)))

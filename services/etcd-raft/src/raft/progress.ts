@@ -87,11 +87,11 @@ export class Progress {
     while (this.#inflight[0] !== undefined && this.#inflight[0].lastIndex <= index) {
       this.#inflightBytes -= this.#inflight.shift()?.bytes ?? 0;
     }
-    const news = index > this.match;
-    if (news) this.match = index;
+    const hasAdvanced = index > this.match;
+    if (hasAdvanced) this.match = index;
     if (this.next <= this.match) this.next = this.match + 1;
-    if (this.state === 'probe' || (this.state === 'snapshot' && news)) this.becomeReplicate();
-    return news;
+    if (this.state === 'probe' || (this.state === 'snapshot' && hasAdvanced)) this.becomeReplicate();
+    return hasAdvanced;
   }
 
   /**

@@ -137,7 +137,7 @@ class SoloNode implements RaftNode {
   }
 
   changeMembership(): Promise<never> {
-    return Promise.reject(new RaftUnavailableError('changing', 'a store of one member stays one'));
+    return Promise.reject(new RaftUnavailableError('changing', 'a solo store cannot change members'));
   }
 
   transferLeadership(): Promise<never> {

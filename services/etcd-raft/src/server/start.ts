@@ -112,7 +112,7 @@ export async function startMember(
 ): Promise<RunningComponent> {
   const { telemetry, links, tls } = config;
   const context = { world, telemetry, links };
-  const { record, others } = await whoAmI(context, config);
+  const { record, others } = await resolveIdentity(context, config);
   const backend = (await config.openBackend?.(`${config.dataDirectory}/state`)) ?? new MemoryBackend();
   const { state, header, follow, leader } = openState(world, record, backend);
   const { transport, peers } = openLinks(context, tls, record, state, others);
@@ -255,12 +255,12 @@ function openLinks(
 ) {
   const own = () => (state.members.list.length > 0 ? state.members.list : others);
   const peers = new PeerLinks(context, tls);
-  const tellPeers = (members: readonly InitialMember[]) => {
+  const updatePeers = (members: readonly InitialMember[]) => {
     transport.setPeers(peersOf(members));
     peers.setPeers(peersOf(members));
   };
   const unknownMembers = new UnknownMembers(context, tls, (members) => {
-    tellPeers([...own(), ...members.filter(({ id }) => !own().some((known) => known.id === id))]);
+    updatePeers([...own(), ...members.filter(({ id }) => !own().some((known) => known.id === id))]);
   });
   const addresses = () =>
     [...peersOf(own())].flatMap(([id, { address }]) => (id === record.id ? [] : [address]));
@@ -269,8 +269,8 @@ function openLinks(
     tls,
     unknown: (member) => unknownMembers.met(member, addresses()),
   });
-  tellPeers(own());
-  state.onMembersChanged(() => tellPeers(own()));
+  updatePeers(own());
+  state.onMembersChanged(() => updatePeers(own()));
   return { transport, peers };
 }
 
@@ -293,7 +293,7 @@ async function serveClients(
  * Determines the member's identity. The data directory takes precedence over the flags. A new member of an
  * existing cluster asks the others.
  */
-async function whoAmI(
+async function resolveIdentity(
   context: WireContext,
   config: EtcdRaftConfig,
 ): Promise<{ readonly record: MemberRecord; readonly others: readonly InitialMember[] }> {

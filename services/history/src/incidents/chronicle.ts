@@ -143,7 +143,7 @@ export class Chronicle {
       const marks = marksOf(story);
       const same = marks.flatMap((mark) => byMark.get(mark) ?? []);
       const entry = same.find((candidate) => outdated.has(candidate));
-      const incident = story.tell(nowMs);
+      const incident = story.toIncident(nowMs);
       if (incident.startMs < fromMs) continue;
       if (entry !== undefined) outdated.delete(entry);
       archive.put({ id: entry?.summary.id ?? archive.nextId(), ...incident }, marks);

@@ -85,7 +85,7 @@ export class Story {
   }
 
   /** Returns the incident as of `nowMs`. */
-  tell(nowMs: number): Omit<Incident, 'id' | 'gaps'> {
+  toIncident(nowMs: number): Omit<Incident, 'id' | 'gaps'> {
     const all = [...this.steps.keys()];
     const startMs = all[0]?.timeMs ?? 0;
     const state = this.#state(nowMs);

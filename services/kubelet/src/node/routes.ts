@@ -70,7 +70,9 @@ export class NodeRoutes {
     const { world, log, sharedRange } = this.#options;
     if (sharedRange === undefined) return;
     for (const { cidr } of this.#set.values())
-      await removeRoute(world, cidr).catch((error: unknown) => log.warn({ error, cidr }, 'a route stays'));
+      await removeRoute(world, cidr).catch((error: unknown) =>
+        log.warn({ error, cidr }, 'a route could not be removed'),
+      );
   }
 
   async #findLost(): Promise<void> {

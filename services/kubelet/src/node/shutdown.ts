@@ -21,7 +21,7 @@ export interface NodeShutdownParts extends ShutdownPeriods {
   /** Returns the number of running containers of the pod. */
   readonly running: (pod: Pod) => Promise<number>;
   /** Reports that the node is not ready. Failures are ignored. */
-  readonly tell: () => Promise<void>;
+  readonly reportNotReady: () => Promise<void>;
 }
 
 const isCritical = ({ spec }: Pod) => (spec?.priority ?? 0) >= criticalPriority;
@@ -55,7 +55,7 @@ export class NodeShutdown {
     if (allMs <= 0) return;
     this.#begun = true;
     this.#parts.log.info({ allMs, criticalMs }, 'the node shuts down');
-    await this.#parts.tell();
+    await this.#parts.reportNotReady();
     await this.#endGroup((pod) => !isCritical(pod), Math.max(0, allMs - criticalMs));
     await this.#endGroup(isCritical, criticalMs);
   }

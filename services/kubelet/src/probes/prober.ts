@@ -11,9 +11,9 @@ import { probeOnce } from './probe-once.js';
 
 /** The shortest delay until the next check while a probe is running. */
 const lookMinMs = 10;
-const knockMinMs = 10;
+const retryMinMs = 10;
 /** The retry delay grows slowly, so that it adds only about a tenth to a server's startup time. */
-const knockGrowth = 1.2;
+const retryGrowth = 1.2;
 
 interface ProbeState {
   readonly counter: ProbeCounter;
@@ -80,13 +80,13 @@ export function runProbes(parts: ProberParts, target: HookTarget, run: ProbeRun)
  * period would be a long wait. So until the first verdict, a refused attempt is repeated within the period,
  * with increasing delays. Only the last result counts.
  */
-async function untilSomebodyListens(
+async function probeUntilListening(
   { runtime, world, probeClient }: ProberParts,
   probe: Probe,
   target: HookTarget,
   state: ProbeState,
 ): Promise<ProbeResult> {
-  for (let waitMs = knockMinMs; ; waitMs *= knockGrowth) {
+  for (let waitMs = retryMinMs; ; waitMs *= retryGrowth) {
     const result = await probeOnce(runtime, probe, target, probeClient);
     if (!timingsOf(world).repeatsRefusedProbes) return result;
     const isNew = state.counter.verdict === undefined;
@@ -103,7 +103,7 @@ async function tryProbe(
   state: ProbeState,
 ): Promise<void> {
   const span = state.counter.verdict === true ? undefined : parts.span?.();
-  const result = await untilSomebodyListens(parts, probe, target, state);
+  const result = await probeUntilListening(parts, probe, target, state);
   state.busy = false;
   const before = state.counter.verdict;
   state.counter.take(result.ok);

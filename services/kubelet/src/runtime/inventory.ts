@@ -74,7 +74,7 @@ export class Inventory<Sandbox extends KnownSandbox> {
       const sandbox = await readSandbox<Sandbox>(world, `${this.pods}/${uid}`);
       if (sandbox === undefined || shared?.owns(sandbox) === false) continue;
       this.#sandboxes.set(uid, sandbox);
-      if (hasOwnUsers(sandbox)) await writeSandbox(world, sandbox); // Version 0.4.0 gave it another name.
+      if (hasOwnUsers(sandbox)) await writeSandbox(world, sandbox); // 0.4.0 used another file name.
       await found.sandbox?.(sandbox);
       const folder = `${sandbox.directory}/containers`;
       for (const name of (await world.disk.exists(folder)) ? await world.disk.list(folder) : []) {

@@ -70,7 +70,7 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
     ...family('node_memory_working_set_bytes', 'gauge', 'Memory of the node.', memory(node)),
     ...family('pod_cpu_usage_seconds_total', 'counter', 'CPU time of a pod.', cpu(pods)),
     ...family('pod_memory_working_set_bytes', 'gauge', 'Memory of a pod.', memory(pods)),
-    ...family('resource_scrape_error', 'gauge', '1 when the figures could not be had.', [
+    ...family('resource_scrape_error', 'gauge', '1 when the figures could not be measured.', [
       { labels: {}, value: 0 },
     ]),
     '',

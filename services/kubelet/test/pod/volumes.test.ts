@@ -333,7 +333,7 @@ t.test('claims of the local provisioner follow a moved or copied data folder', a
   t.equal(await folderOf('pvc-of-class'), '/old/pvc-of-class', 'a StorageClass’s own path stays');
 });
 
-t.test('links in the node’s /var/log follow a rotation, and go with the last collector', async (t) => {
+t.test('links in the node’s /var/log follow a rotation, and end with the last collector', async (t) => {
   const { directory, sandbox: plain } = await setUp(t);
   const sandbox = { ...plain, directory: `${directory}/pods/u` };
   const logPath = `${sandbox.directory}/log`;

@@ -232,7 +232,7 @@ export class TestPod {
   }
 
   /** Waits until the pod is ready or has ended, then until its log contains `text`, and returns the log. */
-  async says(text: string | RegExp, container = 'main'): Promise<string> {
+  async untilLogged(text: string | RegExp, container = 'main'): Promise<string> {
     const startedMs = world.clock.monotonicMs();
     for (;;) {
       const log = await this.log(container);

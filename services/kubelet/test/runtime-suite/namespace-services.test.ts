@@ -31,7 +31,7 @@ const serviceCidr = '10.95.0.0/16';
 const udp: Partial<Question> = { protocol: 'UDP' };
 
 /** Asks until all these answers have arrived. Returns any other answer. */
-async function hears(
+async function untilAnswers(
   { from, to }: { readonly from: Host; readonly to: string },
   answers: readonly string[],
   more?: Partial<Question>,
@@ -181,9 +181,9 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     await apply([web], { web: [inA, inC] });
     for (const more of [{}, udp]) {
       const both = (client: string) => [`${inA} ${client}`, `${inC} ${client}`];
-      t.equal(await hears({ from: b, to: here }, both(of(inB)), more), 'all', 'a pod');
-      t.equal(await hears({ from: outside, to: atNode1 }, both(addresses.outside), more), 'all');
-      t.equal(await hears({ from: outside, to: atNode2 }, both(addresses.outside), more), 'all');
+      t.equal(await untilAnswers({ from: b, to: here }, both(of(inB)), more), 'all', 'a pod');
+      t.equal(await untilAnswers({ from: outside, to: atNode1 }, both(addresses.outside), more), 'all');
+      t.equal(await untilAnswers({ from: outside, to: atNode2 }, both(addresses.outside), more), 'all');
       const [, client = ''] = (await machine.ask(here, more)).split(' ');
       t.ok([of('10.94.1.1'), of('10.94.2.1')].includes(client), `the node itself, as ${client}`);
     }
@@ -332,7 +332,7 @@ async function testTwoMachines(t: Test): Promise<void> {
   t.equal(await outside.ask('203.0.113.1:30080'), `${inC} 198.18.0.1`, 'answers come back through the node');
   t.equal(await a.ask('10.95.0.1:80'), `${inC} ${inA}`, 'pods keep their address');
   await apply('Local', [inA, inC]);
-  t.equal(await hears({ from: outside, to: '203.0.113.1:30080' }, [`${inA} 203.0.113.2`]), 'all');
+  t.equal(await untilAnswers({ from: outside, to: '203.0.113.1:30080' }, [`${inA} 203.0.113.2`]), 'all');
   await apply('Local', [inC]);
   t.equal(await outside.ask('203.0.113.1:30080', silent), 'no answer');
   await apply('Cluster', [inC]);

@@ -100,14 +100,14 @@ export const nodeServices: readonly Behaviour[] = [
     name: 'an ephemeral container sees the processes of its targetContainerName',
     run: async (node) => {
       const pod = create(node, 'debugged', { containers: [script('echo up; exec sleep 7654')] });
-      await pod.says('up');
+      await pod.untilLogged('up');
       const debug = script('ps -eo args; echo end', { name: 'debug', image: 'busybox' });
       const ephemeralContainers = [{ ...debug, targetContainerName: 'main' }];
       node.api.changePod(pod.name, (old) => ({
         ...old,
         spec: { containers: [], ...old.spec, ephemeralContainers },
       }));
-      assert.match(await pod.says(/^end$/m, 'debug'), /^sleep 7654$/m);
+      assert.match(await pod.untilLogged(/^end$/m, 'debug'), /^sleep 7654$/m);
     },
   },
 ];

@@ -53,7 +53,7 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       if (reason !== undefined) return { nominatedNode: undefined, message: `preemption: ${reason}` };
       const { candidates, refusals } = findCandidates(failed, args, handle);
       const best = pickCandidate(candidates);
-      if (best === undefined) return hopeless(failed, refusals);
+      if (best === undefined) return noCandidateResult(failed, refusals);
       const { pod } = failed;
       const preemption = { isDue: false };
       running.set(pod.key, preemption);
@@ -92,7 +92,7 @@ function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
  * Lists the reasons of the nodes that were tried, and a common one for all others.
  * Removes an earlier nomination.
  */
-function hopeless({ snapshot }: FailedCycle, refusals: readonly Refused[]): PostFilterResult {
+function noCandidateResult({ snapshot }: FailedCycle, refusals: readonly Refused[]): PostFilterResult {
   const nodes = snapshot.nodes.length;
   const text = fitMessage({ nodes, refusals, absent: noHelp, refused: undefined });
   return { nominatedNode: '', message: `preemption: ${text}` };

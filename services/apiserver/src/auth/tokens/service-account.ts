@@ -113,13 +113,17 @@ async function faultOf(
   for (const { what, kind, namespace: inside, bound } of checks) {
     if (bound === undefined) continue;
     const found = await parts.lookUp(kind, inside, bound.name);
-    if (!isThere(parts, found, bound.uid))
+    if (!stillExists(parts, found, bound.uid))
       return `the ${what} ${JSON.stringify(bound.name)} that it is bound to is gone`;
   }
   return undefined;
 }
 
-function isThere(parts: ServiceAccountTokenParts, found: KubeObject | undefined, uid: string | undefined) {
+function stillExists(
+  parts: ServiceAccountTokenParts,
+  found: KubeObject | undefined,
+  uid: string | undefined,
+) {
   if (found === undefined || found.metadata.uid !== uid) return false;
   const deleted = found.metadata.deletionTimestamp;
   return deleted === undefined || Date.parse(deleted) >= parts.world.clock.nowMs() - deletionLeewayMs;
@@ -146,7 +150,7 @@ async function judgeLegacy(
   if (secret.metadata.labels?.['kubernetes.io/legacy-token-invalid-since'] !== undefined)
     return refused('the token in secret was not used for long and has been marked invalid');
   const account = await parts.lookUp(serviceAccountKind, namespace, serviceAccount.name);
-  if (!isThere(parts, account, serviceAccount.uid))
+  if (!stillExists(parts, account, serviceAccount.uid))
     return refused(`the service account ${JSON.stringify(serviceAccount.name)} is gone`);
   return { holds: true, user: accountUser(namespace, serviceAccount), audiences };
 }

@@ -62,7 +62,7 @@ async function reconcile(
   const { status, ended, unexpected } = observe(cronJob, jobs, removed);
   for (const { metadata } of unexpected) {
     const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
-    say(context, cronJob, 'Warning', 'UnexpectedJob', message);
+    recordEvent(context, cronJob, 'Warning', 'UnexpectedJob', message);
   }
   const schedule = deletionTimestamp === undefined ? scheduleOf(context, cronJob) : undefined;
   const started =
@@ -71,7 +71,7 @@ async function reconcile(
   if (!deepEqual(next, cronJob.status ?? {})) {
     await context.client.for<CronJob>(cronJobKind).updateStatus({ ...cronJob, status: next }, call);
     // Record Events only after the status was written, so that a retry after a conflict does not repeat them.
-    for (const [reason, message] of ended) say(context, cronJob, 'Normal', reason, message);
+    for (const [reason, message] of ended) recordEvent(context, cronJob, 'Normal', reason, message);
   }
   const nowMs = context.world.clock.nowMs();
   const at = cronJob.spec.suspend === true ? undefined : schedule?.next(nowMs);
@@ -97,7 +97,7 @@ async function jobsOf(context: ControllerContext, cronJob: CronJob, call: CallCo
   return jobs;
 }
 
-function say(
+function recordEvent(
   context: ControllerContext,
   cronJob: CronJob,
   type: 'Normal' | 'Warning',
@@ -115,7 +115,7 @@ function scheduleOf(context: ControllerContext, cronJob: CronJob): Schedule | un
     if (!(error instanceof ScheduleError)) throw error;
     const isZone = error.message.startsWith('unknown time zone');
     if (isZone)
-      say(
+      recordEvent(
         context,
         cronJob,
         'Warning',
@@ -123,7 +123,7 @@ function scheduleOf(context: ControllerContext, cronJob: CronJob): Schedule | un
         `invalid timeZone: ${JSON.stringify(timeZone)}: ${error.message}`,
       );
     else
-      say(
+      recordEvent(
         context,
         cronJob,
         'Warning',
@@ -260,16 +260,16 @@ async function runDue(
     // Kubernetes' message: its scheduler returns the same time for each run of a date that does not exist.
     const reason = 'time difference between two schedules is less than 1 second';
     const message = `invalid schedule: ${cronJob.spec?.schedule} : ${reason}`;
-    say(context, cronJob, 'Warning', 'InvalidSchedule', message);
+    recordEvent(context, cronJob, 'Warning', 'InvalidSchedule', message);
     return undefined;
   }
   if (missed > missedMax) {
     const hint = 'Set or decrease .spec.startingDeadlineSeconds or check clock skew';
-    say(context, cronJob, 'Warning', 'TooManyMissedTimes', `too many missed start times. ${hint}`);
+    recordEvent(context, cronJob, 'Warning', 'TooManyMissedTimes', `too many missed start times. ${hint}`);
   }
   if (atMs === undefined) return undefined;
   if (startingDeadlineSeconds !== undefined && atMs + startingDeadlineSeconds * 1000 < nowMs) {
-    say(
+    recordEvent(
       context,
       cronJob,
       'Warning',
@@ -282,7 +282,7 @@ async function runDue(
   const running = jobs.filter(({ metadata }) => status.active?.some(({ uid }) => uid === metadata.uid));
   if (concurrencyPolicy === 'Forbid' && running.length > 0) {
     const message = 'Not starting job because prior execution is running and concurrency policy is Forbid';
-    say(context, cronJob, 'Normal', 'JobAlreadyActive', message);
+    recordEvent(context, cronJob, 'Normal', 'JobAlreadyActive', message);
     return undefined;
   }
   if (concurrencyPolicy === 'Replace') {
@@ -327,7 +327,7 @@ async function createRun(
   const client = context.client.for<Job>(jobKind);
   try {
     const created = await client.create(job, call);
-    say(context, cronJob, 'Normal', 'SuccessfulCreate', `Created job ${name}`);
+    recordEvent(context, cronJob, 'Normal', 'SuccessfulCreate', `Created job ${name}`);
     return created;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
@@ -335,7 +335,7 @@ async function createRun(
       const taken = await client.get(namespace, name, call);
       return isOwnedBy(taken, cronJob) ? taken : undefined;
     }
-    say(context, cronJob, 'Warning', 'FailedCreate', `Error creating job: ${error.message}`);
+    recordEvent(context, cronJob, 'Warning', 'FailedCreate', `Error creating job: ${error.message}`);
     throw error;
   }
 }
@@ -366,10 +366,10 @@ async function removeJob(
   } catch (error) {
     if (isNotFound(error)) return;
     const why = error instanceof Error ? error.message : String(error);
-    say(context, cronJob, 'Warning', 'FailedDelete', `Deleted job: ${why}`);
+    recordEvent(context, cronJob, 'Warning', 'FailedDelete', `Deleted job: ${why}`);
     throw error;
   }
-  say(context, cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${name}`);
+  recordEvent(context, cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${name}`);
 }
 
 /** Deletes finished jobs beyond the limits, oldest first, and returns them. */

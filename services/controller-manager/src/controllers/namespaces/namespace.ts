@@ -66,7 +66,7 @@ async function reconcile(
   const reported = left.kinds.has('pods.')
     ? whilePodsRemain(name, hasOverduePods(context, name, left, waitedMs))
     : left;
-  const current = await tell(context, namespace, reported, call);
+  const current = await writeConditions(context, namespace, reported, call);
   const [failure] = left.failures;
   if (failure !== undefined) throw failure;
   if (!isEmpty(left)) {
@@ -161,7 +161,7 @@ async function isRemoved(
 }
 
 /** Writes the conditions and returns the updated namespace. */
-async function tell(
+async function writeConditions(
   context: ControllerContext,
   namespace: Namespace,
   content: NamespaceContent,

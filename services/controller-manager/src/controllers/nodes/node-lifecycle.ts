@@ -46,7 +46,7 @@ export const nodeLifecycleController: Controller = {
             'RegisteredNode',
             `event: Registered Node ${node.metadata.name} in Controller`,
           );
-        if (heartbeatOf(node) !== heartbeatOf(old)) silence.hear(node.metadata.name);
+        if (heartbeatOf(node) !== heartbeatOf(old)) silence.noteHeartbeat(node.metadata.name);
         queue.add(node.metadata.name, trace);
       },
       deleted: (node) => {
@@ -57,8 +57,8 @@ export const nodeLifecycleController: Controller = {
     });
     context.informer<Lease>(leaseKind).handle({
       changed: (lease) => {
-        silence.news();
-        if (lease.metadata.namespace === 'kube-node-lease') silence.hear(lease.metadata.name);
+        silence.noteLeaseEvent();
+        if (lease.metadata.namespace === 'kube-node-lease') silence.noteHeartbeat(lease.metadata.name);
       },
     });
     return async (name, call) => {

@@ -29,7 +29,7 @@ export function nodeLimits({ nodeMonitorGraceMs, nodeRestartGraceMs }: Controlle
   return { silenceMs: Math.max(twoRenewalsMs, nodeMonitorGraceMs), restartMs };
 }
 
-interface Heard {
+interface Heartbeat {
   /** Time of this controller's monotonic clock. */
   readonly atMs: number;
   /** The amount of time during which this controller was able to observe nodes. */
@@ -52,11 +52,11 @@ export class NodeSilence {
   readonly #limits: NodeLimits;
   readonly #ended: ((node: string) => void) | undefined;
   readonly #time: ObservedTime;
-  readonly #heard = new Map<string, Heard>();
+  readonly #heartbeats = new Map<string, Heartbeat>();
   /** By address, because hollow nodes share a kubelet. */
   readonly #kubelets = new Map<string, WatchedKubelet>();
   readonly #addresses = new Map<string, string>();
-  #newsMs = 0;
+  #lastLeaseEventMs = 0;
   #stopped = false;
 
   /** `lookEveryMs` is the interval at which lossOf() is called for each node. */
@@ -76,27 +76,30 @@ export class NodeSilence {
   }
 
   /** Called for every event of the watch on leases. */
-  news(): void {
-    this.#newsMs = this.#time.look();
+  noteLeaseEvent(): void {
+    this.#lastLeaseEventMs = this.#time.look();
   }
 
   /** Called for every sign of life of the node. */
-  hear(name: string): void {
-    this.#heard.set(name, { atMs: this.#context.world.clock.monotonicMs(), observedMs: this.#time.look() });
+  noteHeartbeat(name: string): void {
+    this.#heartbeats.set(name, {
+      atMs: this.#context.world.clock.monotonicMs(),
+      observedMs: this.#time.look(),
+    });
   }
 
   /** Returns why the node is lost, or undefined if it is not. */
   lossOf(node: Node): 'ended' | 'silent' | undefined {
     const { name } = node.metadata;
     this.#time.look();
-    const heard = this.#heard.get(name);
+    const heartbeat = this.#heartbeats.get(name);
     const watch = this.#watch(node);
-    if (heard === undefined) {
-      this.hear(name);
+    if (heartbeat === undefined) {
+      this.noteHeartbeat(name);
       return undefined;
     }
-    const silentMs = this.#newsMs - heard.observedMs;
-    if (this.#hasEnded(heard, watch)) return 'ended';
+    const silentMs = this.#lastLeaseEventMs - heartbeat.observedMs;
+    if (this.#hasEnded(heartbeat, watch)) return 'ended';
     return silentMs > this.#limits.silenceMs ? 'silent' : undefined;
   }
 
@@ -104,16 +107,16 @@ export class NodeSilence {
    * Some agents register nodes but do not listen on any port. If an agent never answered, it counts as ended
    * only if its lease is not renewed either.
    */
-  #hasEnded(heard: Heard, watch: ProcessWatch | undefined): boolean {
+  #hasEnded(heartbeat: Heartbeat, watch: ProcessWatch | undefined): boolean {
     const endedAtMs = watch?.endedAtMs;
-    if (endedAtMs === undefined || heard.atMs > endedAtMs) return false;
+    if (endedAtMs === undefined || heartbeat.atMs > endedAtMs) return false;
     const { restartMs } = this.#limits;
     const limitMs = watch?.hasAnswered === true ? restartMs : Math.max(twoRenewalsMs, restartMs);
     return this.#context.world.clock.monotonicMs() - endedAtMs > limitMs;
   }
 
   forget(name: string): void {
-    this.#heard.delete(name);
+    this.#heartbeats.delete(name);
     this.#unwatch(name);
   }
 

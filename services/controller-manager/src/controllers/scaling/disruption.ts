@@ -105,19 +105,19 @@ function recordProblems(
   { pods, expected }: { readonly pods: readonly Pod[]; readonly expected: Expected | string },
   trace: CallContext['trace'],
 ): void {
-  const say = (type: 'Normal' | 'Warning', reason: string, message: string) =>
+  const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string) =>
     context.events.record(budget, { type, reason, message, trace });
-  if (pods.length === 0) say('Normal', 'NoPods', 'No matching pods found');
+  if (pods.length === 0) recordEvent('Normal', 'NoPods', 'No matching pods found');
   if (typeof expected === 'string') {
     const message = `Failed to calculate the number of expected pods: ${expected}`;
-    say('Warning', 'CalculateExpectedPodCountFailed', message);
+    recordEvent('Warning', 'CalculateExpectedPodCountFailed', message);
   } else if (!countsPods(budget) && pods.some((pod) => controllerOf(pod) === undefined)) {
     const selector = goSelectorText(budget.spec?.selector);
     const message =
       `Pods selected by this PodDisruptionBudget (selector: ${selector}) were found to be unmanaged. ` +
       'As a result, the status of the PDB cannot be calculated correctly, which may result in undefined ' +
       'behavior. To account for these pods please set ".spec.minAvailable" field of the PDB to an integer value.';
-    say('Warning', 'UnmanagedPods', message);
+    recordEvent('Warning', 'UnmanagedPods', message);
   }
 }
 

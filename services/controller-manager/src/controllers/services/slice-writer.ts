@@ -23,7 +23,7 @@ import { type EndpointGroup, planSlices } from './slices-plan.js';
 import { triggerTimeAnnotation } from './trigger-times.js';
 
 /** A change of a pod that is older than this is not taken as the reason for a change of endpoints. */
-const podNewsMs = 30_000;
+const podChangeAgeMaxMs = 30_000;
 /** A write that the watch has not reported after this time is no longer waited for. */
 const unseenMs = 2_000;
 const serviceLabel = 'kubernetes.io/service-name';
@@ -168,7 +168,11 @@ function prepareSteps({ tracer }: ControllerContext, key: string, { trace }: Cal
       after,
     )) {
       const kinds = isLeaving ? (['pod.evicted', 'pod.deleted'] as const) : (['pod.notReady'] as const);
-      const cause = { subject: `pod/${namespace}/${pod}`, withinMs: podNewsMs, otherwise: true } as const;
+      const cause = {
+        subject: `pod/${namespace}/${pod}`,
+        withinMs: podChangeAgeMaxMs,
+        otherwise: true,
+      } as const;
       tracer?.step({
         kind: isAdded ? 'endpoint.added' : 'endpoint.removed',
         subject,

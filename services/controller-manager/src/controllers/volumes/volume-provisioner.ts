@@ -55,14 +55,14 @@ export async function provision(
   selected: string | undefined,
   call: CallContext,
 ): Promise<void> {
-  const say = (type: 'Normal' | 'Warning', reason: string, message: string) =>
+  const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string) =>
     context.events.record(claim, { type, reason, message, trace: call.trace });
   const node = nodeFor(context, selected);
   const title = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
   const refusal = refusalOf(claim);
   if (node === undefined || refusal !== undefined) {
     const why = refusal ?? 'no node is ready to hold it';
-    say('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${why}`);
+    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${why}`);
     return;
   }
   const name = `pvc-${claim.metadata.uid}`;
@@ -102,10 +102,10 @@ export async function provision(
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (error.reason === 'AlreadyExists') return;
-    say('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${error.message}`);
+    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${error.message}`);
     throw error;
   }
-  say('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);
+  recordEvent('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);
 }
 
 /**

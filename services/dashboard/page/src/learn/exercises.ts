@@ -97,8 +97,8 @@ export async function perform(action: ExerciseAction, name: string): Promise<voi
 async function* headsOf<Head>(method: string, head: object): AsyncGenerator<Head> {
   const inbox: { latest?: Head | undefined; end?: { error: string | undefined } } = {};
   let wake = () => {};
-  const receive = (news: typeof inbox) => {
-    Object.assign(inbox, news);
+  const receive = (update: typeof inbox) => {
+    Object.assign(inbox, update);
     wake();
   };
   const close = follow<Head>(engine, method, head, {

@@ -109,7 +109,7 @@ export class Feed<Item extends { readonly key: string }> {
       this.items.replace(items);
       this.#retryMs = retryMinMs;
       this.#state.value = { kind: 'live' };
-      this.#tell();
+      this.#scheduleDraw();
       return true;
     } catch (error) {
       if (this.#gone.signal.aborted) return false;
@@ -123,7 +123,7 @@ export class Feed<Item extends { readonly key: string }> {
   #showFirst(items: readonly Item[]): void {
     this.items.replace(items);
     this.#state.value = { kind: 'live' };
-    this.#tell();
+    this.#scheduleDraw();
   }
 
   #watch(): void {
@@ -175,7 +175,7 @@ export class Feed<Item extends { readonly key: string }> {
     const item = this.#options.project(row, this.#takeColumns(table));
     if (event.type === 'DELETED') this.items.delete(item.key);
     else this.items.set(item);
-    this.#tell();
+    this.#scheduleDraw();
     return true;
   }
 
@@ -194,7 +194,7 @@ export class Feed<Item extends { readonly key: string }> {
     this.#version.value += 1;
   };
 
-  #tell(): void {
+  #scheduleDraw(): void {
     atNextDraw(this.#draw);
   }
 

@@ -43,7 +43,7 @@ export class UnknownMembers {
       const { members } = await askForCluster(this.#context, { addresses, tls, deadlineMs: askDeadlineMs });
       if (members.some(({ id }) => id === member)) this.#learned(members);
     } catch (error) {
-      telemetry.log.debug({ error, member }, 'no member could identify an unknown one');
+      telemetry.log.debug({ error, member }, 'no peer could identify an unknown member');
     }
     await world.timers.sleep(askEveryMs);
     this.#asking = false;

@@ -217,7 +217,7 @@ export async function askForCluster(
       await client.close();
     }
   }
-  throw new Error(`no member of the existing cluster tells who its members are (${failures.join('; ')})`);
+  throw new Error(`no member of the existing cluster returned its member list (${failures.join('; ')})`);
 }
 
 /* ------------------------------------------------------------ formats */

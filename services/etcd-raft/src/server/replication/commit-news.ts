@@ -48,10 +48,10 @@ export class CommitNews {
   #overtake(message: RaftMessage): void {
     const held = this.#held.get(message.to);
     if (held === undefined) return;
-    const tells = message.type === 'appendEntries' || message.type === 'heartbeat';
-    if (!tells && message.type !== 'readIndexReply') return;
+    const carriesCommit = message.type === 'appendEntries' || message.type === 'heartbeat';
+    if (!carriesCommit && message.type !== 'readIndexReply') return;
     this.#held.delete(message.to);
-    if (!tells) this.#transport.send(held);
+    if (!carriesCommit) this.#transport.send(held);
     if (this.#held.size > 0) return;
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -62,11 +62,11 @@ export class CommitNews {
     const traffic = nowMs - this.#latestMs < trafficMs;
     this.#latestMs = nowMs;
     const { timers } = this.#world;
-    const tell = () => this.#tell();
-    return traffic ? timers.setTimeout(tell, patienceMs) : timers.setImmediate(tell);
+    const flush = () => this.#flush();
+    return traffic ? timers.setTimeout(flush, patienceMs) : timers.setImmediate(flush);
   }
 
-  #tell(): void {
+  #flush(): void {
     this.#timer = undefined;
     const held = [...this.#held.values()];
     this.#held.clear();

@@ -8,7 +8,7 @@ import type { RaftMessage, Ready, Role } from '../../raft/types.js';
  * If a member learns of a leader later than this, it was offline, and the election is not recorded as the
  * cause.
  */
-const newsMs = 5_000;
+const electionAgeMaxMs = 5_000;
 const startMs = 60_000;
 
 export interface ElectionStepsParts {
@@ -160,7 +160,7 @@ export class ElectionSteps {
       text: `follows ${this.#parts.nameOf(leader)} in term ${this.#term}`,
       causes: [
         ...(this.#hasFollowed ? [] : [this.#start()]),
-        { kind: 'raft.elected', subject, withinMs: newsMs, otherwise: true },
+        { kind: 'raft.elected', subject, withinMs: electionAgeMaxMs, otherwise: true },
         ...(this.#trouble === undefined ? [] : [{ ...this.#trouble, otherwise: true } as const]),
       ],
     });

@@ -41,7 +41,7 @@ export class Proposals {
   refusal(): RaftUnavailableError | undefined {
     const { role, leader, transferee } = this.#raft;
     if (role === 'leader' && transferee !== undefined)
-      return new RaftUnavailableError('transferring', `leadership goes over to ${transferee}`, {
+      return new RaftUnavailableError('transferring', `leadership is moving to ${transferee}`, {
         leader: transferee,
       });
     if (role === 'leader') return undefined;

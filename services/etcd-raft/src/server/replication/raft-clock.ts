@@ -68,7 +68,7 @@ export class RaftClock {
    * the next one that has an effect.
    */
   catchUp(): void {
-    this.#tell(this.#raft.ticksUntilDue - 1);
+    this.#deliverTicks(this.#raft.ticksUntilDue - 1);
   }
 
   /**
@@ -122,7 +122,7 @@ export class RaftClock {
     const { ticksUntilDue } = this.#raft;
     const isDue = this.#passedTicks(nowMs) >= ticksUntilDue;
     if (!isDue) this.#patienceMs = 0;
-    this.#tell(isDue && this.#waitsLonger(nowMs) ? ticksUntilDue - 1 : ticksUntilDue);
+    this.#deliverTicks(isDue && this.#waitsLonger(nowMs) ? ticksUntilDue - 1 : ticksUntilDue);
     this.#timer = undefined;
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
     this.#woke();
@@ -148,7 +148,7 @@ export class RaftClock {
    * Passes on at most `ticksMax` of the elapsed ticks. At most one more stays pending; the others are
    * dropped.
    */
-  #tell(ticksMax: number): void {
+  #deliverTicks(ticksMax: number): void {
     const nowMs = this.#nowMs();
     const ticks = Math.min(ticksMax, this.#passedTicks(nowMs));
     for (let tick = 0; tick < ticks; tick += 1) this.#raft.tick();

@@ -195,7 +195,7 @@ export class Snapshots {
       return { offset: bytes, write: async () => undefined, finish, abandon: async () => undefined };
     }
     if (this.#incoming !== undefined || this.#isOpening)
-      throw new SnapshotRefusedError('another snapshot is on its way in');
+      throw new SnapshotRefusedError('another snapshot is being received');
     this.#isOpening = true;
     const incoming = await store.receive(transfer).finally(() => {
       this.#isOpening = false;

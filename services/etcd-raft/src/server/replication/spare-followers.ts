@@ -43,7 +43,7 @@ export class SpareFollowers {
     if (mayWait(message) && this.#isSpare(message.to) && this.#isTraffic(message.to)) {
       if (held === undefined) this.#held.set(message.to, [message]);
       else join(held, message);
-      this.#timer ??= this.#world.timers.setTimeout(() => this.#tell(), patienceMs);
+      this.#timer ??= this.#world.timers.setTimeout(() => this.#flush(), patienceMs);
       return;
     }
     if (held !== undefined) this.#release(message.to, held);
@@ -62,7 +62,7 @@ export class SpareFollowers {
     return sinceMs < trafficMs;
   }
 
-  #tell(): void {
+  #flush(): void {
     this.#timer = undefined;
     for (const [member, held] of this.#held) this.#release(member, held);
   }

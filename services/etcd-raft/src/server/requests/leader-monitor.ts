@@ -34,10 +34,10 @@ export class LeaderMonitor implements KnownLeader {
     return this.#node.status().leader !== undefined;
   }
 
-  whenLost(tell: () => void): () => void {
-    if (this.#lost) tell();
-    else this.#streams.add(tell);
-    return () => void this.#streams.delete(tell);
+  whenLost(onLost: () => void): () => void {
+    if (this.#lost) onLost();
+    else this.#streams.add(onLost);
+    return () => void this.#streams.delete(onLost);
   }
 
   close(): void {
@@ -50,6 +50,6 @@ export class LeaderMonitor implements KnownLeader {
     this.#lost = true;
     const streams = [...this.#streams];
     this.#streams.clear();
-    for (const tell of streams) tell();
+    for (const onLost of streams) onLost();
   }
 }

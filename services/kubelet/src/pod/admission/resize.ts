@@ -74,7 +74,7 @@ export class Allocations {
       return withAmounts(pod, known.containers);
     }
     this.#pods.set(uid, { key, containers: amountsOf(pod), used: useOf(pod), pending: undefined });
-    this.#tellWaiting(uid);
+    this.#retryWaiting(uid);
     return pod;
   }
 
@@ -99,7 +99,7 @@ export class Allocations {
 
   /** Releases the amounts of a pod that no longer runs. Idempotent. */
   release(uid: string): void {
-    if (this.#pods.delete(uid)) this.#tellWaiting(uid);
+    if (this.#pods.delete(uid)) this.#retryWaiting(uid);
   }
 
   #first(pod: Pod, key: string): Allocation {
@@ -107,7 +107,7 @@ export class Allocations {
     return { key, containers, used: useOf(withAmounts(pod, containers)), pending: undefined };
   }
 
-  #tellWaiting(except: string): void {
+  #retryWaiting(except: string): void {
     for (const [uid, { key, pending }] of this.#pods)
       if (uid !== except && pending?.reason === 'Deferred') this.#retry(key);
   }

@@ -214,7 +214,7 @@ async function finish(
   await Promise.race([pull.ended, pause]);
   over.abort();
   if (pull.outcome === undefined) {
-    await tellProgress(parts, pull, own);
+    await reportProgress(parts, pull, own);
     return 1;
   }
   delete own.pull;
@@ -251,7 +251,7 @@ function reportStandIn({ event }: ImagePullerParts, name: string, why: string): 
   event('Warning', 'ImageStandIn', `Programs of this machine stand in for image "${name}", because ${why}`);
 }
 
-async function tellProgress(
+async function reportProgress(
   { world, runtime, event }: ImagePullerParts,
   pull: RunningPull,
   own: ContainerMemory,

@@ -71,7 +71,7 @@ export class HollowRuntime implements SimulatedRuntime {
       if (status.state !== 'CONTAINER_RUNNING') continue;
       container.life = lifeOf(annotations, status.name, status.attempt);
       container.end?.cancel();
-      this.#goOn(container, status, this.#options.world.clock.monotonicMs() - startedMs);
+      this.#continueLife(container, status, this.#options.world.clock.monotonicMs() - startedMs);
     }
   }
 
@@ -130,11 +130,11 @@ export class HollowRuntime implements SimulatedRuntime {
   async StartContainer(containerId: string): Promise<void> {
     const container = this.#container(containerId);
     const startedAtMs = this.#options.world.clock.nowMs();
-    this.#goOn(container, { ...container.status, state: 'CONTAINER_RUNNING', startedAtMs }, 0);
+    this.#continueLife(container, { ...container.status, state: 'CONTAINER_RUNNING', startedAtMs }, 0);
   }
 
   /** Continues the container's life from `sinceMs` after its start. */
-  #goOn(container: HollowContainer, status: ContainerStatus, sinceMs: number): void {
+  #continueLife(container: HollowContainer, status: ContainerStatus, sinceMs: number): void {
     const { wheel, world } = this.#options;
     container.status = status;
     container.startedMs = world.clock.monotonicMs() - sinceMs;
@@ -293,7 +293,7 @@ export class HollowRuntime implements SimulatedRuntime {
     if (state?.running !== undefined) {
       const status: ContainerStatus = { ...common, id, attempt, state: 'CONTAINER_RUNNING' };
       const sinceMs = Math.max(0, this.#options.world.clock.nowMs() - startedAtMs);
-      this.#goOn(this.#addContainer(status), status, sinceMs);
+      this.#continueLife(this.#addContainer(status), status, sinceMs);
     } else if (ended !== undefined) {
       const finishedAtMs = Date.parse(ended.finishedAt ?? startedAt);
       const { exitCode = 0, reason = '' } = ended;

@@ -11,7 +11,7 @@ export class Notices {
   readonly #world: World;
   readonly #last: string;
   readonly #waiting = new Map<string, () => void>();
-  readonly #heard = new Set<string>();
+  readonly #received = new Set<string>();
 
   /** `last` is the last word that the process writes. */
   constructor(world: World, last: string) {
@@ -22,19 +22,19 @@ export class Notices {
   /** The option `notice` of World's spawn. */
   readonly take = (text: string): boolean => {
     for (const word of text.split('\n')) {
-      this.#heard.add(word);
+      this.#received.add(word);
       this.#waiting.get(word)?.();
     }
-    return this.#heard.has(this.#last);
+    return this.#received.has(this.#last);
   };
 
   has(word: string): boolean {
-    return this.#heard.has(word);
+    return this.#received.has(word);
   }
 
   /** Resolves when the process has written `word` or has ended, and otherwise after 100 ms. */
   async next(word: string, child: Pick<ChildProcess, 'exited'>): Promise<void> {
-    if (this.#heard.has(word)) return;
+    if (this.#received.has(word)) return;
     await new Promise<void>((resolve) => {
       const timer = this.#world.timers.setTimeout(resolve, lookMs);
       const wake = () => {

@@ -36,7 +36,7 @@ export const confinement: readonly Behaviour[] = [
         await pod.until('started or refused', () => pod.events().find((text) => /Started|Failed/.test(text)));
         // The file system of this machine cannot map ids, which the event must say.
         if (pod.events().some((text) => /needs (idmapped mounts|overlayfs)/.test(text))) return;
-        const text = await pod.says('complete');
+        const text = await pod.untilLogged('complete');
         assert.match(text, /0:0 \/usr\n0:0 \/data\n0:0 \/etc\/hosts\n7:8 \/data\/new\n/);
         const [, first = ''] = /^ *0 +(\d+) +65536\n/.exec(text) ?? [];
         assert.ok(Number(first) >= 65_536, text);

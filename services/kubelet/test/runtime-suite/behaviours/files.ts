@@ -89,7 +89,7 @@ export const files: readonly Behaviour[] = [
           script('until [ -s file ]; do sleep 0.05; done; cat file; exec sleep 60', mounted),
         ],
       });
-      await pod.says('written\n');
+      await pod.untilLogged('written\n');
       const [sandbox] = (await node.kubelet.runtime.ListPodSandbox()).filter(
         ({ name }) => name === 'empty-dir',
       );

@@ -58,7 +58,7 @@ export const imageSettings: readonly Behaviour[] = [
     run: async (node) => {
       const text = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
       const pod = app(node, 'stop-signal', script(text));
-      await pod.says('up');
+      await pod.untilLogged('up');
       await pod.ready();
       assert.equal((await pod.delete(30))[0]?.state?.terminated?.exitCode, 3);
     },
@@ -128,7 +128,7 @@ export const imageSettings: readonly Behaviour[] = [
       const readinessProbe = { exec: { command: ['sh', '-c', 'echo ok >/dev/stdout'] }, timeoutSeconds: 20 };
       const pod = app(node, 'streams', script('echo up >/dev/stderr; exec sleep 60', { readinessProbe }));
       const terminal = app(node, 'streams-tty', script('echo $(tty) >/dev/stderr', { tty: true }));
-      await pod.says('up');
+      await pod.untilLogged('up');
       await pod.ready();
       const piped = await pod.talk(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);
       await piped.write(new TextEncoder().encode('through'));

@@ -79,7 +79,7 @@ export const isolation: readonly Behaviour[] = [
           { name: 'main', image: 'node', args: ['-e', `${ask}; setInterval(() => {}, 1000)`] },
         ],
       });
-      await pod.says('inside');
+      await pod.untilLogged('inside');
       await assert.rejects(fetched(pod.pod?.status?.podIP ?? ''), /ECONNREFUSED/);
     },
   },
@@ -107,7 +107,7 @@ export const isolation: readonly Behaviour[] = [
           },
         ],
       });
-      await pod.says('up');
+      await pod.untilLogged('up');
       assert.match(await forwarded(node, 'uid-forward-inside'), /from within$/);
       const refused = node.kubelet.runtime
         .PortForward('uid-forward-inside', 9)
@@ -124,7 +124,7 @@ export const isolation: readonly Behaviour[] = [
       });
       await pod.ready();
       assert.equal(pod.pod?.status?.podIP, node.nodeIp);
-      if (node.name === 'namespace') assert.match(await pod.says('.'), /kl-[0-9a-f]{8}/);
+      if (node.name === 'namespace') assert.match(await pod.untilLogged('.'), /kl-[0-9a-f]{8}/);
     },
   },
   {
@@ -194,7 +194,7 @@ export const isolation: readonly Behaviour[] = [
           ),
         ],
       });
-      assert.match(await pod.says('zombies'), /zombies: 0/);
+      assert.match(await pod.untilLogged('zombies'), /zombies: 0/);
       await pod.delete();
     },
   },
@@ -221,7 +221,7 @@ export const isolation: readonly Behaviour[] = [
           ),
         ],
       });
-      await pod.says('shared');
+      await pod.untilLogged('shared');
       assert.ok(!(await world.disk.exists('/dev/shm/isolation')));
     },
   },
@@ -368,7 +368,7 @@ export const isolation: readonly Behaviour[] = [
       const pod = create(node, 'usage', {
         containers: [script('n=0; while [ $n -lt 20000 ]; do n=$((n+1)); done; echo done; exec sleep 60')],
       });
-      await pod.says('done');
+      await pod.untilLogged('done');
       await pod.ready();
       const [stats] = (await node.kubelet.runtime.ListContainerStats()).filter(
         ({ podSandboxId }) => podSandboxId === 'uid-usage',

@@ -225,7 +225,7 @@ export const life: readonly Behaviour[] = [
       const pod = create(node, 'told', {
         containers: [script('trap "exit 42" TERM; echo up; while :; do sleep 0.05; done')],
       });
-      await pod.says('up');
+      await pod.untilLogged('up');
       await pod.ready();
       const [last] = await pod.delete(10);
       assert.equal(last?.state?.terminated?.exitCode, 42);
@@ -237,7 +237,7 @@ export const life: readonly Behaviour[] = [
       const pod = create(node, 'deaf', {
         containers: [script('trap "" TERM; sleep 300 & echo up; while :; do sleep 0.05; done')],
       });
-      await pod.says('up');
+      await pod.untilLogged('up');
       await pod.ready();
       const startedMs = world.clock.monotonicMs();
       const [last] = await pod.delete(1);

@@ -128,7 +128,7 @@ export const owners: readonly Behaviour[] = [
           }),
         ],
       });
-      await user.says('changed');
+      await user.untilLogged('changed');
       assert.equal(await look('Always'), '0 2000 2770\n0 2000 600\n', 'not while another pod uses it');
       const { gid, mode } = await stat(outside);
       assert.deepEqual([gid, mode & 0o777], [0, 0o600], 'links are not followed');

@@ -49,7 +49,7 @@ export const processes: readonly Behaviour[] = [
       // The fourth descriptor is the folder that `ls` reads.
       const expected = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
       const pod = create(node, 'start-state', { containers: [script(`${look}; exec sleep 60`)] });
-      assert.match(await pod.says('SigIgn'), expected);
+      assert.match(await pod.untilLogged('SigIgn'), expected);
       await pod.ready();
       assert.match(await pod.exec('sh', '-c', look), expected);
     },
@@ -79,9 +79,9 @@ export const processes: readonly Behaviour[] = [
     run: async (node) => {
       const postStart = { exec: { command: ['sh', '-c', '(sleep 1; echo late && touch /tmp/late) &'] } };
       const text = 'until [ -e /tmp/late ]; do sleep 0.05; done; echo written; exec sleep 60';
-      await create(node, 'hook-child', { containers: [script(text, { lifecycle: { postStart } })] }).says(
-        'written',
-      );
+      await create(node, 'hook-child', {
+        containers: [script(text, { lifecycle: { postStart } })],
+      }).untilLogged('written');
     },
   },
   {
@@ -97,7 +97,7 @@ export const processes: readonly Behaviour[] = [
     name: 'the log of a killed container has only its own output',
     run: async (node) => {
       const pod = create(node, 'killed', { ...never, containers: [script('echo own; exec sleep 60')] });
-      await pod.says('own');
+      await pod.untilLogged('own');
       await pod.ready();
       await node.kubelet.runtime.StopContainer(await pod.containerId(), 0);
       assert.equal((await pod.terminated()).exitCode, 137);

@@ -35,7 +35,7 @@ export const usage: readonly Behaviour[] = [
       const source = `globalThis.kept = Buffer.alloc(64 << 20, 1);
         while (process.cpuUsage().user < 3e5);
         console.log('done'); setInterval(() => {}, 1e3)`;
-      await TestPod.create(node, 'known-load', program(source)).says('done');
+      await TestPod.create(node, 'known-load', program(source)).untilLogged('done');
       const value = await cadvisorOf(node, 'known-load');
       assertWithin(value('cpu_usage_seconds_total'), 0.28, 5);
       for (const name of ['memory_working_set_bytes', 'memory_usage_bytes', 'memory_rss'])
@@ -51,7 +51,7 @@ export const usage: readonly Behaviour[] = [
       const source = `require('net').createServer((socket) => socket.end(Buffer.alloc(4 << 20)))
         .listen(8080, () => console.log('listening'))`;
       const pod = TestPod.create(node, 'known-traffic', program(source));
-      await pod.says('listening');
+      await pod.untilLogged('listening');
       const host = await pod.until('has an address', () => pod.pod?.status?.podIP);
       assert.equal((await text(connect({ host, port: 8080 }))).length, 4 * mebibyte);
       const value = await cadvisorOf(node, 'known-traffic');

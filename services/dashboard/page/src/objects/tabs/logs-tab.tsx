@@ -126,7 +126,7 @@ function useLog(pod: JsonObject, wanted: Wanted) {
     const draw = () => {
       if (!gone.signal.aborted) setVersion((version) => version + 1);
     };
-    const tell = () => atNextDraw(draw);
+    const scheduleDraw = () => atNextDraw(draw);
     const lines = new LogLines(linesMax, wanted.timestamps);
     const read = async (): Promise<void> => {
       const { container, previous, follow } = wanted;
@@ -135,7 +135,7 @@ function useLog(pod: JsonObject, wanted: Wanted) {
         const response = await request(path, { query, accept: '*/*', signal: gone.signal });
         setError(undefined);
         setState('open');
-        await pour(response, lines, tell);
+        await pour(response, lines, scheduleDraw);
         setState('over');
       } catch (failure) {
         if (gone.signal.aborted) return;
@@ -156,7 +156,7 @@ function useLog(pod: JsonObject, wanted: Wanted) {
   return { log: log.current, error, state };
 }
 
-async function pour(response: Response, log: LogLines, tell: () => void): Promise<void> {
+async function pour(response: Response, log: LogLines, scheduleDraw: () => void): Promise<void> {
   if (response.body === null) return;
   log.begin();
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -164,10 +164,10 @@ async function pour(response: Response, log: LogLines, tell: () => void): Promis
     const { value, done } = await reader.read();
     if (done) break;
     log.push(value);
-    tell();
+    scheduleDraw();
   }
   log.end();
-  tell();
+  scheduleDraw();
 }
 
 /** Scrolls to the newest line, unless the user has scrolled up. */

@@ -141,11 +141,11 @@ async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Pro
   }));
 }
 
-const telling = ['Status', 'Ready', 'Desired'];
+const summaryColumns = ['Status', 'Ready', 'Desired'];
 
 /** Returns the state from the kind's own columns: `Running, ready 1/1`. */
 function summaryOf({ cells }: RawRow, columns: readonly Column[]): string {
-  const parts = telling.flatMap((name) => {
+  const parts = summaryColumns.flatMap((name) => {
     const cell = cells[columns.findIndex((column) => column.name === name)];
     if (cell === undefined || cell === null || cell === '') return [];
     return [name === 'Status' ? String(cell) : `${name.toLowerCase()} ${String(cell)}`];

@@ -116,7 +116,7 @@ export class NamespaceImages {
       return await this.#runnable(await this.#filesOf(stored));
     } catch (error) {
       if (stored.source === 'registry' && !(await this.#isComplete(stored))) return undefined;
-      return toRemove(stored, error);
+      return throwWithAdvice(stored, error);
     }
   }
 
@@ -204,7 +204,7 @@ export class NamespaceImages {
     let unpacked: Promise<unknown> = Promise.resolve();
     const arriving = (image: ArrivingImage) => {
       unpacked = this.#unpackArriving(image);
-      unpacked.catch(() => undefined); // If the pull fails, too, its error says more.
+      unpacked.catch(() => undefined); // If the pull fails too, its error is more useful.
     };
     try {
       const options = { ...registries, world, store: this.#store, http, architecture, credentials, arriving };
@@ -241,7 +241,7 @@ export class NamespaceImages {
     const layersOfAll = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
     await this.unpacked.collect(await layersOfAll(), { layouts: false });
     if (!(await isShort())) return;
-    await store.collect(); // Of earlier versions of images, and of pulls that were given up.
+    await store.collect(); // Removes the blobs of replaced images and of abandoned pulls.
     await this.unpacked.collect(await layersOfAll(), { layouts: true });
     const untilMs = this.#options.world.clock.nowMs() - unusedMsMin;
     const candidates = (await store.list()).filter(
@@ -278,7 +278,7 @@ export class NamespaceImages {
 }
 
 /** Rethrows the error of a damaged image with advice on how to remove it. */
-function toRemove({ name }: StoredImage, error: unknown): never {
+function throwWithAdvice({ name }: StoredImage, error: unknown): never {
   if (!(error instanceof RuntimeError) || error instanceof MissingIdsError) throw error;
   throw new RuntimeError(`${error.message}; 'kubelab image rm ${name}' makes room for a new one`, {
     cause: error,

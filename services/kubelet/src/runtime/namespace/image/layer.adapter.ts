@@ -71,14 +71,15 @@ export async function applyLayer(
   try {
     const checked = new CheckedLayer(layer, options.budget);
     if ((await readdir(root)).length === 0) {
-      await chmod(root, 0o755); // Unless the layer lists its root.
+      await chmod(root, 0o755); // The default, unless the layer has an entry for its root.
       // There are no lower files to remove, so one pass is enough.
       await extract(root, { ...layer, entries: checked.entries() }, options.toolsDirectory);
       checked.verify();
       return;
     }
     const lower = new LowerLayers(root);
-    for await (const entry of checked.entries()) if (!Buffer.isBuffer(entry)) await lower.giveWay(entry);
+    for await (const entry of checked.entries())
+      if (!Buffer.isBuffer(entry)) await lower.removeReplaced(entry);
     checked.verify();
     await extract(root, { ...layer, entries: readTar(archive(layer.blobPath)) }, options.toolsDirectory);
   } catch (error) {
@@ -159,12 +160,12 @@ class LowerLayers {
    * Removes the target of a whiteout, or an existing file that the entry replaces. A folder
    * stays if the entry is a folder too.
    */
-  async giveWay({ path, type }: TarEntry): Promise<void> {
+  async removeReplaced({ path, type }: TarEntry): Promise<void> {
     const name = path.slice(path.lastIndexOf('/') + 1);
     const folder = path.slice(0, Math.max(0, path.length - name.length - 1));
     if (name === '') return; // The root itself.
     const at = await this.#find(folder);
-    if (at === undefined) throw new TarError(`${shown(folder)} is behind links that go round in circles`);
+    if (at === undefined) throw new TarError(`${shown(folder)} is behind a cycle of symbolic links`);
     if (name === opaque) {
       for (const child of await readdir(at, 'buffer').catch(unlessAbsent)) await this.#remove(at, child);
       return;
@@ -172,7 +173,7 @@ class LowerLayers {
     if (name.startsWith(whiteoutMeta)) return;
     const target = name.startsWith(whiteout) ? name.slice(whiteout.length) : name;
     if (target === '' || target === '.' || target === '..')
-      throw new TarError(`${shown(path)} is a whiteout of nothing`);
+      throw new TarError(`${shown(path)} is a whiteout without a name`);
     const bytes = Buffer.from(target, 'latin1');
     const found = await lstat(join(at, bytes)).catch(unlessAbsent);
     if (!('isDirectory' in found)) return;

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 
-/** A running component responds to its debug service immediately. */
+/** The timeout is short, because a running component responds to its debug service immediately. */
 const deadlineMs = 5_000;
 
 export interface ComponentState {

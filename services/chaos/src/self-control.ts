@@ -4,7 +4,7 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 import { type ComponentCalls, isRecord } from './component-calls.js';
 import type { ProcessControl, ProcessState } from './process-control.js';
 
-/** To pause itself, a component first has to start a helper process. */
+/** The timeout is long: to pause itself, a component first has to start a helper process. */
 const actionDeadlineMs = 12_000;
 /** A held component responds immediately, but the call needs a new connection, also on a busy machine. */
 const holdDeadlineMs = 3_000;

@@ -11,7 +11,10 @@ import { WireError } from '@kubelab/wire';
 import { type ComponentCalls, isRecord } from './component-calls.js';
 import type { Entry } from './state-file.js';
 
-/** For its first fault, a kube-proxy has to list the pods and to write rules for the kernel. */
+/**
+ * The timeout is long: for its first fault, a kube-proxy has to list the pods and to write rules for the
+ * kernel.
+ */
 const setDeadlineMs = 20_000;
 
 /** Returns the faults of these entries that the component should have. Pure. */

@@ -163,6 +163,6 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
   t.same(
     callsTowards(desiredOf('x', []), { links: foreign, skewMs: 7 }, untouched),
     [],
-    'what others did stays',
+    'foreign faults are kept',
   );
 });

@@ -127,7 +127,7 @@ t.test('a restarted component gets its faults again', async (t) => {
     t.match(
       cluster.engine.list()[0],
       { state: 'active', error: /etcd-raft-0: / },
-      'it says what it waits for',
+      'the error names the member',
     );
     await cluster.start('etcd-raft-0');
     await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
@@ -174,7 +174,7 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       await cluster.until(() => cluster.states.get('node-1') === 'running');
       await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
       const next = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson);
-      t.equal(next.id, 'f3', 'ids go on');
+      t.equal(next.id, 'f3', 'ids continue');
       t.match(await cluster.engine.heal(), { notHealed: [] });
       t.ok(whole(cluster));
     }, seed);
@@ -207,7 +207,7 @@ t.test('heal without an id also heals faults of others, and names unreachable co
     cluster.simulation.pause('kube-proxy-1');
     cluster.states.set('kube-proxy-1', 'asleep');
     const { healed, notHealed } = await cluster.engine.heal();
-    t.same([...healed].sort(), ['etcd-raft-0', 'kube-proxy-1', 'node-1'], 'and says whom');
+    t.same([...healed].sort(), ['etcd-raft-0', 'kube-proxy-1', 'node-1'], 'the result names them');
     t.same(notHealed, []);
     t.ok(whole(cluster));
     t.same(await cluster.engine.heal(), { healed: [], notHealed: [] });
@@ -242,7 +242,7 @@ t.test('a fault that cannot be injected fails, and leaves nothing behind', async
     await t.rejects(cluster.engine.inject({ kind: 'kill', target: 'leader' }, byPerson), {
       code: 'unavailable',
     });
-    t.same(cluster.engine.list(), [], 'what was refused is no fault');
+    t.same(cluster.engine.list(), [], 'a refused fault is not recorded');
     cluster.crash('node-1');
     await t.rejects(cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1h' }, byPerson), {
       code: 'unavailable',

@@ -133,7 +133,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
     { ...span, judgedToMs: undefined },
   );
   const { text: lines, ...none } = off;
-  t.same(new Set(Object.values(none)), new Set(['f1', null]), 'nobody looked');
+  t.same(new Set(Object.values(none)), new Set(['f1', null]), 'nothing was measured');
   t.match(lines.at(-1), /the verdict was off/);
 
   const unjudged = failoverReport(record, measured, { ...span, judgedToMs: 1_400 });
@@ -204,7 +204,7 @@ t.test('an acknowledged write is lost if a watch has passed its revision without
   const log = new OperationLog();
   log.judged(fates);
   t.equal(log.lostWrites(0, 100), 1);
-  t.equal(log.lostWrites(70, 100), undefined, 'of the last one nobody can say');
+  t.equal(log.lostWrites(70, 100), undefined, 'the outcome of the last write is unknown');
   t.equal(log.lostWrites(90, 100), 0);
   t.end();
 });

@@ -121,7 +121,7 @@ t.test('memory is bounded: judged events are dropped, and a long-lost watch is n
   ledger.begin('a', 0);
   ledger.begin('b', 0);
   for (let at = 1; at <= 30_000; at += 1) ledger.event('a', event(at));
-  t.ok(ledger.counts().forgotten > 0, 'told');
+  t.ok(ledger.counts().forgotten > 0, 'the forgotten watch is counted');
   for (let at = 1; at <= 30_000; at += 1) if (at !== 29_000) ledger.event('b', event(at));
   ledger.finish();
   t.equal(ledger.counts().gaps, 1, 'the one that is still known');

@@ -13,7 +13,7 @@ const bookmark = encode({
   object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { resourceVersion: '1' } },
 });
 
-/** While it is up, sends ten bookmarks a second. Its watches end when it goes down. */
+/** A fake apiserver. While it is up, it sends ten bookmarks a second. Its watches end when it goes down. */
 function apiserver(simulation: Simulation, isUp: () => boolean): ApiTransport {
   const { timers } = simulation.world('chaos-0');
   const away = () => statusErrors.serviceUnavailable('it is away');

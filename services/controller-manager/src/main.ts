@@ -5,7 +5,7 @@ import { nodeMonitorGraceMsDefault } from './controllers/nodes/node-silence.js';
 import { terminatedPodsMaxDefault } from './controllers/nodes/terminated-pods.js';
 import { startControllerManager } from './start.js';
 
-/** kube-controller-manager has these flags too. */
+/** The flags for key files, which have the same names in kube-controller-manager. */
 const keyFlags = [
   'cluster-signing-cert-file',
   'cluster-signing-key-file',

@@ -132,7 +132,7 @@ t.test('an invalid image stops the rollout, its deadline is reported, and undo r
   await cluster.until('4 available', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(10_000);
-  t.ok(((await status(cluster))?.availableReplicas ?? 0) >= 3, 'those that work go on');
+  t.ok(((await status(cluster))?.availableReplicas ?? 0) >= 3, 'working pods keep running');
   t.equal((await progressing(cluster))?.status, 'True');
   await cluster.until(
     'late',

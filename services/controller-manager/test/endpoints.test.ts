@@ -281,14 +281,14 @@ t.test('as few slices as possible are written', async (t) => {
   t.same(
     plan(range(1, 6)),
     { create: [], update: [['a', 3]], remove: [] },
-    'a new one goes where is written anyway',
+    'a new endpoint joins a slice that is written anyway',
   );
   t.same(
     plan(range(0, 9)),
     { create: [3, 1], update: [], remove: [] },
     'too many for the room that is left: new slices',
   );
-  t.same(plan(range(0, 3)), { create: [], update: [], remove: ['b'] }, 'an empty slice goes');
+  t.same(plan(range(0, 3)), { create: [], update: [], remove: ['b'] }, 'an empty slice is removed');
   t.same(plan([]), { create: [], update: [['a', 0]], remove: ['b'] }, 'one empty slice stays');
 });
 

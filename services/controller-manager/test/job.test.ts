@@ -87,7 +87,7 @@ t.test('without completions, the first success completes the job', async (t) => 
   const cluster = await start(t, () => exits(0, 1_000));
   await cluster.create(jobKind, job({ parallelism: 3 }));
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
-  t.equal(made(cluster), 3, 'none was made anew');
+  t.equal(made(cluster), 3, 'no pod was recreated');
   t.equal((await status(cluster))?.succeeded, 3);
 });
 

@@ -246,7 +246,7 @@ t.test('terminating pods of an out-of-service node are removed at once; others s
   alive.delete('node-1');
   await cluster.delete(podKind, 'db-0');
   await cluster.advance(100_000);
-  t.same(await names(), ['db-0', 'stays'], 'its kubelet does not say that it has ended');
+  t.same(await names(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');
   const known = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...known, outOfService] } });
   await cluster.until('it is gone', async () => !(await names()).includes('db-0'), 5_000);

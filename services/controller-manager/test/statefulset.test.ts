@@ -132,7 +132,7 @@ t.test('a rolling update goes from the highest ordinal to the partition', async 
   t.match(
     revisions[0]?.data,
     { spec: { template: { $patch: 'replace', metadata: { labels } } } },
-    'what kubectl rollout undo applies',
+    'the patch for kubectl rollout undo',
   );
 });
 

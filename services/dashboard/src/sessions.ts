@@ -30,8 +30,8 @@ export function createSessions(
   secret: string,
   tokenTtlMs = tokenTtlMsDefault,
 ): Sessions {
-  // This text differs from that of an earlier version, which stored sessions as cookies. It invalidates those
-  // sessions, because browsers sent them to every port.
+  // This label differs from that of an earlier version, which stored sessions as cookies. That invalidates
+  // those sessions, because browsers sent them to every port.
   const key = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();
   const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
   const revoked = new Set<string>();

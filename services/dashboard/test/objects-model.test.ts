@@ -118,7 +118,7 @@ t.test('rows of a table keep their columns and their identity', async (t) => {
   const [row] = rows;
   const age = table.columns[2];
   if (row === undefined || age === undefined) throw new Error('no row');
-  t.equal(cellText(row, age, 2, Date.parse('2026-01-01T00:02:03Z')), '2m3s', 'an age goes on');
+  t.equal(cellText(row, age, 2, Date.parse('2026-01-01T00:02:03Z')), '2m3s', 'the age increases');
   t.ok(matchesWords(row, wordsOf(' N/A 3 ')));
   t.notOk(matchesWords(row, wordsOf('n/a 4')));
   t.equal(parseTable({ kind: 'Status' }), undefined);

@@ -177,7 +177,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
       ['Revision 2', false, ['one']],
       ['Revision 3', true, ['two']],
     ],
-    'what is empty and old is left out',
+    'empty old revisions are left out',
   );
 });
 

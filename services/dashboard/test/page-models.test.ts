@@ -38,7 +38,7 @@ t.test('rates are averages of the last three whole seconds, in both directions',
   t.match(rates.list(13_100), [
     { key: linkKey('a', 'b'), a: 'a', b: 'b', perSecond: 30, bytesPerSecond: 150 },
   ]);
-  t.equal(rates.list(20_000)[0]?.perSecond, 0, 'what is long ago counts no more');
+  t.equal(rates.list(20_000)[0]?.perSecond, 0, 'old traffic no longer counts');
 });
 
 t.test('messages are grouped by operation', async (t) => {
@@ -134,7 +134,7 @@ t.test('a trace as tree and as sequence', async (t) => {
   ];
   const ids = (closed: readonly string[] = []) =>
     rowsOf(essential(tree), new Set(closed)).map((row) => `${row.depth}:${row.span.spanId}`);
-  t.same(ids(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft, and without what came to nothing');
+  t.same(ids(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft and spans that had no effect');
   t.same(ids(['6']), ['0:1', '1:2', '1:6']);
   const { lanes, arrows } = sequenceOf(essential(tree));
   t.same(lanes, ['client', 'apiserver-0', 'etcd-raft-0', 'apiserver-1', 'controller-manager-0']);
@@ -273,8 +273,8 @@ t.test('a recorded status lists only changed components; the others stay the sam
   t.same(states(2), ['a running', 'b running']);
   t.same(states(5), ['a stopped', 'b running']);
   const roles = (at: number) => playback.raft.at(at).map((moment) => moment.status?.role);
-  t.same(roles(4), ['leader', 'follower'], 'who is not in a report goes on');
-  t.same(roles(5), [undefined, 'follower'], 'who is stopped does not');
+  t.same(roles(4), ['leader', 'follower'], 'an unlisted member keeps its role');
+  t.same(roles(5), [undefined, 'follower'], 'a stopped member has no role');
   t.equal(playback.endOf('reader-1'), 'client');
   const leads = (name: string, state: string) => ({ ...status(name, state), role: 'leader' });
   const entries = [
@@ -332,7 +332,7 @@ t.test('a recording can be viewed at any moment', async (t) => {
       { from: 'a', to: 'b', kind: 'GET', messages: 2, bytes: 14 },
       { from: 'client', to: 'b', kind: 'GET', messages: 1, bytes: 7 },
     ],
-    'what both ends report counts once',
+    'a message that both ends report counts once',
   );
   t.same(playback.flows(10, 11), [], 'from exclusive');
   t.same(playback.faults(19), []);

@@ -27,7 +27,7 @@ t.test('a timer runs down between reports, and is reset when the heartbeat arriv
   const history = historyOf([1_000, 1_400], [1_200, 1_450]);
   const left = [999, 1_000, 1_149, 1_150, 1_200, 2_000, 2_680].map((ms) => history.timerAt(name, ms)?.leftMs);
   t.same(left, [undefined, 1_400, 1_251, 1_500, 1_450, 650, 0]);
-  t.equal(history.timerAt(name, 3_000), undefined, 'an old report tells nothing');
+  t.equal(history.timerAt(name, 3_000), undefined, 'an old report is ignored');
 });
 
 t.test('a member that leads or is gone has no timer', async (t) => {

@@ -142,6 +142,6 @@ t.test('a moving message is at the right position after a distance', async (t) =
   t.same(at(90), [10, 20], 'no further than its end');
   t.same(at(0, true), [10, 20]);
   t.same(at(24, true), [6, 0]);
-  t.same(at(5, false, 3), [5, 3], 'to the right of who goes there');
-  t.same(at(25, true, 3), [5, -3], 'and of who comes back');
+  t.same(at(5, false, 3), [5, 3], 'shifted to the right on the way out');
+  t.same(at(25, true, 3), [5, -3], 'shifted to the right on the way back');
 });

@@ -104,7 +104,7 @@ t.test(
     }
     const headers = { origin, authorization: `Bearer ${session}` };
     await fetch(`${origin}/dashboard/logout`, { method: 'POST', headers });
-    t.equal((await who(headers)).status, 401, 'who signed out stays out');
+    t.equal((await who(headers)).status, 401, 'the session is invalid after signing out');
   },
 );
 

@@ -176,5 +176,5 @@ t.test('failed writes are retried, unless another Service has the address', asyn
     fieldErrors.invalid('spec.clusterIPs', '', 'taken'),
   ]);
   await startBoth(taken);
-  t.same(taken.ready(), ['dns-0', 'dns-1'], 'the servers go on');
+  t.same(taken.ready(), ['dns-0', 'dns-1'], 'the servers keep running');
 });

@@ -283,7 +283,7 @@ t.test('an interrupted snapshot continues where it ended', async (t) => {
       group.simulation.network.setFaults(leader, late, { blocked });
       group.simulation.network.setFaults(late, leader, { blocked });
       if (blocked) await group.wait(20_000);
-      else t.ok((await part()) >= 4_000_000, 'what arrived was kept');
+      else t.ok((await part()) >= 4_000_000, 'the received part was kept');
     }
     await group.until(() => group.of(late).journal.lines.length === 60);
   }, 300_000);

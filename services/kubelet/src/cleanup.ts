@@ -14,7 +14,7 @@ import { endRemoteNode, endRemotePod } from './runtime/remote/node.js';
 import { readSandbox } from './runtime/sandbox-record.js';
 
 const killedPollMs = 5;
-/** A process that is still there this long after SIGKILL hangs in the kernel. */
+/** How long to wait after SIGKILL. A process that is still there by then is stuck in the kernel. */
 const killedWaitMs = 5_000;
 
 /**
@@ -100,7 +100,7 @@ async function markInterrupted(world: World, pods: string): Promise<void> {
   }
 }
 
-/** The folder may be gone, because a kubelet that is about to end may just have removed its pod. */
+/** Returns no names for a missing folder: an exiting kubelet may have just removed the pod. */
 async function namesIn({ disk }: World, folder: string): Promise<readonly string[]> {
   try {
     return await disk.list(folder);

@@ -47,7 +47,8 @@ function addressesOf(
 }
 
 closeInheritedDescriptors();
-// Folders of images and volumes must have the same modes on every machine. Private files have explicit modes.
+// Set a fixed umask: folders of images and volumes must have the same modes on every machine. Private files
+// have explicit modes.
 process.umask(0o022);
 
 void runComponent({

@@ -39,7 +39,7 @@ t.test('a container that its kubelet did not record in time leaves nothing behin
   const takenUp = await forget('taken-up');
   await openProcessRuntime(directory);
   for (let n = 0; n < 100 && (await world.processes.isAlive(takenUp)); n += 1) await world.timers.sleep(20);
-  t.notOk(await world.processes.isAlive(takenUp), 'the next kubelet begins it anew');
+  t.notOk(await world.processes.isAlive(takenUp), 'the next kubelet restarts it');
   const unknown = await forget('unknown');
   await stopAllPods(world, { dataDirectory: `${directory}/node` });
   t.notOk(await world.processes.isAlive(unknown), 'neither does it outlive its node');

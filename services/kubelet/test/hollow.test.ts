@@ -188,7 +188,7 @@ t.test('a hollow pod gets an address of its node and runs, in one write; then it
   all.add('web', { node: 2 });
   await all.pass(1_000);
   t.match(all.pod('web')?.status, { phase: 'Running', podIP: /^10\.128\.2\.\d+$/, hostIP: '127.0.0.1' });
-  t.equal(readyOf(all.pod('web')), 'True', 'probes of what has no process do not hold it up');
+  t.equal(readyOf(all.pod('web')), 'True', 'probes do not delay a hollow pod');
   t.equal(all.api.count('PATCH pods/status'), 1);
   all.remove('web');
   await all.pass(1_000);

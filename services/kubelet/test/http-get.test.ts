@@ -84,5 +84,5 @@ t.test('redirects are followed on the same host; the timeout covers headers and 
       { container: from.container, containerId: '', podIp: from.podIp },
       10_000,
     );
-  t.equal(await hook('/broken'), undefined, 'a hook was heard, whatever the answer');
+  t.equal(await hook('/broken'), undefined, 'any HTTP response counts as success');
 });

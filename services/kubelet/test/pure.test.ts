@@ -49,7 +49,7 @@ t.test('a change that the kubelet itself made causes no further work', async (t)
   t.equal(isOwnWrite(pod({}), old, '7'), true);
   t.equal(isOwnWrite(pod({}), old, '6'), false, 'somebody else wrote later');
   t.equal(isOwnWrite(pod({}), undefined, '7'), false, 'it is new here');
-  t.equal(isOwnWrite(pod({}, 'Succeeded'), old, '7'), false, 'a pod that is over is put away');
+  t.equal(isOwnWrite(pod({}, 'Succeeded'), old, '7'), false, 'a finished pod needs clean-up');
   // After an interrupted watch, an event may combine missed changes with the kubelet's own write.
   const others = [
     { generation: 2 },

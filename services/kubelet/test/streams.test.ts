@@ -204,7 +204,7 @@ t.test('a restarted kubelet ends the exec commands of the previous process', asy
   if (reference === undefined) throw new Error('it did not run');
   for (let n = 0; n < 100 && (await world.processes.isAlive(reference)); n += 1) await world.timers.sleep(20);
   t.notOk(await world.processes.isAlive(reference));
-  t.match(await second.runtime.ListContainers(), [{ state: 'CONTAINER_RUNNING' }], 'the pod goes on');
+  t.match(await second.runtime.ListContainers(), [{ state: 'CONTAINER_RUNNING' }], 'the pod keeps running');
 });
 
 t.test('a command returns although a background process keeps its output open', async (t) => {

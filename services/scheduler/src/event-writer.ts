@@ -12,7 +12,7 @@ const repeatableMax = 10_000;
 const finishMs = 360_000;
 /** An ongoing series is written this often, so that its Event does not expire. */
 const refreshMs = 1_800_000;
-/** A name has at most 253 characters, of which the time takes 17. */
+/** An Event's name has at most 253 characters, of which the time takes 17. */
 const prefixLengthMax = 236;
 
 const reasons = {

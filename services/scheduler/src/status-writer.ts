@@ -47,7 +47,10 @@ export class StatusWriter {
     this.#waiting.delete(key);
   }
 
-  /** Like drop(), and resolves when no write of the pod is under way. A late one would undo PodScheduled. */
+  /**
+   * Like drop(), and resolves when no write of the pod is under way. A late write would overwrite the
+   * condition PodScheduled.
+   */
   async finish(key: string): Promise<void> {
     this.drop(key);
     await this.#running.get(key);

@@ -29,7 +29,7 @@ t.test('an assumed pod uses its resources until it is observed, forgotten or exp
   cache.putPod(info('x', { on: 'a', ...asks('1') }), 'a');
   t.same(cache.expire(1e9), [], 'seen: it stays');
   cache.forget(info('x'));
-  t.equal(used(), 1_000, 'what is seen is not forgotten');
+  t.equal(used(), 1_000, 'an observed pod is not forgotten');
   cache.removePod('default/x');
   t.equal(used(), 0);
 });
@@ -149,7 +149,7 @@ t.test('counts that missed too many changes are computed again, with the same re
 t.test('the lowest count, assuming another count for one domain', async (t) => {
   const cache = new SchedulerCache();
   const counts = new DomainCounts(byZone);
-  t.equal(counts.lowest(), 0, 'of nothing');
+  t.equal(counts.lowest(), 0, 'without domains');
   for (const [name, where, pods] of [
     ['a', 'a', 3],
     ['b', 'b', 1],

@@ -112,7 +112,7 @@ export class RequestAudit {
     if (long) await this.write('ResponseStarted', outcome);
     if (upgrade !== undefined) return { ...reply, upgrade: heldUpgrade(upgrade, complete) };
     if (long && !(body instanceof Uint8Array) && !call.signal.aborted) {
-      // A client that goes away may never read the body.
+      // Also complete on abort, because a client that disconnects may never read the body.
       call.signal.addEventListener('abort', complete, { once: true });
       return { ...reply, body: held(body, () => complete) };
     }

@@ -53,7 +53,7 @@ function resourceAttributes(query: Query, info: ResourceInfo): ResourceAttribute
   return { verb, group, resource, subresource, namespace, name: name || byName, fieldSelector };
 }
 
-/** A malformed selector narrows nothing. The endpoint refuses it. */
+/** Treats a malformed selector as empty. The endpoint rejects it later. */
 function validSelector(text: string): ReturnType<typeof parseFieldSelector> {
   try {
     return parseFieldSelector(text);

@@ -145,7 +145,7 @@ function compacted(rules: readonly PolicyRule[]): PolicyRule[] {
   for (const { verbs, ...rest } of rules) {
     const key = JSON.stringify([rest.apiGroups, rest.resources, rest.resourceNames, rest.nonResourceURLs]);
     const known = found.get(key)?.verbs ?? [];
-    // Kubernetes lists paths separately.
+    // Rules for non-resource URLs are not joined, as in Kubernetes.
     const own = rest.nonResourceURLs === undefined ? key : `${key}${verbs.join()}`;
     found.set(own, { ...rest, verbs: [...new Set([...known, ...verbs])] });
   }

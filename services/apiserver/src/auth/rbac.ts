@@ -95,7 +95,7 @@ export class Rbac {
     const names = [`User/${user.name}`, ...new Set(user.groups.map((group) => `Group/${group}`))];
     return indexes.flatMap((index) => {
       const found = names.flatMap((name) => index?.get(name) ?? []);
-      // A binding may name both the user and their groups.
+      // Remove duplicates: a binding may name both the user and their groups.
       return found.filter(({ binding }, at) => found.findIndex((other) => other.binding === binding) === at);
     });
   }

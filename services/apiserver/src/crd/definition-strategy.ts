@@ -20,7 +20,7 @@ export const definitionStrategy: Strategy = {
   prepareCreate: (object) => recordStorage(object),
   prepareUpdate: (object) => recordStorage(object),
   validate: (object, old) =>
-    // Rules that were accepted earlier stay, even if newer checks would reject them.
+    // An unchanged spec is not checked again, so accepted rules stay, even if newer checks would reject them.
     deepEqual(object.spec, old?.spec) ? [] : ruleErrors(object as CustomResourceDefinition),
   decideDelete: () => ({ graceSeconds: 0, held: true }),
   markDeleted: (object) => {

@@ -113,7 +113,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   #activate({ id, fault }: DesiredFault<ApiFault>, shared: SharedCount | undefined): ActiveFault {
-    // Each loaded cache knows the latest revision of the whole store.
+    // Any cache will do: each loaded cache knows the latest revision of the whole store.
     const { revision } = this.#storage.cache(namespaceKind);
     const active = new ActiveFault({ id, fault, shared, revision, telemetry: this.#context.telemetry });
     this.#removals.get(id)?.cancel();

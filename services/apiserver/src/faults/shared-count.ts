@@ -16,7 +16,8 @@ export class SharedCount {
   constructor(store: Store, log: Logger, { id, fault }: DesiredFault<ApiFault>) {
     this.#store = store;
     this.#log = log;
-    // A restored backup may contain the count of another cluster's fault with this id.
+    // The key includes a hash of the fault, because a restored backup may contain the count of another
+    // cluster's fault with this id.
     const hash = createHash('sha256').update(JSON.stringify(fault)).digest('hex').slice(0, 8);
     this.#key = `${internalPrefix}/faults/${id}-${hash}`;
   }

@@ -39,7 +39,7 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
     return undefined;
   }
 
-  /** Most schemas are for other users, so this list is short. */
+  /** Returns the schemas that can match the user. Most schemas are for other users, so this list is short. */
   #candidatesOf(user: UserInfo): readonly Candidate<T>[] {
     const key = `${user.name}\n${user.groups.join('\n')}`;
     const known = this.#candidates.get(key);
@@ -103,7 +103,7 @@ function matchesPath(
   );
 }
 
-/** A Namespace belongs to itself. */
+/** For a Namespace object, the namespace is its own name. */
 function namespaceOf({ resourceName, name, namespace }: RequestInfo & { readonly resource: true }): string {
   return resourceName === 'namespaces' && name !== '' ? name : namespace;
 }

@@ -9,7 +9,7 @@ import { dealtQueues } from './shuffle-sharding.js';
 const waitMsMax = 15_000;
 /** The expected duration of a request, until it is known. */
 const expectedMs = 3;
-/** Every request counts, however short, so that queues take turns. */
+/** The minimum duration charged per request, so that queues take turns even with very short requests. */
 const leastMs = 1;
 
 export type Release = () => void;

@@ -1,6 +1,6 @@
 import type { Query, RequestInfo } from '../request/request-info.js';
 
-/** The numbers of kube-apiserver (request/config.go). */
+/** The same values as in kube-apiserver (request/config.go). */
 const objectsPerSeat = 100;
 /**
  * One request takes at most this share of its priority level. Kubernetes also limits it to 10 seats. Here it

@@ -9,7 +9,7 @@ export interface Aspect {
   readonly merge: (kind: KindInfo, old: KubeObject, sent: KubeObject) => KubeObject;
   /** Returns the part of a server-side apply that counts. The rest gets no owner and causes no conflict. */
   readonly applied?: (kind: KindInfo, intent: KubeObject) => KubeObject;
-  /** The server itself makes the change, so a status needs no validation. */
+  /** The server itself makes the change, so the status needs no validation. */
   readonly byServer?: boolean;
 }
 

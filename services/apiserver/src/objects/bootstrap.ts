@@ -132,7 +132,7 @@ export class Bootstrap {
   async stop(): Promise<void> {
     this.#stopped = true;
     for (const timer of this.#timers) timer.cancel();
-    // Other instances remove this one's endpoint now instead of after its timeout.
+    // Announce the exit, so that other instances remove this one's endpoint now instead of after its timeout.
     await this.#quietly('leave', async () => {
       await this.#store.txn(
         { compare: [], success: [{ type: 'deleteRange', key: this.#instanceKey }], failure: [] },

@@ -5,7 +5,7 @@ import type { World } from '@kubelab/world';
 import { followCache } from '../storage/follow-cache.js';
 import type { Storage } from '../storage/storage.js';
 
-/** Objects that belong together are often created together, in any order. */
+/** The delay before a check. Objects that belong together are often created together, in any order. */
 const settleMs = 200;
 /** The only key of the queue: each change leads to a check of all objects. */
 const everything = 'all';

@@ -39,7 +39,7 @@ export function isNewGeneration(
   if (!kind.hasGeneration || subresource === 'binding' || kind.group === 'scheduling.k8s.io') return false;
   const desiredState = ({ metadata, status, ...rest }: KubeObject) => {
     if (kind.custom !== undefined && !kind.hasStatus) return [rest, status];
-    // A Deployment's controller copies its annotations to the ReplicaSet.
+    // A Deployment's annotations count too, because its controller copies them to the ReplicaSet.
     if (kind === deploymentKind && subresource === '')
       return [rest, { ...metadata.annotations, [traceAnnotation]: undefined }];
     return kind === endpointSliceKind ? [rest, { ...metadata.labels }] : rest;

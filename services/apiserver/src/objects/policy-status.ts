@@ -18,7 +18,7 @@ export function checkedPolicies(
   const check = (policy: ValidatingAdmissionPolicy) => {
     const { name, generation: observedGeneration = 1 } = policy.metadata;
     const expressionWarnings = typeWarnings(policy, served);
-    // An empty list also removes the warnings that another manager owns.
+    // Sending an empty list also removes the warnings that another manager owns.
     const hadWarnings = policy.status?.typeChecking?.expressionWarnings !== undefined;
     const typeChecking = expressionWarnings.length === 0 && !hadWarnings ? {} : { expressionWarnings };
     return applyStatus(

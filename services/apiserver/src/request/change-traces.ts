@@ -8,7 +8,7 @@ import type { UserInfo } from './scope.js';
 export const tracedChangesPerSecondDefault = 20;
 
 const changingMethods = ['POST', 'PUT', 'PATCH', 'DELETE'];
-/** Clients write Leases and Events all the time, and reviews change nothing. */
+/** Paths that are not traced: clients write Leases and Events all the time, and reviews change nothing. */
 const routinePaths =
   /^\/apis\/(coordination|events|authorization|authentication)\.k8s\.io\/|^\/api\/v1\/(namespaces\/[^/]+\/)?events(\/|$)/;
 const componentNames = /^(system:(?!serviceaccount:)|system:serviceaccount:kube-system:|kubelab:)/;

@@ -56,7 +56,7 @@ export function searchOf(query: Query): string {
   const parameters = new URLSearchParams();
   for (const [key, values] of Object.entries(query))
     for (const value of values) parameters.append(key, value);
-  // Some programs do not decode a plus sign as a space.
+  // Use %20, because some programs do not decode a plus sign as a space.
   const text = parameters.toString().replaceAll('+', '%20');
   return text === '' ? '' : `?${text}`;
 }

@@ -1,7 +1,9 @@
 import type { KeyValue } from '@kubelab/store';
 import type { WrittenValue } from './stored-json.js';
 
-/** Failed writes get no event, so their entries stay until the map is full and is emptied. */
+/**
+ * Limit of entries. Failed writes get no event, so their entries stay until the map is full and is emptied.
+ */
 const writesMax = 256;
 /** Larger values are not kept, because leftover entries would hold too much memory. */
 const valueBytesMax = 8 * 1024;

@@ -27,7 +27,7 @@ export function isStoredAsServed({ custom, storedAs }: KindInfo): boolean {
  * value has another form than expected.
  */
 export function jsonOfValue(value: Uint8Array, revision: number): Uint8Array | undefined {
-  // Not from the pool: watches and lists keep the result for long.
+  // Do not use Buffer's pool: watches and lists keep the result for long.
   return withRevision(value, revision, (size) => Buffer.allocUnsafeSlow(size))?.subarray(0, -1);
 }
 

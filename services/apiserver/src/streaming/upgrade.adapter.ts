@@ -138,7 +138,7 @@ export function socketTransport(world: World, socket: Duplex, head: Buffer): Byt
     try {
       yield* socket;
     } catch {
-      // The connection broke, which ends the source.
+      // A broken connection just ends the stream.
     }
   };
   return {

@@ -160,7 +160,7 @@ export function webSocketTransport(ws: WebSocket): ByteTransport {
     try {
       yield* stream;
     } catch {
-      // The connection broke, which ends the source.
+      // A broken connection just ends the stream.
     }
   };
   return {

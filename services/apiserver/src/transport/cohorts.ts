@@ -1,6 +1,9 @@
 import type { Timers } from '@kubelab/world';
 
-/** Larger groups save little more, and the store would have to wait longer for its first transaction. */
+/**
+ * The size of a group of requests. Larger groups save little more, and the store would have to wait longer
+ * for its first transaction.
+ */
 const cohortSize = 8;
 
 /**

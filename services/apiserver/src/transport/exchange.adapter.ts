@@ -111,7 +111,7 @@ function certificateOf(socket: Duplex): UserInfo | 'invalid' | undefined {
 
 /** Splits the target of a request into its path and its query. Throws a TypeError if it is not a URL. */
 export function splitTarget(target: string): Pick<ApiCall, 'path' | 'query' | 'search'> {
-  // Parsing would not change such a path.
+  // Fast path: parsing as a URL would not change such a simple path.
   if (/^(\/[\w-][\w.-]*)+$/.test(target)) return { path: target, query: {}, search: '' };
   const url = requestUrl({ url: target });
   // Copy the path. Traces keep it, and a substring would retain the whole URL, which can have a megabyte.

@@ -68,7 +68,7 @@ t.test('admission', async (t) => {
       'kubernetes.io/limit-ranger':
         'LimitRanger plugin set: cpu, memory request for container c; cpu, memory limit for container c',
     });
-    t.match(made.at('status.qosClass'), 'Burstable', 'the class follows what was set');
+    t.match(made.at('status.qosClass'), 'Burstable', 'the QoS class reflects the defaults');
     const wrong = async (requests: object, of: object) =>
       failed(
         await call('POST', pods('limited'), { body: pod('x', {}, { resources: { requests, limits: of } }) }),
@@ -237,7 +237,7 @@ t.test('admission', async (t) => {
     const deployment = { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } };
     const made = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });
     t.equal(made.code, 201);
-    t.match(made.headers.warning, /would violate PodSecurity/, 'what makes pods is warned of, not refused');
+    t.match(made.headers.warning, /would violate PodSecurity/, 'a workload gets only a warning');
     const raised = await call('PATCH', '/api/v1/namespaces/strict', {
       body: { metadata: { labels: { [label('enforce')]: 'restricted' } } },
       headers: merge,

@@ -317,7 +317,7 @@ t.test('transition rules compare with the old object', async (t) => {
   t.match(verdict('oldSelf.hasValue()', { a: 1 }, undefined, optional), /failed rule/, 'asked at creation');
   t.equal(verdict('self.a <= oldSelf.orValue(self).a', { a: 1 }, { a: 3 }, optional), '');
   const unchanged = { a: 5 };
-  t.equal(verdict('self.a < 3', unchanged, { a: 5 }), '', 'what was there before the rule may stay');
+  t.equal(verdict('self.a < 3', unchanged, { a: 5 }), '', 'an unchanged value may violate the rule');
   t.match(verdict('self.a < 3', { a: 6 }, { a: 5 }), /failed rule/);
 });
 

@@ -284,7 +284,7 @@ t.test('policies and bindings', async (t) => {
       return true;
     });
     const labelled = await call('POST', maps, { body: map('lax', { bad: 'x' }), query: dry });
-    t.equal(labelled.code, 201, 'the binding narrows what it is about');
+    t.equal(labelled.code, 201, 'the binding narrows the policy');
   });
 
   t.test('parameters by name, and missing parameters', async (t) => {

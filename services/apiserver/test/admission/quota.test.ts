@@ -83,7 +83,7 @@ t.test('the texts of quotas, and the charged resources', async (t) => {
     failed(await post('pods', pod('a', { cpu: '1m' }, { memory: '1Mi' }))),
     '409 pods "a" already exists',
   );
-  t.match(await used(server, 'q'), { pods: '1' }, 'what was not written is not charged');
+  t.match(await used(server, 'q'), { pods: '1' }, 'a failed write is not charged');
 
   t.equal((await post('configmaps', { metadata: { name: 'one' } })).code, 201);
   t.equal(

@@ -62,7 +62,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   await callWebhook(target('//check', { caPem: read(directory, 'hook.crt') }), '{}');
   t.equal(seen.at(-1)?.path, '/check', "envtest's form: two slashes, and the webhook's own certificate");
   await t.rejects(callWebhook(target('/', { caPem: read(other, 'hook.crt') }), '{}'), 'not that of another');
-  t.equal((await callWebhook(target('/moved'), '{}')).code, 302, 'nobody is followed elsewhere');
+  t.equal((await callWebhook(target('/moved'), '{}')).code, 302, 'redirects are not followed');
   await t.rejects(callWebhook(target('/', { caPem: read(other, 'ca.crt') }), '{}'), 'of another authority');
   await t.rejects(callWebhook(target('/', { caPem: undefined }), '{}'), 'whom the machine does not trust');
   await t.rejects(

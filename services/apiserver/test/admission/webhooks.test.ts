@@ -93,11 +93,11 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
     body: { metadata: { labels: { look: null } } },
     headers: { 'content-type': 'application/merge-patch+json' },
   });
-  t.same(hooks.paths().sort(), ['/everything', '/labelled'], 'also by what it was before');
+  t.same(hooks.paths().sort(), ['/everything', '/labelled'], 'the old labels match too');
   hooks.calls.length = 0;
   const nothing = { body: { metadata: { name: 'other' }, webhooks: [] } };
   t.equal((await call('POST', validating, nothing)).code, 201);
-  t.same(hooks.paths(), [], 'configurations themselves are nobody else to decide about');
+  t.same(hooks.paths(), [], 'webhook configurations are exempt');
 });
 
 t.test('failurePolicy applies if a match condition fails', async (t) => {
@@ -187,9 +187,9 @@ t.test('mutating webhooks run in order, and are called again after later changes
     body: { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
   t.equal(made.code, 201, failed(made));
-  t.same(hooks.paths(), ['/first', '/second', '/first'], 'the first sees what came after it');
+  t.same(hooks.paths(), ['/first', '/second', '/first'], 'the first is called again');
   t.match(hooks.calls[1]?.request, { object: { metadata: { labels: { first: 'yes' } } } });
-  t.equal(made.at('metadata.name'), 'web', 'who it is stays');
+  t.equal(made.at('metadata.name'), 'web', 'the name cannot change');
   t.match(made.at('spec.containers.1'), {
     name: 'sidecar',
     imagePullPolicy: 'IfNotPresent',
@@ -199,7 +199,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
   const wrong = await call('POST', pods, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
-  t.equal(wrong.code, 422, 'what they make of it is validated');
+  t.equal(wrong.code, 422, 'the mutated object is validated');
   hooks.answers.set('/second', () => ({ allowed: true, patchType: 'JSONPatch', patch: 'bm8=' }));
   const nonsense = await call('POST', pods, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },

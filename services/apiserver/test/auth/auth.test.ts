@@ -149,7 +149,7 @@ t.test('authorization', async (t) => {
       ...as,
       body: { metadata: { name: 'x' }, roleRef: { ...roleRef, name: 'absent' }, subjects },
     });
-    t.equal(absent.code, 404, 'what does not exist cannot be judged');
+    t.equal(absent.code, 404, 'a missing role cannot be checked');
   });
 
   t.test('the verbs escalate and bind allow granting permissions that one does not have', async (t) => {

@@ -56,7 +56,7 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
     reconciledBinding(binding('view', ['ann']), binding('view', ['bob']))?.subjects?.map(({ name }) => name),
     ['ann', 'bob'],
   );
-  t.equal(reconciledBinding(binding('edit', []), binding('view', [])), undefined, 'another role: made anew');
+  t.equal(reconciledBinding(binding('edit', []), binding('view', [])), undefined, 'a new roleRef: recreate');
   const kept = binding('edit', [], { [autoupdate]: 'false' });
   t.equal(reconciledBinding(kept, binding('view', [])), kept);
   t.end();

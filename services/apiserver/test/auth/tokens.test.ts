@@ -357,7 +357,7 @@ t.test('tokens of service accounts', async (t) => {
   t.test('requests without credentials are anonymous', async (t) => {
     const headers = { authorization: 'Basic YTpi' };
     const version = await ask(server, '/version', { headers });
-    t.equal(version.code, 200, 'another scheme is nobody');
+    t.equal(version.code, 200, 'another scheme counts as anonymous');
     const answer = await ask(server, '/api/v1/pods');
     t.equal(answer.code, 403);
     t.match(answer.at('message'), /User "system:anonymous" cannot list resource "pods"/);

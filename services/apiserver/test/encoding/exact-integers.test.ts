@@ -94,7 +94,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     yaml.replace(large, next),
     apply,
   );
-  t.equal(again.at('metadata.resourceVersion'), revision, 'the same again is no change');
+  t.equal(again.at('metadata.resourceVersion'), revision, 'an equal write changes nothing');
 
   const other = await readyServer(server.store, 'apiserver-1', server.tokens);
   t.teardown(() => other.stop());

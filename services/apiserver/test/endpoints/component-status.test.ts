@@ -36,7 +36,7 @@ t.test('the health of the control plane as far as the apiserver knows it; and bi
     t.match(
       endpoints.headers.warning,
       /v1 Endpoints is deprecated in v1.33\+; use/,
-      'who only reads is warned',
+      'reads get the warning too',
     );
     t.match(list.json, {
       items: [

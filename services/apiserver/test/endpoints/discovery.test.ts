@@ -188,7 +188,7 @@ t.test('discovery and schema', async (t) => {
     });
     for (;;) {
       const [code, report] = await text('/readyz', { exclude: 'etcd' });
-      t.equal(code, 200, 'what is excluded is not asked');
+      t.equal(code, 200, 'an excluded check is skipped');
       t.equal(report, 'ok');
       if ((await call('GET', '/readyz')).code === 500) break;
       await new Promise((resolve) => setTimeout(resolve, 50));

@@ -73,14 +73,14 @@ t.test('every kind', async (t) => {
       if (reported !== undefined)
         await eventually(reported, async () => (await call('GET', path)).text.includes(reported));
       const got = await call('GET', path);
-      if (reported === undefined) t.same(got.json, made.json, 'what is read is what was answered');
+      if (reported === undefined) t.same(got.json, made.json, 'a read equals the response to the create');
 
       const put = await call('PUT', path, { body: got.json });
       t.equal(failure(put), '', 'update');
       t.equal(
         put.at('metadata.resourceVersion'),
         got.at('metadata.resourceVersion'),
-        'what was answered is what would be written',
+        'writing the object back changes nothing',
       );
       const patch = { metadata: { labels: { patched: 'yes' } } };
       const patched = await call('PATCH', path, { body: patch, headers: merge });
@@ -143,7 +143,7 @@ t.test('every kind', async (t) => {
       if (/^(PersistentVolume|VolumeAttributesClass)/.test(kind.kind)) {
         const body = { metadata: { finalizers: null } };
         const { code } = await call('PATCH', path, { body, headers: merge });
-        t.equal(code, 200, 'what may be in use waits for its controller');
+        t.equal(code, 200, 'an object that may be in use waits for its controller');
       }
       t.equal((await call('GET', path)).code, 404);
       t.same(

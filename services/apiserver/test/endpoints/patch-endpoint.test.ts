@@ -266,7 +266,7 @@ for (const row of rows) {
     if (row.message !== undefined) t.match(answer.at('message'), row.message);
     if (row.code >= 400) t.equal(answer.at('code'), row.code);
     const after = await call('GET', `${path}/a`);
-    t.strictSame(after.at('data') ?? {}, row.data ?? { k: '1' }, 'what is stored');
+    t.strictSame(after.at('data') ?? {}, row.data ?? { k: '1' }, 'the stored data');
   });
 }
 

@@ -103,7 +103,7 @@ t.test('the API surface', async (t) => {
     });
     t.match(patched.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, maxReplicas: 4 } });
     const after = await call('GET', `${autoscalers('v2')}/h`);
-    t.match(after.at('spec'), { maxReplicas: 4, behavior }, 'what v1 cannot say is not lost by it');
+    t.match(after.at('spec'), { maxReplicas: 4, behavior }, 'fields that v1 lacks are kept');
     t.equal((await call('GET', autoscalers('v1'))).at('apiVersion'), 'autoscaling/v1');
     const wrong = await call('PATCH', `${autoscalers('v1')}/h`, {
       body: { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', metadata: { name: 'h' } },
@@ -140,7 +140,7 @@ t.test('the API surface', async (t) => {
         'batch.kubernetes.io/job-name': 'j',
         'job-name': 'j',
       });
-      t.match(made.at('metadata.labels'), own, 'what has no labels has those of its pods');
+      t.match(made.at('metadata.labels'), own, 'a job without labels gets those of its pods');
       const changed = await call('PATCH', `${jobs}/j`, {
         body: { spec: { template: { spec: { schedulerName: 'x' } } } },
         headers: merge,

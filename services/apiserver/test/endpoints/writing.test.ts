@@ -42,7 +42,7 @@ t.test('writing', async (t) => {
     );
     const patch = { data: { a: '2' } };
     const patched = await call('PATCH', `${maps}/kept`, { body: patch, headers: merge, query: all });
-    t.match(patched.json, patch, 'it answers what would be');
+    t.match(patched.json, patch, 'the response shows the patched object');
     const apply = { 'content-type': 'application/apply-patch+yaml' };
     const intent = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { b: '1' } };
     const query = { ...all, fieldManager: 'm' };
@@ -51,7 +51,7 @@ t.test('writing', async (t) => {
     t.equal(
       (await call('DELETE', `${maps}/kept`, { body: { dryRun: ['All'] } })).code,
       200,
-      'as kubectl says it',
+      'dryRun in the body',
     );
     t.equal((await call('DELETE', maps, { body: { dryRun: ['All'] } })).code, 200);
     const binding = { metadata: { name: 'kept' }, target: { kind: 'Node', name: 'n' } };
@@ -110,7 +110,7 @@ t.test('writing', async (t) => {
       'without a version the last writer wins',
     );
     const unversioned = { metadata: { name: 'p', resourceVersion: '0' } };
-    t.equal((await call('PUT', `${maps}/p`, { body: unversioned })).code, 200, 'version 0 is none');
+    t.equal((await call('PUT', `${maps}/p`, { body: unversioned })).code, 200, 'version 0 matches any');
   });
 
   t.test('finalizers block deletions, and express the propagation policy', async (t) => {

@@ -193,8 +193,8 @@ t.test('patches, server-side apply and lists', async (t) => {
     outcome(await as('two', { color: 'blue', ports: [{ name: 'b', port: 2 }] })),
     '409 Apply failed with 1 conflict: conflict with "one": .spec.color',
   );
-  t.same((await as('two', {})).at('spec.ports'), [{ name: 'a', port: 1 }], 'what is left out goes');
-  t.notMatch(both.text, '"f:replicas"', 'a default is nobody’s');
+  t.same((await as('two', {})).at('spec.ports'), [{ name: 'a', port: 1 }], 'omitted items are removed');
+  t.notMatch(both.text, '"f:replicas"', 'a default has no owner');
   const routed = await as('three', { routes: [{ port: 1 }, { port: 2 }] });
   t.equal((await as('three', { routes: [{ port: 1 }, { port: 2 }] })).text, routed.text, 'keys by default');
   t.same((await as('three', { routes: [{ port: 2 }] })).at('spec.routes'), [{ port: 2, proto: 'http' }]);
@@ -360,7 +360,7 @@ t.test('objects are deleted before their definition', async (t) => {
   });
   await eventually('gone', async () => (await server.call('GET', path)).code === 404);
   for (const types of await Promise.all(watched))
-    t.equal(types.filter((type) => type === 'DELETED').length, 2, 'watches tell of it, and end');
+    t.equal(types.filter((type) => type === 'DELETED').length, 2, 'watches report the deletions');
   for (const instance of [server, other]) {
     await eventually('not served', async () => (await instance.call('GET', collection)).code === 404);
     await eventually(

@@ -52,7 +52,7 @@ t.test('servers with an outdated cache neither lose nor invent changes', async (
   t.equal((await put(first)).code, 409, 'the version that its cache has');
   t.equal((await put(second)).code, 409);
   const now = (await other.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
-  t.equal((await put(now)).code, 200, 'the latest one, which its cache has not heard of');
+  t.equal((await put(now)).code, 200, 'the latest version, which the cache lacks');
   await other.call('DELETE', `${path}/shared`);
   t.equal((await change(deaf, { d: '4' })).code, 404);
 });

@@ -66,7 +66,7 @@ t.test('history is compacted each interval, and earlier after many writes', asyn
   t.equal(compacted.length, 1, 'the second compacts to it');
   storage.writtenBytes += 100 * mebibyte;
   await passMinutes(2);
-  t.equal(compacted.length, 3, 'a burst goes after two minutes');
+  t.equal(compacted.length, 3, 'a burst is compacted after two minutes');
   await passMinutes(4);
   t.equal(compacted.length, 3, 'then the interval counts again');
   const revision = compacted.at(-1) ?? 0;

@@ -223,7 +223,7 @@ t.test('a write without a response is found in the history, even if others wrote
 
   const last = await storage.get(configMapKind, 'default', 'a');
   store.loses = { executed: true, meanwhile: () => store.put('ConfigMap', 'a') };
-  t.ok((await storage.remove(configMapKind, last ?? old, write)) > 0, 'removed, and made anew by another');
+  t.ok((await storage.remove(configMapKind, last ?? old, write)) > 0, 'removed, then recreated by another');
 
   store.loses = { executed: false, meanwhile: () => changedBy('b') };
   await t.rejects(storage.create(configMapKind, named('b'), write), RacedError, 'that was another writer');

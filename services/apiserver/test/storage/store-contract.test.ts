@@ -217,5 +217,5 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
     await store.leaseRevoke(lease);
     return store.range({ key: bytes('/'), rangeEnd: prefixEnd(bytes('/')) });
   };
-  t.equal(await outcome(end(memory)), await outcome(end(real)), 'what a revoked lease leaves');
+  t.equal(await outcome(end(memory)), await outcome(end(real)), 'the state after a revocation');
 });

@@ -12,7 +12,7 @@ import {
 import { type NodeSettings, restoreNode } from './nodes.js';
 import { stoppedBy } from './set-up.js';
 
-/** Pods of the learner may use their grace period of 30 s. */
+/** The timeout for deleting namespaces. The learner's pods may use their grace period of 30 s. */
 const deletionMsMax = 90_000;
 const lookEveryMs = 250;
 

@@ -21,7 +21,7 @@ const fields = [
 ];
 /** The limit of goals, and of hints. */
 const listMax = 20;
-/** A check is one call, and the page waits 30 s for a call. */
+/** The time limit of a goal. A whole check must fit into the page's 30 s timeout for a call. */
 const goalMsMax = 10_000;
 
 /** Parses an exercise (docs/course/teachers.md). Throws ScenarioError with the line. */

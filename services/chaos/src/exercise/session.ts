@@ -51,7 +51,7 @@ export class ExerciseSession {
     return this.#inTurn(async (cluster) => {
       await this.#end(cluster);
       try {
-        // A restore can bring back the namespace of an earlier exercise.
+        // Delete leftovers first: a restore can bring back the namespace of an earlier exercise.
         await deleteNamespaces(cluster);
         const { solved } = await this.#file.read();
         const nodes = (await cluster.client.for<Node>(nodeKind).list()).items.map(settingsOf);

@@ -101,7 +101,7 @@ export async function setUp(
     throw new StepFailure('its check passes already, so there is nothing to repair');
 }
 
-/** A namespace accepts pods when a controller has created this account. */
+/** Waits for the default service account, without which a namespace accepts no pods. */
 function defaultAccountOf(namespace: string): Expectation {
   const name = { kind: { group: '', version: 'v1', kind: 'ServiceAccount' }, namespace, name: 'default' };
   const test = { is: 'equals', value: 'default' } as const;

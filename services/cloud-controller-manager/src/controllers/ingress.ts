@@ -135,7 +135,7 @@ class IngressReconciler {
     const front = new IngressFront(this.#context, this.#options);
     const address = await front.start();
     if (address === undefined) return undefined;
-    // A former leader that was paused may write its own address once more.
+    // Watch the slice, because a former leader that was paused may write its own address once more.
     const written = (slice: EndpointSlice) => keyOf(slice) === ingressServiceKey && this.#again();
     this.#context.informer<EndpointSlice>(endpointSliceKind).handle({ changed: written, deleted: written });
     this.#options.serving?.(true);

@@ -137,7 +137,7 @@ export class IngressServer {
       answer(response, refusal ?? notFound);
       return;
     }
-    // A body can be sent only once.
+    // Do not retry a request with a body, because the body can be streamed only once.
     const attempts = hasBody(request) ? 1 : attemptsMax;
     for (const backend of this.#inTurn(route).slice(0, attempts)) {
       try {

@@ -74,7 +74,8 @@ export class MachineLoadBalancers implements LoadBalancers {
   }
 
   async whyUnserved(port: number): Promise<string | undefined> {
-    // The first address of the range is never assigned, so this takes no port away from a kube-proxy.
+    // Probe the range's first address. It is never assigned, so the probe takes no port away from a
+    // kube-proxy.
     const [address] = this.#pools.get('IPv4')?.range.split('/') ?? [];
     if (address === undefined) return undefined;
     const problem = await this.#tryPort?.(address, port, 'TCP');

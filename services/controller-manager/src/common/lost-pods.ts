@@ -77,7 +77,7 @@ export class LostPods {
     const kinds = ['pod.evicted', 'pod.deleted', 'container.crashed'] as const;
     const subject = podSubject(loss?.pod ?? pod);
     const causes = kinds.map((kind): StepCause => ({ kind, subject, inferred, otherwise: true }));
-    // A StatefulSet waits until the name is free.
+    // A StatefulSet reuses the name, so the old pod's removal is a cause too.
     if (loss?.pod.metadata.name === pod.metadata.name) causes.unshift({ kind: 'pod.removed', subject });
     const instead = loss === undefined ? '' : `, in place of ${loss.pod.metadata.name}`;
     this.#context.tracer?.step({

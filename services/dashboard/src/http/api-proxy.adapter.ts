@@ -264,7 +264,7 @@ function isSame({ host, port }: Address, other: Address | undefined): boolean {
   return host === other?.host && port === other.port;
 }
 
-/** A watch or a followed log may have nothing to send at first. */
+/** Streams get no timeout, because a watch or a followed log may have nothing to send at first. */
 function isStream(path: string): boolean {
   const { searchParams } = new URL(path, 'https://apiserver');
   return ['watch', 'follow'].some((name) => ['true', '1'].includes(searchParams.get(name) ?? ''));

@@ -36,7 +36,7 @@ export class Forwarder {
     const key = keyOf(query);
     const cached = this.#cache.get(key, this.#options.clock.monotonicMs());
     if (cached !== undefined) return cached;
-    // A truncated answer is of no use to clients that ask by TCP.
+    // The key includes the transport, because a truncated UDP answer is useless to a TCP client.
     const own = `${transport} ${key}`;
     const waiting = this.#waiting.get(own);
     if (waiting !== undefined) return { answer: await waiting, ageSeconds: 0 };

@@ -63,7 +63,7 @@ export function writeError({ id, flags, rcode }: { id: number; flags: number; rc
   return header(id, responseFlag | flags | rcode, [0, 0, 0, 0]);
 }
 
-/** The same query for another name. */
+/** Returns the same query for another name. */
 export function queryFor(query: Query, name: string): Query {
   const bytes = Buffer.concat([nameBytes(name), query.questionBytes.subarray(-4)]);
   return { ...query, questionBytes: bytes, question: { ...query.question, labels: name.split('.') } };

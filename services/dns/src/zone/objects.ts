@@ -6,7 +6,7 @@ export interface ClusterObjects {
   service(namespace: string, name: string): Service | undefined;
   /** The EndpointSlices of a Service. */
   slicesOf(namespace: string, service: string): readonly EndpointSlice[];
-  /** The Services with this ClusterIP (in the form of `canonical`): one, except after an error elsewhere. */
+  /** The Services with this ClusterIP (in the form of `canonical`): normally at most one. */
   servicesAt(address: string): readonly Service[];
   /** The EndpointSlices with an endpoint at this address. */
   slicesAt(address: string): readonly EndpointSlice[];

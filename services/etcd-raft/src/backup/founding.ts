@@ -12,7 +12,7 @@ const method = 'peer.founding';
 const askDeadlineMs = 1_000;
 const retryMs = 20;
 
-/** A member's knowledge of the store. Null if it has no log either. */
+/** A member's knowledge of the store. Null if that member has no log. */
 export type Founding = {
   /** Empty if a store exists, but the member cannot read it. */
   readonly clusterId: ClusterId;

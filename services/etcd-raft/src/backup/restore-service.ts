@@ -2,7 +2,7 @@ import { type Message, noBytes, WireError, type WireService } from '@kubelab/wir
 import type { Address } from '@kubelab/world';
 import { backupMethods, type NewStore, type RestorableMember } from './contract.js';
 
-/** Other operators, such as chaos-0 and the page, must not replace the store. */
+/** Only this group has access. Other operators, such as chaos-0 and the page, must not replace the store. */
 const administrators = 'system:masters';
 
 /** Serves the steps of a restore, for a command that cannot see the member's folder. */
@@ -45,7 +45,7 @@ async function* payloadsOf(messages: AsyncIterable<Message>): AsyncGenerator<Uin
   for await (const { payload } of messages) yield payload;
 }
 
-/** The id becomes part of a file's name. */
+/** Validates the id, because it becomes part of a file name. */
 function idOf(head: unknown): string {
   const { id } = Object(head);
   if (typeof id === 'string' && /^[\w-]{1,64}$/.test(id)) return id;

@@ -41,7 +41,7 @@ export async function saveState(state: StoreState, nextTurn: () => Promise<void>
   }
 }
 
-/** Not an async generator, because one that was never started would not call `release`. */
+/** This is not an async generator, because one that was never started would not call `release`. */
 function released(
   steps: Generator<Uint8Array, void, undefined>,
   release: () => void,
@@ -131,7 +131,7 @@ function members(state: StoreState): readonly Entry[] {
   return state.members.list.map(({ id, name, peerUrls, clientUrls, isLearner }) => {
     const decimal = BigInt(`0x${id}`);
     const rest = { peerURLs: peerUrls, ...(isLearner ? { isLearner } : {}), name, clientURLs: clientUrls };
-    // Ids exceed the numbers that JSON.stringify() can write exactly.
+    // Write the id by hand, because it is too large for JSON.stringify() to write exactly.
     return [decimal.toString(16), Buffer.from(`{"id":${decimal},${JSON.stringify(rest).slice(1)}`)];
   });
 }

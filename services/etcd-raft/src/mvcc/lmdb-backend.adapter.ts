@@ -310,7 +310,7 @@ export class LmdbBackend implements Backend {
     const { state, added, removed, meta } = gathered;
     let bytes = 0;
     for (const version of added) bytes += recordBytes(version);
-    // The library keeps the given buffers until it has written them.
+    // Allocate a new buffer, because the library holds on to it until it is written.
     const records = Buffer.allocUnsafeSlow(bytes);
     return database.batch(() => {
       let at = 0;
@@ -364,7 +364,10 @@ export class LmdbBackend implements Backend {
   }
 }
 
-/** The library creates files that everybody can read, but the store contains every Secret. */
+/**
+ * Opens the database with private permissions. By default the library creates files that everybody can read,
+ * but the store contains every Secret.
+ */
 function openFile(path: string): RootDatabase<Buffer, Buffer> {
   const database = openDatabase(path);
   for (const file of [path, `${path}-lock`]) if (existsSync(file)) chmodSync(file, 0o600);
@@ -449,7 +452,7 @@ function fileBytes(database: RootDatabase<Buffer, Buffer>): FileBytes {
     return value;
   };
   const pageBytes = number('pageSize');
-  // Two pages hold the current transaction.
+  // The 2 stands for LMDB's two meta pages.
   const used = 2 + number('treeBranchPageCount') + number('treeLeafPageCount') + number('overflowPages');
   return { all: (number('lastPageNumber') + 1) * pageBytes, used: used * pageBytes };
 }

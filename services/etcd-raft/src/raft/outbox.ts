@@ -1,7 +1,10 @@
 import type { MemberId } from '@kubelab/store';
 import type { RaftMessage, ReadState } from './types.js';
 
-/** Messages that promise something durable. They are sent only after the corresponding write to disk. */
+/**
+ * "Promises": messages that vouch for durable state. They are sent only after the corresponding write to
+ * disk.
+ */
 const promises: ReadonlySet<RaftMessage['type']> = new Set([
   'requestVote',
   'requestVoteReply',

@@ -184,7 +184,7 @@ for (const kind of kinds)
     store.compact(50);
     store.commit(3);
     await store.physicallyCompacted();
-    t.equal(store.counts.versions, 2, 'nobody holds off compaction any more');
+    t.equal(store.counts.versions, 2, 'compaction is no longer blocked');
     await end();
   });
 

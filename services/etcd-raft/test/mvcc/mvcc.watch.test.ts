@@ -215,7 +215,7 @@ for (const kind of kinds)
     slow.goOn();
     await level(store);
     t.same(slow.received, fast.received);
-    t.ok(slow.responses.length < 50, 'what it missed comes in few responses');
+    t.ok(slow.responses.length < 50, 'missed events arrive in few responses');
     await end();
   });
 

@@ -29,7 +29,7 @@ function listen() {
 t.test('the commit of a single write is sent at once', async (t) => {
   const { news, sent, until } = listen();
   news.send(commit(1));
-  t.same(sent, [], 'not before those who asked have their answers');
+  t.same(sent, [], 'not before the writers have their answers');
   await until(100);
   t.same(sent, ['commit 1 at 0']);
 });

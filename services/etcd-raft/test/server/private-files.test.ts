@@ -11,7 +11,7 @@ t.test('only its owner can read the files of a member', async (t) => {
   const world = createRealWorld({ host: 'private-files-test' });
   await claimDataDirectory(world, directory, { name: 'm', id: '1', clusterId: '2', initialMembers: [] });
   t.equal(modeOf(directory), '700');
-  // The second time the files exist already, as an earlier release may have left them.
+  // In the second round the files already exist, as after an upgrade from an earlier release.
   for (const _ of [1, 2]) {
     const backend = new LmdbBackend({ path: `${directory}/state.mdb` });
     await backend.defragment();

@@ -31,7 +31,7 @@ export interface Search extends Period {
 export class TaggedLog<Head extends TaggedHead = TaggedHead> {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #log: SegmentLog<Head>;
-  /** Made by the first search of a segment, and valid for its first `bytes`. */
+  /** Each segment's filter is built by its first search, and is valid for its first `bytes`. */
   readonly #filters = new WeakMap<Segment, { readonly filter: TagFilter; readonly bytes: number }>();
 
   constructor(world: Pick<World, 'clock' | 'timers'>, log: SegmentLog<Head>) {

@@ -7,7 +7,7 @@ import type { DataFolder } from '../storage/data-folder.js';
 import type { Gaps } from '../storage/gaps.js';
 
 /**
- * After this many bytes a source gets an acknowledgement and can drop its lines. Acknowledging every time
+ * After this many bytes a source gets an acknowledgement, and can drop its lines. Acknowledging every time
  * would double the messages.
  */
 const acknowledgeBytes = 32 * 1024;

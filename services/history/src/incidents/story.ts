@@ -4,7 +4,7 @@ import type { Link, LinkedStep } from './causes.js';
 import { noLeader, type Problem, problemsFrom } from './problems.js';
 import { titleOf } from './title.js';
 
-/** A longer story keeps its beginning, its end and its main chain. */
+/** Limit of steps. A longer story keeps its beginning, its end and its main chain. */
 const stepsMax = 500;
 /** The time within which other components notice an exit (below: a silence or a fault). */
 const endNoticedMs = 1_500;

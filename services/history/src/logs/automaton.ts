@@ -67,7 +67,7 @@ export class Automaton {
     const current = this.#states.get(scan.state);
     let next = this.#states.size < statesMax - 1 ? follow(current) : null;
     if (next === null) {
-      // This table or the cache of re2js is full.
+      // This table or re2js's cache is full, so reset the cache.
       const restored: State = dfa.resetCache(current);
       this.#reset();
       scan.state = this.#numberOf(restored);

@@ -1,4 +1,4 @@
-/** The pods that wrote least recently are forgotten beyond this, which gives them a full budget. */
+/** Limit of tracked pods. The one that wrote least recently is forgotten, which resets its budget. */
 const podsMax = 4_096;
 
 export interface Allowance {

@@ -6,7 +6,10 @@ import { kindOf } from './lines.js';
 import { search } from './search.js';
 import { LogStore } from './store.js';
 
-/** Each search holds a segment and its answer in memory. Further ones are refused. */
+/**
+ * Limit of concurrent searches, because each holds a segment and its result in memory. Further ones are
+ * refused.
+ */
 const searchesMax = 32;
 
 /** Keeps the logs of components and containers. README.md has the format and the limits. */

@@ -10,7 +10,7 @@ const segmentsMin = 8;
 const segmentAgeMaxMs = 3_600_000;
 /** A new segment requires this much free disk space. The store may be on the same disk, and needs it more. */
 const reserveBytes = 256 * 2 ** 20;
-/** The cursors of the sources that wrote least recently are forgotten beyond this. */
+/** Limit of cursors. Those of the sources that wrote least recently are dropped first. */
 const cursorsMax = 10_000;
 
 export interface LogLimits {
@@ -25,7 +25,10 @@ export interface Period {
 
 export interface Segment {
   readonly number: number;
-  /** The earliest and the latest time in it. Blocks are in the order of their arrival, not of their times. */
+  /**
+   * The earliest and the latest time in the segment. Blocks are in the order of their arrival, not of their
+   * times.
+   */
   fromMs: number;
   toMs: number;
   bytes: number;

@@ -107,7 +107,7 @@ export class UsageStore implements LaneSink {
     return { startMs, stepMs, points, tables };
   }
 
-  /** Batches of several sources arrive at the same time. They all wait for the same update. */
+  /** Concurrent batches from several sources all wait for the same update. */
   #summarize(): Promise<void> {
     this.#updating ??= this.#update().finally(() => {
       this.#updating = undefined;

@@ -14,7 +14,10 @@ import type { Block, BlockHead } from '../storage/block.js';
 const compressedMin = 512;
 const openingBracket = 0x5b;
 
-/** The first and the last sample of a row, in sample steps after the table's time, and their number. */
+/**
+ * The times of a row's first and last sample, in sample steps after the table's time, and the number of
+ * samples.
+ */
 export type Span = readonly [first: number, last: number, samples: number];
 
 /** A sample, or a summary of samples. */
@@ -39,7 +42,7 @@ export interface Entry {
 }
 
 const single: Span = [0, 0, 1];
-/** Name, namespace and workload. */
+/** The index of a row's first value. Name, namespace and workload come before it. */
 const valuesAt = 3;
 
 export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Generator<Entry> {

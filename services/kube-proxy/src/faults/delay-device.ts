@@ -9,7 +9,7 @@ const rulePriority = 100;
 /** Larger than the MTU of any pod. */
 const mtu = 9_000;
 
-/** The VXLAN device and the routes that lead a node's marked packets to the relay. */
+/** The VXLAN device and the routes that send a node's marked packets to the relay. */
 export class DelayDevice {
   readonly name: string;
   readonly #world: World;
@@ -46,7 +46,7 @@ export class DelayDevice {
     return (await this.#indexes()).has(this.name);
   }
 
-  /** The routes disappear with the device. */
+  /** Removes the device, and its routes with it. */
   async remove(): Promise<void> {
     for (const ip of this.#podCidrs.map(ipOf)) {
       const rules = await this.#run(`${ip} rule show table ${this.#routeTable}`);

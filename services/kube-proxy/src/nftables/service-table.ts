@@ -18,7 +18,7 @@ export interface ServiceTableInput {
   readonly neighbours: ReadonlyMap<string, readonly string[]>;
 }
 
-/** The kernel allows 255 characters. */
+/** Below the kernel's limit of 255 characters for names. */
 const nameLengthMax = 240;
 /** The bit of a packet's mark that asks for the node's address as the source, as in Kubernetes. */
 const masqueradeMark = '0x4000';
@@ -63,7 +63,7 @@ const baseChains = (nodeIp: string): [string, readonly string[]][] => {
       'no-endpoints',
       [notOurs, `${address} vmap @no-endpoint-services`, `${nodePort} vmap @no-endpoint-nodeports`],
     ],
-    // The kernel limits the rate of ICMP errors, but not that of resets.
+    // Reject TCP with a reset, because the kernel rate-limits ICMP errors.
     ['reject-chain', ['meta l4proto tcp reject with tcp reset', 'reject']],
     [
       'masquerading',
@@ -206,7 +206,7 @@ function endpointChain(
   const { affinityMs } = listener;
   const { host, port } = backend;
   const { ip, type, version } = parts.family;
-  // The names of chains have no colons.
+  // Replace the colons of IPv6 addresses, which chain names must not contain.
   const name = `${nameOf(listener)}__${host.replaceAll(':', '.')}/${port}`;
   const affinity = affinityMs === undefined ? undefined : `affinity-${hashOf(`${affinityMs} ${name}`)}`;
   if (affinity !== undefined && affinityMs !== undefined)

@@ -22,5 +22,5 @@ export interface NftTable {
   readonly hooks: ReadonlyMap<string, string>;
 }
 
-/** 64 bits, so that two different texts never have the same name. */
+/** 64 bits, so that two different texts practically never have the same name. */
 export const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);

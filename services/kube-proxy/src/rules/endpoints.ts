@@ -50,7 +50,7 @@ export function portEndpoints(
           (slicePort.name ?? '') === (port.name ?? '') &&
           (slicePort.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
       )?.port;
-      // The API accepts any number as the port of a slice.
+      // Skip invalid ports, because the API accepts any number in a slice.
       return target === undefined || target < 1 || target > 65_535
         ? []
         : (slice.endpoints ?? []).map((endpoint) => ({ endpoint, port: target }));

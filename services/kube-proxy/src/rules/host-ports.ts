@@ -22,7 +22,7 @@ export function hostPortListeners({ pods, hosts }: HostPortsInput): DesiredListe
     return ports.flatMap(({ hostPort = 0, hostIP = '', containerPort, protocol = 'TCP' }) => {
       if (hostPort === 0 || (protocol !== 'TCP' && protocol !== 'UDP')) return [];
       const isEverywhere = hostIP === '' || hostIP === '0.0.0.0' || hostIP === '::';
-      // The API accepts any text as hostIP.
+      // Skip an invalid hostIP, because the API accepts any text there.
       const named = [standardIp(hostIP)].filter((address) => isIP(address) !== 0);
       return (isEverywhere ? hosts : named).flatMap((at): DesiredListener[] => {
         const host = addresses.find((address) => ipFamilyOf(address) === ipFamilyOf(at));

@@ -100,7 +100,7 @@ export function desiredListeners(input: RulesInput): DesiredListener[] {
     const { namespace, name } = service.metadata;
     return ofService(service, slices.get(`${namespace}/${name}`) ?? [], input);
   });
-  // Two Services have the same address only after an error elsewhere. The first by name gets it.
+  // Two Services have the same address only if allocation has gone wrong. The first by name gets it.
   const unique = new Map<string, DesiredListener>();
   for (const listener of listeners.sort((a, b) => (a.service < b.service ? -1 : 1)))
     if (!unique.has(listener.key)) unique.set(listener.key, listener);

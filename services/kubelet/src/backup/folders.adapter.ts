@@ -31,7 +31,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
     provide: async (volume) => {
       const { root, folder } = pathsOf(volume);
       await mkdir(root, { recursive: true, mode: 0o700 });
-      // All users of a pod may write to a new volume.
+      // Make a new volume writable for all users of a pod.
       if ((await mkdir(folder, { recursive: true })) !== undefined) await chmod(folder, 0o777);
     },
     install: async (volume) => {

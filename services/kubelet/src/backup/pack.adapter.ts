@@ -9,7 +9,10 @@ const linkedFilesMax = 100_000;
 /** Leaves room for the volume's folder in the 4,096 bytes that a path can have when it is restored. */
 const pathBytesMax = 3_072;
 const openFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-/** A pod has deleted the entry, or replaced it by one of another type, since its folder was listed. */
+/**
+ * Error codes that mean that a pod has deleted the entry, or replaced it by one of another type, since its
+ * folder was listed.
+ */
 const changedCodes = ['ENOENT', 'ELOOP', 'EINVAL', 'ENXIO'];
 
 export const codeOf = (error: unknown): string => String(Object(error).code);

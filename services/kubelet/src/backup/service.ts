@@ -2,7 +2,10 @@ import { type Message, noBytes, WireError, type WireService } from '@kubelab/wir
 import { type VolumeFolders, volumeMethods } from './contract.js';
 import type { VolumeRoots } from './folders.adapter.js';
 
-/** Other operators, such as history-0 and the page, must not read the data of claims. */
+/**
+ * Only this group has access. Other operators, such as history-0 and the page, must not read the data of
+ * claims.
+ */
 const administrators = 'system:masters';
 
 /** Serves and accepts the data of volumes, whose files the command line cannot see or may not read. */

@@ -51,7 +51,7 @@ class Unpacker {
 
   async begin(entry: TarEntry): Promise<void> {
     await this.#finishFile();
-    // A folder gets its mode last, because that may forbid writing.
+    // Set a folder's mode after its entries are written, because the mode may forbid writing.
     for (const folder of this.#order.take(entry)) await this.#setAttributes(folder);
     await this.#create(entry).catch(async (error: unknown) => {
       if (codeOf(error) !== 'EEXIST' || entry.path === this.#volume) throw error;

@@ -9,7 +9,7 @@ const registrationTimeoutMs = 10_000;
 const callTimeoutMs = 120_000;
 
 export interface PluginSockets {
-  /** Returns the sockets in `plugins_registry`, each with a text that changes when it is created anew. */
+  /** Returns the sockets in `plugins_registry`, each with a token that changes when it is created anew. */
   list(): Promise<ReadonlyMap<string, string>>;
   connect(path: string, timeoutMs: number): { readonly client: NodeClient; close(): void };
 }
@@ -27,7 +27,7 @@ export interface Driver {
   close(): void;
 }
 
-/** The plugin cannot be accepted as it is. */
+/** The plugin's registration was rejected. */
 export class RegistrationError extends Error {
   override readonly name = 'RegistrationError';
 }
@@ -117,7 +117,7 @@ export class Drivers {
       );
     const { sockets } = this.#options;
     const path = endpoint.replace(/^unix:\/\//, '');
-    // A plugin that hangs must not delay the registration of others for long.
+    // Use a short timeout, so that a hanging plugin does not delay the registration of others.
     const { client, close } = sockets.connect(path, registrationTimeoutMs);
     try {
       const { nodeId, maxVolumesPerNode: volumesMax, accessibleTopology } = await client.nodeGetInfo({});

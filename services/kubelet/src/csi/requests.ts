@@ -13,7 +13,7 @@ const prefix = 'csi.storage.k8s.io';
 
 /** The parts that a persistent volume and an inline volume have in common. */
 export interface CsiSource extends CsiVolumeId {
-  /** Its name in Events. */
+  /** The volume's name in Events. */
   readonly title: string;
   readonly mode: 'Persistent' | 'Ephemeral';
   readonly fsType: string;

@@ -93,7 +93,7 @@ export class VolumeManager implements CsiVolumes {
     await this.#records.load();
     this.#node.handle({
       changed: (node, old) => {
-        // A Node that was deleted is registered again without drivers and volumes.
+        // A recreated Node has no drivers and volumes, so report them again.
         if (old === undefined) this.rescan();
         if (!deepEqual(node.status?.volumesInUse ?? [], this.#inUse())) this.#queue.add('use');
         if (deepEqual(node.status?.volumesAttached, old?.status?.volumesAttached)) return;

@@ -30,7 +30,7 @@ interface Match {
 
 export interface ParsedRule {
   readonly match: Match;
-  /** By the keys of the annotations, without their domain. */
+  /** The settings by annotation key, without the domain prefix. */
   readonly settings: Annotations;
 }
 

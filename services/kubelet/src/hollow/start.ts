@@ -102,7 +102,7 @@ export async function startHollowKubelet(
 }
 
 function hollowService(world: World, pods: HollowPods): WireService {
-  // The session begins and then fails, because kubectl does not show the reason of a refused upgrade.
+  // Accepts the session and then fails it, because kubectl does not show the reason for a refused upgrade.
   const failCommand: StreamHandler = (stream) =>
     serveSession(
       world,

@@ -25,7 +25,7 @@ export interface Lines {
 }
 
 interface Unfinished {
-  /** The place and the time of its first entry. */
+  /** The place and the time of the line's first entry. */
   readonly place: Place;
   readonly timeMs: number;
   text: string;
@@ -43,7 +43,7 @@ export class LineJoiner {
   place: Place;
   /** The number of entries before the position that end a line. */
   #count: number;
-  /** Earlier entries were passed on before this reader began. */
+  /** The position at which each stream resumed. Earlier entries were passed on by a previous reader. */
   readonly #resumed: Readonly<Record<Stream, Place>>;
   readonly #unfinished = new Map<Stream, Unfinished>();
   #output = '';

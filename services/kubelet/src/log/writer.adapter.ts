@@ -93,7 +93,7 @@ function removePart(folder: string, part: number): void {
 interface Pipe {
   readonly stream: LogStream;
   readonly path: string;
-  /** Contains the inode, because a recreated container has new pipes with the same path. */
+  /** The key contains the inode, because a recreated container has new pipes with the same path. */
   readonly key: string;
   readonly fd: number;
 }
@@ -153,7 +153,8 @@ export class LogWriter {
         const ino = statSync(path, { throwIfNoEntry: false })?.ino;
         if (ino === undefined || this.#taken.has(`${path} ${ino}`)) continue;
         pipes.push({ stream, path, key: `${path} ${ino}`, fd: openSync(path, O_RDONLY | O_NONBLOCK) });
-        // Linux reports the end of a pipe only to a reader that has seen a writer. The container may be gone.
+        // Linux reports EOF on a pipe only after it has had a writer. The container may be gone, so open it
+        // once here.
         closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
       }
       if (pipes.length === 0) return; // The pipes are already being read, or have been read to their end.

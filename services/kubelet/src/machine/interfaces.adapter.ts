@@ -30,7 +30,7 @@ export function readInterfaces(pid: number | 'self'): InterfaceUse[] | undefined
 
 /**
  * Each line of proc_pid_net(5) has eight columns for each direction. The kernel adds unused tunnel devices to
- * each namespace, so only `eth0` counts without traffic.
+ * each namespace, so interfaces without traffic are skipped, except for `eth0`.
  */
 export function parseInterfaces(text: string): InterfaceUse[] {
   const all = [...text.matchAll(/^ *([^\s:]+): *([\d ]+)$/gm)].map(([, name = '', columns = '']) => {

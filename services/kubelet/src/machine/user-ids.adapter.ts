@@ -3,9 +3,8 @@ import { readFileSync } from 'node:fs';
 let single: boolean | undefined;
 
 /**
- * Reports whether this process can give files and processes no other owner than itself: its user
- * namespace has one id (user_namespaces(7)). This is so in the cluster of an ordinary user without
- * a range of ids in /etc/subuid.
+ * Whether this process is limited to one user id, because its user namespace has one id (user_namespaces(7)).
+ * This is so in the cluster of an ordinary user without a range of ids in /etc/subuid.
  */
 export function hasSingleId(): boolean {
   single ??= isSingle(readMap());

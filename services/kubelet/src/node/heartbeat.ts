@@ -124,7 +124,7 @@ export class Heartbeat {
         log.debug({ error: error.message }, 'the heartbeat failed; it is retried');
         delayMs = retryMs;
       }
-      // The sleep rejects if there is work before the interval is over, or if the heartbeat stops.
+      // The sleep rejects if the loop is woken early, or if the heartbeat stops.
       await world.timers.sleep(delayMs, this.#waking.signal).catch(() => undefined);
     }
   }
@@ -193,7 +193,7 @@ export class Heartbeat {
     };
     // The strategic patch keeps conditions that others wrote, such as those of a node problem detector.
     const target = { name: nodeName, subresource: 'status' };
-    // Addresses are merged by their type, and a node can have two of the type InternalIP.
+    // Replace the whole list. A merge is keyed by type, and a node can have two addresses of type InternalIP.
     const addresses = [...status.addresses, { $patch: 'replace' }];
     const patch = { status: { ...status, addresses } };
     await client.for<Node>(nodeKind).patch(target, 'strategic', patch, call);

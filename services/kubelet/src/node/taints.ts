@@ -8,7 +8,7 @@ export interface NodeTaint {
   readonly effect: string;
 }
 
-/** Reads `KEY=VALUE:EFFECT` or `KEY:EFFECT`. Returns the reason as a text if it is neither. */
+/** Reads `KEY=VALUE:EFFECT` or `KEY:EFFECT`. Returns an error message if it is neither. */
 export function parseTaint(text: string): NodeTaint | string {
   const [, key, value = '', effect = ''] = /^([^=:]*)(?:=([^:]*))?:(.*)$/.exec(text) ?? [];
   if (key === undefined || !effects.includes(effect))

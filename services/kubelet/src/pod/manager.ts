@@ -303,7 +303,7 @@ export class PodManager {
     return memory.mounted;
   }
 
-  /** A kubelet that has just started remembers no mounts, but finds the pod's containers running. */
+  /** Checks running containers too, because a kubelet that has just started has no record of their mounts. */
   async #isInUse(path: string, sandbox: PodSandbox): Promise<boolean> {
     for (const { mounted } of this.#memory.values())
       if ([...(mounted?.directories.values() ?? [])].includes(path)) return true;

@@ -3,7 +3,10 @@ import { choice, message, text } from '@kubelab/wire/protobuf';
 import { type ProbeResult, probeTimeout } from './probe.adapter.js';
 
 const answerBytesMax = 4_096;
-/** The call gets more time than the probe, whose timeout does not count pauses of the kubelet. */
+/**
+ * The gRPC deadline is much later than the probe's timeout, because only the latter excludes pauses of the
+ * kubelet.
+ */
 const callExtraMs = 3_600_000;
 
 const check = {

@@ -42,7 +42,7 @@ export type ContainerDetails = {
     | 'threads'
     | 'readBytes'
     | 'writtenBytes'
-    // Only if the writable layer is outside of the container's folder.
+    // Set only if the writable layer is outside of the container's folder.
     | 'writableLayerBytes'
     // The limits that are in force, in the units of LinuxContainerResources.
     | 'cpuPeriod'

@@ -236,7 +236,7 @@ export interface ContainerStatus {
   readonly interrupted?: boolean;
   /** The annotations of its config, if the runtime keeps them. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** A folder (log/reader.ts), or '' if the runtime keeps no logs. */
+  /** The log's folder (log/reader.ts), or '' if the runtime keeps no logs. */
   readonly logPath: string;
 }
 

@@ -37,7 +37,7 @@ export async function removeWithMounts(world: World, directory: string): Promise
 /** Rejects with RuntimeError if a mount remains. */
 export async function unmountBelow(world: World, directory: string): Promise<void> {
   if ((await lstat(directory).catch(unlessAbsent)) === undefined) return;
-  // A link in place of the folder is removed, not followed.
+  // Resolve only the parent, so that a symlink in place of the folder is not followed.
   const root = join(await realpath(dirname(directory)), basename(directory));
   // The last one is on top, if there are several at one place.
   const lastMount = async () => (await mountPoints()).filter((path) => path.startsWith(`${root}/`)).at(-1);

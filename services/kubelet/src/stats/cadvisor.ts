@@ -7,7 +7,7 @@ import type { ContainerStatus } from '../runtime/cri.js';
 import { type CadvisorContainer, type CadvisorNetwork, cadvisorMetrics } from './cadvisor-page.js';
 import { type NetworkParts, podNetworks } from './networks.js';
 
-/** Measuring a folder reads all of its files. cAdvisor does it once a minute, too. */
+/** Folders are measured once a minute, as in cAdvisor, because that visits all their files. */
 const diskEveryMs = 60_000;
 
 export interface CadvisorParts extends NetworkParts {

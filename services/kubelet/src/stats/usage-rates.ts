@@ -77,7 +77,8 @@ export function ratesOf(input: RatesInput): { readonly pods: Measured[]; readonl
     const hasRun = now.containers.some(
       ({ podSandboxId, startedAtMs }) => podSandboxId === uid && startedAtMs > 0,
     );
-    // A pod that waits for a restart uses nothing. If a container runs and is not measured, nothing is known.
+    // A pod that waits for a restart uses nothing. If a container runs and is not measured, the usage is
+    // unknown.
     const waits = hasRun && !ended.has(uid) && !now.containers.some((status) => isRunningIn(uid, status));
     if (used.length === 0 && restarted === 0 && !waits) return [];
     const interfacesOf = ({ networks }: Counters) =>

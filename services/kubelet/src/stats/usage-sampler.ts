@@ -22,7 +22,10 @@ export class UsageSampler {
   readonly #podNetworks;
   #before: Counters | undefined;
   #firstLooks: FirstLook[] = [];
-  /** By uid. A deleted pod leaves the API before its containers end. */
+  /**
+   * The pods' names by uid. They are kept here because a deleted pod leaves the API before its containers
+   * end.
+   */
   #names = new Map<string, PodNames>();
 
   constructor(parts: SamplerParts) {

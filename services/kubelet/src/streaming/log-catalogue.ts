@@ -115,7 +115,7 @@ export class LogCatalogue {
     const sandboxes = added.length === 0 ? [] : await runtime.ListPodSandbox();
     for (const run of added) {
       const sandbox = sandboxes.find(({ id }) => id === run.podSandboxId);
-      // The list may be older than the removal of the container.
+      // Skip a container that was removed after it was listed.
       if (sandbox === undefined || !(await world.disk.exists(dirname(run.logPath)))) continue;
       // A static pod that is created again has the same uid, and its containers have the same ids.
       const id = createHash('sha256')

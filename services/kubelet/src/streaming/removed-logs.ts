@@ -13,7 +13,7 @@ const logsMax = 1_000;
 /** The log of one run of a container. */
 export interface ContainerLog {
   readonly id: string;
-  /** Its folder. The origin is recorded beside it, for a later kubelet that no longer finds the pod. */
+  /** The log's folder. The origin is recorded beside it, for a later kubelet that no longer finds the pod. */
   path: string;
   origin: ContainerOrigin;
   state: 'running' | 'ended' | 'removed';

@@ -64,7 +64,7 @@ t.test('after the end of a container, its complete output is there, separated by
   t.same(
     lines.filter((line) => line.startsWith('stdout')),
     ['stdout one\n', 'stdout three\n', 'stdout four'],
-    'who opens its output anew, as /dev/stdout, does not begin the log anew',
+    'reopening /dev/stdout does not truncate the log',
   );
   t.same(
     lines.filter((line) => line.startsWith('stderr')),

@@ -126,7 +126,7 @@ t.test('kubectl logs and its options', async (t) => {
     () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff',
   );
   const previous = await ask(partsOf(kubelet), 'crashes', { previous: 'true' });
-  t.same(previous, { text: 'first\n', error: undefined }, 'what ended is previous while it waits');
+  t.same(previous, { text: 'first\n', error: undefined }, 'during a back-off, the last run is previous');
   t.equal(
     (await ask(partsOf(kubelet), 'calm', { previous: 'true' })).error,
     'previous terminated container "main" in pod "calm" not found',

@@ -34,7 +34,7 @@ t.test('a resize with enough room is applied without a restart, and the status s
   t.match(
     kubelet.runtime.calls.filter((line) => line.includes(' update ')),
     [/update main_0 cpu 0 memory 134217728$/],
-    'the runtime was told once',
+    'the runtime was called once',
   );
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), undefined);
@@ -56,7 +56,7 @@ t.test('resources that the node never has make a resize Infeasible; the pod cont
   t.notOk(kubelet.runtime.calls.some((line) => line.includes(' update ')));
   kubelet.change('web', asks('600m'));
   await kubelet.pass(1_000);
-  t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined, 'told no more');
+  t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined, 'the condition is removed');
   t.match(main(kubelet.pod('web')), { allocatedResources: { cpu: '600m' } });
   kubelet.stop();
 });

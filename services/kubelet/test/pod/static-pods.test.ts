@@ -122,7 +122,7 @@ t.test('a changed manifest is a new pod; a mirror pod without a manifest is dele
   t.equal(api.pod(name)?.spec?.containers[0]?.image, 'two');
   await write('web.yaml', 'kind: [broken');
   await pass(5_000);
-  t.equal(statics.get(key), undefined, 'what cannot be read is no pod');
+  t.equal(statics.get(key), undefined, 'an invalid file defines no pod');
   await write('web.yaml', manifest('two'));
   await pass(5_000);
   t.equal(statics.get(key)?.metadata.uid, second?.metadata.uid, 'the same file is the same pod');

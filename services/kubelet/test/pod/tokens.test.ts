@@ -101,7 +101,7 @@ t.test('a token that cannot be renewed is used until it expires', async (t) => {
   t.equal(api.requests.length, 2);
   t.equal(tokens.refreshInMs('pod-uid'), 10_000, 'and is tried again');
   t.equal(await tokens.get(pod, source), 'token-1');
-  t.equal(api.requests.length, 2, 'not at every look');
+  t.equal(api.requests.length, 2, 'not on every call');
   await pass(101);
   await t.rejects(tokens.get(pod, source), ApiError);
   api.break(false);

@@ -279,7 +279,7 @@ t.test('claims are bound to a volume of this machine, or the reason is reported'
   t.equal(
     await mount({ name: 'scratch', ephemeral: {} }),
     `${directory}/pv`,
-    'of the pod and volume by name',
+    'the claim is named after pod and volume',
   );
   for (const spec of [{ volumeMode: 'Block' }, { mountOptions: ['noexec'] }]) {
     sources.volumes.set('pv-1', { spec: { local: { path: directory }, ...spec } });

@@ -174,7 +174,7 @@ whereAllowed('an upper layer replaces what is of another sort, and removes by wh
   t.ok(lstatSync(join(root, 'link')).isDirectory());
   t.same(readdirSync(join(root, 'merged')), ['a', 'b']);
   t.same(readdirSync(join(root, 'data')), ['kept']);
-  t.same(readdirSync(join(root, 'opaque')), ['new'], 'a whiteout is of lower layers, wherever it stands');
+  t.same(readdirSync(join(root, 'opaque')), ['new'], 'a whiteout affects only lower layers');
 });
 
 whereAllowed('modes do not depend on the umask, and a linked tree equals its original', async (t) => {
@@ -246,6 +246,6 @@ t.test('paths inside an image are resolved as in the container', async (t) => {
   t.equal(await at('loop/x'), undefined);
   t.equal(await textWithin(root, '/a/etc/file'), 'text\n');
   t.equal(await textWithin(root, '/etc/passwd'), '', 'a device of the machine is not read');
-  t.equal(await textWithin(root, '/etc/group'), '', 'nobody waits for a pipe');
+  t.equal(await textWithin(root, '/etc/group'), '', 'a pipe does not block the read');
   await t.rejects(assertMountPoints(root), /image's \/proc must be an ordinary directory/);
 });

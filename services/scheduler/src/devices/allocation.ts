@@ -41,7 +41,7 @@ function nodesReaching(choices: readonly Choice[]): NodeSelector | undefined {
     return {
       nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName] }] }],
     };
-  // The selector of a slice has exactly one term.
+  // The node selector of a ResourceSlice has exactly one term.
   const terms = slices.flatMap(({ nodeSelector }) => nodeSelector?.nodeSelectorTerms ?? []);
   if (terms.length === 0) return undefined;
   const matchExpressions = distinct(terms.flatMap((term) => term.matchExpressions ?? []));

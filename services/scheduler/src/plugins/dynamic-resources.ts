@@ -145,7 +145,7 @@ function removeObstacle(
   handle: Handle,
 ): PostFilterResult {
   const nominatedNode = undefined;
-  // Kubernetes 1.34 fails here with these words if an earlier preFilter has ended the cycle.
+  // Kubernetes 1.34 fails here with this message if an earlier preFilter has ended the cycle.
   if (refused !== undefined && refused.plugin !== name)
     return { nominatedNode, message: 'not found', isFinal: true };
   if (!attempt?.claims.length) return { nominatedNode, message: 'no new claims to deallocate' };

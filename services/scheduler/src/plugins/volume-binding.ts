@@ -192,7 +192,9 @@ class Binder {
     }
   }
 
-  /** A provisioner may have made a volume that the selected node cannot reach. */
+  /**
+   * Checks the new volumes, because a provisioner may have made a volume that the selected node cannot reach.
+   */
   #checkProvisioned(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
     const distant = claims.find((claim) => this.#checkBound([claim], node) === affinityConflict);
     if (distant === undefined) return undefined;

@@ -7,7 +7,7 @@ import type { GroupVersion } from '../../request/group-version.js';
  */
 export class Equivalents {
   readonly #groupVersions: () => readonly GroupVersion[];
-  /** The state for which `#found` was computed. */
+  /** The served groups and versions for which `#found` was computed. */
   #seen: readonly GroupVersion[] = [];
   #found = new Map<string, readonly KindInfo[]>();
 

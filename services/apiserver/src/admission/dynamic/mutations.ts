@@ -75,7 +75,7 @@ function configured(kind: KindInfo, object: KubeObject, result: Value): unknown 
     throw failed(
       `invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomic.join(', ')}`,
     );
-  // A decoded object always has a name.
+  // Keep the object's name, because decoding always sets this field.
   const metadata = { ...typed.metadata, name: object.metadata.name };
   return mergeIntent(kind.schema, object, { ...typed, metadata });
 }

@@ -9,7 +9,7 @@ const identity = ['name', 'namespace', 'uid', 'creationTimestamp', 'resourceVers
 export function replaceContent(kind: KindInfo, object: KubeObject, next: KubeObject): void {
   const { metadata } = object;
   applyDefaults(kind, next);
-  // A new object without a name may get one.
+  // A mutation may set the name of a new object that has none.
   for (const key of identity.filter((field) => field !== 'name' || metadata.name !== ''))
     if (metadata[key] === undefined) Reflect.deleteProperty(next.metadata, key);
     else Reflect.set(next.metadata, key, metadata[key]);

@@ -32,7 +32,7 @@ export function requestOf(attributes: ReviewedAttributes, as: KindInfo): Record<
     requestResource: resourceOf(kind),
     ...sub,
     name: object.metadata.name,
-    // For admission, a Namespace belongs to itself.
+    // For admission, a Namespace's namespace is its own name.
     ...(kind.namespaced ? { namespace } : isNamespace(kind) ? { namespace: object.metadata.name } : {}),
     operation,
     userInfo: {

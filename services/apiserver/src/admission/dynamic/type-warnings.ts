@@ -140,7 +140,7 @@ class SchemaTypes {
   named(schema: string): Type {
     const known = this.#known.get(schema);
     if (known !== undefined) return known;
-    // A schema may contain itself.
+    // Register a placeholder first, because a schema may contain itself.
     this.#known.set(schema, types.dyn);
     const fields = new Map<string, Field>();
     for (const { name, type } of objectType(schema).values()) {

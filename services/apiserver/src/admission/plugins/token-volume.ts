@@ -5,7 +5,7 @@ import type { Random } from '@kubelab/world';
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** Slightly more than an hour, like in Kubernetes. Kubelets renew the token earlier. */
 const expirationSeconds = 3_607;
-/** 0644 */
+/** 0644 in octal. */
 const defaultMode = 420;
 const fieldRef = { apiVersion: 'v1', fieldPath: 'metadata.namespace' };
 

@@ -62,7 +62,8 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   try {
     await apiObjects.delete(evicting.scope, ref, dryRun ? held : await announce(evicting, ref, held));
   } catch (error) {
-    // The pod may have become ready. Clients such as `kubectl drain` repeat a request after 429 only.
+    // The pod may have become ready. So turn the conflict into 429: clients such as `kubectl drain` repeat a
+    // request after 429 only.
     throw isPinned && error instanceof ApiError && error.reason === 'Conflict' ? notProcessed(spared) : error;
   }
   const success = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };

@@ -143,7 +143,9 @@ export async function serviceTarget(
   return throughKubelet(request, found, number, context, tls);
 }
 
-/** Without a name, a reference leads to no pod, and the endpoint's address would be used instead. */
+/**
+ * Requires a name. A reference without one identifies no pod, so the endpoint's raw address would be used.
+ */
 function isPodIn(namespace: string, reference: ObjectReference | undefined): boolean {
   const { kind, name = '', namespace: wanted = namespace } = reference ?? {};
   return kind === 'Pod' && name !== '' && wanted === namespace;

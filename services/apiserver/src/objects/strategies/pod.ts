@@ -36,7 +36,7 @@ export const podStrategy: Strategy = {
   },
   prepareUpdate: ({ spec, status = {} }: Pod, old: Pod) => {
     if (spec !== undefined && !deepEqual(spec.resources, old.spec?.resources)) defaultPodRequests(spec);
-    // Clients that do not know these fields leave them out.
+    // Keep the old values, because clients that do not know these fields leave them out.
     if (old.status?.qosClass !== undefined) status.qosClass ??= old.status.qosClass;
     if (old.status?.observedGeneration !== undefined)
       status.observedGeneration ??= old.status.observedGeneration;

@@ -95,7 +95,8 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
   if (source !== undefined) {
     if ((await existing(disks, source)).capacityBytes > capacityBytes)
       throw new GrpcError(outOfRange, `a clone must be at least as large as its source, disk ${source}`);
-    // Files are copied one by one, so a writer would leave a mixture of older and newer ones.
+    // The source must be detached. Files are copied one by one, so a concurrent writer would make the clone
+    // inconsistent.
     await assertDetached(disks, source, 'cloned');
   }
   await disks.create(volumeId, { capacityBytes, source });

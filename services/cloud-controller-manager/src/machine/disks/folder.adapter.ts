@@ -62,7 +62,7 @@ export class DiskFolder {
     await this.#world.disk.syncDirectory(this.#root);
   }
 
-  /** `cp` keeps owners, modes and links, which databases need. */
+  /** Uses `cp`, because it keeps owners, modes and links, which databases need. */
   async #copy(source: string, to: string): Promise<void> {
     const { exitCode, stderr } = await this.#world.processes.run({
       command: 'cp',

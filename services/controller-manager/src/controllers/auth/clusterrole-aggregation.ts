@@ -13,7 +13,7 @@ export const clusterRoleAggregationController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const roles = context.informer<ClusterRole>(clusterRoleKind);
-    // Any role may match a selector, so all aggregated roles are checked. There are only few.
+    // Any role may match a selector, so all aggregated roles are checked. There are only a few.
     const all = (_role: ClusterRole) => {
       for (const role of roles.list()) if (role.aggregationRule !== undefined) queue.add(role.metadata.name);
     };

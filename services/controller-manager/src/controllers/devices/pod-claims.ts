@@ -24,7 +24,10 @@ export function claimKeysOf(pod: Pod): string[] {
     .map((name) => `${pod.metadata.namespace}/${name}`);
 }
 
-/** Makes a pod's missing claims. If no scheduler has placed the pod, it also reserves the allocated ones. */
+/**
+ * Creates a pod's missing claims. For a pod that bypassed the scheduler, it also reserves the allocated
+ * claims.
+ */
 export async function provideClaims(context: ControllerContext, pod: Pod, call: CallContext): Promise<void> {
   const claims = context.informer<ResourceClaim>(resourceClaimKind);
   const missing = (pod.spec?.resourceClaims ?? []).filter((entry) => {

@@ -257,7 +257,8 @@ async function runDue(
   const nowMs = context.world.clock.nowMs();
   const { atMs, missed } = lastDue(cronJob, schedule, nowMs);
   if (atMs === undefined && schedule.next(nowMs) === undefined) {
-    // Kubernetes' message: its scheduler returns the same time for each run of a date that does not exist.
+    // Kubernetes has this message for a date that does not exist, because its cron library returns the same
+    // time for every run.
     const reason = 'time difference between two schedules is less than 1 second';
     const message = `invalid schedule: ${cronJob.spec?.schedule} : ${reason}`;
     recordEvent(context, cronJob, 'Warning', 'InvalidSchedule', message);

@@ -48,7 +48,7 @@ export function planPods(
   return { create: due.map((index) => podOf(job, index, counted.retried.get(index))) };
 }
 
-/** Returns the pods beyond the wanted number, and those whose index does not exist or has a better pod. */
+/** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
 function surplus(job: Job, active: readonly Pod[], wanted: number): Pod[] {
   const kept = new Set<Pod | number | undefined>();
   const rest: Pod[] = [];

@@ -3,7 +3,7 @@ import { type CallContext, keyOf, podSubject } from '@kubelab/client';
 import { failureOf, type StepWait, secondsText, type Tracer } from '@kubelab/telemetry';
 import type { NodeLimits } from './node-silence.js';
 
-/** The default of Kubernetes 1.32 and later. */
+/** The default grace period of Kubernetes 1.32 and later. */
 const gracePeriod = '50 s (--node-monitor-grace-period)';
 const unreachable: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' };
 

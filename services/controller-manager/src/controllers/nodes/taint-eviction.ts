@@ -100,7 +100,7 @@ export const taintEvictionController: Controller = {
   },
 };
 
-/** A toleration does not begin to run out before the pod is on the node. */
+/** Returns when the pod was placed on the node. Its toleration time cannot start earlier. */
 function arrivalMs({ metadata, status }: Pod): number {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   return Date.parse(scheduled?.lastTransitionTime ?? metadata.creationTimestamp ?? '');

@@ -95,7 +95,10 @@ export function isBackend(pod: Pod, family: IpFamily): boolean {
   return phase !== 'Failed' && phase !== 'Succeeded' && podAddress(pod, family) !== undefined;
 }
 
-/** Returns the families of a Service's addresses. A headless Service has none, so it names its families. */
+/**
+ * Returns the families of a Service's addresses. A headless Service has no addresses, so its `ipFamilies` are
+ * used.
+ */
 export function serviceFamilies({ spec }: Service): readonly IpFamily[] {
   const { clusterIP = '', clusterIPs = [clusterIP], ipFamilies = [] } = spec ?? {};
   if (isIP(clusterIP) !== 0) return clusterIPs.map(ipFamilyOf);

@@ -9,7 +9,7 @@ export interface ScaleStep {
 
 const sizeOf = (set: ReplicaSet): number => set.spec?.replicas ?? 0;
 const total = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + sizeOf(set), 0);
-/** The status of a set that has just shrunk still counts the removed pods. */
+/** Capped at the size, because the status of a set that has just shrunk still counts the removed pods. */
 const available = (set: ReplicaSet): number => Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
 
 /** Returns the sizes that the ReplicaSets should have now, which are the next steps of a rollout. Pure. */

@@ -13,7 +13,8 @@ import { useAnswer } from './use-answer.js';
 
 const refreshMs = { ongoing: 500, recovered: 1_000, resolved: 2_000, unknown: 10_000 } as const;
 
-// The saved file has the same styles. The page's content security policy forbids a style element.
+// These styles are shared with the saved file. They use a constructed sheet, because the page's content
+// security policy forbids a style element.
 const sheet = new CSSStyleSheet();
 sheet.replaceSync(storyStyles);
 document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];

@@ -85,7 +85,7 @@ function Action(props: {
 }) {
   const [, name = ''] = guideParts.value;
   const act = () => {
-    // A paused cluster would not answer.
+    // Resume first, because a paused cluster would not answer.
     void tab.value?.resume();
     void perform(props.action, name);
   };

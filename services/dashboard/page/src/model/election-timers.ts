@@ -1,6 +1,6 @@
 import type { RaftElectionTimer } from '@kubelab/telemetry/recording';
 
-/** Twenty minutes of five reports a second. */
+/** Enough for twenty minutes of five reports a second. */
 const reportsMax = 6_000;
 /** An older report says nothing about the timer, because the member may have been paused. */
 const validMs = 1_500;

@@ -5,7 +5,7 @@ export interface FaultField {
   readonly name: string;
   readonly label: string;
   readonly type: 'target' | 'link-end' | 'choice' | 'number' | 'text' | 'flag';
-  /** Of a choice. */
+  /** The options, if the field is a choice. */
   readonly choices?: readonly string[];
   readonly hint?: string;
   readonly initial: string;

@@ -67,7 +67,7 @@ const margin = 12;
 const gap = 14;
 const pitch = cardHeight + 5;
 const captionHeight = 20;
-/** Fits `cloud-controller-manager-0`. */
+/** Wide enough for `cloud-controller-manager-0`. */
 const sideWidth = 208;
 /** The space beside a column, in the middle of which its links run. */
 const railRoom = 44;

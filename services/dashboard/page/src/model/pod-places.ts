@@ -109,7 +109,7 @@ export class PodMoves {
 
   #claim({ owner, name }: PodCell): PodCell | undefined {
     const candidates = [...this.#lost.values()].map(({ pod }) => pod).filter((pod) => pod.owner === owner);
-    // A StatefulSet uses the name again.
+    // Prefer the lost pod of the same name, because a StatefulSet reuses names.
     const found = candidates.find((pod) => pod.name === name) ?? candidates[0];
     if (found !== undefined) this.#lost.delete(found.uid);
     return found;

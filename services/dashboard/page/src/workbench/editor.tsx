@@ -23,7 +23,7 @@ spec:
           image: nginx
 `;
 
-/** Such a name needs no quotes in a command. */
+/** Valid file names. They need no quotes in a command. */
 const fileName = /^\w[\w./-]*$/;
 
 /** The name and text in the editor, and the text as it was opened or saved. */

@@ -82,7 +82,7 @@ function Deploy() {
 }
 
 function Kill() {
-  // The text is about the drawing and the list below it, which need the room.
+  // Close the pane: the text is about the drawing and the list below it, which need the room.
   useEffect(() => showPane(undefined), []);
   return (
     <>

@@ -29,7 +29,7 @@ export class ElectionSteps {
   #trouble: StepCause | undefined;
   /** The grants that have arrived in the current round of pre-votes or votes. */
   #grants: StepCause[] = [];
-  /** The subject of the last pre-vote. A candidate that gets no majority asks again and again. */
+  /** The subject of the last pre-vote. It avoids duplicate steps when a candidate keeps retrying. */
   #lastPreVote = '';
   /** The index of the entry with which this member began to lead, until that is committed. */
   #firstIndex: number | undefined;

@@ -78,7 +78,7 @@ export class RaftClock {
   sleep(untilMs: number): void {
     if (this.#stopped) return;
     const wakeAtMs = Math.min(this.#dueMs(), untilMs - this.#overdueMs);
-    // An early wake-up is cheaper than a new timer for each message.
+    // Keep an earlier timer. Waking up too early is cheaper than setting a new timer for each message.
     if (this.#timer !== undefined && this.#wakeAtMs <= wakeAtMs) return;
     this.#timer?.cancel();
     const nowMs = this.#nowMs();

@@ -123,7 +123,7 @@ class Node implements RaftNode, RaftReceiver {
   readonly #snapshots: Snapshots;
   readonly #spans: RaftSpans;
   readonly #steps: ElectionSteps;
-  /** Sends the core's messages to `#spares`. May delay those that only report a commit index. */
+  /** Sends the core's messages to `#spares`. May delay messages that only report a commit index. */
   readonly #news: CommitNews;
   /** Sends messages to the transport. May delay those to followers that are not needed for a majority. */
   readonly #spares: SpareFollowers;

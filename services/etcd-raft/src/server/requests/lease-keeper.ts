@@ -77,7 +77,8 @@ export class LeaseKeeper {
   async #isReady(): Promise<void> {
     const ready = this.#ready;
     if (ready !== undefined && (await ready.promoted) && this.#ready === ready) return;
-    // If this member does not lead, enqueue() appends nothing and rejects with the leader's id.
+    // Produce the error: if this member does not lead, enqueue() appends nothing and rejects with the
+    // leader's id.
     await this.#options.node.enqueue(encodeEntry({ type: 'leaseCheckpoint', checkpoints: [] }, own));
     if (this.#ready === undefined || !(await this.#ready.promoted)) throw storeError('noLeader');
   }

@@ -13,7 +13,7 @@ import { exportSettings } from './settings.js';
 const batchLimits = { linesMax: 4_096, bytesMax: 2 ** 20 };
 /** Lines are gathered for this long. */
 const gatherMs = 1_000;
-/** The specification's default. */
+/** OpenTelemetry's default timeout. */
 const deadlineMs = 10_000;
 const backoffMinMs = 1_000;
 const backoffMaxMs = 30_000;

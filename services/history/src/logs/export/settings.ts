@@ -1,7 +1,7 @@
 import { type Logger, otlpUrl } from '@kubelab/telemetry';
 import type { KeeperContext } from '../../keeper.js';
 
-/** The specification's default. */
+/** OpenTelemetry's default endpoint. */
 const defaultEndpoint = 'http://localhost:4318';
 
 export interface ExportSettings {

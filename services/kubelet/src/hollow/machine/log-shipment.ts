@@ -18,7 +18,7 @@ const turnMs = 500;
 
 interface Parts {
   readonly world: World;
-  /** Its logs must stay current, also after the container is removed. */
+  /** The runtime's logs must stay current, also after the container is removed. */
   readonly runtime: SimulatedRuntime;
   readonly podOf: (key: string) => Pod | undefined;
 }
@@ -26,7 +26,10 @@ interface Parts {
 interface Tail {
   readonly log: SimulatedLog;
   readonly origin: ContainerOrigin;
-  /** Its position is the number of lines sent. Undefined until history-0 has said where to resume. */
+  /**
+   * The cursor's position is the number of lines sent. Undefined until history-0 has reported where to
+   * resume.
+   */
   cursor?: LogCursor;
 }
 

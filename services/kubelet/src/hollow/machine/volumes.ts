@@ -45,7 +45,7 @@ async function setUp(
   return path;
 }
 
-/** No simulated program calls the API, so pods get neither a token nor the certificate of the CA. */
+/** No simulated program calls the API, so this removes the token and the CA certificate from the volume. */
 function withoutCredentials(volume: Volume): Volume {
   const sources = volume.projected?.sources?.filter(
     ({ serviceAccountToken, configMap }) =>

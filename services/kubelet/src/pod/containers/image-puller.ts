@@ -15,7 +15,10 @@ import type { EnvSources } from '../sources/env.js';
 import type { Backoff } from './backoff.js';
 
 export const unmetRetryMs = 1_000;
-/** The image may be added to the catalogue at any time, without a notification. */
+/**
+ * The retry interval for pull policy Never. The image may be added to the catalogue at any time, without a
+ * notification.
+ */
 const neverPullRetryMs = 10_000;
 /**
  * A pull occupies its pod's worker for this long at a time. In between, other changes of the pod are
@@ -181,7 +184,7 @@ async function pullWithAny(
   try {
     all = credentialsFor(reference, secrets);
   } catch (error) {
-    // The parser's message may contain a part of the secret.
+    // Hide the parser's message, because it may quote part of the secret.
     if (error instanceof SyntaxError) throw new RuntimeError('an imagePullSecret has no valid JSON');
     throw error;
   }

@@ -16,7 +16,7 @@ export function unsupportedOf(pod: Pod, container: Container): string[] {
   const { user, role, type, level } = own?.seLinuxOptions ?? ofPod?.seLinuxOptions ?? {};
   const limits = { ...shared?.limits, ...resources?.limits };
   const asked = {
-    // Many Helm charts have `seLinuxOptions: {}`.
+    // Ignore the empty `seLinuxOptions: {}` that many Helm charts have.
     'SELinux options': [user, role, type, level].some(Boolean),
     'block devices': volumeDevices.length > 0,
     'huge pages': Object.entries(limits).some(

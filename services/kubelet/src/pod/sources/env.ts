@@ -167,7 +167,7 @@ export function resourceValue(
     kind === 'limits'
       ? quantityValue(limits?.[name]) || quantityValue(allocatable[name])
       : quantityValue(requests?.[name]);
-  // Whole thousandths divide exactly, while 4.001 / 0.001 is more than 4001.
+  // Divide whole thousandths, because in floating point 4.001 / 0.001 is more than 4001.
   return String(Math.ceil(Math.round(amount * 1000) / Math.round((quantityValue(divisor) || 1) * 1000)));
 }
 

@@ -38,7 +38,7 @@ export async function writePayload(
   const before = target !== undefined && /^\.\.\d[^/]*$/.test(target) ? target : undefined;
   if (before !== undefined && (await isSame(join(directory, before), files, gid))) return;
   const folderMode = gid === undefined ? 0o755 : 0o2755;
-  // Everything below a folder with the setgid bit inherits its group.
+  // Change the group first: everything below a folder with the setgid bit inherits its group.
   await giveTo(directory, { uid: undefined, gid });
   await chmod(directory, folderMode);
   const stamp = nowIso.slice(0, 19).replace(/[-T:]/g, '_');

@@ -72,7 +72,7 @@ export function lifeOf(annotations: Annotations, container: string, attempt: num
     failures === undefined ? (count('exit-code') ?? 0) : failing ? (count('exit-code') ?? 1) : 0;
   const isOomKilled = setting('oom-killed') === 'true' && (failures === undefined || failing);
   return {
-    // A run that is to fail must have an end.
+    // A run that is meant to fail needs a finite duration.
     runMs: duration('run-duration') ?? (failing || isOomKilled ? 1_000 : Number.POSITIVE_INFINITY),
     exitCode: isOomKilled ? 137 : exitCode,
     isOomKilled,

@@ -259,7 +259,7 @@ export class HollowRuntime implements SimulatedRuntime {
     );
   }
 
-  /** A hollow container has written its setting `log` at its start. */
+  /** The log consists of the setting `log`, dated at the container's start. */
   logOf(containerId: string): SimulatedLog {
     const { life, status } = this.#find(containerId) ?? {};
     const texts = life === undefined || life.log === '' ? [] : life.log.replace(/\n$/, '').split('\n');

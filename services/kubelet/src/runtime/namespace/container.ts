@@ -24,7 +24,7 @@ import { assertIdsExist, identityOf } from './user.js';
 import { firstIdOf } from './user-namespace.js';
 import { podFiles, volumeMounts } from './volume-mounts.js';
 
-/** Enough for the largest image on a slow disk. */
+/** A timeout that is long enough for the largest image on a slow disk. */
 const copyTimeoutMs = 1_800_000;
 /**
  * The files that starting a container creates in its folder. They remain if the kubelet exits during the
@@ -166,7 +166,8 @@ async function bundleOf(
   assertIdsExist(identity, sandbox);
   if (context?.apparmorLocalhost !== undefined && !context.privileged) await assertAppArmor(world);
   const capabilities = capabilitiesOf(context, node.capabilities);
-  // runc restricts devices by a control group. With version 1 it needs all hierarchies, which only root has.
+  // runc restricts devices by a control group. With cgroup v1 it needs write access to all hierarchies, which
+  // only real root has.
   const runcJoins =
     node.ociRuntime.name === 'runc' &&
     cgroups !== undefined &&

@@ -129,7 +129,7 @@ function commandLine(
     program,
     `--root=${directory}/${runtimeStateName}`,
     `--log=${monitorFiles.error}`,
-    // crun would also write JSON to the container's own log.
+    // Only runc gets this flag. crun would also write JSON to the container's own log.
     ...(runtime.name === 'runc' ? ['--log-format=json'] : []),
     ...(spec.linux.cgroupsPath === undefined ? [withoutCgroups] : []),
     ...words,
@@ -216,7 +216,7 @@ export async function startError(world: World, directory: string): Promise<strin
 
 /** Returns the last error of a runtime's log. A program that cannot run is reported in runc's words. Pure. */
 export function errorOfLog(log: string): string {
-  // Each entry of crun begins with its time.
+  // runc logs JSON. In crun's log, each entry begins with its time.
   const entries = log.startsWith('{') ? log.split('\n').flatMap(errorOfLine) : log.split(/^\d{4}-\S+Z: /m);
   const message = (entries.at(-1) ?? '')
     .trim()
@@ -230,7 +230,7 @@ export function errorOfLog(log: string): string {
       /^(open executable|the path `.*` is not .*): (Operation not permitted|Permission denied)$/s,
       'exec: the command is not executable: permission denied',
     );
-  // containerd adds the kind of the error.
+  // Append the error's kind, as containerd does.
   return message.startsWith('exec: ') ? `${message}: unknown` : message;
 }
 

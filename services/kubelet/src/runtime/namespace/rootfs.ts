@@ -68,7 +68,7 @@ function ofHost(options: RootfsOptions): Rootfs {
   const folders = new Set(
     [...emptyFolders, ...parts.map(({ path }) => posix.dirname(path))].flatMap(withParents),
   );
-  // Every user must reach a Node.js that is installed in /root.
+  // Every user must be able to run Node.js, even if it is installed below /root.
   const modeOf = (path: string) =>
     path === '/root' && parts.some((part) => isWithin(part.path, path)) ? undefined : modes[path];
   const ofPart = ({ path, as, target }: HostLayout['parts'][number], index: number): StageStep[] => {

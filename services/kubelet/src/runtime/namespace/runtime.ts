@@ -175,7 +175,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     };
     const runtime = new NamespaceRuntime(options, { network, cgroups, containment });
     await runtime.#known.takeUp({
-      // Pods of earlier versions have no bundles, so they start again, as after a restart of the machine.
+      // Pods of earlier versions have no bundles, so they are restarted, as after a restart of the machine.
       sandbox: async ({ directory }) => {
         if (!(await world.disk.exists(`${directory}/${pausePlanFile}`))) await endPod(world, directory);
       },
@@ -187,7 +187,7 @@ export class NamespaceRuntime implements ContainerRuntime {
         await world.disk.remove(`${directory}/${commandsFolder}`);
       },
     });
-    // Earlier versions unpacked images here, for each node.
+    // Remove the per-node folder in which earlier versions unpacked images.
     if (runtime.#known.running().length === 0) await world.disk.remove(`${dataDirectory}/images/sha256`);
     return runtime;
   }

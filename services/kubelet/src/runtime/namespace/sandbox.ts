@@ -17,7 +17,7 @@ const shmBytes = 64 * 1024 * 1024;
 export const pausePlanFile = 'pause.plan';
 const startPollMs = 3;
 const startWaitMs = 20_000;
-/** A process that is still there this long after SIGKILL hangs in the kernel. */
+/** How long to wait after SIGKILL. A process that is still there by then is stuck in the kernel. */
 export const killedWaitMs = 10_000;
 
 /** The folder at which the pause process has mounted the pod's /dev/shm. */
@@ -100,7 +100,7 @@ export async function endPause(
 export async function killGroup(world: World, leader: ProcessReference): Promise<boolean> {
   const { processes, clock, timers } = world;
   await processes.signal(leader, 'SIGKILL', { group: true });
-  // The process may have left its group.
+  // Also kill the process itself, because it may have left its group.
   await processes.signal(leader, 'SIGKILL');
   const untilMs = clock.monotonicMs() + killedWaitMs;
   while (await processes.isAlive(leader)) {

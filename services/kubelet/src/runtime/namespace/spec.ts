@@ -125,7 +125,7 @@ export function capabilitiesOf(context: SecurityContext | undefined, available: 
 export const needsOwnUser = ({ uid, gid }: Identity, hasSingleId: boolean) =>
   hasSingleId && (uid !== 0 || gid !== 0);
 
-/** Terminals and the devices that a pod mounts from the machine stay usable. */
+/** Adds `nodev`, except for terminals and for devices that the pod mounts from the host. */
 function withNodev(mount: Mount): Mount {
   const isOfDevices = mount.type === 'devpts' || /^\/dev(\/(?!shm)|$)/.test(mount.source);
   return isOfDevices ? mount : { ...mount, options: [...mount.options, 'nodev'] };

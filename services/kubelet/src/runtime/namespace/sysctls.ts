@@ -9,7 +9,7 @@ tcp_keepalive_time tcp_fin_timeout tcp_keepalive_intvl tcp_keepalive_probes tcp_
     .map((name) => `net/ipv4/${name}`),
 ];
 
-/** A name has dots or slashes between its parts. No safe name has both. */
+/** A sysctl's name uses dots or slashes as separators. No safe name has both. */
 const pathOf = (name: string) => (name.includes('/') ? name : name.replaceAll('.', '/'));
 
 /** Returns why the pod cannot have its sysctls, or undefined. Pure. */

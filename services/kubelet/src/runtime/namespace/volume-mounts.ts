@@ -66,7 +66,8 @@ export function volumeMounts(options: VolumeMountsOptions): {
     add('/dev/shm', () =>
       shm === undefined ? '/dev/shm' : staged((at) => ({ type: 'borrow', at, ...shm })),
     );
-  // containerd copies the image's files to such a volume. The container's own layer over them does the same.
+  // containerd copies the image's files to such a volume. Here the container's writable layer has the same
+  // effect.
   for (const { path, content } of options.imageVolumes)
     add(path, () =>
       staged((at) =>

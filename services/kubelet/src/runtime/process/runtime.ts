@@ -112,7 +112,7 @@ export class ProcessRuntime implements ContainerRuntime {
         // again.
         const begun = startedAtMs === 0 ? await recordedProcess(world, `${directory}/shim`) : undefined;
         if (begun !== undefined) await world.processes.signal(begun, 'SIGKILL', { group: true });
-        // The clients of these commands were connected through the previous kubelet.
+        // Kill the exec commands, whose clients were connected through the previous kubelet.
         await endExecs(world, directory);
       },
     });

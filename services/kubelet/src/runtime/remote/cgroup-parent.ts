@@ -1,9 +1,11 @@
 import { type GrpcChannel, GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { calls, fromPairs } from './messages.js';
 
-/** systemd creates a slice when the first unit names it. */
+/** The cgroup parent with systemd, which creates a slice when the first unit names it. */
 const slice = '/kubelab.slice';
-/** containerd's default. It has to be named, because containerd does not measure pods without a parent. */
+/**
+ * containerd's default. It must be set explicitly, because containerd does not measure pods without a parent.
+ */
 const folder = '/k8s.io';
 
 /**

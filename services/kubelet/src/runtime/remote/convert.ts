@@ -180,5 +180,5 @@ export function toResources({ cpuPeriod, cpuQuota, cpuShares, memoryLimitInBytes
   return { cpuPeriod, cpuQuota, cpuShares, memoryLimitInBytes };
 }
 
-/** The interface counts nanoseconds. */
+/** CRI times are in nanoseconds. */
 export const toMs = (nanoseconds: bigint): number => Number(nanoseconds / 1_000_000n);

@@ -146,7 +146,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   /**
    * After the data directory was moved, the runtime knows the pod's stopped sandboxes under another node's
-   * label. They reserve the names of the new ones.
+   * label. They are removed, because they block the names of the new ones.
    */
   async #removeMoved(uid: string): Promise<void> {
     const filter = { labelSelector: toPairs({ [labels.uid]: uid }) };

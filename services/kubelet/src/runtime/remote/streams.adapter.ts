@@ -95,7 +95,7 @@ function transportOf(socket: Socket): ByteTransport {
     try {
       yield* socket;
     } catch {
-      // The connection broke, which ends the source.
+      // A broken connection just ends the stream.
     }
   };
   return {

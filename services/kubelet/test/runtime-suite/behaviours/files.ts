@@ -117,7 +117,7 @@ export const files: readonly Behaviour[] = [
       assert.equal(await pod.output(), 'kept\ntmpfs\n');
       const left = async () => (await world.disk.list('/dev/shm')).includes(`kubelab-uid-${pod.name}`);
       for (let n = 0; n < 100 && (await left()); n += 1) await world.timers.sleep(50);
-      assert.ok(!(await left()), 'a pod that is over holds no memory');
+      assert.ok(!(await left()), 'a finished pod holds no memory');
     },
   },
   {

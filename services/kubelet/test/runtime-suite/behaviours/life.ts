@@ -252,7 +252,7 @@ export const life: readonly Behaviour[] = [
       const pod = create(node, 'pid-1', { containers: [{ name: 'main', command: ['sleep', '60'] }] });
       await pod.ready();
       const [last] = await pod.delete(1);
-      assert.equal(last?.state?.terminated?.exitCode, 137, 'sleep(1) listens to none');
+      assert.equal(last?.state?.terminated?.exitCode, 137, 'sleep(1) ignores the signal');
     },
   },
   {

@@ -11,7 +11,7 @@ const mountPoint = '/sys/fs/cgroup';
  * the machine's limit is reached.
  */
 export const podPidsMax = 4_096;
-/** 10 s in total: a busy machine takes long to remove ended processes. */
+/** The attempts take 10 s in total, because a busy machine takes long to remove ended processes. */
 const removeAttempts = 400;
 
 /** For containers that were created by a version without resource limits. */

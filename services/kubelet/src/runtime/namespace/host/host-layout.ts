@@ -75,7 +75,7 @@ async function partsOf(
   const whole = (as: HostPart['as']) => [{ path, as, target }];
   const inner = mounts.filter((mount) => mount.path !== path && isWithin(mount.path, path));
   if (type === 'link') return whole('link');
-  // Mount points in /etc are common, so it must be writable. It is small enough to copy.
+  // Copy /etc, which is small. It must be writable, because pods often mount files in it.
   if (path === '/etc')
     return whole(hasOverlay && (inner.length === 0 || !isInUserNamespace()) ? 'overlay' : 'copy');
   if (!hasOverlay || type !== 'folder') return whole('readOnly');

@@ -5,7 +5,7 @@ import { RuntimeError } from '../../cri.js';
 import { runScriptFile } from '../shell.js';
 
 const what = 'linking lower layers';
-/** Enough for the largest image on a slow disk. */
+/** A timeout that is long enough for the largest image on a slow disk. */
 const timeoutMs = 1_800_000;
 /** Synchronous calls are several times as fast. After this many, the loop yields to the event loop. */
 const entriesPerTurn = 128;
@@ -29,7 +29,7 @@ export async function linkTree(
     if (!(error instanceof Error && 'code' in error)) throw error;
     throw new RuntimeError(`${what}: ${error.message}`, { cause: error });
   }
-  // Node.js cannot copy extended attributes.
+  // Use a script, because Node.js cannot copy extended attributes.
   await runScriptFile(world, 'copy-folder-attributes.sh', [from, to, `${to}.tar`], what, timeoutMs);
 }
 

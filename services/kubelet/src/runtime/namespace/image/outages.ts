@@ -1,6 +1,6 @@
 import type { Clock } from '@kubelab/world';
 
-/** A check that takes longer would delay a pod's start noticeably. */
+/** A failed check that takes longer than this is remembered, because it would delay each pod's start. */
 const quickMsMax = 100;
 /** An outage is forgotten after this time without a check, because the network may have changed. */
 const rememberedMs = 600_000;
@@ -34,7 +34,8 @@ export class RegistryOutages {
       return this.#check(registry, check);
     if (!known.isChecking) {
       known.isChecking = true;
-      // The next caller checks again, and gets the error.
+      // If the background check throws, forget the outage, so that the next caller checks again and gets the
+      // error.
       this.#check(registry, check).catch(() => this.#outages.delete(registry));
     }
     return known.reason;

@@ -116,7 +116,8 @@ export class UnpackedImages {
     const { below, layers, layout, arrival } = parts;
     const half = `${folder}.new`;
     await disk.remove(half); // Left over if a kubelet ended while it unpacked the image.
-    // Images may contain setuid programs, which run as root for any user of the machine.
+    // Keep the folder private: images may contain setuid programs, which run as root for any user of the
+    // machine.
     await disk.makeDirectory(this.#directory, { private: true });
     await disk.makeDirectory(`${half}/rootfs`);
     await disk.makeDirectory(`${half}/users`);

@@ -31,7 +31,7 @@ const metricOf = (podCidr: string) => String(1000 + Number(podCidr.split('.')[2]
 /** The pod CIDRs of a cluster's nodes on one machine share their first 16 bits (docs/ports.md). */
 const clusterCidrOf = ({ podCidr, serviceCidr, clusterCidr = '' }: PodNetwork) =>
   serviceCidr === '' ? clusterCidr : `${podCidr.split('.', 2).join('.')}.0.0/16`;
-/** The pods of all clusters on one machine. */
+/** The address range of the pods of all clusters on one machine. */
 const podsOfMachine = '10.64.0.0/10';
 /** The destinations to which pods' traffic is not masqueraded. Undefined: all. */
 const unmaskedOf = ({ serviceCidr, clusterCidr }: PodNetwork) =>

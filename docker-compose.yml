@@ -462,8 +462,7 @@ services:
       - --cert-file=/pki/load-balancer-0.crt
       - --key-file=/pki/load-balancer-0.key
       - --peers-file=/pki/load-balancer-0.peers.json
-      - "--node-ports=30080-30099=127.0.0.1:${KUBELAB_PORT_PREFIX:-3}0080,31080=127.0.0.1:${KUBELAB_PORT_PREFIX:-3}1080,31443=127.0\
-        .0.1:${KUBELAB_PORT_PREFIX:-3}1443"
+      - --node-ports=30080-30099=127.0.0.1:${KUBELAB_PORT_PREFIX:-3}0080,31080=127.0.0.1:${KUBELAB_PORT_PREFIX:-3}1080,31443=127.0.0.1:${KUBELAB_PORT_PREFIX:-3}1443
       - --kubelet-port=10250
       - --kube-proxy-port=10256
     healthcheck:

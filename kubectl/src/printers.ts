@@ -1,6 +1,6 @@
 import { isObject, jsonText, type KindInfo, type KubeObject } from '@kubelab/api';
+import { readableYaml } from '@kubelab/api/readable-yaml';
 import { columns, type Terminal, terminalLine } from '@kubelab/terminal';
-import { Document, visit } from 'yaml';
 import type { Arguments } from './arguments.js';
 import { KubectlError } from './contract.js';
 import { fieldPath, jsonPathTemplate, valueText } from './json-path-template.js';
@@ -91,16 +91,7 @@ function sorted(value: unknown, keepsManagedFields: boolean, parent = ''): unkno
   return Object.fromEntries(keys.map((key) => [key, sorted(value[key], keepsManagedFields, key)]));
 }
 
-/** Quotes times, as kubectl does, and text with control characters, which could control the terminal. */
-function yamlText(value: unknown): string {
-  const document = new Document(value, { compat: 'yaml-1.1' });
-  visit(document, {
-    Scalar: (_key, node) => {
-      if (typeof node.value === 'string' && /[^\P{Cc}\t\n]|^\d{4}-\d\d-\d\dT/u.test(node.value))
-        node.type = 'QUOTE_DOUBLE';
-    },
-  });
-  return document.toString({ indentSeq: false, lineWidth: 0 }).replace(/\n$/, '');
-}
+const yamlText = (value: unknown) =>
+  readableYaml(value, { indentsLists: false }).replace(/\n(\.{3}\n)?$/, '');
 
 export const manifestText = (object: KubeObject): string => yamlText(sorted(object, false));

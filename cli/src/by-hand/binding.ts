@@ -1,6 +1,6 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
+import { readableYaml } from '@kubelab/api/readable-yaml';
 import { UsageError } from '@kubelab/terminal';
-import { stringify } from 'yaml';
 import type { CommandHost } from '../command-line/command-host.js';
 import { requireKind, withApi } from './observe.js';
 import { firstNode } from './plan.js';
@@ -20,7 +20,7 @@ export async function binding(host: CommandHost, directory: string): Promise<voi
         ? "there are no pods; they need a Deployment and the controller-manager. 'kubelab by-hand check' names the next step"
         : 'every pod has a node already',
     );
-  const text = stringify({
+  const text = readableYaml({
     apiVersion: 'v1',
     kind: 'Binding',
     metadata: { name: pod.metadata.name },

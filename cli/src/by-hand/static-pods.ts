@@ -1,8 +1,8 @@
 import type { Pod } from '@kubelab/api';
+import { readableYaml } from '@kubelab/api/readable-yaml';
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { styled, UsageError } from '@kubelab/terminal';
 import { flagsOf, type Instance } from '@kubelab/topology';
-import { stringify } from 'yaml';
 import type { CommandHost } from '../command-line/command-host.js';
 import { stopComponents } from './end.js';
 import { requireByHand } from './folder.js';
@@ -77,7 +77,7 @@ export async function makeStatic(
   await world.disk.makeDirectory(manifestFolder(cluster));
   for (const instance of instances.filter(({ name }) => !factsOf(facts, name).isStatic)) {
     const path = manifestPath(cluster, instance.name);
-    await world.disk.writeFileAtomic(path, stringify(staticPodOf(cluster, instance), { lineWidth: 0 }));
+    await world.disk.writeFileAtomic(path, readableYaml(staticPodOf(cluster, instance)));
     terminal.print(`wrote ${shortPath(host.root, path)}`);
   }
   for (const instance of instances) {

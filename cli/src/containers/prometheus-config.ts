@@ -1,5 +1,5 @@
+import { readableYaml } from '@kubelab/api/readable-yaml';
 import { prometheusJobs } from '@kubelab/supervisor/containers';
-import { Document, isCollection, visit } from 'yaml';
 
 interface ConfigOptions {
   /** The first lines, without `#`. */
@@ -26,14 +26,7 @@ export function prometheusConfig({ comment, pki, jobs }: ConfigOptions): string 
       ...targets,
     })),
   };
-  // Without anchors, each job can be copied into another file.
-  const document = new Document(config, { aliasDuplicateObjects: false });
-  visit(document, {
-    Pair: (_index, { key, value }) => {
-      if (isCollection(value)) value.flow = ['labels', 'targets', 'files'].includes(String(key));
-    },
-  });
-  const text = document.toString({ lineWidth: 0, flowCollectionPadding: false });
+  const text = readableYaml(config, { isOneLine: (key) => ['labels', 'targets', 'files'].includes(key) });
   return `${comment.map((line) => `# ${line}\n`).join('')}${text}`;
 }
 

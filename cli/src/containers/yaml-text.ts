@@ -1,4 +1,4 @@
-import { Document, isCollection, isScalar, visit } from 'yaml';
+import { readableYaml } from '@kubelab/api/readable-yaml';
 
 /** A service of a compose file or a stack. */
 export interface Service {
@@ -11,7 +11,6 @@ export interface Service {
 
 /** Lists and maps up to this length are written on one line. */
 const shortMax = 90;
-const lineWidth = 130;
 
 /** Returns the text below `services:`, with an empty line after each service. */
 export function servicesText(services: readonly Service[]): string {
@@ -23,17 +22,9 @@ export function servicesText(services: readonly Service[]): string {
     .join('');
 }
 
-/** docker-compose 1.29 reads YAML 1.1, in which `no` is a boolean and `22:22` a number. */
+/** Removes the quotes of merge keys and aliases. */
 function yamlText(value: unknown): string {
-  const document = new Document(value, { version: '1.1', aliasDuplicateObjects: false });
-  visit(document, (_key, node) => {
-    if (isCollection(node) && node !== document.contents) node.flow = isShort(node.toJSON());
-    // Quotes long strings, such as lists of addresses, so that they can be folded across lines.
-    if (isScalar(node) && typeof node.value === 'string' && node.value.length > lineWidth)
-      node.type = 'QUOTE_DOUBLE';
-  });
-  return document
-    .toString({ lineWidth, directives: false, flowCollectionPadding: false })
+  return readableYaml(value, { isOneLine: (_key, collection) => isShort(collection) })
     .replaceAll(/^( *)"<<":/gm, '$1<<:')
     .replaceAll(/"(\*[\w-]+)"/g, '$1');
 }

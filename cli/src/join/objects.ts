@@ -1,6 +1,6 @@
 import { joinConfig, type KubeObject, kubernetesVersion, type PolicyRule, timestamp } from '@kubelab/api';
+import { readableYaml } from '@kubelab/api/readable-yaml';
 import { groups } from '@kubelab/topology';
-import { stringify } from 'yaml';
 import type { JoinSite } from './site.js';
 
 /*
@@ -54,8 +54,8 @@ export function derivedObjects(site: JoinSite, caPem: string): KubeObject[] {
     networking: { dnsDomain: 'cluster.local', podSubnet: site.podRange, serviceSubnet: site.serviceCidr },
   };
   return [
-    configMap(clusterInfo, { kubeconfig: stringify(kubeconfig, { lineWidth: 0 }) }),
-    configMap(inSystem('kubeadm-config'), { ClusterConfiguration: stringify(configuration) }),
+    configMap(clusterInfo, { kubeconfig: readableYaml(kubeconfig) }),
+    configMap(inSystem('kubeadm-config'), { ClusterConfiguration: readableYaml(configuration) }),
     ...rights(),
   ];
 }
@@ -78,7 +78,7 @@ export function editableObjects(site: JoinSite): KubeObject[] {
     staticPodPath: '/etc/kubernetes/manifests',
   };
   return [
-    configMap(inSystem('kubelet-config'), { kubelet: stringify(kubelet) }),
+    configMap(inSystem('kubelet-config'), { kubelet: readableYaml(kubelet) }),
     configMap(joinConfig, { podRange: site.joinedRange }),
   ];
 }

@@ -49,7 +49,7 @@ function changed(
   try {
     return change(text);
   } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
+    if (!(error instanceof UsageError || error instanceof UserFileError)) throw error;
     throw new UsageError(`${path} is left as it is: ${error.message}`);
   }
 }

@@ -1,7 +1,6 @@
-import { parseYaml } from '@kubelab/api';
-import { isRecord } from '@kubelab/supervisor/cluster';
+import { isObject, YamlEditor } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
-import { type Document, isMap, isSeq, parseDocument, type YAMLMap } from 'yaml';
+import { UserFileError } from '@kubelab/world';
 
 /** The name of the cluster, the user and the context in the user's kubeconfig, as kind does it. */
 export interface Entry {
@@ -22,11 +21,11 @@ const lists = ['clusters', 'users', 'contexts'] as const;
 export function withFreeName(text: string, entry: Entry): Entry {
   const document = read(text);
   const isFree = (name: string) => {
-    const cluster = memberOf(document, 'clusters', name)?.get('cluster');
-    if (!isMap(cluster)) return lists.every((list) => memberOf(document, list, name) === undefined);
+    const cluster = fieldOf(memberOf(document, 'clusters', name), 'cluster');
+    if (!isObject(cluster)) return lists.every((list) => memberOf(document, list, name) === undefined);
     return (
-      cluster.get('server') === fieldOf(entry.cluster, 'server') ||
-      cluster.get(authorityField) === fieldOf(entry.cluster, authorityField)
+      cluster.server === fieldOf(entry.cluster, 'server') ||
+      cluster[authorityField] === fieldOf(entry.cluster, authorityField)
     );
   };
   let name = entry.name;
@@ -47,14 +46,10 @@ export function addContext(text: string, { name, cluster, user }: Entry): string
   };
   for (const list of lists) {
     removeFrom(document, list, name);
-    const items = document.get(list);
-    if (isSeq(items)) {
-      items.flow = false;
-      items.add(document.createNode(added[list]));
-    } else document.set(list, document.createNode([added[list]]));
+    document.append(list, added[list]);
   }
   document.set('current-context', name);
-  return document.toString();
+  return document.text;
 }
 
 /** An entry that kubelab added. */
@@ -72,9 +67,8 @@ export interface Added {
  */
 export function removeContext(text: string, { name, authority, previous }: Added): string | undefined {
   const document = read(text);
-  const cluster = memberOf(document, 'clusters', name)?.get('cluster');
-  if (isMap(cluster) && authority !== undefined && cluster.get(authorityField) !== authority)
-    return undefined;
+  const cluster = fieldOf(memberOf(document, 'clusters', name), 'cluster');
+  if (isObject(cluster) && authority !== undefined && cluster[authorityField] !== authority) return undefined;
   const removed = lists.map((list) => removeFrom(document, list, name));
   if (!removed.includes(true)) return undefined;
   if (document.get('current-context') === name)
@@ -82,7 +76,7 @@ export function removeContext(text: string, { name, authority, previous }: Added
       'current-context',
       previous !== undefined && memberOf(document, 'contexts', previous) !== undefined ? previous : '',
     );
-  return document.toString();
+  return document.text;
 }
 
 /** Tells clusters apart, because each data directory has its own authority. */
@@ -98,37 +92,31 @@ export function currentContext(text: string): string | undefined {
 
 /** Reads the first cluster and user of the kubeconfig that kubelab wrote. */
 export function entryOf(name: string, kubeconfig: string): Entry {
-  const parsed: unknown = parseYaml(kubeconfig);
-  const first = (list: string, field: string): unknown => {
-    const items: unknown = isRecord(parsed) ? parsed[list] : undefined;
-    const [item]: unknown[] = Array.isArray(items) ? items : [];
-    return isRecord(item) ? item[field] : undefined;
-  };
+  const document = read(kubeconfig);
+  const first = (list: string, field: string) => fieldOf(document.items(list)[0], field);
   return { name, cluster: first('clusters', 'cluster'), user: first('users', 'user') };
 }
 
-function read(text: string): Document {
-  const document = parseDocument(text === '' ? 'apiVersion: v1\nkind: Config\npreferences: {}\n' : text);
-  const [error] = document.errors;
-  if (error !== undefined) throw new UsageError(`it is not valid YAML: ${error.message.split('\n', 1)[0]}`);
-  if (document.contents !== null && !isMap(document.contents)) throw new UsageError('it is not a kubeconfig');
-  return document;
+function read(text: string): YamlEditor {
+  try {
+    const document = YamlEditor.open(text === '' ? 'apiVersion: v1\nkind: Config\npreferences: {}\n' : text);
+    if (document === undefined) throw new UsageError('it is not a kubeconfig');
+    return document;
+  } catch (error) {
+    throw error instanceof UserFileError ? new UsageError(`it is not valid YAML: ${error.message}`) : error;
+  }
 }
 
-function removeFrom(document: Document, list: string, name: string): boolean {
-  const items = document.get(list);
-  if (!isSeq(items)) return false;
-  const at = items.items.findIndex((item) => isMap(item) && item.get('name') === name);
-  return at >= 0 && items.delete(at);
+function removeFrom(document: YamlEditor, list: string, name: string): boolean {
+  const index = document.items(list).findIndex((item) => fieldOf(item, 'name') === name);
+  if (index >= 0) document.remove(list, index);
+  return index >= 0;
 }
 
-function memberOf(document: Document, list: string, name: string): YAMLMap | undefined {
-  const items = document.get(list);
-  return isSeq(items)
-    ? items.items.filter((item) => isMap(item)).find((item) => item.get('name') === name)
-    : undefined;
+function memberOf(document: YamlEditor, list: string, name: string): unknown {
+  return document.items(list).find((item) => fieldOf(item, 'name') === name);
 }
 
 function fieldOf(value: unknown, name: string): unknown {
-  return isRecord(value) ? value[name] : undefined;
+  return isObject(value) ? value[name] : undefined;
 }

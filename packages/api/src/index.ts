@@ -117,6 +117,7 @@ export {
 } from './volumes/local-volumes.js';
 export { warningsFor } from './warnings/index.js';
 export { parseYaml, yamlTextOf } from './yaml/yaml.js';
+export { YamlEditor } from './yaml/yaml-editor.js';
 export { parseFirstDocument, parseManifests } from './yaml/yaml-files.js';
 export { lineOfField, type YamlMap, type YamlNode, yamlNodes } from './yaml/yaml-nodes.js';
 export { parseDocuments } from './yaml/yaml-parser.js';

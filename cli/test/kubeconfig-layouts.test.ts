@@ -1,0 +1,102 @@
+import assert from 'node:assert';
+import fc from 'fast-check';
+import t from 'tap';
+import { Document, isCollection, isScalar, parse, parseDocument, visit } from 'yaml';
+import { addContext, removeContext } from '../src/kubeconfig/merge.js';
+
+const name = 'kubelab';
+const entry = { name, cluster: { server: 'https://127.0.0.1:6443' }, user: { token: 'x' } };
+const removed = (text: string) => removeContext(text, { name, authority: undefined, previous: 'prod' }) ?? '';
+const commentsOf = (text: string) => text.match(/# note.*/g);
+
+/** Compares with another parser's reading of the text, and returns the text after adding and removing. */
+function roundTrip(text: string, same: (found: unknown, wanted: unknown) => void): string {
+  const read = (yaml: string) => parse(yaml, { merge: true }) ?? {};
+  const before = read(text);
+  const [clusters, users, contexts] = ['clusters', 'users', 'contexts'].map((key) => before[key] ?? []);
+  const merged = addContext(text, entry);
+  same(read(merged), {
+    ...before,
+    clusters: [...clusters, { name, cluster: entry.cluster }],
+    users: [...users, { name, user: entry.user }],
+    contexts: [...contexts, { name, context: { cluster: name, user: name } }],
+    'current-context': name,
+  });
+  const after = removed(merged);
+  same(read(after), {
+    ...before,
+    clusters,
+    users,
+    contexts,
+    'current-context': before['current-context'] ?? '',
+  });
+  same(commentsOf(after), commentsOf(text));
+  return after;
+}
+
+t.test('adding and removing a context restores the file byte for byte', async (t) => {
+  const block = `# note 1
+clusters: [] # note 2
+users:
+    - name: 'a, [b] # c'
+      user:
+         token: |
+           - x: # y
+
+# note 3
+contexts:
+- name: prod   # note 4
+current-context: prod # note 5
+`;
+  const json = JSON.stringify(parse(block), undefined, 2);
+  for (const text of [block, block.replaceAll('\n', '\r\n'), block.trimEnd(), `---\n${block}...\n`, json])
+    t.equal(roundTrip(text, t.strictSame), text);
+  t.equal(JSON.parse(addContext(json, entry))['current-context'], name, 'JSON stays JSON');
+});
+
+t.test('lists may be missing, null, aliases or in brackets with comments', async (t) => {
+  for (const text of [
+    '# note',
+    '\n',
+    '---\n',
+    '{}',
+    '  users: # note\n  contexts: ~\n  current-context:',
+    '"users": !!seq\n- name: a\n',
+    'x: &x [{name: a}]\nusers: *x # note\n',
+    '<<: {users: [{name: a}]}\n',
+    '{\n  users: [{name: "a",}, # note 1\n  ],\n  contexts: [ # note 2\n  ],\n}\n',
+  ])
+    roundTrip(text, (found, wanted) => t.strictSame(found, wanted, JSON.stringify(text)));
+});
+
+t.test('the entry is removed wherever kubectl has sorted it', async (t) => {
+  t.equal(removed('users:\n- name: kubelab\n  user: {}\n# note\n- name: z\n'), 'users:\n# note\n- name: z\n');
+  t.equal(removed('users: [{name: kubelab},{name: z}]'), 'users: [{name: z}]');
+  t.equal(removed('users: [{name: a},{name: kubelab},{name: z}]'), 'users: [{name: a},{name: z}]');
+});
+
+t.test('a change that would reach other fields through an alias is refused', async (t) => {
+  t.throws(() => addContext('users: &all\n- name: a\nx: *all\n', entry), /users cannot be changed/);
+  t.throws(() => removed('users:\n- &own {name: kubelab}\n- name: a\nx: *own\n'), /users cannot be changed/);
+});
+
+t.test('values and comments stay in random layouts', async (t) => {
+  const text = fc.string({ unit: fc.constantFrom(...'a \n:#-,[]{}\'"&é😀') }).map((middle) => `a${middle}a`);
+  const list = fc.array(fc.record({ name: text, more: fc.array(text, { maxLength: 2 }) }), { maxLength: 3 });
+  const config = fc.record({ clusters: list, x: text, users: list, contexts: list }, { requiredKeys: [] });
+  const layout = fc.record({ indent: fc.integer({ min: 2, max: 5 }), indentSeq: fc.boolean() });
+  const property = fc.property(config, layout, fc.infiniteStream(fc.nat(3)), (value, options, choices) => {
+    const document = new Document(value);
+    const isChosen = () => choices.next().value === 0;
+    visit(document, (key, node) => {
+      if (isCollection(node)) node.flow = node.items.length === 0 || isChosen();
+      if (isCollection(node) && isChosen()) node.commentBefore = ' note: [';
+      if (isScalar(node) && key !== 'key' && isChosen()) node.comment = ' note, "';
+    });
+    const written = document.toString(options);
+    // With some of these comments, the library writes invalid YAML.
+    fc.pre(parseDocument(written).errors.length === 0);
+    roundTrip(written, assert.deepStrictEqual);
+  });
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 50, seed: 1 }));
+});

@@ -1,0 +1,148 @@
+import { UserFileError } from '@kubelab/world/user-file';
+import { jsonText } from '../json/exact-json.js';
+import { isObject } from '../json/json.js';
+import { readableYaml } from './readable-yaml.js';
+import { type Collection, type Span, YamlOutline } from './yaml-outline.js';
+import { firstDocument, parseDocuments } from './yaml-parser.js';
+import { yamlText } from './yaml-text.js';
+
+/**
+ * Changes top-level fields of a user's YAML or JSON file in its text, so that the comments and the layout of
+ * the rest stay. Each result is parsed again. If it differs from the old content in more than the change,
+ * for example because an alias refers to the field, the method throws UserFileError and changes nothing.
+ */
+export class YamlEditor {
+  #outline: YamlOutline;
+  #fields: Readonly<Record<string, unknown>>;
+
+  /** Returns undefined unless the first document is a map or empty. Throws UserFileError for invalid YAML. */
+  static open(text: string): YamlEditor | undefined {
+    const fields = contentOf(text);
+    return isObject(fields) ? new YamlEditor(text, fields) : undefined;
+  }
+
+  private constructor(text: string, fields: Readonly<Record<string, unknown>>) {
+    this.#outline = new YamlOutline(text);
+    this.#fields = fields;
+  }
+
+  get text(): string {
+    return this.#outline.source;
+  }
+
+  get(key: string): unknown {
+    return Object.hasOwn(this.#fields, key) ? this.#fields[key] : undefined;
+  }
+
+  /** Returns no items if the field is not a list. */
+  items(key: string): readonly unknown[] {
+    const value = this.get(key);
+    return Array.isArray(value) ? value : [];
+  }
+
+  set(key: string, value: string | readonly unknown[]): void {
+    this.#commit(key, value, withField(this.#outline, key, value));
+  }
+
+  append(key: string, item: unknown): void {
+    const items = [...this.items(key), item];
+    const list = this.#writtenList(key);
+    if (list === undefined) this.set(key, items);
+    else this.#commit(key, items, withEntry(this.#outline, list, [item]));
+  }
+
+  remove(key: string, index: number): void {
+    const items = this.items(key).toSpliced(index, 1);
+    const list = this.#writtenList(key);
+    const entry = list?.entries[index];
+    if (list === undefined || entry === undefined) this.set(key, items);
+    else if (list.isFlow) this.#commit(key, items, withoutFlowItem(this.#outline, entry));
+    else {
+      const text = withoutLines(this.#outline, entry);
+      this.#commit(key, items, items.length > 0 ? text : withField(new YamlOutline(text), key, []));
+    }
+  }
+
+  /** Undefined for `[]`, and if the items come from an alias or a merge key. */
+  #writtenList(key: string): Collection | undefined {
+    const span = this.#outline.value(key);
+    const isList =
+      span !== undefined && /^(-|\[[^\]])/.test(this.#outline.syntax.slice(span.start, span.end));
+    return isList ? this.#outline.collection(span) : undefined;
+  }
+
+  #commit(key: string, value: unknown, text: string): void {
+    const fields = { ...this.#fields, [key]: value };
+    if (!hasContent(text, fields))
+      throw new UserFileError(
+        {},
+        `${key} cannot be changed without changing other fields; write it without anchors`,
+      );
+    this.#outline = new YamlOutline(text);
+    this.#fields = fields;
+  }
+}
+
+function contentOf(text: string): unknown {
+  return parseDocuments(firstDocument(text))[0] ?? {};
+}
+
+function hasContent(text: string, expected: unknown): boolean {
+  try {
+    return yamlText(contentOf(text)) === yamlText(expected);
+  } catch (error) {
+    if (error instanceof UserFileError) return false;
+    throw error;
+  }
+}
+
+function withField(outline: YamlOutline, key: string, value: string | readonly unknown[]): string {
+  const { source, syntax, root } = outline;
+  if (root === undefined)
+    return inserted(
+      source,
+      source.slice(0, syntax.length).trimEnd().length,
+      linesOf(outline, 0, { [key]: value }),
+    );
+  const span = outline.value(key);
+  if (span === undefined) return withEntry(outline, root, { [key]: value });
+  const before = source.slice(0, span.start);
+  if (root.isFlow || typeof value === 'string' || value.length === 0) {
+    const text = root.isFlow ? jsonText(value) : readableYaml(value).trimEnd();
+    return `${before}${span.start === span.end ? ' ' : ''}${text}${source.slice(span.end)}`;
+  }
+  const withList = inserted(source, outline.lineEnd(span.end), linesOf(outline, root.start, value));
+  return before.replace(/ $/, '') + withList.slice(span.end);
+}
+
+/** Appends the only item or field of `addition`. */
+function withEntry(outline: YamlOutline, { start, isFlow, entries }: Collection, addition: object): string {
+  const end = entries.at(-1)?.end ?? start + 1;
+  if (!isFlow) return inserted(outline.source, outline.lineEnd(end), linesOf(outline, start, addition));
+  return inserted(outline.source, end, `${entries.length > 0 ? ',' : ''}${jsonText(addition).slice(1, -1)}`);
+}
+
+function withoutLines(outline: YamlOutline, { start, end }: Span): string {
+  const { source } = outline;
+  return source.slice(0, outline.lineStart(start)).replace(/\r?\n$/, '') + source.slice(outline.lineEnd(end));
+}
+
+/** Also removes the comma before the item, or that after a first item. */
+function withoutFlowItem({ source, syntax }: YamlOutline, { start, end }: Span): string {
+  const text = source.slice(0, start) + source.slice(end);
+  const previous = syntax.slice(0, start).trimEnd().length - 1;
+  const next = start + syntax.slice(end).search(/\S/);
+  const comma = [previous, next].find((position) => text[position] === ',');
+  return comma === undefined ? text : text.slice(0, comma) + text.slice(comma + 1);
+}
+
+/** Writes a value in the column of `position`. Each line begins with the line break that the file uses. */
+function linesOf(outline: YamlOutline, position: number, value: object): string {
+  const lineBreak = outline.source.includes('\r\n') ? '\r\n' : '\n';
+  const prefix = lineBreak + ' '.repeat(position - outline.lineStart(position));
+  return prefix + readableYaml(value, { indentsLists: false }).trimEnd().replaceAll('\n', prefix);
+}
+
+function inserted(text: string, position: number, addition: string): string {
+  return text.slice(0, position) + addition + text.slice(position);
+}

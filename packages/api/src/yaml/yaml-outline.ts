@@ -1,0 +1,101 @@
+/** Finds the fields and list items in a YAML text. The parser's events lack their ends. */
+import { EVENT_MAPPING, EVENT_SCALAR } from 'js-yaml';
+import { checkedEvents, firstDocument } from './yaml-parser.js';
+
+/** A range of the source, without the spaces and comments around it. */
+export interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface Collection {
+  readonly start: number;
+  /** Whether it is written in brackets. */
+  readonly isFlow: boolean;
+  /** The fields with their keys, or the items with their `-`. */
+  readonly entries: readonly Span[];
+}
+
+export class YamlOutline {
+  readonly source: string;
+  /** Undefined if the first document is empty. */
+  readonly root: Collection | undefined;
+  /**
+   * The first document with `x` for the characters of scalars and spaces for comments, so that all remaining
+   * punctuation is syntax: `a: "b, c" # d` becomes `x: "xxxx"    `.
+   */
+  readonly syntax: string;
+
+  /** The first document must be a map or empty. */
+  constructor(text: string) {
+    const first = firstDocument(text);
+    const { source, events } = checkedEvents(first);
+    let masked = '';
+    for (const event of events) {
+      if (event.type !== EVENT_SCALAR || event.valueStart < 0) continue;
+      const scalar = source.slice(event.valueStart, event.valueEnd);
+      masked += source.slice(masked.length, event.valueStart);
+      masked += scalar.replace(/\S(.*\S)?/s, (content) => 'x'.repeat(content.length));
+    }
+    masked += source.slice(masked.length);
+    this.source = source + text.slice(first.length);
+    this.syntax = masked.replace(/#[^\r\n]*/g, (comment) => ' '.repeat(comment.length));
+    const [, root] = events;
+    this.root =
+      root?.type === EVENT_MAPPING ? this.collection({ start: root.start, end: source.length }) : undefined;
+  }
+
+  /** Returns the value of a field of the root, without its anchor. A missing value is an empty span. */
+  value(key: string): Span | undefined {
+    for (const { start, end } of this.root?.entries ?? []) {
+      const [head = '', name = ''] = /^([^:]*):(\s*[&!]\S*)*/.exec(this.syntax.slice(start, end)) ?? [];
+      const written = this.source.slice(start, start + name.length).trim();
+      if ([key, `"${key}"`, `'${key}'`].includes(written)) return this.#trimmed(start + head.length, end);
+    }
+    return undefined;
+  }
+
+  /** Returns the entries of the list or map at this place. */
+  collection(span: Span): Collection {
+    const isFlow = /[[{]/.test(this.syntax.charAt(span.start));
+    const entries = isFlow ? this.#flowEntries(span) : this.#blockEntries(span);
+    return { start: span.start, isFlow, entries: entries.filter(({ start, end }) => start < end) };
+  }
+
+  lineStart(position: number): number {
+    return this.source.slice(0, position).lastIndexOf('\n') + 1;
+  }
+
+  lineEnd(position: number): number {
+    return position + this.source.slice(position).search(/\r?\n|$/);
+  }
+
+  #flowEntries({ start, end }: Span): Span[] {
+    const entries: Span[] = [];
+    let depth = 0;
+    let from = start + 1;
+    for (const { 0: sign, index } of this.syntax.slice(start, end).matchAll(/[[\]{},]/g)) {
+      if ('[{'.includes(sign)) depth += 1;
+      else if (depth === 1) {
+        entries.push(this.#trimmed(from, start + index));
+        from = start + index + 1;
+      }
+      if (']}'.includes(sign)) depth -= 1;
+    }
+    return entries;
+  }
+
+  /** Entries begin in the same column. In a map, a `-` in that column belongs to the list of the key above. */
+  #blockEntries({ start, end }: Span): Span[] {
+    const firstSign = this.syntax[start] === '-' ? '-' : '[^\\s-]';
+    const beforeEntry = new RegExp(`\\n {${start - this.lineStart(start)}}${firstSign}`, 'g');
+    const breaks = [...this.syntax.slice(start, end).matchAll(beforeEntry)].map(({ index }) => start + index);
+    return [start, ...breaks].map((from, index) => this.#trimmed(from, breaks[index] ?? end));
+  }
+
+  #trimmed(from: number, to: number): Span {
+    const part = this.syntax.slice(from, to).trimEnd();
+    const end = from + part.length;
+    return { start: end - part.trimStart().length, end };
+  }
+}

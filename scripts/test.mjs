@@ -21,11 +21,12 @@ const { values, positionals: words } = argumentsOrUsage();
 const { long } = values;
 
 prepare();
+const { isBrief } = await import('../e2e/dist/src/brief.js');
 const isLong = (file) => file.endsWith('.long.test.js');
 /** These repeat other tests with further versions of kubectl, other OCI runtimes, etcd, or real processes. */
 const repeats =
   /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd|exercises-level-\d)\.long\.test\.js$/;
-const isLeftOut = (file) => process.env.KUBELAB_BRIEF === '1' && repeats.test(file);
+const isLeftOut = (file) => isBrief && repeats.test(file);
 const files = testFiles().filter((file) =>
   words.length === 0 ? isLong(file) === long && !isLeftOut(file) : words.some((word) => file.includes(word)),
 );
@@ -73,7 +74,9 @@ function argumentsOrUsage() {
  */
 function partOf(file) {
   const [, part, path] =
-    /^((?:packages|services)\/[^/]+|kubectl|library|supervisor|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(file) ?? [];
+    /^((?:packages|services)\/[^/]+|kubectl|library|supervisor|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(
+      file,
+    ) ?? [];
   if (part === undefined || isLong(file) || path.startsWith('runtime-suite/')) return undefined;
   const source = readFileSync(join(root, part, 'test', `${path}.ts`), 'utf8');
   return /^\/\/ Own process: /m.test(source) ? undefined : part;

@@ -12,7 +12,7 @@ import {
   stateDirectory,
   withOwnCommands,
 } from './cluster/data-directory.js';
-import type { CommandHost } from './command-line/command-host.js';
+import type { AddCommands, CommandHost } from './command-line/command-host.js';
 import { examples, outputOption, pointToHelp, withPlainHelp } from './command-line/help.js';
 import { duration, wholeNumber } from './command-line/option-values.js';
 import type { DashboardOptions } from './commands/access/dashboard.js';
@@ -169,12 +169,7 @@ function withHints(host: CommandHost, data: () => string): CommandHost {
 }
 
 /** Adds commands that run other tools on this cluster. */
-function addClients(
-  program: Command,
-  host: CommandHost,
-  data: () => string,
-  withCode: (work: Promise<number>) => Promise<void>,
-): void {
+const addClients: AddCommands = (program, host, data, withCode) => {
   program
     .command('env')
     .description('print the shell exports that kubectl or etcdctl needs, or a configuration for Prometheus')
@@ -221,7 +216,7 @@ function addClients(
       const { dashboard } = await import('./commands/access/dashboard.js');
       await dashboard(host, data(), options);
     });
-}
+};
 
 /** Adds the commands that `up` starts in new namespaces. */
 function addCommandsInNamespaces(program: Command, host: CommandHost, data: () => string): void {
@@ -243,12 +238,7 @@ function addCommandsInNamespaces(program: Command, host: CommandHost, data: () =
     });
 }
 
-function addCheck(
-  program: Command,
-  host: CommandHost,
-  data: () => string,
-  withCode: (work: Promise<number>) => Promise<void>,
-): void {
+const addCheck: AddCommands = (program, host, data, withCode) => {
   program
     .command('check')
     .description('inject faults into the store while clients use it, and check that it stayed linearizable')
@@ -285,7 +275,7 @@ function addCheck(
         }),
       );
     });
-}
+};
 
 interface CheckCommandOptions {
   readonly duration: number;

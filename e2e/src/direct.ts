@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { type RequestOptions, request } from 'node:https';
 import type { HttpAnswer } from './http.js';
+import { answerTo } from './http.js';
 
 export interface Credentials {
   readonly server: string;
@@ -33,15 +34,6 @@ export function ask(
 ): Promise<HttpAnswer> {
   const { json, ...rest } = options;
   const headers = { 'content-type': 'application/json' };
-  return new Promise((done, failed) => {
-    const call = request(url, { ca, cert, key, agent: false, timeout: 5_000, headers, ...rest }, (answer) => {
-      const chunks: Buffer[] = [];
-      answer.on('data', (chunk: Buffer) => chunks.push(chunk));
-      answer.on('end', () => done({ code: answer.statusCode ?? 0, body: Buffer.concat(chunks).toString() }));
-      answer.on('error', failed);
-    });
-    call.on('timeout', () => call.destroy(new Error(`no answer from ${url}`)));
-    call.on('error', failed);
-    call.end(json === undefined ? undefined : JSON.stringify(json));
-  });
+  const call = request(url, { ca, cert, key, agent: false, timeout: 5_000, headers, ...rest });
+  return answerTo(call.end(json === undefined ? undefined : JSON.stringify(json)), url);
 }

@@ -19,11 +19,12 @@ export function echoWithoutNodePort(directory: string): string {
 /** Long enough for a busy machine. The benchmarks in bench/ measure real outages. */
 export const patienceMs = 60_000;
 
-/** Returns the example's pods that are ready and not being deleted. */
+/** Returns the app's pods that are ready and not being deleted. */
 export async function readyPods(
   kubectl: Kubectl,
+  app = 'echo',
 ): Promise<{ name: string; node: string; ip: string; uid: string }[]> {
-  const list = await kubectl.json('get', 'pods', '-l', 'app=echo');
+  const list = await kubectl.json('get', 'pods', '-l', `app=${app}`);
   return list
     .items()
     .filter(

@@ -1,4 +1,4 @@
-import { request } from 'node:http';
+import { type ClientRequest, request } from 'node:http';
 
 export interface HttpAnswer {
   readonly code: number;
@@ -7,16 +7,20 @@ export interface HttpAnswer {
 
 /** Sends one GET request on a new connection, like `curl`. A Service chooses a pod for each connection. */
 export function curl(url: string, timeoutMs = 2_000): Promise<HttpAnswer> {
+  return answerTo(request(url, { agent: false, timeout: timeoutMs }).end(), `${url} within ${timeoutMs} ms`);
+}
+
+/** Reads the whole response. `source` is for the error after a time-out. */
+export function answerTo(call: ClientRequest, source: string): Promise<HttpAnswer> {
   return new Promise((done, failed) => {
-    const call = request(url, { agent: false, timeout: timeoutMs }, (answer) => {
+    call.on('response', (answer) => {
       const chunks: Buffer[] = [];
       answer.on('data', (chunk: Buffer) => chunks.push(chunk));
       answer.on('end', () => done({ code: answer.statusCode ?? 0, body: Buffer.concat(chunks).toString() }));
       answer.on('error', failed);
     });
-    call.on('timeout', () => call.destroy(new Error(`no answer from ${url} within ${timeoutMs} ms`)));
+    call.on('timeout', () => call.destroy(new Error(`no answer from ${source}`)));
     call.on('error', failed);
-    call.end();
   });
 }
 

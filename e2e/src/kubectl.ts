@@ -53,6 +53,8 @@ export interface Kubectl {
   /** Returns stdout, and rejects if the command fails. */
   (...args: readonly string[]): Promise<string>;
   result(args: readonly string[], input?: string): Promise<Result>;
+  /** Applies a manifest's text, and rejects if that fails. */
+  applyText(manifest: string): Promise<string>;
   json(...args: readonly string[]): Promise<KubeJson>;
   background(...args: readonly string[]): ReturnType<typeof runInBackground>;
 }
@@ -97,6 +99,7 @@ export function createKubectl(
     path,
     result: (args: readonly string[], input?: string) =>
       run(path, withCache(args), input === undefined ? { env } : { env, input }),
+    applyText: (input: string) => mustRun(path, withCache(['apply', '-f', '-']), { env, input }),
     json: async (...args: readonly string[]) => kubeJson(JSON.parse(await call(...args, '-o', 'json'))),
     background: (...args: readonly string[]) => runInBackground(path, withCache(args), { env }),
   });

@@ -1,6 +1,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import type { Test } from 'tap';
 import type { Attempt } from './load.js';
 
 export interface LoadOrder {
@@ -58,4 +59,9 @@ export function serviceLoad(urls: readonly string[], options: Omit<LoadOrder, 'u
       if (code !== 0) throw new Error(`the clients ended with ${code}`);
     },
   };
+}
+
+export function noneFailed(t: Test, load: ServiceLoad, during: string): void {
+  const errors = load.failures().map(({ what }) => what);
+  t.same(errors, [], `no request failed ${during} (${load.answered()} were answered)`);
 }

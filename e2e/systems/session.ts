@@ -50,8 +50,7 @@ export class Session {
   }
 
   async apply(manifest: string): Promise<void> {
-    const { code, stderr } = await this.kubectl.result(['apply', '-f', '-'], manifest);
-    if (code !== 0) throw new Error(`kubectl apply ended with ${code}: ${stderr}`);
+    await this.kubectl.applyText(manifest);
   }
 
   /** Runs a kubectl command that waits. If it fails, the error has the pods and the warnings. */

@@ -38,10 +38,7 @@ current-context: x
   return createKubectl(newest.path, { kubeconfig, cacheDirectory: join(folder, 'cache') });
 }
 
-async function apply(manifest: string): Promise<void> {
-  const { code, stderr } = await newest.result(['apply', '-f', '-'], manifest);
-  if (code !== 0) throw new Error(stderr);
-}
+const apply = (manifest: string) => newest.applyText(manifest);
 
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** Environment and volumes that the admission plugin ServiceAccount adds to every pod. */

@@ -81,8 +81,7 @@ t.test('pods scale up under load and down after it, and no request fails', async
   await cluster.untilReady();
   const kubectl = cluster.kubectl();
   const list = { apiVersion: 'v1', kind: 'List', items: manifest };
-  const applied = await kubectl.result(['apply', '-f', '-'], JSON.stringify(list));
-  t.equal(applied.code, 0, applied.stderr);
+  await kubectl.applyText(JSON.stringify(list));
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
   const replicas = async () =>
     Number(await kubectl('get', 'deployment', 'web', '-o=jsonpath={.status.readyReplicas}'));

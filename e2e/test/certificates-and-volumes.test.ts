@@ -30,8 +30,7 @@ t.test('a certificate request that kubectl approves results in a working certifi
       usages: ['client auth'],
     },
   };
-  const applied = await kubectl.result(['apply', '-f', '-'], JSON.stringify(request));
-  t.equal(applied.code, 0, applied.stderr);
+  await kubectl.applyText(JSON.stringify(request));
   t.match(await kubectl('get', 'csr', 'jane'), /Pending/);
   t.match(await kubectl('certificate', 'approve', 'jane'), /certificatesigningrequest.* approved/);
   const certificate = await until(
@@ -104,8 +103,7 @@ t.test('a claim gets a volume on the node of its pod, and the data survive the p
   });
   const apply = async (...items: readonly object[]) => {
     const list = { apiVersion: 'v1', kind: 'List', items };
-    const applied = await kubectl.result(['apply', '-f', '-'], JSON.stringify(list));
-    t.equal(applied.code, 0, applied.stderr);
+    await kubectl.applyText(JSON.stringify(list));
   };
   const finished = (name: string) =>
     kubectl('wait', '--for=jsonpath={.status.phase}=Succeeded', `pod/${name}`, '--timeout=60s');

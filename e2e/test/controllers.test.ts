@@ -48,8 +48,7 @@ ${workload('DaemonSet', 'agent', 'updateStrategy: { type: RollingUpdate }')}
 t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
-  const applied = await kubectl.result(['apply', '-f', '-'], manifest);
-  t.equal(applied.code, 0, applied.stderr);
+  await kubectl.applyText(manifest);
   for (const what of ['deployment/web', 'statefulset/db', 'daemonset/agent'])
     await kubectl('rollout', 'status', what, '--timeout=60s');
 

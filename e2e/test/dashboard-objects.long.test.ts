@@ -85,8 +85,7 @@ const manifests: readonly object[] = [
 
 async function apply(...objects: readonly object[]): Promise<void> {
   for (const object of objects) {
-    const { code, stderr } = await cluster.kubectl().result(['apply', '-f', '-'], manifest(object));
-    if (code !== 0) throw new Error(stderr);
+    await cluster.kubectl().applyText(manifest(object));
   }
 }
 

@@ -1,7 +1,8 @@
-import t, { type Test } from 'tap';
+import t from 'tap';
 import { testCluster } from '../src/cluster.js';
+import { readyPods } from '../src/echo.js';
 import { until } from '../src/run.js';
-import { type ServiceLoad, serviceLoad } from '../src/service-load.js';
+import { noneFailed, type ServiceLoad, serviceLoad } from '../src/service-load.js';
 
 /** Deployments that change, and drained and lost nodes, while clients send requests. */
 const cluster = testCluster({ port: 17_043, nodes: 3 });
@@ -56,29 +57,15 @@ spec:
 let urls: readonly string[] = [];
 let load: ServiceLoad;
 
-function noneFailed(t: Test, during: string): void {
-  const errors = load.failures().map(({ what }) => what);
-  t.same(errors, [], `no request failed ${during} (${load.answered()} were answered)`);
-}
-
 async function nodesOfPods(): Promise<string[]> {
-  const list = await cluster.kubectl().json('get', 'pods', '-l', 'app=web');
-  const ready = list
-    .items()
-    .filter(
-      (pod) =>
-        pod.at('metadata.deletionTimestamp') === undefined &&
-        pod.at('status.containerStatuses.0.ready') === true,
-    );
-  return ready.map((pod) => String(pod.at('spec.nodeName')));
+  return (await readyPods(cluster.kubectl(), 'web')).map(({ node }) => node);
 }
 
 t.before(async () => {
   await cluster.up();
   await cluster.untilReady();
   const kubectl = cluster.kubectl();
-  const applied = await kubectl.result(['apply', '-f', '-'], manifest);
-  if (applied.code !== 0) throw new Error(applied.stderr);
+  await kubectl.applyText(manifest);
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=90s');
   const clusterIp = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIP}');
   urls = [`http://127.0.0.1:${nodePort}/`, `http://${clusterIp}/`];
@@ -95,13 +82,13 @@ t.test('200 clients notice nothing while 3 pods become 30, are replaced, and bec
   await scale(3);
   load = serviceLoad(urls, { clients: 100, pauseMs: 500 });
   await scale(30);
-  noneFailed(t, 'while it grew');
+  noneFailed(t, load, 'while it grew');
   await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-  noneFailed(t, 'while a new release came');
+  noneFailed(t, load, 'while a new release came');
   await scale(3);
   await load.stop();
-  noneFailed(t, 'while it shrank');
+  noneFailed(t, load, 'while it shrank');
   t.ok(load.answered() > 1_000, `${load.answered()} requests`);
   await scale(replicas);
   load = serviceLoad(urls, { clients: 2, pauseMs: 10 });
@@ -128,7 +115,7 @@ t.test('a drain waits for the disruption budget, and continues when that allows 
   t.match(drained.stdout, 'node/node-2 drained');
   t.notOk((await nodesOfPods()).includes('node-2'));
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
-  noneFailed(t, 'while the node was drained');
+  noneFailed(t, load, 'while the node was drained');
   await kubectl('uncordon', 'node-2');
 });
 

@@ -95,8 +95,7 @@ const ingress = (name: string, spec: object) => ({
 
 async function apply(...items: readonly object[]): Promise<void> {
   const list = { apiVersion: 'v1', kind: 'List', items };
-  const { code, stderr } = await cluster.kubectl().result(['apply', '-f', '-'], JSON.stringify(list));
-  if (code !== 0) throw new Error(stderr);
+  await cluster.kubectl().applyText(JSON.stringify(list));
 }
 
 interface Answer {

@@ -37,8 +37,7 @@ t.test('a policy decides which pods reach a Service, and `why` names it', async 
   await kubectl('apply', '-f', echoWithoutNodePort(cluster.dataDirectory));
   await untilPods(kubectl, 3);
   const apply = async (object: object) => {
-    const { code, stderr } = await kubectl.result(['apply', '-f', '-'], JSON.stringify(object));
-    t.equal(code, 0, stderr);
+    await kubectl.applyText(JSON.stringify(object));
   };
   await apply(client);
   await kubectl('wait', '--for=condition=Ready', 'pod/client', `--timeout=${patienceMs / 1000}s`);

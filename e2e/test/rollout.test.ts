@@ -1,7 +1,7 @@
-import t, { type Test } from 'tap';
+import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { until } from '../src/run.js';
-import { type ServiceLoad, serviceLoad } from '../src/service-load.js';
+import { noneFailed, type ServiceLoad, serviceLoad } from '../src/service-load.js';
 
 /** A rollout of a Deployment with 8 replicas must not make any request to its Service fail. */
 const cluster = embeddedCluster({ nodes: 2 });
@@ -38,23 +38,15 @@ spec:
 
 let load: ServiceLoad;
 
-function noneFailed(t: Test, during: string): void {
-  t.same(
-    load.failures().map(({ what }) => what),
-    [],
-    `no request failed ${during} (${load.answered()} were answered)`,
-  );
-}
-
 t.before(async () => {
   await cluster.up();
 });
 
 t.test('eight replicas come up and answer at both addresses', async (t) => {
   const kubectl = cluster.kubectl();
-  const applied = await kubectl.result(['apply', '-f', '-'], manifest);
-  t.equal(applied.code, 0, applied.stderr);
+  await kubectl.applyText(manifest);
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=90s');
+  t.equal((await kubectl.json('get', 'deployment', 'web')).at('status.readyReplicas'), 8);
   const clusterIp = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIP}');
   load = serviceLoad([`http://127.0.0.1:${nodePort}/`, `http://${clusterIp}/`], { clients: 2, pauseMs: 30 });
 });
@@ -63,10 +55,10 @@ t.test('a rolling update and its undo', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-  noneFailed(t, 'while a new release came');
+  noneFailed(t, load, 'while a new release came');
   await kubectl('rollout', 'undo', 'deployment/web');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-  noneFailed(t, 'while the former one came back');
+  noneFailed(t, load, 'while the former one came back');
 });
 
 t.test('down to two and up again', async (t) => {
@@ -75,7 +67,7 @@ t.test('down to two and up again', async (t) => {
     await kubectl('scale', 'deployment/web', `--replicas=${replicas}`);
     await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
   }
-  noneFailed(t, 'while it was scaled');
+  noneFailed(t, load, 'while it was scaled');
 });
 
 t.test('an image that does not exist stops a rollout at its deadline; undo restores', async (t) => {
@@ -99,6 +91,6 @@ t.test('an image that does not exist stops a rollout at its deadline; undo resto
     timeoutMs: 60_000,
   });
   await load.stop();
-  noneFailed(t, 'while the rollout was stuck and undone');
+  noneFailed(t, load, 'while the rollout was stuck and undone');
   t.ok(load.answered() > 300, `${load.answered()} requests`);
 });

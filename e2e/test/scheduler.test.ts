@@ -28,10 +28,7 @@ const podOf = (name: string, spec: Record<string, unknown>, cpu = '10m') =>
     },
   });
 
-async function apply(manifest: string): Promise<void> {
-  const { code, stderr } = await cluster.kubectl().result(['apply', '-f', '-'], manifest);
-  if (code !== 0) throw new Error(stderr);
-}
+const apply = (manifest: string) => cluster.kubectl().applyText(manifest);
 
 const nodeOf = async (name: string) => (await cluster.kubectl().json('get', 'pod', name)).at('spec.nodeName');
 const messageOf = async (name: string) => {

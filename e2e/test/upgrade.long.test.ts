@@ -52,9 +52,18 @@ t.test('nothing rolls out, also after the same manifests are applied again', asy
   }
   await sleep(1_000);
   t.same((await read('pods,replicasets,controllerrevisions', '.items[*].metadata.name')).split(' '), [
-    ...['agent-sthqw', 'agent-w7qhs', 'db-0', 'report-lncz2', 'web-kffpthhwcr-jstg6', 'web-kffpthhwcr-r5p4z'],
-    ...['web-kffpthhwcr', 'web-khkmhzmcwk'],
-    ...['agent-hcprmrprkf', 'agent-hhhzwrmhtm', 'db-fkrttpfkfk', 'db-hrpmthhrth'],
+    'agent-sthqw',
+    'agent-w7qhs',
+    'db-0',
+    'report-lncz2',
+    'web-kffpthhwcr-jstg6',
+    'web-kffpthhwcr-r5p4z',
+    'web-kffpthhwcr',
+    'web-khkmhzmcwk',
+    'agent-hcprmrprkf',
+    'agent-hhhzwrmhtm',
+    'db-fkrttpfkfk',
+    'db-hrpmthhrth',
   ]);
   t.equal(await read('pods', '..restartCount'), '0 0 0 0 0 0');
   t.same(

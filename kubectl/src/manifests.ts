@@ -19,7 +19,7 @@ export async function eachManifest(
   const manifests: { object: KubeObject; file: string }[] = [];
   for (const path of paths)
     for (const file of await filesOf(session, path))
-      manifests.push(...parsed(file).map((object) => ({ object, file: file.path })));
+      manifests.push(...parseFile(file, parseManifests).map((object) => ({ object, file: file.path })));
   await session.each(manifests, async ({ object, file }) => {
     const kind = await kindOf(session, object, file);
     await work({ kind, object: placed(session, { kind, object }) }, file);
@@ -44,9 +44,9 @@ async function filesOf(session: Session, path: string): Promise<UserFile[]> {
   return manifests;
 }
 
-function parsed({ path, bytes }: UserFile): KubeObject[] {
+export function parseFile<T>({ path, bytes }: UserFile, parse: (text: string) => T): T {
   try {
-    return parseUserFile(path, bytes, parseManifests);
+    return parseUserFile(path, bytes, parse);
   } catch (error) {
     throw error instanceof UserFileError ? new KubectlError(`error parsing ${error.message}`) : error;
   }

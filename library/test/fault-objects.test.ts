@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { type CustomResourceDefinition, configMapKind, definitionKind } from '@kubelab/api';
 import { createInProcessTransport } from '@kubelab/apiserver';
@@ -10,18 +9,9 @@ import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { type StartOptions, startCluster } from '../src/index.js';
 import { internalsOf } from '../src/internals.js';
+import { eventually } from './eventually.js';
 
 const world = createRealWorld({ host: 'test' });
-const patienceMs = 60_000;
-
-async function until(holds: () => Promise<boolean>): Promise<void> {
-  const untilMs = performance.now() + patienceMs;
-  while (!(await holds())) {
-    if (performance.now() > untilMs) throw new Error(`timed out: ${holds}`);
-    await sleep(20);
-  }
-}
-
 async function open(t: Test, options: StartOptions) {
   const cluster = await startCluster({ controllers: false, scheduler: false, ...options });
   t.teardown(() => cluster.stop());
@@ -33,7 +23,7 @@ async function open(t: Test, options: StartOptions) {
   /** Creates a Fault, and returns its status when it has this phase. */
   const create = async (name: string, spec: object, phase: string) => {
     await faults.create({ apiVersion: 'chaos.kubelab.dev/v1', kind: 'Fault', metadata: { name }, spec });
-    await until(async () => (await statusOf(name)).phase === phase);
+    await eventually(async () => (await statusOf(name)).phase === phase);
     return statusOf(name);
   };
   return { cluster, client, faults, statusOf, create };
@@ -51,13 +41,13 @@ t.test('a light cluster carries out Fault objects', async (t) => {
   const read = () => client.for(configMapKind).list({ namespace: 'default' });
   t.match(await statusOf('api-conflicts'), { phase: 'Injected' }, 'a manifest is in effect at the start');
   await cluster.heal();
-  await until(async () => (await statusOf('api-conflicts')).phase === 'Healed');
+  await eventually(async () => (await statusOf('api-conflicts')).phase === 'Healed');
 
   t.match(await create('all', failAll, 'Injected'), { target: 'all clients', hits: 0, conditions });
   await t.rejects(read(), { code: 500 });
-  await until(async () => (await statusOf('all')).hits === 1);
+  await eventually(async () => (await statusOf('all')).hits === 1);
   await faults.delete({ name: 'all' });
-  await until(async () => (await faults.list()).items.length === 1);
+  await eventually(async () => (await faults.list()).items.length === 1);
   await t.resolves(read(), 'a fault that hits everything can be deleted');
 
   t.match(await create('short', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
@@ -89,6 +79,6 @@ t.test('the kind is absent by default, and the controller upgrades an older defi
   });
   t.teardown(() => controller.stop());
   controller.start();
-  await until(async () => controller.synced);
+  await eventually(async () => controller.synced);
   t.match(await create('new', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
 });

@@ -3,25 +3,16 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { CoreV1Api, KubeConfig, makeInformer } from '@kubernetes/client-node';
 import t, { type Test } from 'tap';
 import { type Cluster, type Fault, startCluster } from '../src/index.js';
+import { eventually } from './eventually.js';
 
 const namespace = 'default';
 const port = 7_411;
 const echo = `const host = process.env.POD_IP, udp = dgram.createSocket('udp4');
 udp.on('message', (data, from) => udp.send(data, from.port, from.address)).bind(${port}, host);
 net.createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => {}).pipe(socket)).listen(${port}, host);`;
-
-async function eventually<T>(look: () => Promise<T | undefined | false> | T | false): Promise<T> {
-  for (let attempt = 0; attempt < 1_200; attempt += 1) {
-    const found = await look();
-    if (found !== undefined && found !== false) return found;
-    await sleep(50);
-  }
-  throw new Error(`never: ${look}`);
-}
 
 t.test('faults in a cluster of startCluster()', async (t) => {
   const cluster = await startCluster({ nodes: 1 });

@@ -1,6 +1,6 @@
 import { ApiError, type KubeObject, type Pod, podKind } from '@kubelab/api';
-import { Client, connectApiserver, isNotFound } from '@kubelab/client';
-import { addressesOf } from '@kubelab/supervisor/cluster';
+import type { Client } from '@kubelab/client';
+import { ifNotFound, withApiClient } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { ManifestError } from 'kubelab';
 import { kindOf } from 'kubelab/for-commands';
@@ -18,21 +18,16 @@ export async function withApi(
 ): Promise<void> {
   const known = await requireCluster(host.world, dataDirectory);
   await requireRunning(host.world, known);
-  const { cluster, tls } = known;
-  const addresses = addressesOf(cluster, 'apiserver');
-  const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
-  try {
-    await work(new Client(transport), cluster.containers === true);
-  } catch (error) {
+  return withApiClient(host.wireContext('kubelab'), known, async (client) => {
+    await work(client, known.cluster.containers === true);
+  }).catch((error: unknown) => {
     if (error instanceof ManifestError)
       throw new UsageError(
         `${error.message}. The objects before it are applied; run the command again, or disable the add-on`,
       );
     if (!(error instanceof ApiError)) throw error;
     throw new UsageError(`${error.message}${error.code >= 500 ? "; see 'kubelab status'" : ''}`);
-  } finally {
-    await transport.close();
-  }
+  });
 }
 
 /** Returns the cluster's objects that have the kinds and names of these, in the same order. */
@@ -43,10 +38,6 @@ export async function existing(client: Client, objects: readonly KubeObject[]): 
   };
   const found = await Promise.all(objects.map((object) => read(object).catch(ifNotFound)));
   return found.filter((object) => object !== undefined);
-}
-
-export function ifNotFound(error: unknown): undefined {
-  if (!isNotFound(error)) throw error;
 }
 
 export async function podsOf(client: Client, name: AddonName): Promise<Pod[]> {

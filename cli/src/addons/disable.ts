@@ -1,11 +1,12 @@
 import { definitionKind, type KubeObject } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { findCustomKind } from '@kubelab/client';
+import { ifNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { kindOf } from 'kubelab/for-commands';
 import type { CommandHost } from '../command-line/command-host.js';
 import { withWaitNotice } from '../commands/wait-notice.js';
-import { existing, holdsWithin, ifNotFound, podsOf, withApi } from './api.js';
+import { existing, holdsWithin, podsOf, withApi } from './api.js';
 import { catalogue, objectsOf } from './catalogue.js';
 import { type AddonName, addonLabel, type DisableOptions } from './contract.js';
 import { belongsTo, titleOf } from './state.js';

@@ -10,7 +10,7 @@ import {
   sizeOfCidr,
 } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
-import { counted } from './claims.js';
+import { counted } from '../command-line/words.js';
 import { editObjects, type Keys, objectsIn } from './stored-objects.js';
 import type { Target } from './target.js';
 

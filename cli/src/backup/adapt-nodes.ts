@@ -2,7 +2,8 @@ import { mergePatch, type Node, type PersistentVolume, type Pod } from '@kubelab
 import { givenLabelsPatch } from '@kubelab/supervisor/reshape';
 import { UsageError } from '@kubelab/terminal';
 import { instanceNamed } from '@kubelab/topology';
-import { archivePathOf, counted, nodeRequirements } from './claims.js';
+import { counted } from '../command-line/words.js';
+import { archivePathOf, nodeRequirements } from './claims.js';
 import { editObjects, type Keys } from './stored-objects.js';
 import type { Target } from './target.js';
 

@@ -7,9 +7,10 @@ import { namesIn } from '@kubelab/supervisor/reshape';
 import { UsageError } from '@kubelab/terminal';
 import { requireCluster, requireRunning } from '../cluster/running-cluster.js';
 import type { CommandHost } from '../command-line/command-host.js';
+import { counted } from '../command-line/words.js';
 import { writeArchive } from './archive.js';
 import { CallFailed, Calls } from './calls.js';
-import { archivePathOf, counted, nodeOf, objectIn, volumesPrefix } from './claims.js';
+import { archivePathOf, nodeOf, objectIn, volumesPrefix } from './claims.js';
 import { writeWhole } from './files.adapter.js';
 
 /** Long enough for an election. */

@@ -40,5 +40,3 @@ export function objectIn<T>(value: Uint8Array): T | undefined {
     return undefined;
   }
 }
-
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;

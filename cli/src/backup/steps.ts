@@ -2,8 +2,8 @@ import type { RestorableMember, SavedKeys } from '@kubelab/etcd-raft/backup';
 import type { VolumeFolders } from '@kubelab/kubelet/backup';
 import { UsageError } from '@kubelab/terminal';
 import type { Address, World } from '@kubelab/world';
+import { counted } from '../command-line/words.js';
 import { onEach } from './calls.js';
-import { counted } from './claims.js';
 
 /** The parts of a restore that differ between a stopped cluster, running processes and containers. */
 export interface Site {

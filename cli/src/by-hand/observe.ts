@@ -1,8 +1,8 @@
 import { ApiError, deploymentKind, nodeKind, type Pod, podKind } from '@kubelab/api';
-import { Client, connectApiserver } from '@kubelab/client';
+import type { Client } from '@kubelab/client';
 import { adminName } from '@kubelab/pki/files';
+import { withApiClient } from '@kubelab/supervisor/api-client';
 import {
-  addressesOf,
   type ClusterOptions,
   certificatesOf,
   clusterPaths,
@@ -131,12 +131,7 @@ export async function withApi<T>(
   cluster: ClusterOptions,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
-  const addresses = addressesOf(cluster, 'apiserver');
-  const transport = connectApiserver(host.wireContext('kubelab'), {
-    addresses,
-    tls: await tlsOf(host, cluster),
-  });
-  return work(new Client(transport)).finally(() => transport.close());
+  return withApiClient(host.wireContext('kubelab'), { cluster, tls: await tlsOf(host, cluster) }, work);
 }
 
 function objectsOf(host: CommandHost, cluster: ClusterOptions): Promise<Facts['objects']> {

@@ -1,4 +1,5 @@
 import type { Finding, Judgement, Recorder } from '@kubelab/checker';
+import { counted } from '../command-line/words.js';
 import type { InjectedFault } from './injector.js';
 
 /** The output of `-o json`. Times are in milliseconds since the beginning of the check. */
@@ -110,7 +111,7 @@ export function reportLines(report: CheckReport): string[] {
   const count = (kind: InjectedFault['kind']) => faults.filter((fault) => fault.kind === kind).length;
   const kinds = (['kill', 'pause', 'partition'] as const)
     .filter((kind) => count(kind) > 0)
-    .map((kind) => `${count(kind)} ${kind}${count(kind) === 1 ? '' : 's'}`);
+    .map((kind) => counted(count(kind), kind));
   const number = (value: number) => value.toLocaleString('en-US');
   return [
     `operations    ${number(operations.answered)} answered, ${number(operations.unknownFate)} with unknown outcome, ${number(operations.refused)} refused; ${number(operations.perSecond)}/s for ${report.seconds.toFixed(0)} s`,

@@ -1,7 +1,8 @@
 import { ApiError, findResourceByName, isCalled, type KindInfo } from '@kubelab/api';
-import { Client, connectApiserver, findCustomKind } from '@kubelab/client';
+import { findCustomKind } from '@kubelab/client';
 import { keyOf } from '@kubelab/history/object-key';
-import { addressesOf, type KnownCluster } from '@kubelab/supervisor/cluster';
+import { withApiClient } from '@kubelab/supervisor/api-client';
+import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import type { WireContext } from '@kubelab/wire';
 
@@ -45,16 +46,12 @@ export function objectOfKind(
 async function kindOf(context: WireContext, cluster: KnownCluster, word: string): Promise<KindInfo> {
   const known = findResourceByName(word);
   if (known !== undefined) return known;
-  const addresses = addressesOf(cluster.cluster, 'apiserver');
-  const transport = connectApiserver(context, { addresses, tls: cluster.tls });
-  try {
-    const custom = await findCustomKind(new Client(transport), (kind) => isCalled(kind, word));
+  return withApiClient(context, cluster, async (client) => {
+    const custom = await findCustomKind(client, (kind) => isCalled(kind, word));
     if (custom !== undefined) return custom;
     throw new UsageError(`no kind is called '${word}'; 'kubectl api-resources' lists them`, 2);
-  } catch (error) {
+  }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
     throw new UsageError(`no apiserver can say which kind is called '${word}': ${error.message}`);
-  } finally {
-    await transport.close();
-  }
+  });
 }

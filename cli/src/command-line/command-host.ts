@@ -33,9 +33,9 @@ export interface CommandHost extends SupervisorHost {
  * Adds commands to the command line. `data` returns the chosen cluster's folder. `withCode` makes the result
  * of its argument the exit code.
  */
-export type AddCommands = (
+export type AddCommands<Host = CommandHost> = (
   program: Command,
-  host: CommandHost,
+  host: Host,
   data: () => string,
   withCode: (work: Promise<number>) => Promise<void>,
 ) => void;

@@ -25,3 +25,6 @@ export function duration(text: string): number {
   if (match === null) throw new InvalidArgumentError('a time like 60s or 5m is needed.');
   return Number(match[1]) * (match[2] === 'm' ? 60_000 : 1_000);
 }
+
+/** Collects the values of an option that may be given several times. */
+export const repeated = (text: string, earlier: readonly string[] = []): string[] => [...earlier, text];

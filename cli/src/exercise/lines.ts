@@ -1,6 +1,6 @@
 import type { ExerciseCheck, ExerciseList } from '@kubelab/chaos';
 import { columns, styled, type Terminal } from '@kubelab/terminal';
-import { wrapped } from '../commands/faults/lessons.js';
+import { wrapped } from '../command-line/words.js';
 
 const widthMax = 100;
 

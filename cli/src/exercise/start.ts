@@ -7,8 +7,8 @@ import {
   startExercise,
 } from '@kubelab/chaos';
 import { readExerciseFile } from '@kubelab/chaos-engine';
-import { type ApiTransport, connectApiserver } from '@kubelab/client';
-import { addressesOf } from '@kubelab/supervisor/cluster';
+import type { ApiTransport } from '@kubelab/client';
+import { connectApi } from '@kubelab/supervisor/api-client';
 import { LiveLine, styled, UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
@@ -26,10 +26,7 @@ export async function openExercise(
   const { terminal } = host;
   const source = await readSource(host, given);
   const { cluster, tls } = await clusterOf(host, dataDirectory);
-  const api = connectApiserver(host.wireContext('kubelab'), {
-    addresses: addressesOf(cluster, 'apiserver'),
-    tls,
-  });
+  const api = connectApi(host.wireContext('kubelab'), { cluster, tls });
   const live = new LiveLine(terminal);
   const callerWith = (engine: WireClient): ExerciseCaller => ({
     call: (method, head) => ask(engine, method, head),

@@ -10,14 +10,9 @@ import {
   type Node,
   nodeKind,
 } from '@kubelab/api';
-import { Client, connectApiserver } from '@kubelab/client';
-import {
-  addressesOf,
-  type ClusterOptions,
-  containerAddress,
-  fixedIp,
-  shapeOf,
-} from '@kubelab/supervisor/cluster';
+import type { Client } from '@kubelab/client';
+import { withApiClient } from '@kubelab/supervisor/api-client';
+import { type ClusterOptions, containerAddress, fixedIp, shapeOf } from '@kubelab/supervisor/cluster';
 import { type Terminal, UsageError } from '@kubelab/terminal';
 import { instancesOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
@@ -55,10 +50,7 @@ export async function joinCommand(
   const { cluster, tls } = known;
   const ofProcesses = cluster.containers === true ? undefined : siteOfProcesses(host, cluster);
   await requireRunning(world, known);
-  const addresses = addressesOf(cluster, 'apiserver');
-  const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
-  const client = new Client(transport);
-  try {
+  return withApiClient(host.wireContext('kubelab'), known, async (client) => {
     const site = ofProcesses ?? (await siteOfContainers(client, cluster));
     const token = newToken(world, options.ttl);
     await prepare(client, site, tls.caPem);
@@ -75,12 +67,10 @@ export async function joinCommand(
     const steps = joinSteps(site, { token, caPem: tls.caPem, nodes });
     if (options.output === 'json') terminal.print(JSON.stringify(steps, undefined, 2));
     else printSteps(terminal, steps);
-  } catch (error) {
+  }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
     throw new UsageError(`cannot prepare the cluster for kubeadm: ${error.message}; see 'kubelab status'`);
-  } finally {
-    await transport.close();
-  }
+  });
 }
 
 function siteOfProcesses(host: CommandHost, cluster: ClusterOptions): JoinSite {

@@ -3,9 +3,8 @@ import { addableWords, scalableKinds } from '@kubelab/supervisor/reshape';
 import { Argument } from 'commander';
 import type { AddCommands } from '../command-line/command-host.js';
 import { examples } from '../command-line/help.js';
+import { repeated } from '../command-line/option-values.js';
 import type { AddFlags } from './requests.js';
-
-const repeated = (text: string, before: readonly string[] = []) => [...before, text];
 
 /** Adds `kubelab add`, `remove`, `replace` and `finish`. */
 export const addReshape: AddCommands = (program, host, data, withCode) => {

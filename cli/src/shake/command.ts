@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import type { AddCommands } from '../command-line/command-host.js';
 import { examples, outputOption } from '../command-line/help.js';
-import { duration, numberWithin, wholeNumber } from '../command-line/option-values.js';
+import { duration, numberWithin, repeated, wholeNumber } from '../command-line/option-values.js';
 import { addClusterFlags } from '../test-run/cluster-flags.js';
 import { type Plan, type PlanKind, planKinds } from './contract.js';
 import { parsePlan } from './plan-text.js';
@@ -31,11 +31,7 @@ export const addShake: AddCommands = (program, host, _data, withCode) => {
       text.split(',').map(wholeNumber),
     )
     .option('--no-shrink', 'do not try findings with fewer steps')
-    .option(
-      '--ignore <pattern>',
-      'RESOURCE[/NAME][:.PATH], with * for any text; may be repeated',
-      (text: string, earlier: readonly string[] = []) => [...earlier, text],
-    )
+    .option('--ignore <pattern>', 'RESOURCE[/NAME][:.PATH], with * for any text; may be repeated', repeated)
     .option(
       '--quiet-time <time>',
       'silence that ends a step with the expected state (default: 200ms)',

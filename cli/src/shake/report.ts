@@ -1,5 +1,6 @@
 import { printable } from '@kubelab/telemetry';
 import { columns } from '@kubelab/terminal';
+import { counted } from '../command-line/words.js';
 import { type Finding, type Outcome, outcomes, type PlanResult, planKinds, type Report } from './contract.js';
 
 export const outcomeWords: Readonly<Record<Outcome, string>> = {
@@ -10,10 +11,6 @@ export const outcomeWords: Readonly<Record<Outcome, string>> = {
   notRun: 'not run',
 };
 const listLinesMax = 10;
-
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
 
 /** 1 for a finding. 3 if no plan has passed, because then the search has shown nothing. */
 export function exitCodeOf({ interrupted, findings, plans }: Report): number {

@@ -1,11 +1,12 @@
 import { UsageError } from '@kubelab/terminal';
+import { counted } from '../command-line/words.js';
 import { Baseline } from './baseline.js';
 import type { Finding, Outcome, Plan, PlanKind, PlanResult, Report, Run, Stage } from './contract.js';
 import { byLength, commonDifferences, type Failure, storyOf, symptomOf } from './findings.js';
 import type { Ignore } from './ignores.js';
 import { planText, stepsOfPlan } from './plan-text.js';
 import { derivePlans } from './plans.js';
-import { counted, outcomeWords } from './report.js';
+import { outcomeWords } from './report.js';
 
 /** A run of the baseline's stages in a new cluster. Without a plan, the baseline has the runs so far. */
 export interface RunRequest {

@@ -9,7 +9,7 @@ import {
   type StartOptions,
 } from 'kubelab';
 import { logLevels, nodesMax, simulatedNodesMax } from 'kubelab/for-commands';
-import { duration, numberWithin } from '../command-line/option-values.js';
+import { duration, numberWithin, repeated } from '../command-line/option-values.js';
 
 /** The values of the flags that addClusterFlags() adds. */
 export interface ClusterFlags {
@@ -28,8 +28,6 @@ export interface ClusterFlags {
   readonly imageDirectory?: string;
   readonly readyTimeout?: number;
 }
-
-const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
 
 /** Adds a flag for each option of startCluster() except `name`: `--name` is a flag of all commands. */
 export function addClusterFlags(command: Command): Command {

@@ -9,10 +9,9 @@ import {
   objectPath,
   parseManifests,
 } from '@kubelab/api';
-import { parseUserFile, UserFileError } from '@kubelab/world';
 import { KubectlError } from '../contract.js';
 import { worded } from '../errors.js';
-import { fileFlag } from '../manifests.js';
+import { fileFlag, parseFile } from '../manifests.js';
 import { manifestText } from '../printers.js';
 import type { Found, Session, Verb } from '../session.js';
 import { chosenObjects } from '../targets.js';
@@ -38,8 +37,7 @@ async function editObject(session: Session, found: Found): Promise<void> {
       .join('\n')
       .replace(/^/gm, '# ');
     const saved = await session.context.edit(name, `${header}\n${text}`);
-    const edited =
-      saved === undefined ? text : asUsersMistake(() => parseUserFile(name, saved, withoutHeader));
+    const edited = saved === undefined ? text : parseFile({ path: name, bytes: saved }, withoutHeader);
     if (saved === undefined || edited === text || edited.trim() === '') {
       if (mistake === undefined)
         return session.warn(
@@ -50,7 +48,7 @@ async function editObject(session: Session, found: Found): Promise<void> {
     }
     text = edited;
     try {
-      const objects = asUsersMistake(() => parseUserFile(name, saved, parseManifests));
+      const objects = parseFile({ path: name, bytes: saved }, parseManifests);
       return await save(session, { ...found, object: original }, objects);
     } catch (error) {
       if (error instanceof ApiError && error.code === 404) throw error;
@@ -60,14 +58,6 @@ async function editObject(session: Session, found: Found): Promise<void> {
 }
 
 const withoutHeader = (text: string) => text.replaceAll('\r\n', '\n').replace(/^(#.*\n)*/, '');
-
-function asUsersMistake<T>(parse: () => T): T {
-  try {
-    return parse();
-  } catch (error) {
-    throw error instanceof UserFileError ? new KubectlError(`error parsing ${error.message}`) : error;
-  }
-}
 
 async function save(
   session: Session,

@@ -8,8 +8,8 @@ import {
   type Pod,
   podKind,
 } from '@kubelab/api';
-import { Client, connectApiserver, isNotFound } from '@kubelab/client';
-import { addressesOf } from '../cluster/topology.js';
+import { type Client, isNotFound, keyOf } from '@kubelab/client';
+import { ifNotFound, withApiClient } from '../control/api-client.js';
 import { givenLabelsPatch } from './given-labels.js';
 import type { Step, StepParts } from './step.js';
 
@@ -21,25 +21,13 @@ const controllerOf = ({ metadata }: Pod) => metadata.ownerReferences?.find((owne
 const hasEnded = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 /** Static pods belong to their Node. */
 const staysOnNode = (pod: Pod) => controllerOf(pod) === 'DaemonSet' || controllerOf(pod) === 'Node';
-const keyOf = ({ metadata }: Pod) => `${metadata.namespace}/${metadata.name}`;
-
 function listed(names: readonly string[]): string {
   const more = names.length - namesShownMax;
   return `${names.slice(0, namesShownMax).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }
 
-function unlessMissing(error: unknown): undefined {
-  if (!isNotFound(error)) throw error;
-}
-
-async function withApi<T>(parts: StepParts, use: (client: Client) => Promise<T>): Promise<T> {
-  const addresses = addressesOf(parts.cluster(), 'apiserver');
-  const transport = connectApiserver(parts.context, { addresses, tls: parts.tls });
-  try {
-    return await use(new Client(transport));
-  } finally {
-    await transport.close();
-  }
+function withApi<T>(parts: StepParts, use: (client: Client) => Promise<T>): Promise<T> {
+  return withApiClient(parts.context, { cluster: parts.cluster(), tls: parts.tls }, use);
 }
 
 async function podsOn(client: Client, node: string): Promise<Pod[]> {
@@ -90,11 +78,11 @@ export function drain(parts: StepParts): Step {
   const evictAll = async (client: Client) => {
     if (parts.isForced()) giveUpMs = Math.min(giveUpMs, clock.monotonicMs() + forcedDrainMs);
     const cordon = { spec: { unschedulable: true } };
-    await client.for<Node>(nodeKind).patch({ name }, 'merge', cordon).catch(unlessMissing);
+    await client.for<Node>(nodeKind).patch({ name }, 'merge', cordon).catch(ifNotFound);
     const pods = (await podsOn(client, name)).filter((pod) => !staysOnNode(pod));
     const end = async (pod: Pod) =>
       parts.isForced()
-        ? void (await client.for(podKind).delete(pod.metadata).catch(unlessMissing))
+        ? void (await client.for(podKind).delete(pod.metadata).catch(ifNotFound))
         : evict(client, pod);
     const running = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const refusal = (await Promise.all(running.map(end))).find((text) => text !== undefined);
@@ -118,7 +106,7 @@ async function evict(client: Client, pod: Pod): Promise<string | undefined> {
   } catch (error) {
     return error instanceof ApiError && !isNotFound(error)
       ? `${keyOf(pod)}: ${error.message}`
-      : unlessMissing(error);
+      : ifNotFound(error);
   }
 }
 
@@ -126,10 +114,10 @@ async function evict(client: Client, pod: Pod): Promise<string | undefined> {
 export function deleteNode(parts: StepParts): Step {
   const { name } = parts;
   const deleteAll = async (client: Client) => {
-    await client.for(nodeKind).delete({ name }).catch(unlessMissing);
+    await client.for(nodeKind).delete({ name }).catch(ifNotFound);
     for (const { metadata } of await podsOn(client, name)) {
       const options = { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } };
-      await client.for(podKind).delete(metadata, options).catch(unlessMissing);
+      await client.for(podKind).delete(metadata, options).catch(ifNotFound);
     }
     return undefined;
   };

@@ -1,4 +1,5 @@
-import { access, mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { nodeNames } from '@kubelab/kubelet';
 
 /*
@@ -20,8 +21,8 @@ const componentsGroup = 'components';
 const controllersOfV1 = ['cpu', 'cpuacct', 'memory', 'pids'];
 
 /** Returns the folders of a group: one in version 2, one for each controller in version 1. */
-async function foldersOf(group: string): Promise<string[]> {
-  return (await isUnified())
+function foldersOf(group: string): string[] {
+  return isUnified()
     ? [`${mountPoint}${group}`]
     : controllersOfV1.map((controller) => `${mountPoint}/${controller}${group}`);
 }
@@ -29,7 +30,7 @@ async function foldersOf(group: string): Promise<string[]> {
 /** Returns the group of a process, or undefined if it is outside of this cgroup namespace. */
 async function groupOf(pid: number | 'self'): Promise<string | undefined> {
   // `0::/user.slice/x.scope`, or in version 1 `4:memory:/x`. Version 1 has the line `0::` for other purposes.
-  const line = (await isUnified()) ? /^0::(\/.*)$/m : /^\d+:memory:(\/.*)$/m;
+  const line = isUnified() ? /^0::(\/.*)$/m : /^\d+:memory:(\/.*)$/m;
   const [, group] = line.exec(await readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '')) ?? [];
   return group === undefined || group.includes('/..') ? undefined : group.replace(/\/$/, '');
 }
@@ -56,15 +57,14 @@ export async function giveGroup(
   if (own === undefined) return undefined;
   const name = nodeNames(dataDirectory).cgroup;
   for (const group of parentsFor(own, isRoot)) {
-    if (!(await isGroup(group))) continue;
+    if (!isGroup(group)) continue;
     const made = `${group}/${name}`;
     const remove = () => removeEverywhere(made);
     try {
-      for (const folder of await foldersOf(made))
-        await mkdir(`${folder}/${componentsGroup}`, { recursive: true });
+      for (const folder of foldersOf(made)) await mkdir(`${folder}/${componentsGroup}`, { recursive: true });
       await move(pid, `${made}/${componentsGroup}`);
       // Fails if the group has other processes, for example this one.
-      if (await isUnified()) await enableMemory(`${mountPoint}${group}`);
+      if (isUnified()) await enableMemory(`${mountPoint}${group}`);
       return remove;
     } catch {
       await move(pid, own).catch(() => undefined); // The first move may have failed too.
@@ -82,7 +82,7 @@ export async function removeLeftGroup({ dataDirectory, isRoot }: GroupOwner): Pr
 
 /** In version 1, root's runc makes its groups in all hierarchies. */
 async function removeEverywhere(group: string): Promise<void> {
-  const hierarchies = (await isUnified()) ? ['.'] : await readdir(mountPoint).catch(() => []);
+  const hierarchies = isUnified() ? ['.'] : await readdir(mountPoint).catch(() => []);
   for (const hierarchy of hierarchies) await removeGroup(`${mountPoint}/${hierarchy}${group}`);
 }
 
@@ -94,13 +94,12 @@ export async function groupOfPods(): Promise<string | undefined> {
 }
 
 /** Reports whether the group exists. The file system of control groups may not be mounted. */
-async function isGroup(group: string): Promise<boolean> {
-  const found = await Promise.all((await foldersOf(group)).map((folder) => exists(`${folder}/cgroup.procs`)));
-  return !found.includes(false);
+function isGroup(group: string): boolean {
+  return foldersOf(group).every((folder) => existsSync(`${folder}/cgroup.procs`));
 }
 
 async function move(pid: number, group: string): Promise<void> {
-  for (const folder of await foldersOf(group)) await writeFile(`${folder}/cgroup.procs`, String(pid));
+  for (const folder of foldersOf(group)) await writeFile(`${folder}/cgroup.procs`, String(pid));
 }
 
 async function enableMemory(folder: string): Promise<void> {
@@ -116,11 +115,4 @@ async function removeGroup(folder: string): Promise<void> {
   await rmdir(folder).catch(() => undefined);
 }
 
-const isUnified = () => exists(`${mountPoint}/cgroup.controllers`);
-
-function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
-}
+const isUnified = () => existsSync(`${mountPoint}/cgroup.controllers`);

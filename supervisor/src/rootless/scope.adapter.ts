@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { access } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { User } from './id-ranges.js';
 
@@ -15,14 +15,13 @@ export interface Scope {
 /** See control-groups.adapter.ts. */
 export async function scopeFor({ name, id }: User): Promise<Scope> {
   if (id === 0) return { launcher: [], until: '/sys/fs/cgroup is mounted and writable' };
-  const isSystemd =
-    (await exists('/run/systemd/system')) && (await exists('/sys/fs/cgroup/cgroup.controllers'));
+  const isSystemd = existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
   if (!isSystemd)
     return {
       launcher: [],
       until: 'root gives your user a control group (docs/runtimes.md#limits-without-root)',
     };
-  if (!(await exists(`/var/lib/systemd/linger/${name}`)))
+  if (!existsSync(`/var/lib/systemd/linger/${name}`))
     return { launcher: [], until: "you run 'loginctl enable-linger' and start the cluster again" };
   const launcher = [
     'env',
@@ -49,11 +48,4 @@ export async function scopeFor({ name, id }: User): Promise<Scope> {
     const stderr = String(Reflect.get(Object(error), 'stderr') ?? '').trim();
     return { launcher: [], until: `'systemd-run --user --scope true' works: ${stderr.split('\n').at(-1)}` };
   }
-}
-
-function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
 }

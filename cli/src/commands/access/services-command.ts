@@ -1,14 +1,8 @@
-import type { Command } from 'commander';
-import type { CommandHost } from '../../command-line/command-host.js';
+import type { AddCommands } from '../../command-line/command-host.js';
 import { examples, outputOption } from '../../command-line/help.js';
 import type { ServicesOptions } from './services.js';
 
-export function addServices(
-  program: Command,
-  host: CommandHost,
-  data: () => string,
-  withCode: (work: Promise<number>) => Promise<void>,
-): void {
+export const addServices: AddCommands = (program, host, data, withCode) => {
   program
     .command('services')
     .description('list the URLs at which this machine reaches NodePorts, load balancers and Ingresses')
@@ -21,4 +15,4 @@ export function addServices(
       const { services } = await import('./services.js');
       await withCode(services(host, data(), { ...options, name }));
     });
-}
+};

@@ -1,7 +1,7 @@
 import { ApiError, type Ingress, type KubeObject, type Service, serviceKind } from '@kubelab/api';
-import { Client, connectApiserver, keyOf } from '@kubelab/client';
+import { keyOf } from '@kubelab/client';
 import { ingressKind, ingressServiceKey } from '@kubelab/cloud-controller-manager';
-import { addressesOf } from '@kubelab/supervisor/cluster';
+import { withApiClient } from '@kubelab/supervisor/api-client';
 import { columns, UsageError } from '@kubelab/terminal';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
@@ -47,21 +47,16 @@ export async function services(
 
 async function readObjects(host: CommandHost, dataDirectory: string) {
   const { cluster, tls } = await requireCluster(host.world, dataDirectory);
-  const addresses = addressesOf(cluster, 'apiserver');
-  const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
-  const client = new Client(transport);
-  try {
+  return withApiClient(host.wireContext('kubelab'), { cluster, tls }, async (client) => {
     const [{ items: services }, { items: ingresses }] = await Promise.all([
       client.for<Service>(serviceKind).list(),
       client.for<Ingress>(ingressKind).list(),
     ]);
     return { services, ingresses, inContainers: cluster.containers === true };
-  } catch (error) {
+  }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
     throw new UsageError(`cannot read the Services: ${error.message}; see 'kubelab status'`);
-  } finally {
-    await transport.close();
-  }
+  });
 }
 
 export function urlLines(urls: readonly ServiceUrl[], withNamespace: boolean): string[] {

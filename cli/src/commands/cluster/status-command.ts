@@ -1,13 +1,8 @@
-import type { Command } from 'commander';
+import type { AddCommands } from '../../command-line/command-host.js';
 import { outputOption } from '../../command-line/help.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
 
-export function addStatus(
-  program: Command,
-  host: ActionHost,
-  data: () => string,
-  withCode: (work: Promise<number>) => Promise<void>,
-): void {
+export const addStatus: AddCommands<ActionHost> = (program, host, data, withCode) => {
   program
     .command('status')
     .description('list all components; exits with 1 while the cluster is not ready')
@@ -16,4 +11,4 @@ export function addStatus(
       const { status } = host.actions ?? (await import('./status.js'));
       await withCode(status(host, data(), output));
     });
-}
+};

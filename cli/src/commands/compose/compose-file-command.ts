@@ -4,7 +4,7 @@ import { defaultNodePorts, type PortRange, parsePortRange, rangeText } from '@ku
 import type { Command } from 'commander';
 import type { CommandHost } from '../../command-line/command-host.js';
 import { examples } from '../../command-line/help.js';
-import { wholeNumber } from '../../command-line/option-values.js';
+import { repeated, wholeNumber } from '../../command-line/option-values.js';
 import type { ShapeChoices } from './compose-file-shape.js';
 
 /** The ports that an apiserver allows as NodePorts. */
@@ -13,8 +13,6 @@ const allNodePorts: PortRange = { first: 30_000, last: 32_767 };
 interface ComposeFileOptions extends ShapeChoices {
   readonly nodePorts: string;
 }
-
-const repeated = (text: string, before: readonly string[] = []) => [...before, text];
 
 export function addComposeFile(program: Command, host: CommandHost): void {
   program

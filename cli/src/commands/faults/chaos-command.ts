@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
+import type { AddCommands } from '../../command-line/command-host.js';
 import { examples, outputOption } from '../../command-line/help.js';
 import { wholeNumber } from '../../command-line/option-values.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
@@ -28,12 +29,7 @@ const injectExamples = [
 ] as const;
 
 /** Adds `kubelab chaos`, which injects faults into a running cluster, lists them and heals them. */
-export function addChaos(
-  program: Command,
-  host: ActionHost,
-  data: () => string,
-  withCode: (work: Promise<number>) => Promise<void>,
-): void {
+export const addChaos: AddCommands<ActionHost> = (program, host, data, withCode) => {
   const command = program
     .command('chaos')
     .description('break parts of the running cluster, list what is broken, repair it');
@@ -73,7 +69,7 @@ export function addChaos(
       const { chaosHeal } = host.actions ?? (await import('./chaos.js'));
       await withCode(chaosHeal(host, data(), { ...options, id }));
     });
-}
+};
 
 function addInject(command: Command, host: ActionHost, data: () => string): void {
   const inject = command

@@ -1,5 +1,6 @@
 import type { Lesson, ScenarioEvent } from '@kubelab/chaos';
 import { styled, type Terminal } from '@kubelab/terminal';
+import { wrapped } from '../../command-line/words.js';
 
 const width = 100;
 
@@ -47,14 +48,4 @@ export class Lessons {
   #print(...lines: readonly string[]): void {
     for (const line of lines) this.#terminal.print(line);
   }
-}
-
-export function wrapped(text: string, columns: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(/\s+/)) {
-    const line = lines.at(-1);
-    if (line === undefined || line.length + 1 + word.length > columns) lines.push(word);
-    else lines[lines.length - 1] = `${line} ${word}`;
-  }
-  return lines;
 }

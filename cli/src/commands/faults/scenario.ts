@@ -5,8 +5,9 @@ import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
 import { withWrapper } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../command-line/command-host.js';
+import { wrapped } from '../../command-line/words.js';
 import { type EngineOptions, withEngine } from './chaos.js';
-import { Lessons, wrapped } from './lessons.js';
+import { Lessons } from './lessons.js';
 import { reportLines, verdictLines } from './verdict.js';
 
 const introductionWidth = 100;

@@ -1,11 +1,10 @@
-import { type Command, InvalidArgumentError } from 'commander';
+import { InvalidArgumentError } from 'commander';
+import type { AddCommands } from '../../command-line/command-host.js';
 import { examples, outputOption } from '../../command-line/help.js';
 import { wholeNumber } from '../../command-line/option-values.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
 import type { EngineOptions } from './chaos.js';
 import { withEngineOptions } from './chaos-command.js';
-
-type WithCode = (work: Promise<number>) => Promise<void>;
 
 interface VerdictFlags extends EngineOptions {
   readonly follow: boolean;
@@ -18,7 +17,7 @@ interface VerdictFlags extends EngineOptions {
  * Adds `kubelab verdict` and `kubelab scenario`, which check whether the cluster's
  * answers are correct during faults.
  */
-export function addVerdict(program: Command, host: ActionHost, data: () => string, withCode: WithCode): void {
+export const addVerdict: AddCommands<ActionHost> = (program, host, data, withCode) => {
   withEngineOptions(program.command('verdict'))
     .description(
       'check the running cluster: store, watches, controllers; exits with 1 if a promise is broken, 2 if undecided',
@@ -64,7 +63,7 @@ export function addVerdict(program: Command, host: ActionHost, data: () => strin
       const { listLabs } = host.actions ?? (await import('./scenario.js'));
       await listLabs(host, data(), options);
     });
-}
+};
 
 function action(text: string): 'start' | 'stop' {
   if (text === 'start' || text === 'stop') return text;

@@ -10,8 +10,9 @@ import {
   type Service,
   serviceKind,
 } from '@kubelab/api';
-import { Client, connectApiserver, findCustomKind } from '@kubelab/client';
-import { addressesOf, type ClusterOptions, nodePortAddress } from '@kubelab/supervisor/cluster';
+import { Client, findCustomKind } from '@kubelab/client';
+import { connectApi } from '@kubelab/supervisor/api-client';
+import { type ClusterOptions, nodePortAddress } from '@kubelab/supervisor/cluster';
 import { rootTraceparent, type Traceparent, type Tracer } from '@kubelab/telemetry';
 import { type Terminal, UsageError } from '@kubelab/terminal';
 import { requireCluster } from '../../cluster/running-cluster.js';
@@ -60,8 +61,7 @@ export async function traceApply(
   const objects = await readManifestFile(host, options.file);
   const context = host.wireContext('kubelab-trace');
   const { tracer } = context.telemetry;
-  const addresses = addressesOf(cluster.cluster, 'apiserver');
-  const transport = connectApiserver(context, { addresses, tls: cluster.tls });
+  const transport = connectApi(context, cluster);
   const root = rootTraceparent(host.world.random, 1);
   const span = tracer.adopt('kubelab trace apply', 'internal', root, undefined);
   const untilMs = host.world.clock.monotonicMs() + options.timeoutMs;

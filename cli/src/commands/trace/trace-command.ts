@@ -1,5 +1,5 @@
-import { type Command, InvalidArgumentError } from 'commander';
-import type { CommandHost } from '../../command-line/command-host.js';
+import { InvalidArgumentError } from 'commander';
+import type { AddCommands } from '../../command-line/command-host.js';
 import { examples, outputOption } from '../../command-line/help.js';
 import { duration, wholeNumber } from '../../command-line/option-values.js';
 
@@ -24,12 +24,7 @@ interface ApplyOptions {
 }
 
 /** Adds `kubelab trace`, which shows messages, the effects of an apply, and the history of an object. */
-export function addTrace(
-  program: Command,
-  host: CommandHost,
-  data: () => string,
-  withCode: (work: Promise<number>) => Promise<void>,
-): void {
+export const addTrace: AddCommands = (program, host, data, withCode) => {
   const command = program
     .command('trace')
     .description('show messages between components; with KIND/NAME, the history of that object')
@@ -91,7 +86,7 @@ export function addTrace(
       await withCode(traceApply(host, data(), { ...options, file, timeoutMs: timeout * 1_000 }));
     });
   addRecording(command, host, data, withCode);
-}
+};
 
 interface ReplayCommandOptions {
   readonly speed: number;
@@ -103,12 +98,7 @@ interface ReplayCommandOptions {
   readonly output: 'text' | 'json';
 }
 
-function addRecording(
-  command: Command,
-  host: CommandHost,
-  data: () => string,
-  withCode: (work: Promise<number>) => Promise<void>,
-): void {
+const addRecording: AddCommands = (command, host, data, withCode) => {
   command
     .command('record')
     .description('record messages, states, spans and faults of the cluster in a file (.gz: compressed)')
@@ -141,7 +131,7 @@ function addRecording(
       const { traceReplay } = await import('./trace-replay.js');
       await withCode(traceReplay(host, { ...options, path: host.resolvePath(file) }));
     });
-}
+};
 
 function speed(text: string): number {
   if (text === 'max') return Number.POSITIVE_INFINITY;

@@ -1,7 +1,7 @@
 import { ApiError, type Event, eventKind, isObject, type Pod, podKind } from '@kubelab/api';
-import { Client, connectApiserver } from '@kubelab/client';
 import type { Change, ChangeList } from '@kubelab/history/changes';
-import { addressesOf, type KnownCluster } from '@kubelab/supervisor/cluster';
+import { withApiClient } from '@kubelab/supervisor/api-client';
+import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { withHistory } from '../../cluster/history-client.js';
 import type { CommandHost } from '../../command-line/command-host.js';
@@ -21,21 +21,16 @@ export async function readBindingEvidence(
   key: string,
 ): Promise<BindingEvidence | undefined> {
   const [namespace = '', name = ''] = key.split('/');
-  const addresses = addressesOf(cluster, 'apiserver');
-  const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
-  const client = new Client(transport);
-  try {
+  return withApiClient(host.wireContext('kubelab'), { cluster, tls }, async (client) => {
     const pod = await client.for<Pod>(podKind).get(namespace, name);
     const fieldSelector = `involvedObject.kind=Pod,involvedObject.name=${name},reason=Scheduled`;
     const { items: events } = await client.for<Event>(eventKind).list({ namespace, fieldSelector });
     return { pod, events, changes: await changesOf(host, dataDirectory, { namespace, name }) };
-  } catch (error) {
+  }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
     if (error.code === 404) return undefined;
     throw new UsageError(`the apiserver did not answer: ${error.message}`);
-  } finally {
-    await transport.close();
-  }
+  });
 }
 
 async function changesOf(

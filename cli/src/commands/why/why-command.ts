@@ -1,5 +1,5 @@
 import { UsageError } from '@kubelab/terminal';
-import type { Command } from 'commander';
+import type { AddCommands } from '../../command-line/command-host.js';
 import { examples, outputOption } from '../../command-line/help.js';
 import type { ActionHost } from '../../in-tab/action-host.js';
 import type { WhyOptions } from './why.js';
@@ -9,12 +9,7 @@ interface WhyCommandOptions extends Omit<WhyOptions, 'pod'> {
   readonly toNamespace?: string;
 }
 
-export function addWhy(
-  program: Command,
-  host: ActionHost,
-  data: () => string,
-  withCode: (work: Promise<number>) => Promise<void>,
-): void {
+export const addWhy: AddCommands<ActionHost> = (program, host, data, withCode) => {
   program
     .command('why')
     .description("explain the scheduler's decision about a pod, or whether the pod can connect to something")
@@ -58,4 +53,4 @@ export function addWhy(
       };
       await withCode(explain());
     });
-}
+};

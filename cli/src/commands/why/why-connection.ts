@@ -17,7 +17,6 @@ import {
   type Service,
   serviceKind,
 } from '@kubelab/api';
-import { Client, connectApiserver } from '@kubelab/client';
 import { ingressClassKind, ingressKind } from '@kubelab/cloud-controller-manager';
 import {
   allowed,
@@ -26,7 +25,7 @@ import {
   packetFilterCondition,
   type Verdict,
 } from '@kubelab/network-policy';
-import { addressesOf } from '@kubelab/supervisor/cluster';
+import { withApiClient } from '@kubelab/supervisor/api-client';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
@@ -91,11 +90,8 @@ export async function whyConnection(
   // Reports a typing error before connecting.
   if (options.to !== undefined || !isIngress(options.from)) parseTarget(options.to ?? '');
   const { cluster, tls } = await clusterOf(host, dataDirectory);
-  const addresses = addressesOf(cluster, 'apiserver');
-  const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
-  const client = new Client(transport);
-  const list = async <T extends KubeObject>(kind: KindInfo) => (await client.for<T>(kind).list()).items;
-  try {
+  return withApiClient(host.wireContext('kubelab'), { cluster, tls }, async (client) => {
+    const list = async <T extends KubeObject>(kind: KindInfo) => (await client.for<T>(kind).list()).items;
     const [pods, namespaces, policies, services, slices, nodes, ingresses, classes] = await Promise.all([
       list<Pod>(podKind),
       list<Namespace>(namespaceKind),
@@ -113,12 +109,10 @@ export async function whyConnection(
     if (options.output === 'json') host.terminal.print(JSON.stringify(report, null, 2));
     else for (const line of connectionLines(host.terminal, report)) host.terminal.print(line);
     return report.open ? 0 : 1;
-  } catch (error) {
+  }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
     throw new UsageError(`the apiserver did not answer: ${error.message}`);
-  } finally {
-    await transport.close();
-  }
+  });
 }
 
 /** Pure. Throws UsageError if one of the named objects does not exist. */

@@ -11,8 +11,9 @@ import {
 } from '@kubelab/api';
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { chainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
-import { Client, connectApiserver, splitKey } from '@kubelab/client';
-import { addressesOf, type KnownCluster } from '@kubelab/supervisor/cluster';
+import { type Client, splitKey } from '@kubelab/client';
+import { withApiClient } from '@kubelab/supervisor/api-client';
+import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import { printable } from '@kubelab/telemetry';
 import { columns } from '@kubelab/terminal';
 import type { CommandHost } from '../../command-line/command-host.js';
@@ -20,21 +21,13 @@ import type { CommandHost } from '../../command-line/command-host.js';
 const warnings = ['FailedAttachVolume', 'FailedMount', 'ProvisioningFailed'];
 
 /** Returns the lines about the claims of the pod NAMESPACE/NAME; none if it has no claims. */
-export async function volumeLines(
-  host: CommandHost,
-  { cluster, tls }: KnownCluster,
-  key: string,
-): Promise<string[]> {
-  const addresses = addressesOf(cluster, 'apiserver');
-  const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
-  try {
-    return await linesOf(new Client(transport), key);
-  } catch (error) {
-    if (!(error instanceof ApiError)) throw error;
-    return error.code === 404 ? [] : [`its volumes cannot be read: ${error.message}`];
-  } finally {
-    await transport.close();
-  }
+export async function volumeLines(host: CommandHost, known: KnownCluster, key: string): Promise<string[]> {
+  return withApiClient(host.wireContext('kubelab'), known, (client) => linesOf(client, key)).catch(
+    (error: unknown) => {
+      if (!(error instanceof ApiError)) throw error;
+      return error.code === 404 ? [] : [`its volumes cannot be read: ${error.message}`];
+    },
+  );
 }
 
 async function linesOf(client: Client, key: string): Promise<string[]> {

@@ -1,7 +1,7 @@
 import { ApiError, isObject, type KubeObject, objectPath, podKind } from '@kubelab/api';
-import { type ApiTransport, connectApiserver } from '@kubelab/client';
 import type { DecisionRecord, DecisionsAnswer } from '@kubelab/scheduler';
-import { addressesOf, components, type KnownCluster } from '@kubelab/supervisor/cluster';
+import { connectApi } from '@kubelab/supervisor/api-client';
+import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import { connectFailure } from '@kubelab/supervisor/control';
 import { columns, styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
@@ -141,8 +141,7 @@ export function podOf(manifests: readonly KubeObject[], namespace: string): Kube
  * tolerations and defaults, or refuses it.
  */
 async function dryRun(host: CommandHost, { cluster, tls }: Cluster, pod: KubeObject): Promise<unknown> {
-  const addresses = addressesOf(cluster, 'apiserver');
-  const transport: ApiTransport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
+  const transport = connectApi(host.wireContext('kubelab'), { cluster, tls });
   // Uses generateName, so that the dry run does not conflict with an existing pod of this name.
   const { name, ...metadata } = pod.metadata;
   const question = { ...pod, metadata: { ...metadata, generateName: `${name}-` } };

@@ -85,7 +85,7 @@ export class YamlOutline {
     return entries;
   }
 
-  /** Entries begin in the same column. In a map, a `-` in that column belongs to the list of the key above. */
+  /** Entries begin in the same column. In a map, a `-` there belongs to the list of the key above. */
   #blockEntries({ start, end }: Span): Span[] {
     const firstSign = this.syntax[start] === '-' ? '-' : '[^\\s-]';
     const beforeEntry = new RegExp(`\\n {${start - this.lineStart(start)}}${firstSign}`, 'g');

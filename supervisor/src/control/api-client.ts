@@ -1,0 +1,27 @@
+import { type ApiTransport, Client, connectApiserver, isNotFound } from '@kubelab/client';
+import type { WireContext } from '@kubelab/wire';
+import type { KnownCluster } from '../cluster/cluster-pki.js';
+import { addressesOf } from '../cluster/topology.js';
+
+/** Connects to the cluster's apiservers as its operator. The caller closes the connection. */
+export function connectApi(context: WireContext, { cluster, tls }: KnownCluster): ApiTransport {
+  return connectApiserver(context, { addresses: addressesOf(cluster, 'apiserver'), tls });
+}
+
+/** Runs `work` with a client of the cluster's API, and closes the connection afterwards. */
+export async function withApiClient<T>(
+  context: WireContext,
+  known: KnownCluster,
+  work: (client: Client) => Promise<T>,
+): Promise<T> {
+  const transport = connectApi(context, known);
+  try {
+    return await work(new Client(transport));
+  } finally {
+    await transport.close();
+  }
+}
+
+export function ifNotFound(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
+}

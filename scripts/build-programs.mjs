@@ -59,7 +59,8 @@ const entry = (name, main) => {
     name === 'library' ? `export * from ${path};` : `import ${JSON.stringify(stacks)};\nimport ${path};`;
   return {
     name: 'entry',
-    resolveId: (id) => (id === name ? id : null),
+    // `kubelab` is also the name under which the commands import the library.
+    resolveId: (id, importer) => (id === name && importer === undefined ? id : null),
     load: (id) => (id === name ? code : null),
   };
 };

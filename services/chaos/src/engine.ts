@@ -20,6 +20,7 @@ import { isLasting, Keeper } from './keeper.js';
 import type { ProcessControl } from './process-control.js';
 import { reshaped } from './reshape.js';
 import type { Entry, StateFile } from './state-file.js';
+import { sweep } from './sweep.js';
 import { withActivity } from './traffic.js';
 
 /** The interval of checks of components that have faults or still have to be healed. */
@@ -172,7 +173,7 @@ export class ChaosEngine {
     for (;;) {
       await this.#look();
       const left = chosen.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
-      const swept = id === undefined && left.length === 0 ? await this.#sweep(mended) : [];
+      const swept = id === undefined && left.length === 0 ? await sweep(this.#parts, mended) : [];
       if ((left.length === 0 && swept.length === 0) || world.clock.monotonicMs() > untilMs)
         return {
           healed: [
@@ -281,39 +282,6 @@ export class ChaosEngine {
     this.#timers.delete(id);
     this.#entries.set(id, { ...entry, ending: true });
     await this.#save();
-  }
-
-  /**
-   * Also heals what others set: links by debug.links, processes by `kubelab pause`. Adds the healed
-   * components to `mended`, and returns those that could not be healed.
-   */
-  async #sweep(mended: Set<string>): Promise<{ id: string; why: string }[]> {
-    const { calls, processes, name: self } = this.#parts;
-    const mend = async (name: string) => {
-      try {
-        const state = await processes.state(name);
-        if (state !== 'running') await processes.running({ name, wholeNode: false });
-        const isExpired = await processes.isExpired(name);
-        if (isExpired) {
-          mended.add(name);
-          await processes.renew(name);
-        }
-        const { links, disk, skewMs, dns } = await calls.faults(name);
-        const isCut = Object.keys(links).length > 0;
-        if (isCut) await calls.call(name, 'debug.links.clear', {});
-        if (disk !== undefined) await calls.call(name, 'debug.disk.set', {});
-        if (skewMs !== 0) await calls.call(name, 'debug.clock.set', { skewMs: 0 });
-        if (dns !== undefined) await calls.call(name, 'debug.dns.set', { faults: [] });
-        // A component that is merely starting does not count as healed.
-        const isHeld = state === 'down' || state === 'asleep';
-        if (isHeld || isCut || disk !== undefined || skewMs !== 0 || dns !== undefined) mended.add(name);
-        return [];
-      } catch (error) {
-        if (!(error instanceof WireError)) throw error;
-        return [{ id: name, why: error.message }];
-      }
-    };
-    return (await Promise.all(calls.names.filter((name) => name !== self).map(mend))).flat();
   }
 
   /* ------------------------------------------------------------ keeping */

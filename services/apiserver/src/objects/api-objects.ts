@@ -1,8 +1,6 @@
 import {
   ApiError,
-  applyDefaults,
   applyIntent,
-  applyLateRules,
   deepClone,
   deepEqual,
   groupVersionOf,
@@ -10,13 +8,8 @@ import {
   type JsonObject,
   type KindInfo,
   type KubeObject,
-  normalizeObject,
-  roundResources,
   type SubresourceInfo,
   statusErrors,
-  trackUpdate,
-  validate,
-  warningsFor,
 } from '@kubelab/api';
 import { type Admission, together } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
@@ -24,16 +17,9 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import type { Aspect } from './aspects.js';
-import { isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
-import { finalizerErrors, isGone, planDeletion } from './deletion.js';
-import {
-  assignIdentity,
-  clearIdentity,
-  dropRepeatedOwners,
-  identityErrors,
-  keepIdentity,
-} from './identity.js';
-import { withVersions, withVersionsIfPossible } from './owned-versions.js';
+import { isUnchanged } from './comparison.js';
+import { isGone, planDeletion } from './deletion.js';
+import { withVersions } from './owned-versions.js';
 import { decodePatched, type Patch, patched } from './patches.js';
 import {
   checkConditional,
@@ -45,9 +31,9 @@ import {
   checkUnversioned,
   type ObjectRef,
 } from './preconditions.js';
+import { type Change, creationAttributes, Preparation, type Tracking } from './preparation.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
-import { trackCreate } from './track-create.js';
 
 const generateNameTries = 8;
 const conflictTries = 8;
@@ -57,14 +43,6 @@ const conflictTries = 8;
  */
 const createTries = 64;
 const raceWaitMsMax = 20;
-
-/** Returns the object that replaces `old`. It must not change `old`, nor share parts that may change. */
-type Change = (old: KubeObject) => KubeObject | Promise<KubeObject>;
-
-interface Tracking {
-  /** The managed fields are complete, because the object is the result of an apply. */
-  readonly tracked?: boolean;
-}
 
 /** The body of a request to a subresource. `old` is its state before an update. */
 export interface SentBody {
@@ -80,11 +58,13 @@ export interface SentBody {
 export class ApiObjects {
   readonly storage: Storage;
   readonly #admission: Admission;
+  readonly #preparation: Preparation;
   readonly #strategyOf: (kind: KindInfo) => Strategy;
 
   constructor(storage: Storage, admission: Admission, strategyOf: (kind: KindInfo) => Strategy) {
     this.storage = storage;
     this.#admission = admission;
+    this.#preparation = new Preparation(admission, strategyOf);
     this.#strategyOf = strategyOf;
   }
 
@@ -115,7 +95,7 @@ export class ApiObjects {
     const { resourceVersion = '' } = sent.metadata;
     const generated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
     for (let attempt = 1; ; attempt += 1) {
-      const object = await this.#prepareCreate(scope, { kind, namespace }, deepClone(sent), options);
+      const object = await this.#preparation.forCreate(scope, { kind, namespace }, deepClone(sent), options);
       if (!scope.dryRun) checkUnversioned(resourceVersion);
       else if (resourceVersion !== '') object.metadata.resourceVersion = resourceVersion;
       try {
@@ -133,40 +113,6 @@ export class ApiObjects {
         if (!generated || attempt >= generateNameTries) throw nameTaken(kind, taken);
       }
     }
-  }
-
-  /** Returns the object that will be stored: with metadata and defaults, after admission and validation. */
-  async #prepareCreate(
-    scope: RequestScope,
-    { kind, namespace }: Omit<ObjectRef, 'name'>,
-    object: KubeObject,
-    { tracked }: Tracking,
-  ): Promise<KubeObject> {
-    clearIdentity(kind, namespace, object);
-    dropRepeatedOwners(scope, object);
-    if (kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true) delete object.status;
-    applyDefaults(kind, object);
-    normalizeObject(kind, object);
-    this.#strategyOf(kind).defaultCreate?.(object);
-    if (tracked !== true) trackCreate(scope, kind, object);
-    const attributes = creationAttributes(scope, kind, object);
-    await this.#admission.admit(attributes);
-    assignIdentity(scope.world, kind, object);
-    roundResources(kind, object);
-    applyLateRules(kind, object);
-    this.#strategyOf(kind).prepareCreate?.(object, scope.user);
-    normalizeObject(kind, object);
-    throwInvalid(kind, object, await this.#findings(kind, object, undefined));
-    for (const text of warningsFor(kind, object)) scope.warn(text);
-    await this.#admission.validate(attributes);
-    return annotateTrace(scope, object);
-  }
-
-  /** Returns the errors of an object that is not valid. */
-  #findings(kind: KindInfo, object: KubeObject, old: KubeObject | undefined, subresource = '') {
-    const errors = validate(kind, object, old, subresource);
-    // Further checks may be expensive, so they run only on objects that are valid so far.
-    return errors.length > 0 ? errors : (this.#strategyOf(kind).validate?.(object, old) ?? []);
   }
 
   async #storeNew(scope: RequestScope, kind: KindInfo, object: KubeObject): Promise<KubeObject> {
@@ -293,7 +239,11 @@ export class ApiObjects {
       const isOutdated = async () => cached !== undefined && !isSameRevision(old, await this.get(ref));
       let attributes: Attributes;
       try {
-        attributes = await this.#prepareUpdate(scope, kind, aspect, old, { change, attempt, ...options });
+        attributes = await this.#preparation.forUpdate(scope, kind, aspect, old, {
+          change,
+          attempt,
+          ...options,
+        });
       } catch (error) {
         if (!(error instanceof ApiError) || !(await isOutdated())) throw error;
         cached = undefined;
@@ -319,53 +269,6 @@ export class ApiObjects {
         if (attempt >= conflictTries) throw statusErrors.modified(kind, ref.name);
       }
     }
-  }
-
-  /** Returns the changed object that will replace `old`, after admission and validation. */
-  async #prepareUpdate(
-    scope: RequestScope,
-    kind: KindInfo,
-    aspect: Aspect,
-    old: KubeObject,
-    options: {
-      readonly change: Change;
-      readonly tracked?: boolean;
-      readonly attempt: number;
-    },
-  ): Promise<Attributes> {
-    const next = aspect.merge(kind, old, await options.change(old));
-    const metadataErrors = identityErrors(next, old);
-    keepIdentity(kind, next, old);
-    dropRepeatedOwners(scope, next);
-    if (aspect.subresource === '' || kind.custom !== undefined) applyDefaults(kind, next);
-    else if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
-    const { subresource } = aspect;
-    normalizeObject(kind, next);
-    // The client does not own the changes of admission and strategies.
-    if (options.tracked !== true) {
-      const nowMs = scope.world.clock.nowMs();
-      const context = { kind, manager: scope.fieldManager, subresource, nowMs };
-      await withVersionsIfPossible(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
-    }
-    const attributes = { scope, operation: 'UPDATE', kind, subresource, object: next, old } as const;
-    await this.#admission.admit(attributes);
-    roundResources(kind, next, old);
-    applyLateRules(kind, next, old);
-    this.#strategyOf(kind).prepareUpdate?.(next, old, subresource, scope.world.clock.nowMs());
-    normalizeObject(kind, next);
-    const isTrusted = aspect.byServer === true && kind.custom === undefined;
-    // A status that the server itself writes is valid, and the rest of the object was validated before.
-    const findings =
-      isTrusted && subresource === 'status' ? [] : await this.#findings(kind, next, old, subresource);
-    metadataErrors.unshift(...finalizerErrors(next, old));
-    // Kubernetes validates an update's metadata twice, so its message lists these errors twice.
-    throwInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...findings]);
-    if (options.attempt === 1) for (const text of warningsFor(kind, next, old, subresource)) scope.warn(text);
-    await this.#admission.validate(attributes);
-    shareEqual(next, old);
-    if (isNewGeneration(kind, subresource, { next, old }))
-      next.metadata.generation = (old.metadata.generation ?? 0) + 1;
-    return attributes;
   }
 
   /** Removes a deleted object from the store after its last finalizer has been removed. */
@@ -476,14 +379,5 @@ function isSameRevision(object: KubeObject, other: KubeObject): boolean {
   return object.metadata.resourceVersion === other.metadata.resourceVersion;
 }
 
-function creationAttributes(scope: RequestScope, kind: KindInfo, object: KubeObject): Attributes {
-  return { scope, operation: 'CREATE', kind, subresource: '', object, old: undefined };
-}
-
 /** The request is valid, but other requests took the reserved resources in every attempt. */
 const busyText = 'what the object needs was given to others each time; try again';
-
-function throwInvalid(kind: KindInfo, object: KubeObject, errors: ReturnType<typeof validate>): void {
-  if (errors.length > 0)
-    throw statusErrors.invalid({ ...kind, ...kind.storedAs }, object.metadata.name, errors);
-}

@@ -17,6 +17,7 @@ import { KeyIndex, nameBounds, now } from './key-index.js';
 import { type RangeResult, readRange } from './range.js';
 import { Readers } from './readers.js';
 import { readSnapshot, type SnapshotOptions, writeSnapshot } from './snapshot.js';
+import { Sweeper } from './sweeper.js';
 import { validateRange } from './txn.js';
 import { toKeyValue, type Version } from './version.js';
 import { VersionLog } from './version-log.js';
@@ -65,12 +66,7 @@ export class MvccStore {
   #revision: number;
   #compactRevision: number;
   #appliedIndex: number;
-  /**
-   * compactRevision at the last commit. The next field has the revision up to which versions have been freed.
-   */
-  #compactCommitted: number;
-  #compactDone = 0;
-  #compacting: Promise<void> | undefined;
+  readonly #sweeper: Sweeper;
   #restoring = false;
   #closed = false;
 
@@ -79,6 +75,13 @@ export class MvccStore {
     this.#backend = options.backend;
     this.#leases = options.leases;
     this.#readers = new Readers(options.timers);
+    this.#sweeper = new Sweeper({
+      backend: this.#backend,
+      index: this.#index,
+      log: this.#log,
+      readers: this.#readers,
+      isPaused: () => this.#closed || this.#restoring,
+    });
     this.#target = {
       at: (name) => this.#index.at(name, now),
       visit: (range, visitor) => this.#index.visit(range, now, visitor),
@@ -94,7 +97,6 @@ export class MvccStore {
     for (const version of versions) this.#take(version);
     this.#revision = state.revision;
     this.#compactRevision = state.compactRevision;
-    this.#compactCommitted = state.compactRevision;
     this.#appliedIndex = state.appliedIndex;
     this.hub = new WatchHub({
       source: {
@@ -108,7 +110,7 @@ export class MvccStore {
       nextTurn: this.#readers.nextTurn,
     });
     // Finish a compaction that a crash interrupted.
-    this.#freeCompacted();
+    this.#sweeper.freeThrough(this.#compactRevision);
   }
 
   get revision(): number {
@@ -194,8 +196,8 @@ export class MvccStore {
   }
 
   /** Resolves when the space of all compactions up to the last commit() is free. */
-  async physicallyCompacted(): Promise<void> {
-    while (this.#compacting !== undefined) await this.#compacting;
+  physicallyCompacted(): Promise<void> {
+    return this.#sweeper.idle();
   }
 
   range(request: RangeRequest): RangeResult | StoreError {
@@ -243,9 +245,8 @@ export class MvccStore {
   commit(appliedIndex: number): void {
     this.#appliedIndex = appliedIndex;
     this.#backend.commit(this.#state());
-    this.#compactCommitted = this.#compactRevision;
     this.hub.publish();
-    this.#freeCompacted();
+    this.#sweeper.freeThrough(this.#compactRevision);
   }
 
   /**
@@ -304,8 +305,7 @@ export class MvccStore {
     });
     this.#revision = restored.revision;
     this.#compactRevision = restored.compactRevision;
-    this.#compactCommitted = restored.compactRevision;
-    this.#compactDone = restored.compactRevision;
+    this.#sweeper.restored(restored.compactRevision);
     this.#appliedIndex = restored.appliedIndex;
     this.#backend.commit(this.#state());
     await this.#backend.settled();
@@ -342,7 +342,7 @@ export class MvccStore {
   /** Moves bodies out of sparse memory, and lets the backend free space. */
   async defragment(): Promise<void> {
     await this.physicallyCompacted();
-    await this.#moveSparse();
+    await this.#sweeper.moveSparse();
     await this.#backend.defragment();
   }
 
@@ -418,48 +418,6 @@ export class MvccStore {
     this.#index.clear();
     this.#log.clear();
     this.#backend.clear();
-  }
-
-  /**
-   * Starts to free compacted versions, unless that is in progress; it then continues up to
-   * the latest committed compaction.
-   */
-  #freeCompacted(): void {
-    if (this.#closed || this.#restoring) return;
-    if (this.#compacting !== undefined || this.#compactCommitted <= this.#compactDone) return;
-    this.#compacting = this.#free().finally(() => {
-      this.#compacting = undefined;
-      this.#freeCompacted();
-    });
-  }
-
-  async #free(): Promise<void> {
-    const { generation } = this.#readers;
-    const through = this.#compactCommitted;
-    await this.#readers.nextTurn();
-    const steps = this.#log.compact(through, (version) => version.compactedBy(through));
-    for (;;) {
-      await this.#readers.ended(generation);
-      if (generation !== this.#readers.generation) return;
-      const step = steps.next();
-      if (step.done === true) break;
-      if (step.value.length > 0) this.#backend.remove(step.value);
-      for (const name of new Set(step.value.map((version) => version.name)))
-        this.#index.compact(name, through);
-      await this.#readers.nextTurn();
-    }
-    await this.#moveSparse();
-    this.#compactDone = through;
-  }
-
-  async #moveSparse(): Promise<void> {
-    const { generation } = this.#readers;
-    if (!this.#backend.sparse) return;
-    for (const piece of this.#log.pieces()) {
-      if (generation !== this.#readers.generation) return;
-      for (const version of piece) this.#backend.move(version);
-      await this.#readers.nextTurn();
-    }
   }
 
   #hashing(revision: number): { readonly hashed: HashedVersions; readonly result: Omit<HashResult, 'hash'> } {

@@ -1,9 +1,10 @@
 import type { MemberId } from '@kubelab/store';
 import type { Configuration, MembershipChange } from '../contract.js';
-import { appendToFollower } from './append.js';
-import { isVoter, membersOf } from './configuration.js';
+import { requestVotes, votersExcept } from './campaign.js';
+import { isVoter } from './configuration.js';
 import { Core } from './core.js';
 import { ElectionTimer } from './election-timer.js';
+import { Follower } from './follower.js';
 import { Handover } from './handover.js';
 import { Leader, type MembershipOutcome, type ProposalOutcome } from './leader.js';
 import { assertRaft, type RaftLog } from './log.js';
@@ -13,8 +14,8 @@ import type { HardState, RaftConfig, RaftMessage, Ready, Role, SnapshotMetadata 
 
 /**
  * One member of a Raft group, as a state machine without I/O, clock or promises. It receives messages, ticks
- * and proposals; takeReady() returns what its owner must do. This file has terms, roles, elections and the
- * follower's part; leader.ts has the leader's part.
+ * and proposals; takeReady() returns what its owner must do. This file has terms, roles and elections;
+ * leader.ts and follower.ts have the two sides of replication.
  *
  * Section numbers refer to the extended Raft paper. Pre-vote and ReadIndex are in sections
  * 9.6 and 6.4 of the dissertation.
@@ -22,6 +23,7 @@ import type { HardState, RaftConfig, RaftMessage, Ready, Role, SnapshotMetadata 
 export class Raft {
   readonly #core: Core;
   #leading: Leader | undefined;
+  readonly #following: Follower;
   readonly #timer: ElectionTimer;
   #votes = new Map<MemberId, boolean>();
   readonly #handover: Handover;
@@ -32,8 +34,6 @@ export class Raft {
    * election timeout, because that leader may rely on its lease.
    */
   #mayHaveHeard: boolean;
-  /** The round of the latest heartbeat of this term that was answered. */
-  #answeredRound = 0;
 
   constructor(
     config: RaftConfig,
@@ -42,6 +42,7 @@ export class Raft {
     this.#core = new Core(config, saved);
     this.#timer = new ElectionTimer(this.#core);
     this.#handover = new Handover(this.log, saved.hardState);
+    this.#following = new Follower(this.#core, this.#handover);
     this.#mayHaveHeard = config.leaseMs > 0 && saved.hardState.term > 0;
     this.#becomeFollower(this.term, undefined);
   }
@@ -130,7 +131,7 @@ export class Raft {
       this.#handover,
       this.#stalled,
       this.#mayHaveHeard,
-      this.#answeredRound,
+      this.#following,
     ];
   }
 
@@ -271,9 +272,7 @@ export class Raft {
   unreachable(member: MemberId): void {
     const { config, leader, configuration } = this.#core;
     if (config.leaseMs > 0 || leader !== member || this.role !== 'follower') return;
-    const place = membersOf(configuration)
-      .filter((other) => other !== member && isVoter(configuration, other))
-      .indexOf(this.id);
+    const place = votersExcept(configuration, member).indexOf(this.id);
     this.#timer.leaderEnded();
     this.#becomeFollower(this.term, undefined);
     if (place >= 0) this.#timer.standInTurn(place);
@@ -360,20 +359,15 @@ export class Raft {
         break;
       case 'appendEntries':
         this.#followLeader(message.from);
-        this.#append(message);
+        this.#following.append(message);
         break;
       case 'heartbeat':
         this.#followLeader(message.from);
-        this.#commitTo(Math.min(message.commit, this.log.lastIndex));
-        if (message.round === this.#answeredRound) break;
-        this.#answeredRound = message.round;
-        this.#core.send(message.from, { type: 'heartbeatReply', round: message.round });
+        this.#following.heartbeat(message);
         break;
       case 'commit':
         this.#followLeader(message.from);
-        // The leader knows that these entries were on this member's disk. If the disk has lost some, the log
-        // is shorter, hence the minimum.
-        this.#commitTo(Math.min(message.commit, this.log.lastIndex));
+        this.#following.commit(message.commit);
         break;
       case 'appendReply':
         this.#leading?.appendReply(message);
@@ -402,21 +396,6 @@ export class Raft {
     this.#timer.leaderHeard();
   }
 
-  #append(message: RaftMessage & { type: 'appendEntries' }): void {
-    if (this.#handover.restoring) return; // Ignored as if lost: the snapshot will replace the log.
-    const outcome = appendToFollower(this.log, message);
-    if (!outcome.ok) {
-      this.#core.send(message.from, { type: 'appendReply', ...outcome });
-      return;
-    }
-    this.#handover.replacedFrom(outcome.firstNew);
-    this.#core.send(message.from, { type: 'appendReply', ok: true, matchIndex: outcome.matchIndex });
-  }
-
-  #commitTo(index: number): void {
-    if (index > this.log.commit && !this.#handover.restoring) this.log.commit = index;
-  }
-
   /* ------------------------------------------------------------ elections */
 
   /**
@@ -431,15 +410,9 @@ export class Raft {
   }
 
   #campaign(kind: 'preVote' | 'requestVote', transfer = false): void {
-    const { lastIndex, lastTerm } = this.log;
     if (kind === 'preVote') this.#becomePreCandidate();
     else this.#becomeCandidate();
-    for (const member of membersOf(this.configuration)) {
-      if (member === this.id || !isVoter(this.configuration, member)) continue;
-      if (kind === 'preVote')
-        this.#core.send(member, { type: kind, lastIndex, lastTerm, term: this.term + 1 });
-      else this.#core.send(member, { type: kind, lastIndex, lastTerm, transfer });
-    }
+    requestVotes(this.#core, kind, transfer);
     this.#countVote(this.id, true);
   }
 
@@ -488,7 +461,7 @@ export class Raft {
 
   #reset(role: Role, term: number): void {
     this.#timer.restart(term !== this.term);
-    if (term !== this.term) this.#answeredRound = 0;
+    if (term !== this.term) this.#following.termChanged();
     this.#core.role = role;
     this.#core.term = term;
     this.#votes = new Map();

@@ -51,7 +51,7 @@ export default function WorkloadsView() {
         {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.items()} />}
       </header>
       {isReady ? (
-        <All {...{ feeds, pods, sets, words }} ofAll={namespace === ''} />
+        <All feeds={feeds} pods={pods} sets={sets} words={words} ofAll={namespace === ''} />
       ) : (
         <Spinner what="workloads" />
       )}
@@ -103,7 +103,13 @@ function All(props: {
       {broken === undefined ? null : <FeedBanner state={broken} />}
       <ul class="o-workloads">
         {workloads.map((workload) => (
-          <WorkloadCard key={workload.key} {...{ workload, byOwner, ofAll }} sets={sets.items.items()} />
+          <WorkloadCard
+            key={workload.key}
+            workload={workload}
+            byOwner={byOwner}
+            ofAll={ofAll}
+            sets={sets.items.items()}
+          />
         ))}
       </ul>
     </>

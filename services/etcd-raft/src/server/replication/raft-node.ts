@@ -1,6 +1,6 @@
 import type { MemberId } from '@kubelab/store';
 import type { Telemetry } from '@kubelab/telemetry';
-import type { Timer, World } from '@kubelab/world';
+import type { World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import {
   type MembershipChange,
@@ -19,6 +19,7 @@ import { CommitNews } from './commit-news.js';
 import { DiskAccess } from './disk-access.js';
 import { ElectionSteps } from './election-steps.js';
 import { PendingReads } from './pending-reads.js';
+import { PendingTransfer } from './pending-transfer.js';
 import { Proposals } from './proposals.js';
 import { RaftClock, type RaftClockOptions } from './raft-clock.js';
 import { commitMetric, fsyncMetric } from './raft-metrics.js';
@@ -99,13 +100,6 @@ export async function startRaftNode(
   }
 }
 
-interface Transfer {
-  readonly to: MemberId;
-  readonly resolve: () => void;
-  readonly reject: (error: RaftUnavailableError) => void;
-  readonly deadline: Timer;
-}
-
 /**
  * The loop around the core. It collects the inputs of one event-loop turn (messages, proposals, ticks),
  * then repeats until there is nothing to do: send messages, write to disk, apply committed entries. While
@@ -120,6 +114,7 @@ class Node implements RaftNode, RaftReceiver {
   readonly #disk: DiskAccess;
   readonly #proposals: Proposals;
   readonly #reads: PendingReads;
+  readonly #transfer: PendingTransfer;
   readonly #snapshots: Snapshots;
   readonly #spans: RaftSpans;
   readonly #steps: ElectionSteps;
@@ -132,7 +127,6 @@ class Node implements RaftNode, RaftReceiver {
   #timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number };
   #lastStatus: RaftStatus;
   #scheduled = false;
-  #transfer: Transfer | undefined;
   #stopped: RaftUnavailableError | undefined;
   readonly #clock: RaftClock;
 
@@ -157,6 +151,7 @@ class Node implements RaftNode, RaftReceiver {
     this.#proposals = new Proposals(this.#raft, commitMetric(world.clock, options.telemetry.metrics));
     this.#clock = new RaftClock(world, this.#raft, this.#clockOptions(), () => this.#woke());
     this.#reads = new PendingReads(world, this.#raft);
+    this.#transfer = new PendingTransfer(world, this.#raft);
     this.#spans = new RaftSpans(options.telemetry.tracer, world);
     const { telemetry, nameOf = String } = options;
     const electionTimeoutMs = () => this.#timeouts.electionTimeoutMs;
@@ -232,25 +227,11 @@ class Node implements RaftNode, RaftReceiver {
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
     const outcome = this.#raft.transferLeadership(to);
     if (outcome === 'notLeader')
-      return Promise.reject(this.#proposals.refusal() ?? this.#notDone('badTransferee', to));
-    if (outcome === 'badTransferee') return Promise.reject(this.#notDone('badTransferee', to));
+      return Promise.reject(this.#proposals.refusal() ?? this.#transfer.refusal(to));
+    if (outcome === 'badTransferee') return Promise.reject(this.#transfer.refusal(to));
     if (to === this.#raft.id) return Promise.resolve();
-    this.#transfer?.reject(this.#notDone('transferTimeout', this.#transfer.to));
-    this.#transfer?.deadline.cancel();
     this.#schedule();
-    return new Promise((resolve, reject) => {
-      const deadline = this.#world.timers.setTimeout(() => {
-        if (this.#transfer?.deadline !== deadline) return;
-        this.#transfer = undefined;
-        reject(this.#notDone('transferTimeout', to));
-      }, this.#timeouts.electionTimeoutMs);
-      this.#transfer = { to, resolve, reject, deadline };
-    });
-  }
-
-  #notDone(reason: 'badTransferee' | 'transferTimeout', to: MemberId): RaftUnavailableError {
-    const what = reason === 'badTransferee' ? `${to} is no voting member` : `${to} did not take over in time`;
-    return new RaftUnavailableError(reason, what, { leader: this.#raft.leader });
+    return this.#transfer.wait(to, this.#timeouts.electionTimeoutMs);
   }
 
   setTimeouts(timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number }): void {
@@ -424,11 +405,7 @@ class Node implements RaftNode, RaftReceiver {
   #announce(): void {
     const { term, leader } = this.#raft;
     const before = this.#lastStatus;
-    if (this.#transfer !== undefined && this.#transfer.to === leader) {
-      this.#transfer.deadline.cancel();
-      this.#transfer.resolve();
-      this.#transfer = undefined;
-    }
+    this.#transfer.check();
     // Check this first, because it runs in each pass of the loop.
     if (this.#role() === before.role && term === before.term && leader === before.leader) return;
     this.#steps.look();
@@ -462,8 +439,7 @@ class Node implements RaftNode, RaftReceiver {
     this.#clock.stop();
     this.#news.stop();
     this.#spares.stop();
-    this.#transfer?.deadline.cancel();
-    this.#transfer?.reject(reason);
+    this.#transfer.fail(reason);
     this.#reads.fail(reason);
     this.#proposals.fail(reason);
     for (const listener of this.#listeners) listener(this.status());

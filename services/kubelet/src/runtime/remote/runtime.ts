@@ -1,6 +1,5 @@
 import { type Call, GrpcChannel } from '@kubelab/wire/grpc';
 import type { World } from '@kubelab/world';
-import { interruptedFile } from '../container-file.js';
 import {
   type AuthConfig,
   type CommandStreams,
@@ -9,7 +8,6 @@ import {
   type ContainerStatus,
   type ExecResult,
   type LinuxContainerResources,
-  type Mount,
   type PodSandbox,
   type PodSandboxConfig,
   RuntimeError,
@@ -21,6 +19,7 @@ import { podFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { cgroupParentOf } from './cgroup-parent.js';
+import { containerStatus } from './container-status.js';
 import {
   configAnnotation,
   inputsAnnotation,
@@ -43,10 +42,11 @@ import {
   type Sandbox,
   toPairs,
 } from './messages.js';
+import { containerMounts } from './mounts.js';
 import { refusalOf } from './refusals.js';
 import { listPodStats, toSandboxStats, toStats } from './stats.js';
 import { openCommand, openPort } from './streams.adapter.js';
-import { bindSubPath, subPathsFolder } from './sub-path.adapter.js';
+import { subPathsFolder } from './sub-path.adapter.js';
 import { UnusedImages } from './unused-images.js';
 
 /** The time limits of Kubernetes' own client. */
@@ -217,7 +217,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const directory = this.#directory(id);
     await createLog(world, directory);
-    const mounts = await this.#mounts(sandbox, config, this.#subPaths(id));
+    const mounts = await containerMounts(world, sandbox, config, this.#subPaths(id));
     const logPath = `containers/${config.name}_${config.attempt}/${logLink}`;
     const own = { node, logDirectory: sandbox.directory, attempt: sandbox.attempt ?? 0 };
     const { containerId } = await this.#call(calls.createContainer, {
@@ -229,27 +229,6 @@ export class RemoteRuntime implements ContainerRuntime {
     });
     this.#containers.set(id, { remoteId: containerId, inputs: inputsOf(config) });
     return id;
-  }
-
-  /** Adds the pod's own files to the mounts, unless a volume replaces them. */
-  async #mounts({ directory: pod }: PodSandbox, config: ContainerConfig, subPaths: string): Promise<Mount[]> {
-    const { world } = this.#options;
-    const taken = new Set(config.mounts.map(({ containerPath }) => containerPath));
-    const files = { '/etc/hosts': 'etc-hosts', '/etc/resolv.conf': 'resolv.conf' };
-    const own = Object.entries(files)
-      .filter(([containerPath]) => !taken.has(containerPath))
-      .map(([containerPath, name]) => ({ containerPath, hostPath: `${pod}/${name}` }));
-    await removeWithMounts(world, subPaths); // Left over if the runtime refused to create the container before.
-    const mounts = await Promise.all(
-      config.mounts.map(async (mount, index): Promise<Mount> => {
-        if (mount.subPath === undefined) return mount;
-        const hostPath = `${subPaths}/${index}`;
-        await world.disk.makeDirectory(subPaths);
-        await bindSubPath(world, mount.subPath, hostPath);
-        return { ...mount, hostPath };
-      }),
-    );
-    return [...own, ...mounts];
   }
 
   async StartContainer(containerId: string): Promise<void> {
@@ -303,33 +282,7 @@ export class RemoteRuntime implements ContainerRuntime {
   async #status(id: string, container: Container): Promise<ContainerStatus | undefined> {
     const detail = await this.#detail(container);
     if (detail === undefined) return undefined;
-    const { state, createdAt, startedAt, finishedAt, exitCode, reason, message, imageRef } = detail;
-    const { disk } = this.#options.world;
-    const directory = this.#directory(id);
-    const hasEnded = state === 'CONTAINER_EXITED' || state === 'CONTAINER_UNKNOWN';
-    const annotations = fromPairs(container.annotations);
-    const isInterrupted = hasEnded && (await disk.exists(`${directory}/${interruptedFile}`));
-    // Record the exit. cleanup.ts marks containers without an exit file as interrupted when the node stops.
-    if (hasEnded && !isInterrupted && !(await disk.exists(`${directory}/exit`)))
-      await writeScratch(this.#options.world, `${directory}/exit`, String(exitCode));
-    return {
-      id,
-      podSandboxId: id.slice(0, id.indexOf('_')),
-      image: container.image?.image ?? '',
-      name: container.metadata?.name ?? '',
-      attempt: container.metadata?.attempt ?? 0,
-      state: hasEnded ? 'CONTAINER_EXITED' : state,
-      createdAtMs: toMs(createdAt),
-      startedAtMs: toMs(startedAt),
-      finishedAtMs: toMs(finishedAt),
-      exitCode,
-      reason,
-      message,
-      annotations,
-      imageRef,
-      logPath: `${directory}/log`,
-      ...(isInterrupted ? { interrupted: true } : {}),
-    };
+    return containerStatus(this.#options.world, { id, directory: this.#directory(id) }, container, detail);
   }
 
   /** Asks for the details of a container only after its state has changed. */

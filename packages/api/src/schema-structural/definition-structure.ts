@@ -1,0 +1,230 @@
+import type { FieldError } from '../contract.js';
+import { deepEqual } from '../json/json.js';
+import { fieldErrors } from '../status-errors.js';
+import { compilePattern } from '../values/regex.js';
+import {
+  additionalOf,
+  isEmbedded,
+  isIntOrString,
+  itemsOf,
+  preservesUnknown,
+  propertiesOf,
+  propertyOf,
+  type Schema,
+} from './model.js';
+
+/** Checks that a definition's schema is structural: each field has a type outside of anyOf and the like. */
+
+type Level = 'root' | 'item' | 'field';
+
+const intOrStringAnyOf: readonly Schema[] = [{ type: 'integer' }, { type: 'string' }];
+
+export function levelErrors(schema: Schema, level: Level, path: string): FieldError[] {
+  const errors: FieldError[] = [];
+  const { type = '' } = schema;
+  const items = itemsOf(schema);
+  const additional = additionalOf(schema);
+  if (type === 'array' && items === undefined)
+    errors.push(fieldErrors.required(`${path}.items`, 'must be specified'));
+  if (items !== undefined) errors.push(...levelErrors(items, 'item', `${path}.items`));
+  for (const [name, property] of propertiesOf(schema))
+    if (level !== 'root' || name !== 'metadata')
+      errors.push(...levelErrors(property, 'field', `${path}.properties[${name}]`));
+  if (schema.additionalProperties !== undefined && level === 'root')
+    errors.push(fieldErrors.forbidden(`${path}.additionalProperties`, 'must not be used at the root'));
+  if (additional !== undefined)
+    errors.push(...levelErrors(additional, 'field', `${path}.additionalProperties`));
+  errors.push(...togetherErrors(schema, path));
+  errors.push(...valueRuleErrors(schema, path));
+  if (isEmbedded(schema) && type !== 'object') {
+    const text = 'must be object if x-kubernetes-embedded-resource is true';
+    errors.push(
+      type === ''
+        ? fieldErrors.required(`${path}.type`, text)
+        : fieldErrors.invalid(`${path}.type`, type, text),
+    );
+  } else if (type === '' && !isIntOrString(schema) && !preservesUnknown(schema))
+    errors.push(fieldErrors.required(`${path}.type`, emptyTypeTexts[level]));
+  if (level === 'root' && type !== '' && type !== 'object')
+    errors.push(fieldErrors.invalid(`${path}.type`, type, 'must be object at the root'));
+  errors.push(...resourceFieldErrors(schema, level, path));
+  return errors;
+}
+
+const emptyTypeTexts: Readonly<Record<Level, string>> = {
+  root: 'must not be empty at the root',
+  item: 'must not be empty for specified array items',
+  field: 'must not be empty for specified object fields',
+};
+
+function togetherErrors(schema: Schema, path: string): FieldError[] {
+  const errors: FieldError[] = [];
+  const text = 'must be false if x-kubernetes-int-or-string is true';
+  if (isIntOrString(schema) && preservesUnknown(schema))
+    errors.push(fieldErrors.invalid(`${path}.x-kubernetes-preserve-unknown-fields`, true, text));
+  if (isIntOrString(schema) && isEmbedded(schema))
+    errors.push(fieldErrors.invalid(`${path}.x-kubernetes-embedded-resource`, true, text));
+  if (isEmbedded(schema) && schema.additionalProperties !== undefined)
+    errors.push(
+      fieldErrors.forbidden(
+        `${path}.additionalProperties`,
+        'must not be used if x-kubernetes-embedded-resource is set',
+      ),
+    );
+  if (isEmbedded(schema) && !preservesUnknown(schema) && propertiesOf(schema).length === 0)
+    errors.push(
+      fieldErrors.required(
+        `${path}.properties`,
+        'must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields',
+      ),
+    );
+  return errors;
+}
+
+function resourceFieldErrors(schema: Schema, level: Level, path: string): FieldError[] {
+  const errors: FieldError[] = [];
+  const isResource = level === 'root' || isEmbedded(schema);
+  for (const name of ['apiVersion', 'kind']) {
+    const property = propertyOf(schema, name);
+    if (isResource && property !== undefined && property.type !== 'string')
+      errors.push(
+        fieldErrors.invalid(`${path}.properties[${name}].type`, property.type ?? '', 'must be string'),
+      );
+  }
+  const metadata = propertyOf(schema, 'metadata');
+  if (metadata === undefined) return errors;
+  const field = `${path}.properties[metadata]`;
+  if (isResource && metadata.type !== 'object')
+    errors.push(fieldErrors.invalid(`${field}.type`, metadata.type ?? '', 'must be object'));
+  if (level === 'root') {
+    const { type: _type, description: _text, properties = {}, required: _needed, ...rest } = metadata;
+    const others = Object.keys(properties).filter((name) => name !== 'name' && name !== 'generateName');
+    if (others.length > 0 || Object.keys(rest).length > 0)
+      errors.push(
+        fieldErrors.forbidden(
+          field,
+          'must not specify anything other than name and generateName, but metadata is implicitly specified',
+        ),
+      );
+  }
+  return errors;
+}
+
+/** Checks anyOf, allOf, oneOf and not, which may only restrict values. */
+function valueRuleErrors(schema: Schema, path: string): FieldError[] {
+  const errors: FieldError[] = [];
+  const skipAnyOf = isIntOrString(schema) && deepEqual(schema.anyOf, intOrStringAnyOf);
+  const skipAllOf = isIntOrString(schema) && deepEqual(schema.allOf?.[0]?.anyOf, intOrStringAnyOf);
+  if (!skipAnyOf)
+    for (const [at, branch] of (schema.anyOf ?? []).entries())
+      errors.push(...nestedErrors(branch, `${path}.anyOf[${at}]`));
+  for (const [at, branch] of (schema.allOf ?? []).entries()) {
+    const { anyOf: _known, ...rest } = branch;
+    errors.push(...nestedErrors(skipAllOf && at === 0 ? rest : branch, `${path}.allOf[${at}]`));
+  }
+  for (const [at, branch] of (schema.oneOf ?? []).entries())
+    errors.push(...nestedErrors(branch, `${path}.oneOf[${at}]`));
+  if (schema.not !== undefined) errors.push(...nestedErrors(schema.not, `${path}.not`));
+  if ((schema.pattern ?? '') !== '') {
+    const why = patternFault(schema.pattern ?? '');
+    if (why !== undefined)
+      errors.push(
+        fieldErrors.invalid(
+          `${path}.pattern`,
+          schema.pattern,
+          `must be a valid regular expression, but isn't: ${why}`,
+        ),
+      );
+  }
+  return errors;
+}
+
+function patternFault(pattern: string): string | undefined {
+  try {
+    compilePattern(pattern);
+    return undefined;
+  } catch (error) {
+    if (error instanceof SyntaxError) return error.message;
+    throw error;
+  }
+}
+
+const nestedForbidden: readonly (readonly [keyof Schema, string])[] = [
+  ['type', 'must be empty to be structural'],
+  ['additionalProperties', 'must be undefined to be structural'],
+  ['default', 'must be undefined to be structural'],
+  ['title', 'must be empty to be structural'],
+  ['description', 'must be empty to be structural'],
+  ['nullable', 'must be false to be structural'],
+  ['externalDocs', 'must be undefined to be structural'],
+  ['x-kubernetes-preserve-unknown-fields', 'must be false to be structural'],
+  ['x-kubernetes-embedded-resource', 'must be false to be structural'],
+  ['x-kubernetes-int-or-string', 'must be false to be structural'],
+  ['x-kubernetes-list-map-keys', 'must be empty to be structural'],
+  ['x-kubernetes-list-type', 'must be undefined to be structural'],
+  ['x-kubernetes-map-type', 'must be undefined to be structural'],
+  ['x-kubernetes-validations', 'must be empty to be structural'],
+];
+
+function nestedErrors(schema: Schema, path: string): FieldError[] {
+  const errors = valueRuleErrors(schema, path);
+  const items = itemsOf(schema);
+  if (items !== undefined) errors.push(...nestedErrors(items, `${path}.items`));
+  for (const [name, property] of propertiesOf(schema))
+    errors.push(...nestedErrors(property, `${path}.properties[${name}]`));
+  for (const [name, text] of nestedForbidden) {
+    const given = schema[name];
+    const empty =
+      given === undefined || given === '' || given === false || (Array.isArray(given) && given.length === 0);
+    if (!empty) errors.push(fieldErrors.forbidden(`${path}.${name}`, text));
+  }
+  if (propertyOf(schema, 'metadata') !== undefined)
+    errors.push(
+      fieldErrors.forbidden(`${path}.properties[metadata]`, 'must not be specified in a nested context'),
+    );
+  return errors;
+}
+
+/**
+ * Fields in anyOf, allOf, oneOf and not must also be described outside of them. Kubernetes checks only those
+ * of the root.
+ */
+export function completenessErrors(schema: Schema, path: string): FieldError[] {
+  const errors: FieldError[] = [];
+  const nested = (list: readonly Schema[] | undefined, name: string) => {
+    for (const [at, branch] of (list ?? []).entries())
+      errors.push(...nestedCompleteness(branch, schema, path, `${path}.${name}[${at}]`));
+  };
+  nested(schema.allOf, 'allOf');
+  nested(schema.anyOf, 'anyOf');
+  nested(schema.oneOf, 'oneOf');
+  if (schema.not !== undefined) errors.push(...nestedCompleteness(schema.not, schema, path, `${path}.not`));
+  return errors;
+}
+
+function nestedCompleteness(
+  nested: Schema,
+  structure: Schema | undefined,
+  path: string,
+  at: string,
+): FieldError[] {
+  if (structure === undefined) return [fieldErrors.required(path, `because it is defined in ${at}`)];
+  const errors: FieldError[] = [];
+  const items = itemsOf(nested);
+  if (items !== undefined)
+    errors.push(...nestedCompleteness(items, itemsOf(structure), `${path}.items`, `${at}.items`));
+  for (const [name, property] of propertiesOf(nested))
+    errors.push(
+      ...nestedCompleteness(
+        property,
+        propertyOf(structure, name) ?? undefined,
+        `${path}.properties[${name}]`,
+        `${at}.properties[${name}]`,
+      ),
+    );
+  for (const name of ['allOf', 'anyOf', 'oneOf'] as const)
+    for (const [index, branch] of (nested[name] ?? []).entries())
+      errors.push(...nestedCompleteness(branch, structure, path, `${at}.${name}[${index}]`));
+  if (nested.not !== undefined) errors.push(...nestedCompleteness(nested.not, structure, path, `${at}.not`));
+  return errors;
+}

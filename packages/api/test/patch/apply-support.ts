@@ -1,0 +1,72 @@
+import {
+  ApiError,
+  applyIntent,
+  decodeObject,
+  type KindInfo,
+  type KubeObject,
+  type StatusCause,
+  trackUpdate,
+} from '../../src/index.js';
+
+export const minuteMs = 60_000;
+export const noon = Date.parse('2026-01-01T12:00:00Z');
+
+export function contextOf(kind: KindInfo, manager: string, minutes = 0, subresource = '') {
+  return { kind, manager, subresource, nowMs: noon + minutes * minuteMs };
+}
+
+interface ApplyOptions {
+  readonly minutes?: number;
+  readonly force?: boolean;
+}
+
+export function apply(
+  kind: KindInfo,
+  manager: string,
+  live: KubeObject | undefined,
+  body: object,
+  { minutes = 0, force = false }: ApplyOptions = {},
+): KubeObject {
+  const { object } = decodeObject(kind, body);
+  return applyIntent({ ...contextOf(kind, manager, minutes), force }, live, object);
+}
+
+/** A write other than apply. */
+export function update(
+  kind: KindInfo,
+  manager: string,
+  live: KubeObject | undefined,
+  body: object,
+  minutes = 0,
+) {
+  const { object } = decodeObject(kind, body);
+  if (live !== undefined && object.metadata.managedFields === undefined)
+    object.metadata.managedFields = structuredClone(live.metadata.managedFields ?? []);
+  trackUpdate(contextOf(kind, manager, minutes), live, object);
+  return object;
+}
+
+export function fieldsOf(object: KubeObject, manager: string): unknown {
+  return object.metadata.managedFields?.find((entry) => entry.manager === manager)?.fieldsV1;
+}
+
+export function managers(object: KubeObject): string[] {
+  return (object.metadata.managedFields ?? []).map((entry) => `${entry.manager} ${entry.operation}`);
+}
+
+export function conflict(body: () => unknown): { message: string; causes: StatusCause[] } {
+  try {
+    body();
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.code !== 409) throw error;
+    return { message: error.message, causes: error.status.details?.causes ?? [] };
+  }
+  return { message: 'no conflict', causes: [] };
+}
+
+export const config = (data: Record<string, string>, metadata: object = {}) => ({
+  metadata: { name: 'c', ...metadata },
+  data,
+});
+export const deployment = (spec: object) => ({ metadata: { name: 'd' }, spec });
+export const containers = (...list: object[]) => ({ template: { spec: { containers: list } } });

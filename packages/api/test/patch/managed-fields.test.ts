@@ -1,0 +1,202 @@
+import t from 'tap';
+import {
+  applyIntent,
+  configMapKind,
+  decodeObject,
+  deploymentKind,
+  findKind,
+  fromStored,
+  podKind,
+  trackUpdate,
+} from '../../src/index.js';
+import {
+  apply,
+  config,
+  conflict,
+  contextOf,
+  deployment,
+  fieldsOf,
+  managers,
+  update,
+} from './apply-support.js';
+
+t.test('fields without a manager belong to before-first-apply', async (t) => {
+  const { object: live } = decodeObject(configMapKind, config({ a: '1' }));
+  t.match(
+    conflict(() => apply(configMapKind, 'one', live, config({ a: '2' }))).message,
+    /conflict with "before-first-apply" using v1: \.data\.a$/,
+  );
+  const same = apply(configMapKind, 'one', live, config({ a: '1' }));
+  t.same(managers(same), ['one Apply', 'before-first-apply Update']);
+});
+
+t.test('identity fields and those of the server have no manager', async (t) => {
+  const metadata = { namespace: 'n', uid: 'u', resourceVersion: '1', generation: 1 };
+  t.same(fieldsOf(update(configMapKind, 'm', undefined, config({ a: '1' }, metadata)), 'm'), {
+    'f:data': { '.': {}, 'f:a': {} },
+  });
+});
+
+t.test('each subresource has a separate managedFields entry', async (t) => {
+  const first = update(deploymentKind, 'm', undefined, deployment({ replicas: 1 }));
+  const next = structuredClone(first);
+  next.status = { replicas: 1 };
+  trackUpdate(contextOf(deploymentKind, 'm', 1, 'status'), { ...first, status: {} }, next);
+  t.same(
+    next.metadata.managedFields?.map((entry) => [entry.subresource, entry.fieldsV1]),
+    [
+      [undefined, { 'f:spec': { 'f:replicas': {} } }],
+      ['status', { 'f:status': { 'f:replicas': {} } }],
+    ],
+  );
+});
+
+t.test('managedFields have at most ten updates: the oldest become ancient-changes', async (t) => {
+  let live = update(configMapKind, 'm00', undefined, config({ k00: '' }));
+  const data: Record<string, string> = { k00: '' };
+  for (let at = 1; at < 15; at += 1) {
+    const name = String(at).padStart(2, '0');
+    data[`k${name}`] = '';
+    live = update(configMapKind, `m${name}`, live, config({ ...data }), at);
+  }
+  const entries = live.metadata.managedFields ?? [];
+  t.equal(entries.length, 10);
+  t.equal(entries[0]?.manager, 'ancient-changes');
+  t.match(entries[0]?.fieldsV1, { 'f:data': { 'f:k00': {}, 'f:k05': {} } });
+  t.equal(entries.at(-1)?.manager, 'm14');
+});
+
+t.test('empty managedFields remove all owners', async (t) => {
+  const first = apply(configMapKind, 'one', undefined, config({ a: '1' }));
+  for (const managedFields of [[{}], []]) {
+    const cleared = update(configMapKind, 'two', first, config({ a: '1' }, { managedFields }));
+    t.equal(cleared.metadata.managedFields, undefined);
+  }
+});
+
+t.test('invalid managedFields from a client do not break the next apply', async (t) => {
+  const odd = [
+    { manager: 'x', operation: 'Update', fieldsV1: { 'k:{broken': {}, 'f:data': { 'f:a': {} } } },
+    { manager: 'y', operation: 'Apply', fieldsV1: { 'f:data': 'text', 'v:': {} } },
+  ];
+  const { object: live } = decodeObject(configMapKind, config({ a: '1' }, { managedFields: odd }));
+  t.match(conflict(() => apply(configMapKind, 'one', live, config({ a: '2' }))).message, /\.data\.a$/);
+  t.same(apply(configMapKind, 'one', live, config({ a: '2' }), { force: true }).data, { a: '2' });
+});
+
+t.test('a client may send managedFields itself if they are complete', async (t) => {
+  const live = update(configMapKind, 'kubectl-client-side-apply', undefined, config({ a: '1' }));
+  const entry = { ...live.metadata.managedFields?.[0], manager: 'kubectl', operation: 'Apply' as const };
+  const rewrite = (managedFields: object[]) => {
+    const next = structuredClone(live);
+    next.metadata.managedFields = managedFields;
+    trackUpdate(contextOf(configMapKind, 'kubectl', 1), live, next);
+    return managers(next);
+  };
+  t.same(rewrite([entry]), ['kubectl Apply']);
+  t.same(
+    rewrite([{ manager: 'kubectl' }]),
+    ['kubectl-client-side-apply Update'],
+    'half of one counts for nothing',
+  );
+});
+
+t.test(
+  'a manager that owned whole maps and lists through an update keeps the fields it applies',
+  async (t) => {
+    const body = {
+      metadata: { name: 'd', labels: { a: 'b' } },
+      spec: {
+        selector: { matchLabels: { a: 'b' } },
+        template: {
+          metadata: { labels: { a: 'b' } },
+          spec: { containers: [{ name: 'c', image: 'i', ports: [{ containerPort: 80 }] }] },
+        },
+      },
+    };
+    const made = update(deploymentKind, 'kubectl', undefined, body);
+    // kubectl does this to take over fields from before server-side apply.
+    for (const entry of made.metadata.managedFields ?? []) entry.operation = 'Apply';
+    const { spec, metadata } = apply(deploymentKind, 'kubectl', made, body, { minutes: 1 });
+    t.same([spec, metadata.labels], [made.spec, made.metadata.labels]);
+  },
+);
+
+t.test('long lists with several managers take linear time', async (t) => {
+  const podWith = (value: string, count: number, reversed = false) => {
+    const env = Array.from({ length: count }, (_, at) => ({ name: `A${at}`, value }));
+    const container = { name: 'c', image: 'i', env: reversed ? env.reverse() : env };
+    return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [container] } };
+  };
+  const before = process.cpuUsage();
+  const first = applyIntent({ ...contextOf(podKind, 'a'), force: false }, undefined, podWith('x', 4_000));
+  const second = applyIntent({ ...contextOf(podKind, 'b'), force: true }, first, podWith('y', 4_000, true));
+  const changed = podWith('z', 4_000);
+  trackUpdate(contextOf(podKind, 'c'), second, { ...changed, metadata: structuredClone(second.metadata) });
+  const last = applyIntent({ ...contextOf(podKind, 'b'), force: true }, second, podWith('y', 1));
+  const { user, system } = process.cpuUsage(before);
+  t.equal(JSON.stringify(last.spec).match(/"value":"y"/g)?.length, 1);
+  t.ok(user + system < 4_000_000, `${user + system} µs`);
+});
+
+t.test('merging large objects that shrink, or cause conflicts, takes linear time', async (t) => {
+  const count = 16_000;
+  const podWith = (items: number, value: string) => {
+    const env = Array.from({ length: items }, (_, at) => ({ name: `A${at}`, value }));
+    const containers = [{ name: 'c', image: 'i', env: env.reverse() }];
+    return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers } };
+  };
+  const mapWith = (items: number) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'a' },
+    data: Object.fromEntries(Array.from({ length: items }, (_, at) => [`k${at}`, ''])),
+  });
+  const force = false;
+  const pod = applyIntent({ ...contextOf(podKind, 'a'), force }, undefined, podWith(count, 'x'));
+  const map = applyIntent({ ...contextOf(configMapKind, 'a'), force }, undefined, mapWith(2 * count));
+  const before = process.cpuUsage();
+  const shrunk = applyIntent({ ...contextOf(podKind, 'a'), force }, pod, podWith(1, 'x'));
+  t.same(shrunk.spec, podWith(1, 'x').spec);
+  t.same(applyIntent({ ...contextOf(configMapKind, 'a'), force }, map, mapWith(1)).data, { k0: '' });
+  const { causes } = conflict(() =>
+    applyIntent({ ...contextOf(podKind, 'b'), force }, pod, podWith(count, 'y')),
+  );
+  t.equal(causes.length, count);
+  const { user, system } = process.cpuUsage(before);
+  t.ok(user + system < 5_000_000, `${user + system} µs`);
+});
+
+t.test('a change also takes fields from managers that wrote another version', async (t) => {
+  const versions = ['v1', 'v2'].map((version) =>
+    findKind({ group: 'autoscaling', version, kind: 'HorizontalPodAutoscaler' }),
+  );
+  const [v1, v2] = versions;
+  if (v1 === undefined || v2 === undefined) throw new Error('both versions are served');
+  const scaleTargetRef = { kind: 'Deployment', name: 'web' };
+  const target = { type: 'Utilization', averageUtilization: 50 };
+  const metrics = [{ type: 'Resource', resource: { name: 'cpu', target } }];
+  const metadata = { name: 'a' };
+  const live = fromStored(
+    v1,
+    update(v2, 'newer', undefined, { metadata, spec: { scaleTargetRef, maxReplicas: 3, metrics } }),
+  );
+  const spec = (percent: number) => ({ metadata, spec: { targetCPUUtilizationPercentage: percent } });
+  t.same(conflict(() => apply(v1, 'older', live, spec(50))).causes, [], 'the same value');
+  t.same(conflict(() => apply(v1, 'older', live, spec(60))).causes, [
+    {
+      reason: 'FieldManagerConflict',
+      message: 'conflict with "newer" using autoscaling/v2',
+      field: '.spec.metrics',
+    },
+  ]);
+  const whole = { scaleTargetRef, maxReplicas: 3, targetCPUUtilizationPercentage: 60 };
+  for (const changed of [
+    apply(v1, 'older', live, spec(60), { force: true }),
+    update(v1, 'older', live, { metadata, spec: whole }),
+  ]) {
+    t.notMatch(fieldsOf(changed, 'newer'), { 'f:spec': { 'f:metrics': {} } });
+    t.match(fieldsOf(changed, 'newer'), { 'f:spec': { 'f:maxReplicas': {} } });
+    t.match(fieldsOf(changed, 'older'), { 'f:spec': { 'f:targetCPUUtilizationPercentage': {} } });
+  }
+});

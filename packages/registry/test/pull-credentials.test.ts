@@ -1,0 +1,102 @@
+import { randomBytes } from 'node:crypto';
+import t from 'tap';
+import { digestOf, MockRegistry } from './mock-registry.js';
+import { setUp } from './pull-support.js';
+
+t.test('tokens and passwords', async (t) => {
+  const { registry, pull, host, store } = await setUp(t);
+  registry.addImage('private/app', 'latest', [randomBytes(10)]);
+  const users = ['wrong:old', 'me:se:cret'];
+  const [, valid = ''] = users;
+  const given = (authorization = '') => Buffer.from(authorization.replace('Basic ', ''), 'base64').toString();
+  registry.instead = ({ url = '', headers }, response) => {
+    if (url.startsWith('/token')) {
+      t.match(url, 'service=here&scope=repository%3Aprivate%2Fapp%3Apull');
+      const isKnown = given(headers.authorization) === valid;
+      response.writeHead(isKnown || headers.authorization === undefined ? 200 : 401);
+      response.end(JSON.stringify({ access_token: isKnown ? 'good' : 'anonymous' }));
+      return true;
+    }
+    if (headers.authorization === 'Bearer good') return false;
+    response.writeHead(headers.authorization === undefined ? 401 : 403, {
+      'www-authenticate': `Bearer realm="http://${host}/token",service="here",scope="repository:private/app:pull"`,
+    });
+    response.end(JSON.stringify({ errors: [{ code: 'DENIED', message: 'requested access is denied' }] }));
+    return true;
+  };
+  await t.rejects(pull(`${host}/private/app`), {
+    code: 'denied',
+    message:
+      /pull access denied, repository does not exist or may require authorization: requested access is denied/,
+  });
+  const [wrong, right] = [
+    { username: 'wrong', password: 'old' },
+    { username: 'me', password: 'se:cret' },
+  ];
+  await t.rejects(pull(`${host}/private/app`, { credentials: wrong }), {
+    message: /^(?!.*old).*wrong user name/,
+  });
+  await pull(`${host}/private/app`, { credentials: right });
+  await store.remove(`${host}/private/app:latest`);
+  registry.instead = ({ headers }, response) => {
+    if (given(headers.authorization) === valid) return false;
+    response.writeHead(401, { 'www-authenticate': 'Basic realm="x, y"' }).end();
+    return true;
+  };
+  await t.rejects(pull(`${host}/private/app`), { code: 'denied' });
+  await pull(`${host}/private/app`, { credentials: right });
+});
+
+t.test('a refused anonymous token is not reported as a wrong password', async (t) => {
+  const { registry, pull, host } = await setUp(t);
+  registry.instead = ({ url = '' }, response) => {
+    if (url.startsWith('/token'))
+      response.writeHead(403).end('{"errors":[{"code":"DENIED","message":"requested access is denied"}]}');
+    else response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${host}/token"` }).end();
+    return true;
+  };
+  await t.rejects(pull(`${host}/private/app`), {
+    code: 'denied',
+    message: /: pull access denied, repository does not exist or may require authorization: requested access/,
+  });
+});
+
+t.test('the required scope of a token depends on the path of the mirror', async (t) => {
+  const { registry, pull, hosts, host } = await setUp(t);
+  registry.addImage('hub/library/nginx', 'latest', [randomBytes(10)]);
+  hosts('docker.io', `server = "http://${host}/v2/hub"\noverride_path = true\n`);
+  const scope = 'repository:hub/library/nginx:pull';
+  registry.instead = ({ url = '', headers }, response) => {
+    if (url.startsWith('/token')) {
+      const token = new URL(url, 'http://x').searchParams.getAll('scope').includes(scope) ? 'good' : 'other';
+      response.end(JSON.stringify({ token }));
+      return true;
+    }
+    if (headers.authorization === 'Bearer good') return false;
+    response
+      .writeHead(401, { 'www-authenticate': `Bearer realm="http://${host}/token",scope="${scope}"` })
+      .end();
+    return true;
+  };
+  t.match(await pull('nginx'), { name: 'docker.io/library/nginx:latest' });
+});
+
+t.test('after a redirect, no credentials are sent', async (t) => {
+  const { registry, pull, host } = await setUp(t);
+  const storage = await MockRegistry.start();
+  t.teardown(() => storage.close());
+  const data = randomBytes(10);
+  registry.addImage('app', 'latest', [data]);
+  storage.instead = (_, response) => void response.end(data) === undefined;
+  registry.instead = ({ url, headers }, response) => {
+    if (headers.authorization === undefined)
+      response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
+    else if (url?.endsWith(digestOf(data)))
+      response.writeHead(307, { location: `http://${storage.host}/signed` }).end();
+    else return false;
+    return true;
+  };
+  await pull(`${host}/app`, { credentials: { username: 'a', password: 'b' } });
+  t.same(storage.requests, ['GET /signed']);
+  t.equal(storage.headers[0]?.authorization, undefined);
+});

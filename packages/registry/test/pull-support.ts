@@ -1,0 +1,43 @@
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createRealWorld } from '@kubelab/world';
+import type { Test } from 'tap';
+import { type Credentials, createHttp, ImageStore, parseReference, pullImage } from '../src/index.js';
+import { MockRegistry } from './mock-registry.js';
+
+export const world = createRealWorld({ host: 'test' });
+export const noProxies = { httpProxy: '', httpsProxy: '', noProxy: '' };
+export const layer = () => randomBytes(3_000_000);
+
+/** A registry, an empty store, and a folder for hosts.toml files. */
+export async function setUp(t: Test, tls?: { readonly cert: string; readonly key: string }) {
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-images-'));
+  const registry = await MockRegistry.start(tls);
+  t.teardown(async () => {
+    await registry.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const store = new ImageStore(world, join(directory, 'images'));
+  const certs = join(directory, 'certs.d');
+  const pull = async (
+    name: string,
+    more: { credentials?: Credentials; egressSocket?: string; store?: ImageStore; shownFolder?: string } = {},
+  ) => {
+    const http = createHttp({ proxies: noProxies, egressSocket: more.egressSocket });
+    try {
+      return await pullImage(
+        { world, store, http, hostsFolders: [certs], architecture: 'amd64', credentials: undefined, ...more },
+        parseReference(name),
+      );
+    } finally {
+      http.close();
+    }
+  };
+  const hosts = (host: string, text: string | Uint8Array) => {
+    mkdirSync(join(certs, host), { recursive: true });
+    writeFileSync(join(certs, host, 'hosts.toml'), text);
+  };
+  return { directory, registry, store, pull, hosts, host: registry.host };
+}

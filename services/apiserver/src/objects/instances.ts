@@ -1,0 +1,132 @@
+import { type EndpointSlice, type Endpoints, endpointSliceKind, endpointsKind, isObject } from '@kubelab/api';
+import { prefixEnd } from '@kubelab/store';
+import type { Address, World } from '@kubelab/world';
+import { bytesOf, internalPrefix, textOf } from '../storage/keys.js';
+import type { ApiObjects } from './api-objects.js';
+import type { SystemObjects } from './system-objects.js';
+
+/**
+ * Apiservers without a heartbeat for this time are removed from the endpoints of the Service
+ * `kubernetes`, like in Kubernetes.
+ */
+const instanceTimeoutMs = 15_000;
+const instancePrefix = `${internalPrefix}/apiservers/`;
+
+interface Parts {
+  readonly world: World;
+  readonly apiObjects: ApiObjects;
+  readonly name: string;
+  readonly advertise: Address;
+}
+
+/** The apiservers that are alive: their heartbeats, and the endpoints of the Service `kubernetes`. */
+export class Instances {
+  readonly #parts: Parts;
+  readonly #objects: SystemObjects;
+
+  constructor(parts: Parts, objects: SystemObjects) {
+    this.#parts = parts;
+    this.#objects = objects;
+  }
+
+  get #store() {
+    return this.#parts.apiObjects.storage.store;
+  }
+
+  get #instanceKey(): Uint8Array {
+    return bytesOf(`${instancePrefix}${this.#parts.name}`);
+  }
+
+  async leave(): Promise<void> {
+    await this.#store.txn(
+      { compare: [], success: [{ type: 'deleteRange', key: this.#instanceKey }], failure: [] },
+      { deadlineMs: 1_000 },
+    );
+  }
+
+  /**
+   * Writes this instance's heartbeat, and updates the endpoints of the Service `kubernetes`
+   * to the instances that are alive.
+   */
+  async heartbeat(): Promise<void> {
+    const { world, advertise } = this.#parts;
+    const nowMs = world.clock.nowMs();
+    const mine = JSON.stringify({ address: advertise, aliveMs: nowMs });
+    const prefix = bytesOf(instancePrefix);
+    const { responses } = await this.#store.txn({
+      compare: [],
+      success: [
+        { type: 'put', key: this.#instanceKey, value: bytesOf(mine) },
+        { type: 'range', key: prefix, rangeEnd: prefixEnd(prefix) },
+      ],
+      failure: [],
+    });
+    const alive = responses
+      .flatMap((response) => (response.type === 'range' ? response.kvs : []))
+      .flatMap((kv) => instanceOf(textOf(kv.value)))
+      .filter((instance) => nowMs - instance.aliveMs < instanceTimeoutMs);
+    const labels = { 'endpointslice.kubernetes.io/skip-mirror': 'true' };
+    const metadata = { name: 'kubernetes', namespace: 'default', labels };
+    const byPort = new Map<number, string[]>();
+    for (const { address } of alive)
+      byPort.set(address.port, [...(byPort.get(address.port) ?? []), address.host]);
+    const subsets = [...byPort]
+      .sort(([a], [b]) => a - b)
+      .map(([port, hosts]) => ({
+        addresses: hosts.sort().map((ip) => ({ ip })),
+        ports: [{ name: 'https', port, protocol: 'TCP' }],
+      }));
+    const endpoints: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
+    await this.#objects.keep(endpointsKind, endpoints);
+    // Instances on one machine have different ports, but all endpoints of a slice share its ports.
+    // So each port has its own slice.
+    for (const { addresses, ports } of subsets) {
+      const [{ port } = { port: 0 }] = ports;
+      const slice: EndpointSlice = {
+        apiVersion: 'discovery.k8s.io/v1',
+        kind: 'EndpointSlice',
+        metadata: {
+          name: `kubernetes-${port}`,
+          namespace: 'default',
+          labels: { 'kubernetes.io/service-name': 'kubernetes' },
+        },
+        addressType: 'IPv4',
+        endpoints: addresses.map(({ ip }) => ({ addresses: [ip], conditions: { ready: true } })),
+        ports: [{ name: 'https', port, protocol: 'TCP' }],
+      };
+      await this.#objects.keep(endpointSliceKind, slice);
+    }
+    await this.#dropDeadSlices(new Set([...byPort.keys()].map((port) => `kubernetes-${port}`)));
+  }
+
+  async #dropDeadSlices(wanted: ReadonlySet<string>): Promise<void> {
+    const { apiObjects } = this.#parts;
+    const slices = apiObjects.storage
+      .cache(endpointSliceKind)
+      .all()
+      .map((stored) => stored.object.metadata);
+    const dead = slices.filter(
+      ({ namespace, name }) => namespace === 'default' && /^kubernetes-\d+$/.test(name) && !wanted.has(name),
+    );
+    for (const { name } of dead)
+      await this.#objects.delete({ kind: endpointSliceKind, namespace: 'default', name });
+  }
+}
+
+/**
+ * Returns nothing for damaged values. The instance to which the key belongs replaces the
+ * value with its next heartbeat.
+ */
+function instanceOf(text: string): { address: Address; aliveMs: number }[] {
+  try {
+    const value: unknown = JSON.parse(text);
+    if (!isObject(value) || !isObject(value.address)) return [];
+    const { host, port } = value.address;
+    const { aliveMs } = value;
+    return typeof host === 'string' && typeof port === 'number' && typeof aliveMs === 'number'
+      ? [{ address: { host, port }, aliveMs }]
+      : [];
+  } catch {
+    return [];
+  }
+}

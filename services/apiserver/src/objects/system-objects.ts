@@ -1,0 +1,158 @@
+import {
+  ApiError,
+  type ClusterRole,
+  type ClusterRoleBinding,
+  clusterRoleBindingKind,
+  deepEqual,
+  type KindInfo,
+  type KubeObject,
+  namespaceKind,
+  serviceKind,
+} from '@kubelab/api';
+import type { Logger } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import { flowSchemaKind } from '../admission/kinds.js';
+import { withdrawnRules, withdrawnSubjects } from '../auth/bootstrap.js';
+import { grants } from '../auth/rbac.js';
+import { type RequestScope, serverScope } from '../request/scope.js';
+import { objectKeyText } from '../storage/keys.js';
+import { UndecodableError } from '../storage/stored-object.js';
+import type { ApiObjects } from './api-objects.js';
+import type { Wanted } from './bootstrap-objects.js';
+import { reconciledBinding, reconciledRole, withoutSubjects } from './reconcile-rbac.js';
+
+const flowManager = 'api-priority-and-fairness-config-producer-v1';
+
+interface Parts {
+  readonly world: World;
+  readonly apiObjects: ApiObjects;
+  readonly log: Logger;
+}
+
+/** Writes the objects that apiservers maintain. Other instances may write the same ones at the same time. */
+export class SystemObjects {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Creates missing objects in parallel. */
+  async createMissing(wanted: Wanted): Promise<void> {
+    await Promise.all(
+      wanted.map(async ([kind, object]) => {
+        const { namespace = '', name } = object.metadata;
+        if ((await this.find(kind, namespace, name)) === undefined) await this.ensure(kind, object);
+      }),
+    );
+  }
+
+  /** Webhooks are not asked: they may run in this cluster, and nothing runs before this work is done. */
+  #scope(): RequestScope {
+    return { ...serverScope(this.#parts.world), isReviewed: true };
+  }
+
+  /** A damaged value must not prevent the server from starting. It is logged and left unchanged. */
+  async find(
+    kind: KindInfo,
+    namespace: string,
+    name: string,
+  ): Promise<KubeObject | 'undecodable' | undefined> {
+    try {
+      return await this.#parts.apiObjects.storage.get(kind, namespace, name);
+    } catch (error) {
+      if (!(error instanceof UndecodableError)) throw error;
+      this.#parts.log.error(
+        { error },
+        'an object that this server maintains is damaged; it is left unchanged',
+      );
+      return 'undecodable';
+    }
+  }
+
+  /** Creates the object if it is missing. Existing roles, bindings and endpoints are updated. */
+  async ensure(kind: KindInfo, wanted: KubeObject): Promise<void> {
+    const { apiObjects } = this.#parts;
+    const { namespace = '', name } = wanted.metadata;
+    const found = await this.find(kind, namespace, name);
+    if (found === 'undecodable') return;
+    if (found === undefined) {
+      try {
+        const manager = kind.group === flowSchemaKind.group ? { fieldManager: flowManager } : {};
+        await apiObjects.create({ ...this.#scope(), ...manager }, kind, namespace, structuredClone(wanted));
+      } catch (error) {
+        // Another instance has created it.
+        if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;
+      }
+      return;
+    }
+    if (kind === namespaceKind || kind === serviceKind) return;
+    if (grants(kind)) return this.#reconcileRights(kind, found, wanted);
+    if (holds(found, wanted)) return;
+    await apiObjects.mutate(
+      this.#scope(),
+      { kind, namespace, name },
+      '',
+      (object) => void Object.assign(object, Object.fromEntries(contents(wanted))),
+    );
+  }
+
+  /**
+   * For objects that are checked often: reads the cache, and asks the store
+   * only if the cached object differs.
+   */
+  async keep(kind: KindInfo, wanted: KubeObject): Promise<void> {
+    const { namespace = '', name } = wanted.metadata;
+    const key = objectKeyText(kind, namespace, name);
+    const found = this.#parts.apiObjects.storage.cache(kind).get(key)?.object;
+    if (found === undefined || !holds(found, wanted)) await this.ensure(kind, wanted);
+  }
+
+  /** Adds missing rules or subjects. A binding to another role is deleted and created again. */
+  async #reconcileRights(kind: KindInfo, found: KubeObject, wanted: KubeObject): Promise<void> {
+    const { namespace = '', name } = wanted.metadata;
+    const next = kind.kind.endsWith('Binding')
+      ? reconciledBinding(found as ClusterRoleBinding, wanted as ClusterRoleBinding)
+      : reconciledRole(found as ClusterRole, wanted as ClusterRole, withdrawnRules[name]);
+    if (next === found) return;
+    await this.#replace({ kind, namespace, name }, next);
+    if (next === undefined) await this.ensure(kind, wanted);
+  }
+
+  /** Removes the binding subjects that an earlier release added by mistake. */
+  async withdrawSubjects(): Promise<void> {
+    for (const [name, subjects] of Object.entries(withdrawnSubjects)) {
+      const found = await this.find(clusterRoleBindingKind, '', name);
+      if (found === undefined || found === 'undecodable') continue;
+      const next = withoutSubjects(found as ClusterRoleBinding, subjects);
+      if (next !== found) await this.#replace({ kind: clusterRoleBindingKind, namespace: '', name }, next);
+    }
+  }
+
+  /** Deletes the object if `next` is undefined. */
+  async #replace(
+    ref: { kind: KindInfo; namespace: string; name: string },
+    next: KubeObject | undefined,
+  ): Promise<void> {
+    if (next === undefined) return this.delete(ref);
+    await this.#parts.apiObjects.mutate(this.#scope(), ref, '', (object) => void Object.assign(object, next));
+  }
+
+  async delete(ref: { kind: KindInfo; namespace: string; name: string }): Promise<void> {
+    try {
+      await this.#parts.apiObjects.delete(this.#scope(), ref, {});
+    } catch (error) {
+      // Another instance has deleted it.
+      if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
+    }
+  }
+}
+
+/** All fields except apiVersion, kind and metadata. */
+function contents(object: KubeObject): [string, unknown][] {
+  return Object.entries(object).filter(([field]) => !['apiVersion', 'kind', 'metadata'].includes(field));
+}
+
+function holds(found: KubeObject, wanted: KubeObject): boolean {
+  return contents(wanted).every(([field, value]) => deepEqual(found[field], value));
+}

@@ -1,0 +1,137 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { generateSigningKeyPem, serviceAccountKeys } from '@kubelab/pki/tokens';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { anonymous, authenticate, bearerToken, type Credentials } from '../../src/auth/authenticate.js';
+import { ownTokenConfig } from '../../src/auth/tokens/index.js';
+import { readStaticTokens } from '../../src/auth/tokens/static-tokens.js';
+import { ChangeTraces } from '../../src/request/change-traces.js';
+import type { ApiCall } from '../../src/request/contract.js';
+import { serveHttps } from '../../src/transport/https.adapter.js';
+import { readyServer } from '../harness.js';
+import { openTestStore } from '../test-store.js';
+import { account, ask, tokenOf, whoami } from './token-support.js';
+
+t.test('apiservers accept tokens of each other, and those of a previous key', async (t) => {
+  const store = await openTestStore(createRealWorld({ host: 'test' }));
+  const first = await readyServer(store, 'apiserver-0');
+  t.teardown(() => first.stop());
+  const keyPem = generateSigningKeyPem();
+  const former = String(first.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
+  const rotated = { ...first.tokens, keys: serviceAccountKeys(keyPem, former) };
+  const second = await readyServer(store, 'apiserver-1', rotated);
+  t.teardown(() => second.stop());
+  await account(first, 'robot');
+  const [ofFirst, ofSecond] = [await tokenOf(first, 'robot'), await tokenOf(second, 'robot')];
+  t.equal((await whoami(second, ofFirst)).code, 201, 'its key is accepted still');
+  t.equal((await whoami(second, ofSecond)).code, 201);
+  t.equal((await whoami(first, ofSecond)).code, 401, 'an apiserver without the new key rejects it');
+});
+
+t.test('a cluster may use RSA keys', async (t) => {
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  const pem = String(privateKey.export({ type: 'pkcs1', format: 'pem' }));
+  const server = await readyServer(undefined, undefined, {
+    ...ownTokenConfig(),
+    keys: serviceAccountKeys(pem, ''),
+  });
+  t.teardown(() => server.stop());
+  await account(server, 'robot');
+  const token = await tokenOf(server, 'robot');
+  t.match(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString(), /"alg":"RS256"/);
+  t.equal((await whoami(server, token)).code, 201);
+});
+
+t.test('a file of static tokens', async (t) => {
+  const text = 'secret-1,ann,7,"devs,ops"\n\n# nobody\nsecret-2,bob,8\n';
+  const staticTokens = readStaticTokens(text);
+  const server = await readyServer(undefined, undefined, { ...ownTokenConfig(), staticTokens });
+  t.teardown(() => server.stop());
+  t.same((await whoami(server, 'secret-1')).at('status.userInfo'), {
+    username: 'ann',
+    uid: '7',
+    groups: ['devs', 'ops', 'system:authenticated'],
+  });
+  t.same((await whoami(server, 'secret-2')).at('status.userInfo.groups'), ['system:authenticated']);
+  t.equal((await whoami(server, 'secret-3')).code, 401);
+  t.notMatch(JSON.stringify([...staticTokens]), /secret-1/, 'tokens are not kept');
+  t.throws(() => readStaticTokens('a,b,1\nc,d,2,"devs,ops\n'), { message: 'line 2: a quote is not closed' });
+  try {
+    readStaticTokens('only-a-token');
+    t.fail('a line of one field');
+  } catch (error) {
+    t.match(String(error), /line 1/);
+    t.notMatch(String(error), /only-a-token/);
+  }
+});
+
+t.test('a token is not passed on beyond the transport', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const tls = server.identities['apiserver-0'];
+  if (tls === undefined) throw new Error('no certificate');
+  const { messages, log, tracer } = silentTelemetry(server.world, 'apiserver', 'apiserver-9');
+  const seen: ApiCall[] = [];
+  const https = await serveHttps({
+    world: server.world,
+    address: { host: '127.0.0.1', port: 0 },
+    tls,
+    name: 'apiserver-9',
+    messages,
+    tracer,
+    changes: new ChangeTraces(server.world.clock, 0),
+    log,
+    authenticate: async () => anonymous,
+    handler: async (call) => {
+      seen.push(call);
+      return { code: 200, headers: {}, body: new Uint8Array(0) };
+    },
+  });
+  t.teardown(() => https.close());
+  const heard = await ask(
+    { ...server, apiserver: { ...server.apiserver, secureAddress: https.address } },
+    '/x',
+    {
+      token: 'very-secret',
+      headers: { 'x-other': 'shown' },
+    },
+  );
+  t.equal(heard.code, 200);
+  t.equal(seen[0]?.headers['x-other'], 'shown');
+  const { signal: _signal, ...sent } = seen[0] ?? {};
+  t.notMatch(JSON.stringify(sent), /very-secret/);
+});
+
+t.test('certificates are tried first, then tokens, then the anonymous user', async (t) => {
+  const ann = { name: 'ann', groups: [] };
+  const bob = { name: 'bob', groups: [] };
+  const tokens = {
+    authenticate: async (token: string) =>
+      token === 'good'
+        ? { holds: true as const, user: bob, audiences: [] }
+        : { holds: false as const, why: 'unknown' },
+  };
+  const table: readonly (readonly [Partial<Credentials>, unknown])[] = [
+    [{ certificate: ann, authorization: 'Bearer good' }, ann],
+    [{ certificate: ann, authorization: 'Bearer bad' }, ann],
+    [{ authorization: 'Bearer good' }, bob],
+    [{ authorization: 'bearer good' }, bob],
+    [{ authorization: 'Bearer bad' }, undefined],
+    [{ authorization: 'Bearer ' }, anonymous],
+    [{ authorization: 'Basic x' }, anonymous],
+    [{}, anonymous],
+    [{ certificate: 'invalid' }, undefined],
+    [{ certificate: 'invalid', authorization: 'Bearer good' }, bob],
+  ];
+  for (const [given, expected] of table) {
+    const credentials = { certificate: undefined, authorization: '', ...given };
+    t.same(await authenticate(tokens, credentials), expected, JSON.stringify(given));
+  }
+  const protocols = `v4.channel.k8s.io, base64url.bearer.authorization.k8s.io.${Buffer.from('good').toString('base64url')}`;
+  t.equal(
+    bearerToken({ certificate: undefined, authorization: '', webSocketProtocols: protocols }),
+    'good',
+    'browsers put it among the protocols',
+  );
+});

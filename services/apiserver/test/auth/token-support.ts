@@ -1,0 +1,62 @@
+import { request } from 'node:https';
+import { pick, type TestServer } from '../harness.js';
+
+interface Heard {
+  readonly code: number;
+  at(path: string): unknown;
+}
+
+/** Sends a request over HTTPS, because tokens are not accepted on the wire port. */
+export function ask(
+  server: TestServer,
+  path: string,
+  options: { token?: string; method?: string; body?: object; headers?: Record<string, string> } = {},
+): Promise<Heard> {
+  const { token, method = 'GET', body, headers = {} } = options;
+  const { port } = server.apiserver.secureAddress;
+  return new Promise((resolve, reject) => {
+    const call = request(
+      {
+        host: '127.0.0.1',
+        port,
+        path,
+        method,
+        ca: server.caPem,
+        agent: false,
+        headers: {
+          ...headers,
+          ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+          ...(body === undefined ? {} : { 'content-type': 'application/json' }),
+        },
+      },
+      async (response) => {
+        const chunks: Buffer[] = [];
+        for await (const chunk of response) chunks.push(chunk);
+        const text = Buffer.concat(chunks).toString();
+        const isJson = text.startsWith('{');
+        resolve({
+          code: response.statusCode ?? 0,
+          at: (inside) => pick(isJson ? JSON.parse(text) : {}, inside),
+        });
+      },
+    );
+    call.on('error', reject);
+    call.end(body === undefined ? undefined : JSON.stringify(body));
+  });
+}
+
+export const whoamiPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+export const whoami = (server: TestServer, token?: string) =>
+  ask(server, whoamiPath, { method: 'POST', body: {}, ...(token === undefined ? {} : { token }) });
+export const accounts = '/api/v1/namespaces/default/serviceaccounts';
+
+export async function account(server: TestServer, name: string): Promise<string> {
+  const made = await server.call('POST', accounts, { body: { metadata: { name } } });
+  return String(made.at('metadata.uid'));
+}
+
+export async function tokenOf(server: TestServer, name: string, spec: object = {}): Promise<string> {
+  const made = await server.call('POST', `${accounts}/${name}/token`, { body: { spec } });
+  if (made.code !== 201) throw new Error(made.text);
+  return String(made.at('status.token'));
+}

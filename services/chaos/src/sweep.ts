@@ -1,0 +1,43 @@
+import { WireError } from '@kubelab/wire';
+import type { ComponentCalls } from './component-calls.js';
+import type { ProcessControl } from './process-control.js';
+
+interface SweepParts {
+  readonly calls: ComponentCalls;
+  readonly processes: ProcessControl;
+  /** The engine's own instance, which is left out. */
+  readonly name: string;
+}
+
+/**
+ * Heals what others set: links by debug.links, processes by `kubelab pause`. Adds the healed
+ * components to `mended`, and returns those that could not be healed.
+ */
+export async function sweep(parts: SweepParts, mended: Set<string>): Promise<{ id: string; why: string }[]> {
+  const { calls, processes, name: self } = parts;
+  const mend = async (name: string) => {
+    try {
+      const state = await processes.state(name);
+      if (state !== 'running') await processes.running({ name, wholeNode: false });
+      const isExpired = await processes.isExpired(name);
+      if (isExpired) {
+        mended.add(name);
+        await processes.renew(name);
+      }
+      const { links, disk, skewMs, dns } = await calls.faults(name);
+      const isCut = Object.keys(links).length > 0;
+      if (isCut) await calls.call(name, 'debug.links.clear', {});
+      if (disk !== undefined) await calls.call(name, 'debug.disk.set', {});
+      if (skewMs !== 0) await calls.call(name, 'debug.clock.set', { skewMs: 0 });
+      if (dns !== undefined) await calls.call(name, 'debug.dns.set', { faults: [] });
+      // A component that is merely starting does not count as healed.
+      const isHeld = state === 'down' || state === 'asleep';
+      if (isHeld || isCut || disk !== undefined || skewMs !== 0 || dns !== undefined) mended.add(name);
+      return [];
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      return [{ id: name, why: error.message }];
+    }
+  };
+  return (await Promise.all(calls.names.filter((name) => name !== self).map(mend))).flat();
+}

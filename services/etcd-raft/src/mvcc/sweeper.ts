@@ -1,0 +1,78 @@
+import type { Backend } from './backend.js';
+import type { KeyIndex } from './key-index.js';
+import type { Readers } from './readers.js';
+import type { VersionLog } from './version-log.js';
+
+interface SweeperParts {
+  readonly backend: Backend;
+  readonly index: KeyIndex;
+  readonly log: VersionLog;
+  readonly readers: Readers;
+  /** No sweep begins while this is true. */
+  readonly isPaused: () => boolean;
+}
+
+/** Frees the space of compacted versions, one piece per turn of the event loop. */
+export class Sweeper {
+  readonly #parts: SweeperParts;
+  /** The revision of the latest committed compaction. */
+  #wanted = 0;
+  /** The revision up to which versions have been freed. */
+  #freed = 0;
+  #running: Promise<void> | undefined;
+
+  constructor(parts: SweeperParts) {
+    this.#parts = parts;
+  }
+
+  /** Starts a sweep. If one is running, the next begins after it. */
+  freeThrough(revision: number): void {
+    this.#wanted = revision;
+    if (this.#running !== undefined || revision <= this.#freed || this.#parts.isPaused()) return;
+    this.#running = this.#free().finally(() => {
+      this.#running = undefined;
+      this.freeThrough(this.#wanted);
+    });
+  }
+
+  /** A snapshot has replaced the state. */
+  restored(compactRevision: number): void {
+    this.#wanted = compactRevision;
+    this.#freed = compactRevision;
+  }
+
+  async idle(): Promise<void> {
+    while (this.#running !== undefined) await this.#running;
+  }
+
+  async #free(): Promise<void> {
+    const { backend, index, log, readers } = this.#parts;
+    const { generation } = readers;
+    const through = this.#wanted;
+    await readers.nextTurn();
+    const steps = log.compact(through, (version) => version.compactedBy(through));
+    for (;;) {
+      await readers.ended(generation);
+      if (generation !== readers.generation) return;
+      const step = steps.next();
+      if (step.done === true) break;
+      if (step.value.length > 0) backend.remove(step.value);
+      for (const name of new Set(step.value.map((version) => version.name))) index.compact(name, through);
+      await readers.nextTurn();
+    }
+    await this.moveSparse();
+    this.#freed = through;
+  }
+
+  /** Moves bodies out of memory that is mostly unused. */
+  async moveSparse(): Promise<void> {
+    const { backend, log, readers } = this.#parts;
+    const { generation } = readers;
+    if (!backend.sparse) return;
+    for (const piece of log.pieces()) {
+      if (generation !== readers.generation) return;
+      for (const version of piece) backend.move(version);
+      await readers.nextTurn();
+    }
+  }
+}

@@ -1,0 +1,17 @@
+import type { MemberId } from '@kubelab/store';
+import type { Configuration } from '../contract.js';
+import { isVoter, membersOf } from './configuration.js';
+import type { Core } from './core.js';
+
+export function votersExcept(configuration: Configuration, excluded: MemberId): MemberId[] {
+  return membersOf(configuration).filter((member) => member !== excluded && isVoter(configuration, member));
+}
+
+/** Asks the other voters; replies.ts has their answers. A pre-vote names the term that would begin. */
+export function requestVotes(core: Core, type: 'preVote' | 'requestVote', transfer: boolean): void {
+  const { lastIndex, lastTerm } = core.log;
+  for (const member of votersExcept(core.configuration, core.id)) {
+    if (type === 'preVote') core.send(member, { type, lastIndex, lastTerm, term: core.term + 1 });
+    else core.send(member, { type, lastIndex, lastTerm, transfer });
+  }
+}

@@ -1,0 +1,60 @@
+import type { MemberId } from '@kubelab/store';
+import type { Timer, World } from '@kubelab/world';
+import { RaftUnavailableError } from '../../contract.js';
+import type { Raft } from '../../raft/raft.js';
+
+interface Transfer {
+  readonly to: MemberId;
+  readonly resolve: () => void;
+  readonly reject: (error: RaftUnavailableError) => void;
+  readonly deadline: Timer;
+}
+
+/** The caller that waits for a transfer of leadership. A new transfer fails the previous one. */
+export class PendingTransfer {
+  readonly #world: World;
+  readonly #raft: Raft;
+  #transfer: Transfer | undefined;
+
+  constructor(world: World, raft: Raft) {
+    this.#world = world;
+    this.#raft = raft;
+  }
+
+  /** Resolves when `to` leads. */
+  wait(to: MemberId, timeoutMs: number): Promise<void> {
+    this.#timeOut();
+    return new Promise((resolve, reject) => {
+      const deadline = this.#world.timers.setTimeout(() => this.#timeOut(), timeoutMs);
+      this.#transfer = { to, resolve, reject, deadline };
+    });
+  }
+
+  /** Call this whenever the leader may have changed. */
+  check(): void {
+    if (this.#transfer !== undefined && this.#transfer.to === this.#raft.leader) this.#take()?.resolve();
+  }
+
+  fail(reason: RaftUnavailableError): void {
+    this.#take()?.reject(reason);
+  }
+
+  refusal(to: MemberId): RaftUnavailableError {
+    return new RaftUnavailableError('badTransferee', `${to} is no voting member`, {
+      leader: this.#raft.leader,
+    });
+  }
+
+  #timeOut(): void {
+    if (this.#transfer === undefined) return;
+    const message = `${this.#transfer.to} did not take over in time`;
+    this.fail(new RaftUnavailableError('transferTimeout', message, { leader: this.#raft.leader }));
+  }
+
+  #take(): Transfer | undefined {
+    const transfer = this.#transfer;
+    this.#transfer = undefined;
+    transfer?.deadline.cancel();
+    return transfer;
+  }
+}

@@ -1,0 +1,29 @@
+import type { World } from '@kubelab/world';
+import type { ContainerConfig, Mount, PodSandbox } from '../cri.js';
+import { removeWithMounts } from '../mounts.adapter.js';
+import { bindSubPath } from './sub-path.adapter.js';
+
+/** Adds the pod's own files to the mounts, unless a volume replaces them. */
+export async function containerMounts(
+  world: World,
+  { directory: pod }: PodSandbox,
+  config: ContainerConfig,
+  subPaths: string,
+): Promise<Mount[]> {
+  const taken = new Set(config.mounts.map(({ containerPath }) => containerPath));
+  const files = { '/etc/hosts': 'etc-hosts', '/etc/resolv.conf': 'resolv.conf' };
+  const own = Object.entries(files)
+    .filter(([containerPath]) => !taken.has(containerPath))
+    .map(([containerPath, name]) => ({ containerPath, hostPath: `${pod}/${name}` }));
+  await removeWithMounts(world, subPaths); // Left over if the runtime refused to create the container before.
+  const mounts = await Promise.all(
+    config.mounts.map(async (mount, index): Promise<Mount> => {
+      if (mount.subPath === undefined) return mount;
+      const hostPath = `${subPaths}/${index}`;
+      await world.disk.makeDirectory(subPaths);
+      await bindSubPath(world, mount.subPath, hostPath);
+      return { ...mount, hostPath };
+    }),
+  );
+  return [...own, ...mounts];
+}

@@ -175,7 +175,7 @@ for (const seed of seeds)
         t,
         await play(t, scene, async () => {
           scene.crash('node-1');
-          cluster.machines.get('node-1')?.containers.clear();
+          cluster.machines.get('node-1')?.powerOff();
           await scene.pass(3);
           t.match((await scene.incidents()).at(-1), {
             state: 'ongoing',

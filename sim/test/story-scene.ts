@@ -14,8 +14,8 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import { tlsOf, wirePort } from '../src/kubernetes/control-plane.js';
-import { isReady } from '../src/kubernetes/hollow-kubelet.js';
 import { SimulatedCluster } from '../src/kubernetes/hosts.js';
+import { isReady } from '../src/kubernetes/invariants.js';
 import { deployment } from '../src/kubernetes/manifests.js';
 
 const store = {

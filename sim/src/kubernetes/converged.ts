@@ -17,8 +17,8 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import type { History } from './history.js';
-import { isOver, isReady, type Machine } from './hollow-kubelet.js';
-import { is, isActive, ownerOf } from './invariants.js';
+import { is, isActive, isOver, isReady, ownerOf } from './invariants.js';
+import type { Machine } from './machine.js';
 
 const serviceLabel = 'kubernetes.io/service-name';
 
@@ -108,8 +108,8 @@ function jobs(history: History): string[] {
 function pods(history: History, machines: ReadonlyMap<string, Machine>): string[] {
   const all = history.list<Pod>('Pod');
   const unready = all.filter((pod) => isActive(pod) && !isReady(pod));
-  const running = [...machines.values()].flatMap(({ name, containers }) =>
-    [...containers.keys()].map((uid) => `${uid} on ${name}`),
+  const running = [...machines].flatMap(([name, machine]) =>
+    machine.running().map(({ uid }) => `${uid} on ${name}`),
   );
   const wanted = all
     .filter((pod) => !isOver(pod))

@@ -63,7 +63,7 @@ export class ClusterFaultRunner {
       case 'crash':
       case 'reboot':
         this.#cluster.crash(host);
-        if (kind.kind === 'reboot') this.#cluster.machines.get(host)?.containers.clear();
+        if (kind.kind === 'reboot') this.#cluster.machines.get(host)?.powerOff();
         after(() => this.#cluster.isUp(host) || this.#cluster.restart(host));
         break;
       case 'pause':

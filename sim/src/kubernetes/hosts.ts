@@ -3,7 +3,7 @@ import { Client, connectApiserver } from '@kubelab/client';
 import { type ComponentConfig, operatorsGroup, type RunningComponent } from '@kubelab/component';
 import type { startControllerManager } from '@kubelab/controller-manager';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { createLinks, serveWire } from '@kubelab/wire';
+import { createLinks } from '@kubelab/wire';
 import type { Address, Simulation, TlsMaterial, World } from '@kubelab/world';
 import { SimulatedStore } from '../cluster.js';
 import { type ComponentParts, type Observation, runSimulated } from '../component-parts.js';
@@ -16,7 +16,7 @@ import {
   tlsOf,
   wireAddressOf,
 } from './control-plane.js';
-import { type Machine, startHollowKubelet } from './hollow-kubelet.js';
+import { Machine } from './machine.js';
 import type { ClusterSettings } from './settings.js';
 
 type Start = (world: World, parts: ComponentParts) => Promise<RunningComponent>;
@@ -48,7 +48,6 @@ export class SimulatedCluster {
   readonly #simulation: Simulation;
   readonly #options: ClusterOptions;
   readonly #hosts = new Map<string, Host>();
-  #containerStarted: () => void = () => undefined;
 
   constructor(simulation: Simulation, options: ClusterOptions) {
     this.#simulation = simulation;
@@ -69,17 +68,13 @@ export class SimulatedCluster {
       );
       this.#add(`scheduler-${index}`, 'scheduler', (...args) => this.#startScheduler(...args));
     }
-    for (const name of this.nodeNames) {
-      const machine: Machine = { name, containers: new Map(), started: () => this.#containerStarted() };
+    for (const [index, name] of this.nodeNames.entries()) {
+      const machine = new Machine(simulation, name, index + 1);
+      const tls = tlsOf(`system:node:${name}`, ['system:nodes']);
       this.machines.set(name, machine);
-      this.#add(name, 'kubelet', (...args) => this.#startKubelet(...args, machine));
+      this.#add(name, 'kubelet', (world, parts) => machine.startKubelet(world, configOf(parts, tls)));
     }
     if (withHistory === true) this.#add('history-0', 'history', (...args) => this.#startHistory(...args));
-  }
-
-  /** `started` is called when a container starts on any machine. */
-  watchContainers(started: () => void): void {
-    this.#containerStarted = started;
   }
 
   get nodeNames(): string[] {
@@ -185,25 +180,6 @@ export class SimulatedCluster {
 
   #startScheduler(world: World, parts: ComponentParts): Promise<RunningComponent> {
     return startSimulatedScheduler(world, configOf(parts, tlsOf('system:kube-scheduler')));
-  }
-
-  async #startKubelet(world: World, parts: ComponentParts, machine: Machine): Promise<RunningComponent> {
-    const { tls, telemetry, links, listen, debug } = configOf(
-      parts,
-      tlsOf(`system:node:${world.host}`, ['system:nodes']),
-    );
-    const context = { world, telemetry, links };
-    const client = new Client(connectApiserver(context, { addresses: apiservers, tls }));
-    // An open port shows that the node is alive.
-    const { address } = await serveWire(context, { address: listen, tls, services: [debug] });
-    return startHollowKubelet({
-      world,
-      log: telemetry.log,
-      tracer: telemetry.tracer,
-      client,
-      machine,
-      address,
-    });
   }
 
   #startHistory(world: World, parts: ComponentParts): Promise<RunningComponent> {

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/api';
 import { Violation } from '../invariants.js';
 import type { Change, History } from './history.js';
-import { isOver, isReady, type Machine } from './hollow-kubelet.js';
+import type { Machine } from './machine.js';
 
 /**
  * A controller may act on data that is as old as the longest fault and its aftermath, so limits apply to the
@@ -227,8 +227,9 @@ export class ClusterInvariants {
  */
 export function checkIdentities(machines: ReadonlyMap<string, Machine>): Violation | undefined {
   const holders = new Map<string, string>();
-  for (const { name, containers } of machines.values())
-    for (const { key } of containers.values()) {
+  for (const [name, machine] of machines)
+    for (const pod of machine.running()) {
+      const key = `${pod.namespace}/${pod.name}`;
       const other = holders.get(key);
       if (other !== undefined) return new Violation('identity', `${key} runs on ${other} and on ${name}`);
       holders.set(key, name);
@@ -266,4 +267,12 @@ function surge(deployment: Deployment): number {
 
 function portsOf(service: Service): number[] {
   return (service.spec?.ports ?? []).flatMap(({ nodePort }) => nodePort ?? []);
+}
+
+export function isReady(pod: Pod): boolean {
+  return pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+}
+
+export function isOver(pod: Pod): boolean {
+  return pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
 }

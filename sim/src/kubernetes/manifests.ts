@@ -53,9 +53,9 @@ function claimTemplate(): KubeObject {
   return { ...claim, spec: { ...spec, storageClassName: 'local' } };
 }
 
-function template(app: string, more: object = {}) {
+function template(app: string, more: object = {}, metadata: object = {}) {
   return {
-    metadata: { labels: { app } },
+    metadata: { labels: { app }, ...metadata },
     spec: { containers: [{ name: 'main', image: 'node:1' }], ...more },
   };
 }
@@ -77,8 +77,13 @@ export function service(name: string, type: string, more: object = {}, namespace
   return { ...head('v1', 'Service', name, namespace), spec };
 }
 
-export function job(name: string, isShortLived: boolean): KubeObject {
-  const work = { completions: 3, parallelism: 2, template: template(name, { restartPolicy: 'Never' }) };
+export function job(name: string, isShortLived: boolean, workSeconds: number): KubeObject {
+  const annotations = { 'hollow.kubelab.dev/run-duration': `${workSeconds}s` };
+  const work = {
+    completions: 3,
+    parallelism: 2,
+    template: template(name, { restartPolicy: 'Never' }, { annotations }),
+  };
   const spec = { ...work, ...(isShortLived ? { ttlSecondsAfterFinished: 20 } : {}) };
   return { ...head('batch/v1', 'Job', name), spec };
 }

@@ -141,10 +141,11 @@ class Run {
   async #phases(): Promise<void> {
     const simulation = this.#simulation;
     const cluster = this.#cluster;
-    cluster.watchContainers(() => {
-      const twice = checkIdentities(cluster.machines);
-      if (twice !== undefined) this.#fail(twice);
-    });
+    for (const machine of cluster.machines.values())
+      machine.onStart = () => {
+        const twice = checkIdentities(cluster.machines);
+        if (twice !== undefined) this.#fail(twice);
+      };
     cluster.start();
     new ClusterInvariants({
       history: this.#history,

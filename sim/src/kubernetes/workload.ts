@@ -236,7 +236,7 @@ export class Person {
   }
 
   async #job(name: string, { ttl, deleteAfterMs }: ActionKind & { kind: 'job' }): Promise<void> {
-    await this.#create(jobKind, job(name, ttl));
+    await this.#create(jobKind, job(name, ttl, 1 + this.#world.random.int(10)));
     if (deleteAfterMs === undefined) return;
     await this.#world.timers.sleep(deleteAfterMs);
     await this.#delete(jobKind, name, 'Background');

@@ -1,4 +1,4 @@
-// The kubelet on a simulated machine, and the parts with which the browser tab builds such a machine.
+// The kubelet on a simulated machine, and the parts with which the tab and the simulation build one.
 export type { ProbeClient } from '../../probes/client.js';
 export {
   type CommandStreams,
@@ -14,6 +14,8 @@ export {
   terminationPathAnnotation,
 } from '../../runtime/cri.js';
 export type { SimulatedLog, SimulatedLogLine, SimulatedRuntime } from '../../runtime/hollow/contract.js';
+export { HollowRuntime } from '../../runtime/hollow/runtime.js';
+export { TimingWheel } from '../../runtime/hollow/timing-wheel.js';
 export { commandOf, type Image, imageName } from '../../runtime/process/images.js';
 export { addressAt, nextAddress } from '../../runtime/process/network.js';
 export { startKubeletOn } from './start.js';

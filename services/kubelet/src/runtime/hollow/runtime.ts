@@ -267,6 +267,15 @@ export class HollowRuntime implements SimulatedRuntime {
     return { dropped: 0, lines: texts.map((text) => ({ timeMs, stream: 'stdout', text })) };
   }
 
+  /** Returns the sandbox of each running container. */
+  running(): PodSandbox[] {
+    return [...this.#sandboxes.values()].flatMap(({ sandbox, containers }) =>
+      [...containers.values()]
+        .filter(({ status }) => status.state === 'CONTAINER_RUNNING')
+        .map(() => sandbox),
+    );
+  }
+
   has(uid: string): boolean {
     return this.#sandboxes.has(uid);
   }

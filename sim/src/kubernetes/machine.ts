@@ -1,0 +1,81 @@
+import type { ComponentConfig, RunningComponent } from '@kubelab/component';
+import {
+  HollowRuntime,
+  type PodSandbox,
+  type PodSandboxConfig,
+  startKubeletOn,
+  TimingWheel,
+} from '@kubelab/kubelet/machine';
+import type { Simulation, World } from '@kubelab/world';
+import { apiservers } from './control-plane.js';
+
+const startMsMax = 1_500;
+const stopMsMax = 2_000;
+const capacity = { cpu: '8', memory: '16Gi', 'ephemeral-storage': '100Gi', pods: '110' };
+const refuseProbe = () => Promise.reject(new Error('a hollow pod has no network to probe'));
+
+/**
+ * The hollow containers of a node, which outlive its kubelets. Starts and stops take a random time. They wait
+ * on the kubelet's timers, so a kubelet that is killed or paused meanwhile does not continue.
+ */
+export class Machine extends HollowRuntime {
+  readonly #name: string;
+  /** Called after a container has started. */
+  onStart: (() => void) | undefined;
+  readonly #addresses: { readonly nodeIp: string; readonly podCidr: string };
+  #kubelet: World;
+
+  constructor(simulation: Simulation, name: string, number: number) {
+    const world = simulation.world(`${name}-pods`);
+    const addresses = { nodeIp: `10.0.0.${number}`, podCidr: `10.244.${number}.0/24` };
+    super({ world, wheel: new TimingWheel(world), ...addresses });
+    simulation.network.alias(addresses.nodeIp, name);
+    this.#name = name;
+    this.#addresses = addresses;
+    this.#kubelet = world;
+  }
+
+  startKubelet(world: World, config: ComponentConfig): Promise<RunningComponent> {
+    this.#kubelet = world;
+    const machine = {
+      ...this.#addresses,
+      nodeName: this.#name,
+      capacity,
+      clusterDns: { servers: ['10.96.0.10'], domain: 'cluster.local' },
+      runtime: this,
+      probeClient: { http: refuseProbe, tcp: refuseProbe, grpc: refuseProbe },
+      // Hollow containers read no files.
+      writeFolder: () => undefined,
+    };
+    return startKubeletOn(machine, world, { ...config, apiservers, containerRestartBackoffMs: 10_000 });
+  }
+
+  /** Ends and forgets all running containers. */
+  powerOff(): void {
+    for (const { id } of this.running()) void this.RemovePodSandbox(id);
+  }
+
+  override async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
+    if (!this.has(config.uid)) await this.#waitUpTo(startMsMax);
+    return super.RunPodSandbox(config);
+  }
+
+  override async StartContainer(id: string): Promise<void> {
+    await super.StartContainer(id);
+    this.onStart?.();
+  }
+
+  override async StopContainer(id: string, timeoutMs: number): Promise<void> {
+    await this.#waitUpTo(stopMsMax);
+    await super.StopContainer(id, timeoutMs);
+  }
+
+  override GetContainerEvents(ended: (sandbox: PodSandbox) => void): void {
+    const { timers } = this.#kubelet;
+    super.GetContainerEvents((sandbox) => void timers.setTimeout(() => ended(sandbox), 0));
+  }
+
+  #waitUpTo(msMax: number): Promise<void> {
+    return this.#kubelet.timers.sleep(this.#kubelet.random.int(msMax));
+  }
+}

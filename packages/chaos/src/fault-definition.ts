@@ -1,10 +1,8 @@
-import { dnsAnswers } from './contract.js';
 import { faultGroup, faultVersion } from './fault-object.js';
-import { faultLimits } from './fields.js';
-import { apiFaultProperties, apiFaultRules } from './kinds/api.js';
-import { podNetworkFaultRules } from './kinds/pod-network.js';
-import { faultKinds } from './parse-fault.js';
-import { flag, list, rate, text, time, whole } from './schema.js';
+import { faultKinds, faultTypes } from './faults.js';
+import { list, text, time, whole } from './schema.js';
+
+const withoutTarget = faultTypes.flatMap(({ kind, scope }) => (scope === undefined ? [] : `'${kind}'`));
 
 const spec = {
   type: 'object',
@@ -16,63 +14,18 @@ const spec = {
       rule: 'self == oldSelf',
       message: 'a fault cannot change: delete it, which heals it, and create another one',
     },
-    { rule: "self.kind != 'partition' || has(self.groups)", message: 'a partition has groups' },
-    { rule: "self.kind != 'link' || (has(self.from) && has(self.to))", message: 'a link has from and to' },
     {
-      rule: "self.kind in ['partition', 'link', 'podKill', 'podPartition', 'podDelay', 'api'] || has(self.target)",
+      rule: `self.kind in [${withoutTarget.join(', ')}] || has(self.target)`,
       message: 'this kind of fault needs a target: an instance, a kind, leader, or active scheduler',
     },
-    {
-      rule: `self.kind != 'podKill' || !has(self.count) || self.count <= ${faultLimits.podsMax}`,
-      message: `a fault deletes at most ${faultLimits.podsMax} pods`,
-    },
-    ...podNetworkFaultRules,
-    ...apiFaultRules,
+    ...faultTypes.flatMap(({ rules = [] }) => rules),
   ],
   properties: {
     kind: { type: 'string', enum: [...faultKinds], description: 'The kind of fault.' },
     target: text('An instance (etcd-raft-1, node-2), a kind (apiserver), leader, or active scheduler.'),
     duration: time('The fault heals after this time. Examples:'),
     reason: text('A note that is stored with the fault.'),
-    wholeNode: flag('For processes: affects the kubelet, the kube-proxy and the pods of the node.'),
-    groups: list(
-      list({ type: 'string' }, faultLimits.namesMax, 'Components that can reach each other.'),
-      faultLimits.groupsMax,
-      'For a partition.',
-    ),
-    oneWay: flag(
-      'For a partition: only messages from the first group to the others are lost. Between pods: only from `from` to `to`.',
-    ),
-    from: text(
-      "For a link: the sender; '*' means every component. Between pods: db-0, shop/app=db or shop/*.",
-    ),
-    to: text("For a link: the receiver; '*' means every component. Between pods: the other pods."),
-    delay: time('For link, dns, podDelay and api: the delay of each message, answer or request. Examples:'),
-    jitter: time('For a link: a random delay in addition, up to this time. Examples:'),
-    lossRate: rate('For a link: the share of lost messages, from 0 to 1.'),
-    duplicateRate: rate('For a link: the share of datagrams, from 0 to 1.'),
-    reorderRate: rate('For a link: the share of datagrams, from 0 to 1.'),
-    bandwidth: text('For a link: the limit, such as 64KB/s or 1MiB/s.'),
-    blocked: flag('For a link: all messages are lost, or those listed in `messages`.'),
-    messages: list(
-      { type: 'string' },
-      faultLimits.messagesMax,
-      'For a link: affects only these kinds of messages, such as AppendEntries or watch pods.',
-    ),
-    fsyncDelay: time('For a disk: each sync takes this much longer. Examples:'),
-    full: flag('For a disk: no space is left.'),
-    answer: {
-      type: 'string',
-      enum: [...dnsAnswers],
-      description: 'For a DNS server: replaces its answers.',
-    },
-    names: list({ type: 'string' }, faultLimits.namesMax, 'For a DNS server: affects only these names.'),
-    skew: time('For a clock: sets it ahead by this time, or behind if the time begins with -. Examples:'),
-    namespace: text('For pods: their namespace. For api: only requests in this namespace.'),
-    selector: text('For pods: a label selector such as app=web.'),
-    name: text('For a pod: its name. For api: only objects with this name; a final * matches any rest.'),
-    count: whole(1, 'For pods: how many are deleted. For api: how many requests are hit; all if absent.'),
-    ...apiFaultProperties,
+    ...Object.fromEntries(faultTypes.flatMap(({ properties = {} }) => Object.entries(properties))),
     schedule: {
       type: 'object',
       description: 'If absent, the fault is injected once, immediately.',

@@ -1,8 +1,5 @@
-import type { Fault } from './contract.js';
+import { type Fault, parseFault } from './faults.js';
 import { FaultError, isRecord } from './fields.js';
-import { describeClients } from './kinds/api.js';
-import { describePodSet } from './kinds/pod-network.js';
-import { parseFault } from './parse-fault.js';
 import { parseDuration } from './quantities.js';
 
 export const faultGroup = 'chaos.kubelab.dev';
@@ -87,23 +84,4 @@ function parseSchedule(schedule: unknown): FaultSchedule {
     everyMs,
     times: typeof times === 'number' ? (everyMs === undefined ? 1 : times) : always,
   };
-}
-
-/** Describes a fault's target in a few words. */
-export function targetText(fault: Fault): string {
-  switch (fault.kind) {
-    case 'partition':
-      return fault.groups.map((names) => names.join(',')).join(' / ');
-    case 'link':
-      return `${fault.from} -> ${fault.to}`;
-    case 'podKill':
-      return `${fault.namespace}/${fault.name ?? fault.selector ?? ''}`;
-    case 'podPartition':
-    case 'podDelay':
-      return `${describePodSet(fault.from)} ${fault.oneWay === true ? '->' : '<->'} ${describePodSet(fault.to)}`;
-    case 'api':
-      return describeClients(fault);
-    default:
-      return fault.target;
-  }
 }

@@ -1,5 +1,5 @@
 import { isTarget, targetForms } from './components.js';
-import type { LinkFault } from './contract.js';
+import type { LinkDisturbance } from './effect.js';
 import { parseBandwidth, parseDuration, parseRate } from './quantities.js';
 
 /** An error in the description of a fault: its location and the expected value. */
@@ -169,7 +169,7 @@ export class Fields {
     return read;
   }
 
-  bandwidth(): Pick<LinkFault, 'bandwidthBytesPerSecond'> {
+  bandwidth(): Pick<LinkDisturbance, 'bandwidthBytesPerSecond'> {
     const text = this.take('bandwidth');
     const number = this.take('bandwidthBytesPerSecond');
     if (text === undefined && number === undefined) return {};
@@ -199,3 +199,4 @@ export function show(value: unknown): string {
 }
 
 export const namespaceForm = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
+export const podNameForm = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/;

@@ -1,13 +1,16 @@
 export * from './api-fault.js';
+export { ArgumentError, type FaultOptions, hyphenated, nameAmong } from './arguments.js';
 export * from './components.js';
 export * from './contract.js';
 export * from './course-link.js';
-export { describeFault, describeHits } from './describe-fault.js';
+export * from './effect.js';
 export * from './exercise.js';
 export { faultDefinition } from './fault-definition.js';
 export * from './fault-object.js';
+export * from './faults.js';
 export { FaultError, faultLimits } from './fields.js';
-export { faultKinds, parseFault } from './parse-fault.js';
+export type { FaultField } from './form.js';
+export type { LinkFault } from './kinds/link.js';
 export * from './pod-fault.js';
 export * from './quantities.js';
 export * from './traffic.js';

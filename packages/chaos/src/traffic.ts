@@ -1,5 +1,6 @@
 import { type ApiFault, apiFaultMethods } from './api-fault.js';
-import type { Fault } from './contract.js';
+import { kindOf } from './components.js';
+import type { Effect } from './effect.js';
 import { type PodNetworkFault, podFaultMethods } from './pod-fault.js';
 
 /** A fault that selects traffic instead of components. All instances of one kind apply it and count hits. */
@@ -17,6 +18,11 @@ export const trafficCarriers: Readonly<Record<TrafficFault['kind'], Carrier>> = 
   podDelay: { component: 'kube-proxy', methods: podFaultMethods },
 };
 
-export function isTrafficFault(fault: Fault): fault is TrafficFault {
+export function isTrafficFault(fault: { readonly kind: string }): fault is TrafficFault {
   return fault.kind in trafficCarriers;
+}
+
+export function trafficEffects(fault: TrafficFault, names: readonly string[]): Effect[] {
+  const { component } = trafficCarriers[fault.kind];
+  return names.filter((name) => kindOf(name) === component).map((at) => ({ kind: 'traffic', at }));
 }

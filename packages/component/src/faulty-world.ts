@@ -1,16 +1,11 @@
-import type { DnsFault as FaultOfDns } from '@kubelab/chaos';
+import type { DiskDisturbance, DnsDisturbance } from '@kubelab/chaos';
 import { type Clock, type Disk, DiskError, type DiskFile, type World } from '@kubelab/world';
 
 /** A fault of a component's disk. Omitted fields mean no fault. */
-export interface DiskFault {
-  /** Additional duration of each sync of a file or folder. */
-  readonly fsyncDelayMs?: number;
-  /** Writes fail for lack of space. Reading and removing files still works. */
-  readonly full?: true;
-}
+export type DiskFault = DiskDisturbance;
 
 /** A fault of a DNS server's answers. */
-export type DnsFault = Pick<FaultOfDns, 'delayMs' | 'answer' | 'names'>;
+export type DnsFault = DnsDisturbance;
 
 /** Faults of a component's own World. The debug service can change them at any time. */
 export interface WorldFaults {

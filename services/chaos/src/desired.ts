@@ -1,6 +1,6 @@
+import type { Effect } from '@kubelab/chaos';
 import type { ComponentFaults, DiskFault, DnsFault } from '@kubelab/component';
 import type { LinkFault as WireFault } from '@kubelab/wire';
-import type { Effect } from './effects.js';
 import type { Owned } from './state-file.js';
 
 /** The faults that one component should have at the moment. */

@@ -1,5 +1,6 @@
 import {
   describeFault,
+  type Effect,
   electedKinds,
   type Fault,
   type FaultActivity,
@@ -8,14 +9,14 @@ import {
   type FaultRecord,
   type HealAnswer,
   kindOf,
-  type PodFault,
+  type PodSelection,
   parseFault,
 } from '@kubelab/chaos';
 import type { Logger } from '@kubelab/telemetry';
 import { onChange, WireError } from '@kubelab/wire';
 import type { Timer, World } from '@kubelab/world';
 import type { ComponentCalls } from './component-calls.js';
-import { type Effect, effectsOf, type Surroundings } from './effects.js';
+import { effectsOf, type Surroundings } from './effects.js';
 import { isLasting, Keeper } from './keeper.js';
 import type { ProcessControl } from './process-control.js';
 import { reshaped } from './reshape.js';
@@ -41,7 +42,7 @@ export interface EngineParts {
   readonly processes: ProcessControl;
   readonly file: StateFile;
   /** Deletes pods and returns their names. */
-  readonly killPods: (fault: PodFault) => Promise<readonly string[]>;
+  readonly killPods: (fault: PodSelection) => Promise<readonly string[]>;
 }
 
 export interface InjectOptions {

@@ -1,9 +1,8 @@
-import type { FaultActivity } from '@kubelab/chaos';
+import type { Effect, FaultActivity } from '@kubelab/chaos';
 import type { Logger } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
 import { callsTowards, type Desired, desiredOf, hasWorldFault } from './desired.js';
-import type { Effect } from './effects.js';
 import type { ProcessControl } from './process-control.js';
 import type { Entry, Owned } from './state-file.js';
 import { keepTraffic, trafficAt } from './traffic.js';

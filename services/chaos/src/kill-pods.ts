@@ -1,5 +1,5 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
-import type { PodFault } from '@kubelab/chaos';
+import type { PodSelection } from '@kubelab/chaos';
 import { type Client, isNotFound } from '@kubelab/client';
 import { WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
@@ -8,7 +8,11 @@ import type { World } from '@kubelab/world';
  * Deletes the named pod, or random ones that match the selector, without a grace period. Rejects
  * with WireError if there is none.
  */
-export async function killPods(world: World, client: Client, fault: PodFault): Promise<readonly string[]> {
+export async function killPods(
+  world: World,
+  client: Client,
+  fault: PodSelection,
+): Promise<readonly string[]> {
   const { namespace, name, selector, count = 1 } = fault;
   const pods = client.for<Pod>(podKind);
   try {

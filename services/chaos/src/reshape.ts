@@ -1,5 +1,4 @@
-import { isTrafficFault } from '@kubelab/chaos';
-import { type Effect, trafficEffects } from './effects.js';
+import { type Effect, isTrafficFault, trafficEffects } from '@kubelab/chaos';
 import type { Entry } from './state-file.js';
 
 /**

@@ -3,6 +3,7 @@ import {
   chaosMethods,
   type Fault,
   type FaultRecord,
+  faultTypeOf,
   formatDuration,
   type HealAnswer,
   isTrafficFault,
@@ -134,7 +135,7 @@ function hit({ text, targets, fault }: FaultRecord): string {
 
 /** Reports whether the fault lasts until it is healed. */
 export function lasts(fault: Fault): boolean {
-  return fault.kind !== 'kill' && fault.kind !== 'restart' && fault.kind !== 'podKill';
+  return faultTypeOf(fault.kind).isInstant !== true;
 }
 
 /** Connects to the cluster's chaos-0 and runs the function. Errors from chaos-0 become one-line messages. */

@@ -1,4 +1,3 @@
-// The user's side of the kind `api`: its parser, its description and its part of the schema.
 import {
   type ApiFault,
   apiEffects,
@@ -7,15 +6,110 @@ import {
   apiVerbs,
   possibleVerbs,
 } from '../api-fault.js';
+import { ArgumentError, hyphenated, nameAmong } from '../arguments.js';
+import type { FaultType } from '../fault-type.js';
 import { FaultError, type Fields, faultLimits, namespaceForm, show } from '../fields.js';
+import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { list, text, whole } from '../schema.js';
+import { trafficCarriers, trafficEffects } from '../traffic.js';
 
 type Effect = Pick<ApiFault, 'effect' | 'code' | 'retryAfterSeconds' | 'delayMs' | 'revision'>;
 
 const resourceForm = /^[a-z][-a-z0-9]*(\.[-a-z0-9]+)*(\/([a-z]+|\*))?$/;
 
-export function parseApiFault(fields: Fields): ApiFault {
+export const api: FaultType<ApiFault> = {
+  kind: 'api',
+  parse: parseApiFault,
+  describe: describeApiFault,
+  effects: (fault, { names }) => trafficEffects(fault, names),
+  scope: { text: describeClients, needs: () => [trafficCarriers.api.component] },
+  properties: {
+    effect: { ...text('For api: the effect on each request that matches.'), enum: [...apiEffects] },
+    user: text('For api: only requests of this user.'),
+    group: text('For api: only requests of users in this group.'),
+    serviceAccount: text('For api: only requests of this service account, as NAMESPACE/NAME.'),
+    userAgent: text('For api: only requests whose User-Agent begins with this text.'),
+    verbs: list({ type: 'string', enum: [...apiVerbs] }, apiVerbs.length, 'For api: only these verbs.'),
+    resource: text('For api: only this resource, such as pods, deployments.apps or widgets/status.'),
+    skip: whole(0, 'For api: so many matching requests pass before the first is hit.'),
+    code: { type: 'integer', enum: [...apiFaultCodes], description: 'For the effect fail: the HTTP status.' },
+    retryAfterSeconds: whole(1, 'For the code 429: the value of Retry-After. Default: 1.'),
+    revision: whole(1, 'For the effect staleList: a resourceVersion. Default: that of the injection.'),
+  },
+  rules: [
+    {
+      rule: "self.kind != 'api' || has(self.effect)",
+      message: `a fault of kind api needs an effect: ${apiEffects.join(', ')}`,
+    },
+    {
+      rule: "!has(self.effect) || self.effect != 'fail' || has(self.code)",
+      message: `the effect fail needs a code: ${apiFaultCodes.join(', ')}`,
+    },
+    {
+      rule: "!has(self.effect) || !(self.effect in ['delay', 'lagWatch']) || has(self.delay)",
+      message: 'this effect needs a delay, such as 2s',
+    },
+  ],
+  command: {
+    options: [
+      ['--skip <n>', 'api: let so many matching requests pass first', 'whole'],
+      ['--user <name>', 'api: only requests of this user'],
+      ['--group <name>', 'api: only requests of users in this group'],
+      ['--service-account <name>', 'api: only requests of this NAMESPACE/NAME'],
+      ['--user-agent <text>', 'api: only requests whose User-Agent begins with this'],
+      ['--verbs <verbs>', 'api: only these verbs: update,patch', 'list'],
+      ['--resource <plural>', 'api: only this resource: pods, deployments.apps, widgets/status'],
+      ['--namespace <name>', 'api: only requests in this namespace'],
+      ['--object-name <name>', 'api: only objects with this name; a final * matches any rest'],
+      ['--code <status>', 'api fail: 409, 429 or 500', 'whole'],
+      ['--retry-after-seconds <n>', 'api fail: Retry-After of the code 429 (default: 1)', 'whole'],
+      ['--revision <n>', 'api stale-list: resourceVersion to show (default: the current one)', 'whole'],
+    ],
+    examples: [
+      'api fail --code 409 --service-account shop/operator --count 3',
+      'api lose-answer --user-agent kubectl --verbs create --count 1',
+      'api lag-watch --user system:kube-scheduler --resource pods --delay 5s',
+    ],
+    // The option --name chooses the cluster, so the field `name` has another option.
+    fields(words, { objectName, ...others }) {
+      const effect = nameAmong(apiEffects, words.join(' '));
+      if (!apiEffects.some((known) => known === effect))
+        throw new ArgumentError(`api needs one effect after it: ${apiEffects.map(hyphenated).join(', ')}`);
+      return { effect, ...others, name: objectName };
+    },
+  },
+  form: {
+    title: 'API',
+    about: 'Disturbs the requests that match. An empty field matches all, also those of the control plane.',
+    fields: [
+      input.text('serviceAccount', 'Service account', 'shop/operator'),
+      input.text('user', 'User', 'operator'),
+      input.text('group', 'Group', 'system:nodes'),
+      input.text('userAgent', 'User agent', 'kubectl'),
+      {
+        ...input.text('verbs', 'Verbs', 'update, patch'),
+        read: (typed) => ({ verbs: typed.match(/[^\s,]+/g) }),
+      },
+      input.text('resource', 'Resource', 'pods/status', 'configmaps'),
+      input.text('namespace', 'Namespace', '', 'default'),
+      input.text('name', 'Name', 'web-*'),
+      input.choice('effect', 'Effect', apiEffects),
+      {
+        ...input.choice('code', 'Status', apiFaultCodes.map(String)),
+        effects: ['fail'],
+        read: (typed) => ({ code: Number(typed) }),
+      },
+      { ...input.number('delayMs', 'Time', 'ms', '2000'), effects: ['delay', 'lagWatch', 'holdWatch'] },
+      { ...input.number('revision', 'Revision', ''), effects: ['staleList'] },
+      input.number('skip', 'Skip first', ''),
+      input.number('count', 'How many', ''),
+    ],
+    submitText: () => 'Disturb the requests',
+  },
+};
+
+function parseApiFault(fields: Fields): ApiFault {
   const effect = parseEffect(fields);
   const fault: ApiFault = {
     kind: 'api',
@@ -88,7 +182,7 @@ function parseVerbs(fields: Fields, effect: Effect): Pick<ApiFault, 'verbs'> {
 }
 
 /** `API for user ann (update widgets in shop): requests fail with 409, 3 times` */
-export function describeApiFault(fault: ApiFault): string {
+function describeApiFault(fault: ApiFault): string {
   const { verbs, resource, name, namespace, skip = 0, count } = fault;
   const parts = [verbs?.join(', '), resource, name && `named ${name}`, namespace && `in ${namespace}`];
   const requests = parts.filter((part) => part !== undefined).join(' ');
@@ -101,7 +195,7 @@ export function describeApiFault(fault: ApiFault): string {
   ].join('');
 }
 
-export function describeClients({ user, serviceAccount, group, userAgent }: ApiFault): string {
+function describeClients({ user, serviceAccount, group, userAgent }: ApiFault): string {
   const parts = [
     user && `user ${user}`,
     serviceAccount && `service account ${serviceAccount}`,
@@ -123,33 +217,3 @@ function describeEffect({ effect, code, delayMs = 0, revision }: Effect): string
   };
   return texts[effect];
 }
-
-/** The fields of a spec that no other kind has. */
-export const apiFaultProperties = {
-  effect: { ...text('For api: the effect on each request that matches.'), enum: [...apiEffects] },
-  user: text('For api: only requests of this user.'),
-  group: text('For api: only requests of users in this group.'),
-  serviceAccount: text('For api: only requests of this service account, as NAMESPACE/NAME.'),
-  userAgent: text('For api: only requests whose User-Agent begins with this text.'),
-  verbs: list({ type: 'string', enum: [...apiVerbs] }, apiVerbs.length, 'For api: only these verbs.'),
-  resource: text('For api: only this resource, such as pods, deployments.apps or widgets/status.'),
-  skip: whole(0, 'For api: so many matching requests pass before the first is hit.'),
-  code: { type: 'integer', enum: [...apiFaultCodes], description: 'For the effect fail: the HTTP status.' },
-  retryAfterSeconds: whole(1, 'For the code 429: the value of Retry-After. Default: 1.'),
-  revision: whole(1, 'For the effect staleList: a resourceVersion. Default: that of the injection.'),
-};
-
-export const apiFaultRules = [
-  {
-    rule: "self.kind != 'api' || has(self.effect)",
-    message: `a fault of kind api needs an effect: ${apiEffects.join(', ')}`,
-  },
-  {
-    rule: "!has(self.effect) || self.effect != 'fail' || has(self.code)",
-    message: `the effect fail needs a code: ${apiFaultCodes.join(', ')}`,
-  },
-  {
-    rule: "!has(self.effect) || !(self.effect in ['delay', 'lagWatch']) || has(self.delay)",
-    message: 'this effect needs a delay, such as 2s',
-  },
-];

@@ -1,11 +1,78 @@
-// The user's side of the kinds `podPartition` and `podDelay`: parser, description and rules of the schema.
-import { FaultError, Fields, faultLimits, isRecord, namespaceForm, show } from '../fields.js';
+import { ArgumentError, type FaultOptions } from '../arguments.js';
+import type { FaultType } from '../fault-type.js';
+import { FaultError, Fields, faultLimits, isRecord, namespaceForm, podNameForm, show } from '../fields.js';
+import { input } from '../form.js';
 import type { PodNetworkFault, PodSet } from '../pod-fault.js';
 import { formatDuration } from '../quantities.js';
+import { trafficCarriers, trafficEffects } from '../traffic.js';
 
-const podNameForm = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/;
+const podEnds = [
+  input.text('from', 'Between these pods', 'db-0, shop/app=db or shop/*'),
+  input.text('to', 'And these', 'app=db'),
+];
 
-export function parsePodNetworkFault(kind: PodNetworkFault['kind'], fields: Fields): PodNetworkFault {
+const betweenPods: Pick<FaultType<PodNetworkFault>, 'describe' | 'effects' | 'scope'> = {
+  describe: describePodNetworkFault,
+  effects: (fault, { names }) => trafficEffects(fault, names),
+  scope: {
+    text: ({ from, to, oneWay }) => [from, to].map(describePodSet).join(oneWay === true ? ' -> ' : ' <-> '),
+    needs: ({ kind }) => [trafficCarriers[kind].component],
+  },
+};
+
+export const podPartition: FaultType<PodNetworkFault> = {
+  ...betweenPods,
+  kind: 'podPartition',
+  parse: (fields) => parsePodNetworkFault('podPartition', fields),
+  rules: [
+    {
+      rule: "!(self.kind in ['podPartition', 'podDelay']) || (has(self.from) && has(self.to))",
+      message: 'a fault between pods needs from and to, such as db-0 and shop/app=db',
+    },
+  ],
+  command: {
+    examples: ['pod-partition db-0 app=db --duration 30s'],
+    fields: (words, options) => argumentFields('pod-partition', words, options),
+  },
+  form: {
+    title: 'Pod partition',
+    about: 'Nothing passes between two sets of pods. Name a pod, or select pods by their labels.',
+    fields: [...podEnds, input.flag('oneWay', 'Only connections from the first')],
+    submitText: () => 'Separate the pods',
+  },
+};
+
+export const podDelay: FaultType<PodNetworkFault> = {
+  ...betweenPods,
+  kind: 'podDelay',
+  parse: (fields) => parsePodNetworkFault('podDelay', fields),
+  rules: [
+    { rule: "self.kind != 'podDelay' || has(self.delay)", message: 'podDelay needs a delay, such as 200ms' },
+  ],
+  command: {
+    examples: ['pod-delay shop/app=web shop/app=db --delay 200ms'],
+    fields: (words, options) => argumentFields('pod-delay', words, options),
+  },
+  form: {
+    title: 'Pod delay',
+    about: 'Data between two sets of pods arrives late, in each direction.',
+    fields: [
+      ...podEnds,
+      input.number('delayMs', 'Delay', 'ms', '200'),
+      input.flag('oneWay', 'Only data from the first'),
+    ],
+    submitText: () => 'Delay the data',
+  },
+};
+
+function argumentFields(command: string, words: readonly string[], options: FaultOptions): object {
+  const [from, to, ...more] = words.filter((word) => word !== '/');
+  if (to === undefined || more.length > 0)
+    throw new ArgumentError(`${command} needs two sets of pods, such as: db-0 shop/app=db`);
+  return { from, to, ...options };
+}
+
+function parsePodNetworkFault(kind: PodNetworkFault['kind'], fields: Fields): PodNetworkFault {
   const from = parsePodSet(fields.take('from'), fields.path('from'), kind);
   const to = parsePodSet(fields.take('to'), fields.path('to'), kind);
   if (from.name !== undefined && from.name === to.name && from.namespace === to.namespace)
@@ -47,21 +114,13 @@ function expand(text: string): PodSet {
   return podNameForm.test(pods) ? { namespace, name: pods } : { namespace, selector: pods };
 }
 
-export function describePodSet({ namespace, name, selector }: PodSet): string {
+function describePodSet({ namespace, name, selector }: PodSet): string {
   return `${namespace}/${name ?? selector ?? '*'}`;
 }
 
-export function describePodNetworkFault(fault: PodNetworkFault): string {
+function describePodNetworkFault(fault: PodNetworkFault): string {
   const ends = [fault.from, fault.to].map(describePodSet);
   const isOneWay = fault.oneWay === true;
   if (fault.kind === 'podPartition') return `partition pods ${ends.join(isOneWay ? ' -x-> ' : ' | ')}`;
   return `pods ${ends.join(isOneWay ? ' -> ' : ' <-> ')}: ${formatDuration(fault.delayMs)} late`;
 }
-
-export const podNetworkFaultRules = [
-  {
-    rule: "!(self.kind in ['podPartition', 'podDelay']) || (has(self.from) && has(self.to))",
-    message: 'a fault between pods needs from and to, such as db-0 and shop/app=db',
-  },
-  { rule: "self.kind != 'podDelay' || has(self.delay)", message: 'podDelay needs a delay, such as 200ms' },
-];

@@ -1,4 +1,4 @@
-import { isTrafficFault, kindOf, roleOf, trafficCarriers } from '@kubelab/chaos';
+import { kindOf, neededTargets, roleOf } from '@kubelab/chaos';
 import type { Scenario, Step } from './scenario.js';
 
 /** Returns the instances and kinds that a scenario breaks or looks at, and that `names` lacks. Pure. */
@@ -17,10 +17,5 @@ export function targetsOf(step: Step): readonly string[] {
     const { condition } = step.expectation;
     return condition.is === 'component' ? [condition.name] : [];
   }
-  if (step.do !== 'fault') return [];
-  const { fault } = step;
-  if (isTrafficFault(fault)) return [trafficCarriers[fault.kind].component];
-  if (fault.kind === 'partition') return fault.groups.flat();
-  if (fault.kind === 'link') return [fault.from, fault.to];
-  return fault.kind === 'podKill' ? [] : [fault.target];
+  return step.do === 'fault' ? neededTargets(step.fault) : [];
 }

@@ -1,11 +1,6 @@
+import type { FaultField } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
-import {
-  type FaultChoice,
-  type FaultField,
-  faultChoices,
-  faultOf,
-  withPresentNames,
-} from '../../model/fault-fields.js';
+import { faultChoices, faultOf, withPresentNames } from '../../model/fault-fields.js';
 import { route } from '../../router.js';
 import { components } from '../live.js';
 import { chaosError, inject } from './chaos.js';
@@ -31,22 +26,13 @@ export function FaultForm() {
   const set = (name: string, text: string) => {
     typed.value = { ...typed.value, [key(name)]: text };
   };
-  const lasts = !['kill', 'restart', 'podKill'].includes(choice.kind);
-  const duration: FaultField = {
-    name: 'durationSeconds',
-    label: 'Heals after',
-    type: 'number',
-    hint: 's',
-    initial: '',
-  };
   const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(value);
-  const shown = choice.fields.filter(({ effects }) => effects?.includes(effect) ?? true);
-  const fields = lasts ? [...shown, duration] : shown;
+  const fields = choice.fields.filter(({ effects }) => effects?.includes(effect) ?? true);
   const values = () => Object.fromEntries(fields.map((field) => [field.name, value(field)]));
   const submit = async (event: Event) => {
     event.preventDefault();
     busy.value = true;
-    await inject(faultOf(choice.kind, values()), submitText(choice, values()));
+    await inject(faultOf(choice.kind, values()), choice.submitText(values()));
     busy.value = false;
   };
   return (
@@ -83,25 +69,11 @@ export function FaultForm() {
           class="button button-primary button-danger fault-submit"
           disabled={busy.value || chaosError.value !== ''}
         >
-          {submitText(choice, values())}
+          {choice.submitText(values())}
         </button>
       </form>
     </section>
   );
-}
-
-/** Returns the button's text: `Kill leader`, `Break the link`. */
-function submitText({ kind, title }: FaultChoice, values: Readonly<Record<string, string>>): string {
-  if (kind === 'podKill') return 'Kill pods';
-  if (kind === 'podPartition') return 'Separate the pods';
-  if (kind === 'podDelay') return 'Delay the data';
-  if (kind === 'api') return 'Disturb the requests';
-  if (kind === 'partition') return 'Separate the groups';
-  if (kind === 'link') return 'Break the link';
-  if (kind === 'disk' || kind === 'clock') return `Break the ${kind} of ${values.target}`;
-  if (kind === 'dns') return 'Break DNS';
-  if (kind === 'certificate') return `Let the certificate of ${values.target} expire`;
-  return `${title} ${values.target}`;
 }
 
 const roles = ['leader', 'active scheduler', 'active controller-manager'];

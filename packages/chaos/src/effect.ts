@@ -1,0 +1,85 @@
+/**
+ * The effects of a fault on specific instances. They are stored with the fault, so that a fault of `leader`
+ * does not move to the next leader.
+ */
+export type Effect =
+  | {
+      readonly kind: 'link';
+      readonly at: string;
+      readonly to: string;
+      readonly fault: LinkDisturbance & { readonly kinds?: readonly string[] };
+    }
+  | { readonly kind: 'disk'; readonly at: string; readonly fault: DiskDisturbance }
+  | { readonly kind: 'clock'; readonly at: string; readonly skewMs: number }
+  | { readonly kind: 'dns'; readonly at: string; readonly fault: DnsDisturbance }
+  /** The component gets the whole fault, and selects the requests or packets itself. */
+  | { readonly kind: 'traffic'; readonly at: string }
+  /** The process stays down or asleep while the fault lasts. `killed`: it gets no time to shut down. */
+  | {
+      readonly kind: 'down' | 'asleep';
+      readonly at: string;
+      readonly wholeNode: boolean;
+      readonly killed: boolean;
+    }
+  /** Set once. The fault is over when the component has a valid certificate again. */
+  | { readonly kind: 'certificate'; readonly at: string }
+  /** Executed once. The fault is over when the component is back. */
+  | { readonly kind: 'kill' | 'restart'; readonly at: string }
+  | { readonly kind: 'pods'; readonly at: string; readonly fault: PodSelection };
+
+export interface Link {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Resolves a fault's names in a real or a simulated cluster. Throws a FaultError that names `field`. */
+export interface Resolver {
+  /** All instances. */
+  readonly names: readonly string[];
+  instances(target: string, field: string): readonly string[];
+  /** Resolves the field `target`, and refuses an instance that is needed to heal the fault. */
+  healable(target: string): readonly string[];
+  /** Keeps the links that can have faults. */
+  links(candidates: readonly Link[], field: string): readonly Link[];
+}
+
+export interface LinkDisturbance {
+  readonly delayMs?: number;
+  /** A random delay in addition to delayMs, uniform in [0, jitterMs). */
+  readonly jitterMs?: number;
+  /** Probabilities from 0 to 1. */
+  readonly lossRate?: number;
+  readonly duplicateRate?: number;
+  readonly reorderRate?: number;
+  readonly bandwidthBytesPerSecond?: number;
+  /** Blocks all messages, or only those listed in `messages`. */
+  readonly blocked?: true;
+}
+
+export interface DiskDisturbance {
+  /** Delays each fdatasync by this time. */
+  readonly fsyncDelayMs?: number;
+  /** Writes fail because no space is left (ENOSPC). */
+  readonly full?: true;
+}
+
+export const dnsAnswers = ['none', 'SERVFAIL', 'NXDOMAIN', 'wrong'] as const;
+
+export interface DnsDisturbance {
+  readonly delayMs?: number;
+  /**
+   * `none`: questions get no answer. `SERVFAIL`, `NXDOMAIN`: they get this status. `wrong`: an
+   * address at which nobody listens.
+   */
+  readonly answer?: (typeof dnsAnswers)[number];
+  /** Affects only these names, and those that begin with them: `db` is also `db.shop.svc.cluster.local`. */
+  readonly names?: readonly string[];
+}
+
+export interface PodSelection {
+  readonly namespace: string;
+  readonly selector?: string;
+  readonly name?: string;
+  /** The number of randomly chosen pods among those that the selector matches. Default: 1. */
+  readonly count?: number;
+}

@@ -1,0 +1,87 @@
+/*
+ * Faults as data. The command line, the page, scenarios and the spec of API objects use the same fields,
+ * whose JSON names are those below. A target names an instance (`etcd-raft-1`, `node-2`), a kind (`apiserver`
+ * means all instances), `leader` (the Raft leader) or `active KIND` (`active scheduler`), which is resolved
+ * at the moment of the injection.
+ */
+
+import type { FaultType } from './fault-type.js';
+import { FaultError, Fields, isRecord, show } from './fields.js';
+import { api } from './kinds/api.js';
+import { certificate } from './kinds/certificate.js';
+import { clock } from './kinds/clock.js';
+import { disk } from './kinds/disk.js';
+import { dns } from './kinds/dns.js';
+import { link } from './kinds/link.js';
+import { partition } from './kinds/partition.js';
+import { podKill } from './kinds/pod-kill.js';
+import { podDelay, podPartition } from './kinds/pod-network.js';
+import { processType } from './kinds/process.js';
+import { formatDuration } from './quantities.js';
+
+/** All types of faults, in the order in which users see them. */
+const listed = [
+  processType('kill'),
+  processType('stop'),
+  processType('pause'),
+  processType('restart'),
+  partition,
+  link,
+  disk,
+  clock,
+  certificate,
+  dns,
+  podKill,
+  podPartition,
+  podDelay,
+  api,
+] as const;
+
+export type Fault = ReturnType<(typeof listed)[number]['parse']>;
+export type FaultKind = Fault['kind'];
+
+export const faultTypes: readonly FaultType<Fault>[] = listed;
+export const faultKinds = faultTypes.map(({ kind }) => kind);
+
+/** Throws FaultError for an unknown kind. */
+export function faultTypeOf(kind: unknown, at = 'fault'): FaultType<Fault> {
+  const type = faultTypes.find((known) => known.kind === kind);
+  if (type !== undefined) return type;
+  throw new FaultError(`${at}.kind`, `must be one of ${faultKinds.join(', ')}, not ${show(kind)}`);
+}
+
+/**
+ * Parses a fault from the wire, YAML or the spec of an API object. Times are either numbers of milliseconds
+ * with the unit in the field's name (`delayMs: 100`) or text without it (`delay: 100ms`). `bandwidth` works
+ * in the same way (`64KB/s`), and rates are numbers or percentages (`5%`). Throws FaultError, also for fields
+ * that the fault's kind does not have.
+ */
+export function parseFault(value: unknown, at = 'fault'): Fault {
+  if (!isRecord(value)) throw new FaultError(at, 'must be an object with the field kind');
+  const type = faultTypeOf(value.kind, at);
+  const fields = new Fields(value, at, type.kind);
+  const fault: Fault = { ...type.parse(fields), ...fields.duration('duration', { least: 1 }) };
+  fields.requireNoOther();
+  return fault;
+}
+
+/** Formats a fault as one line: `partition etcd-raft-0 | etcd-raft-1, etcd-raft-2`. */
+export function describeFault(fault: Fault): string {
+  const duration = fault.durationMs === undefined ? '' : ` for ${formatDuration(fault.durationMs)}`;
+  return `${faultTypeOf(fault.kind).describe(fault)}${duration}`;
+}
+
+/** Returns `1 hit` or `3 hits`, or undefined for a fault whose hits are not counted. */
+export function describeHits({ hits }: { readonly hits?: number }): string | undefined {
+  return hits === undefined ? undefined : `${hits} ${hits === 1 ? 'hit' : 'hits'}`;
+}
+
+/** Returns the instances, kinds and roles that a cluster must have for this fault. */
+export function neededTargets(fault: Fault): readonly string[] {
+  return 'target' in fault ? [fault.target] : (faultTypeOf(fault.kind).scope?.needs(fault) ?? []);
+}
+
+/** Describes a fault's target in a few words. */
+export function targetText(fault: Fault): string {
+  return 'target' in fault ? fault.target : (faultTypeOf(fault.kind).scope?.text(fault) ?? '');
+}

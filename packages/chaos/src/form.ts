@@ -1,0 +1,41 @@
+/** A field of the page's form. Its value is the text that the user typed. */
+export interface FaultField {
+  readonly name: string;
+  readonly label: string;
+  readonly type: 'target' | 'link-end' | 'choice' | 'number' | 'text' | 'flag';
+  /** The options, if the field is a choice. */
+  readonly choices?: readonly string[];
+  readonly hint?: string;
+  readonly initial: string;
+  /** The field is only shown while the field `effect` has one of these values. */
+  readonly effects?: readonly string[];
+  /** Converts a filled field to fields of the fault. Default: one with the same name and type. */
+  readonly read?: (text: string) => object;
+}
+
+export interface FaultForm {
+  readonly title: string;
+  readonly about: string;
+  readonly fields: readonly FaultField[];
+  submitText(values: Readonly<Record<string, string>>): string;
+}
+
+const typed =
+  (type: FaultField['type']) =>
+  (name: string, label: string, hint: string, initial = ''): FaultField => ({
+    name,
+    label,
+    type,
+    hint,
+    initial,
+  });
+
+export const input = {
+  text: typed('text'),
+  number: typed('number'),
+  target: (initial: string): FaultField => ({ name: 'target', label: 'Component', type: 'target', initial }),
+  flag: (name: string, label: string): FaultField => ({ name, label, type: 'flag', initial: '' }),
+  choice(name: string, label: string, choices: readonly string[], initial = choices[0] ?? ''): FaultField {
+    return { name, label, type: 'choice', choices, initial };
+  },
+};

@@ -1,0 +1,30 @@
+import type { FaultType, Lasting } from '../fault-type.js';
+import { input } from '../form.js';
+
+/**
+ * Replaces the component's certificate by one that has expired, and restarts the component. Others then
+ * refuse its connections, and it cannot be reached. The fault is over when the component has a valid
+ * certificate again, whoever renewed it.
+ */
+export interface CertificateFault extends Lasting {
+  readonly kind: 'certificate';
+  readonly target: string;
+}
+
+export const certificate: FaultType<CertificateFault> = {
+  kind: 'certificate',
+  parse: (fields) => ({ kind: 'certificate', target: fields.target('target') }),
+  describe: ({ target }) => `certificate of ${target}: expired`,
+  effects: ({ kind, target }, cluster) => cluster.healable(target).map((at) => ({ kind, at })),
+  command: {
+    examples: ['certificate apiserver-0'],
+    // The parser refuses --whole-node, which would otherwise seem to work.
+    fields: (words, { wholeNode }) => ({ target: words.join(' '), wholeNode }),
+  },
+  form: {
+    title: 'Certificate',
+    about: 'The certificate has expired, so others refuse the component’s connections.',
+    fields: [input.target('apiserver-0')],
+    submitText: ({ target }) => `Let the certificate of ${target} expire`,
+  },
+};

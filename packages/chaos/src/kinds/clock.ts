@@ -1,0 +1,46 @@
+import type { FaultType, Lasting } from '../fault-type.js';
+import { FaultError, faultLimits } from '../fields.js';
+import { input } from '../form.js';
+import { formatDuration } from '../quantities.js';
+import { time } from '../schema.js';
+
+/** Shifts the wall clock by this time. The monotonic clock, and so the length of intervals, stays correct. */
+export interface ClockFault extends Lasting {
+  readonly kind: 'clock';
+  readonly target: string;
+  readonly skewMs: number;
+}
+
+export const clock: FaultType<ClockFault> = {
+  kind: 'clock',
+  parse(fields) {
+    const target = fields.target('target');
+    const { skewMs } = fields.duration('skew', {
+      least: -faultLimits.skewMsMax,
+      most: faultLimits.skewMsMax,
+    });
+    if (skewMs === undefined || skewMs === 0)
+      throw new FaultError(fields.path('skew'), 'must be a time: 10s sets the clock ahead, -10s behind');
+    return { kind: 'clock', target, skewMs };
+  },
+  describe(fault) {
+    const off = formatDuration(Math.abs(fault.skewMs));
+    return `clock of ${fault.target}: ${off} ${fault.skewMs < 0 ? 'behind' : 'ahead'}`;
+  },
+  effects: ({ kind, target, skewMs }, cluster) =>
+    cluster.healable(target).map((at) => ({ kind, at, skewMs })),
+  properties: {
+    skew: time('For a clock: sets it ahead by this time, or behind if the time begins with -. Examples:'),
+  },
+  command: {
+    options: [['--skew <time>', 'clock: set it 10s ahead, or -10s behind']],
+    examples: ['clock etcd-raft-1 --skew -10s'],
+    fields: (words, { skew }) => ({ target: words.join(' '), skew }),
+  },
+  form: {
+    title: 'Clock',
+    about: 'The component has the wrong time.',
+    fields: [input.target('etcd-raft-1'), input.number('skewMs', 'Ahead by', 'ms', '10000')],
+    submitText: ({ target }) => `Break the clock of ${target}`,
+  },
+};

@@ -1,0 +1,55 @@
+import type { DiskDisturbance } from '../effect.js';
+import type { FaultType, Lasting } from '../fault-type.js';
+import { FaultError, faultLimits } from '../fields.js';
+import { input } from '../form.js';
+import { formatDuration } from '../quantities.js';
+import { flag, time } from '../schema.js';
+
+export interface DiskFault extends Lasting, DiskDisturbance {
+  readonly kind: 'disk';
+  readonly target: string;
+}
+
+export const disk: FaultType<DiskFault> = {
+  kind: 'disk',
+  parse(fields) {
+    const target = fields.target('target');
+    const full = fields.flag('full');
+    const slow = fields.duration('fsyncDelay', { most: faultLimits.delayMsMax });
+    if (!full && slow.fsyncDelayMs === undefined)
+      throw new FaultError(
+        fields.path('fsyncDelay'),
+        'must be a time such as 200ms, unless there is full: true',
+      );
+    return { kind: 'disk', target, ...slow, ...(full ? { full } : {}) };
+  },
+  describe(fault) {
+    const slow =
+      fault.fsyncDelayMs === undefined ? [] : [`fsync takes ${formatDuration(fault.fsyncDelayMs)} longer`];
+    return `disk of ${fault.target}: ${[...slow, ...(fault.full === true ? ['full'] : [])].join(', ')}`;
+  },
+  effects: ({ kind, target, durationMs, ...fault }, cluster) =>
+    cluster.healable(target).map((at) => ({ kind, at, fault })),
+  properties: {
+    fsyncDelay: time('For a disk: each sync takes this much longer. Examples:'),
+    full: flag('For a disk: no space is left.'),
+  },
+  command: {
+    options: [
+      ['--fsync-delay <time>', 'disk: delay each sync by this time'],
+      ['--full', 'disk: fail writes as if no space was left'],
+    ],
+    examples: ['disk leader --fsync-delay 1s'],
+    fields: (words, { fsyncDelay, full }) => ({ target: words.join(' '), fsyncDelay, full }),
+  },
+  form: {
+    title: 'Disk',
+    about: 'Each sync takes longer, or no space is left.',
+    fields: [
+      input.target('etcd-raft-1'),
+      input.number('fsyncDelayMs', 'fsync takes longer by', 'ms', '200'),
+      { ...input.flag('full', 'Disk full'), read: () => ({ full: true, fsyncDelayMs: undefined }) },
+    ],
+    submitText: ({ target }) => `Break the disk of ${target}`,
+  },
+};

@@ -1,0 +1,97 @@
+import { commaList } from '../arguments.js';
+import { kindOf } from '../components.js';
+import { type DnsDisturbance, dnsAnswers } from '../effect.js';
+import type { FaultType, Lasting } from '../fault-type.js';
+import { FaultError, faultLimits, show } from '../fields.js';
+import { input } from '../form.js';
+import { formatDuration } from '../quantities.js';
+import { list } from '../schema.js';
+
+/** Disturbs the answers of DNS servers. */
+export interface DnsFault extends Lasting, DnsDisturbance {
+  readonly kind: 'dns';
+  /** `dns-0`, or `dns` for all. */
+  readonly target: string;
+}
+
+const dnsTexts: Readonly<Record<NonNullable<DnsFault['answer']>, string>> = {
+  none: 'missing',
+  SERVFAIL: 'SERVFAIL',
+  NXDOMAIN: 'NXDOMAIN',
+  wrong: 'a wrong address',
+};
+
+export const dns: FaultType<DnsFault> = {
+  kind: 'dns',
+  parse(fields) {
+    const target = fields.target('target');
+    if (target !== 'dns' && kindOf(target) !== 'dns')
+      throw new FaultError(
+        fields.path('target'),
+        `must be a DNS server (dns-0), or dns for all of them, not ${target}`,
+      );
+    const delay = fields.duration('delay', { most: faultLimits.delayMsMax });
+    const names = fields.names('names', faultLimits.namesMax, 'names: [db, api.example.com]');
+    const given = fields.text('answer');
+    const answer = dnsAnswers.find((known) => known === given);
+    if (given !== undefined && answer === undefined)
+      throw new FaultError(
+        fields.path('answer'),
+        `must be one of ${dnsAnswers.join(', ')}, not ${show(given)}`,
+      );
+    if (answer === undefined && delay.delayMs === undefined)
+      throw new FaultError(
+        fields.path('answer'),
+        `must be one of ${dnsAnswers.join(', ')}, unless there is a delay`,
+      );
+    return {
+      kind: 'dns',
+      target,
+      ...delay,
+      ...(answer === undefined ? {} : { answer }),
+      ...(names === undefined ? {} : { names: names.map((name) => name.toLowerCase().replace(/\.$/, '')) }),
+    };
+  },
+  describe(fault) {
+    const { target, delayMs, answer, names = [] } = fault;
+    const late = delayMs === undefined ? [] : [`${formatDuration(delayMs)} late`];
+    const effects = [...late, ...(answer === undefined ? [] : [dnsTexts[answer]])];
+    const about = names.length === 0 ? '' : ` for ${names.join(', ')}`;
+    return `answers of ${target}${about}: ${effects.join(', ')}`;
+  },
+  effects: ({ kind, target, durationMs, ...fault }, cluster) =>
+    cluster.healable(target).map((at) => ({ kind, at, fault })),
+  properties: {
+    answer: {
+      type: 'string',
+      enum: [...dnsAnswers],
+      description: 'For a DNS server: replaces its answers.',
+    },
+    names: list({ type: 'string' }, faultLimits.namesMax, 'For a DNS server: affects only these names.'),
+  },
+  command: {
+    options: [
+      ['--answer <what>', 'dns: none, SERVFAIL, NXDOMAIN or wrong (an address where nobody listens)'],
+      ['--names <names>', 'dns: only for these names: db,api.example.com', 'list'],
+    ],
+    examples: ['dns dns --answer none --names db'],
+    fields: (words, { delay, answer, names }) => ({ target: words.join(' '), delay, answer, names }),
+  },
+  form: {
+    title: 'DNS',
+    about: 'Late, missing or wrong answers.',
+    fields: [
+      input.target('dns'),
+      input.number('delayMs', 'Later by', 'ms'),
+      {
+        ...input.choice('answer', 'Answer', ['right', ...dnsAnswers], 'none'),
+        read: (typed) => ({ answer: dnsAnswers.find((known) => known === typed) }),
+      },
+      {
+        ...input.text('names', 'Only for these names', 'db, api.example.com'),
+        read: (typed) => ({ names: commaList(typed) }),
+      },
+    ],
+    submitText: () => 'Break DNS',
+  },
+};

@@ -1,0 +1,139 @@
+import { commaList, splitTargets } from '../arguments.js';
+import type { LinkDisturbance } from '../effect.js';
+import type { FaultType, Lasting } from '../fault-type.js';
+import { FaultError, faultLimits } from '../fields.js';
+import { input } from '../form.js';
+import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
+import { flag, list, rate, text, time } from '../schema.js';
+
+/**
+ * Disturbs messages that `from` sends to `to`; `*` means every component. Loss, duplication and reordering
+ * affect only independent messages (Raft). Requests, responses and streams use a connection, so they keep
+ * their order and only arrive late, like over TCP, which retransmits lost segments.
+ */
+export interface LinkFault extends Lasting, LinkDisturbance {
+  readonly kind: 'link';
+  readonly from: string;
+  readonly to: string;
+  /**
+   * Affects only messages of these kinds, named as in `kubelab trace`: `AppendEntries`, `watch
+   * pods`, `store.txn`. Absent: all.
+   */
+  readonly messages?: readonly string[];
+}
+
+export const link: FaultType<LinkFault> = {
+  kind: 'link',
+  parse(fields) {
+    const blocked = fields.flag('blocked');
+    const messages = fields.names('messages', faultLimits.messagesMax);
+    const effects: LinkDisturbance = {
+      ...fields.duration('delay', { most: faultLimits.delayMsMax }),
+      ...fields.duration('jitter', { most: faultLimits.delayMsMax }),
+      ...fields.rate('lossRate'),
+      ...fields.rate('duplicateRate'),
+      ...fields.rate('reorderRate'),
+      ...fields.bandwidth(),
+      ...(blocked ? { blocked } : {}),
+    };
+    const from = fields.end('from');
+    const to = fields.end('to');
+    if (from === to && from !== '*') throw new FaultError(fields.path('to'), `${to} has no link to itself`);
+    if (Object.keys(effects).length === 0)
+      throw new FaultError(
+        fields.path('blocked'),
+        'this fault has no effect: set delay, jitter, lossRate, duplicateRate, reorderRate, bandwidth or blocked',
+      );
+    return { kind: 'link', from, to, ...effects, ...(messages === undefined ? {} : { messages }) };
+  },
+  describe: (fault) => `link ${fault.from} -> ${fault.to}: ${describeDisturbance(fault)}`,
+  effects({ kind, from: senders, to: receivers, durationMs, messages, ...disturbance }, cluster) {
+    const ends = (end: string, field: string) =>
+      end === '*' ? cluster.names : cluster.instances(end, field);
+    const pairs = ends(senders, 'from').flatMap((from) =>
+      ends(receivers, 'to').flatMap((to) => (from === to ? [] : { from, to })),
+    );
+    const fault = messages === undefined ? disturbance : { ...disturbance, kinds: messages };
+    return cluster.links(pairs, 'to').map(({ from, to }) => ({ kind, at: from, to, fault }));
+  },
+  scope: { text: ({ from, to }) => `${from} -> ${to}`, needs: ({ from, to }) => [from, to] },
+  properties: {
+    from: text(
+      "For a link: the sender; '*' means every component. Between pods: db-0, shop/app=db or shop/*.",
+    ),
+    to: text("For a link: the receiver; '*' means every component. Between pods: the other pods."),
+    delay: time('For link, dns, podDelay and api: the delay of each message, answer or request. Examples:'),
+    jitter: time('For a link: a random delay in addition, up to this time. Examples:'),
+    lossRate: rate('For a link: the share of lost messages, from 0 to 1.'),
+    duplicateRate: rate('For a link: the share of datagrams, from 0 to 1.'),
+    reorderRate: rate('For a link: the share of datagrams, from 0 to 1.'),
+    bandwidth: text('For a link: the limit, such as 64KB/s or 1MiB/s.'),
+    blocked: flag('For a link: all messages are lost, or those listed in `messages`.'),
+    messages: list(
+      { type: 'string' },
+      faultLimits.messagesMax,
+      'For a link: affects only these kinds of messages, such as AppendEntries or watch pods.',
+    ),
+  },
+  rules: [
+    { rule: "self.kind != 'link' || (has(self.from) && has(self.to))", message: 'a link has from and to' },
+  ],
+  command: {
+    options: [
+      ['--drop <kinds>', 'link: lose messages of these kinds: AppendEntries', 'list'],
+      ['--messages <kinds>', 'link: apply the other options to these kinds only: "watch pods"', 'list'],
+      ['--block', 'link: lose all messages'],
+      ['--delay <time>', 'link, dns, pod-delay, api: delay messages, answers or requests by this time'],
+      ['--jitter <time>', 'link: add a random delay of up to this time'],
+      ['--loss <rate>', 'link: share of lost messages: 5% or 0.05'],
+      ['--duplicate <rate>', 'link: share of datagrams (Raft) that arrive twice'],
+      ['--reorder <rate>', 'link: share of datagrams that arrive late, after others'],
+      ['--bandwidth <rate>', 'link: limit, for example 64KB/s'],
+    ],
+    examples: [
+      "link etcd-raft-0 '*' --drop AppendEntries",
+      'link apiserver node-1 --messages "watch pods" --delay 2s',
+    ],
+    fields(words, { drop, messages, block, delay, jitter, bandwidth, loss, duplicate, reorder }) {
+      const [from, to] = splitTargets(words.join(' '));
+      const rates = { lossRate: loss, duplicateRate: duplicate, reorderRate: reorder };
+      const blocked = drop !== undefined || block === true;
+      return { from, to, delay, jitter, bandwidth, ...rates, messages: drop ?? messages, blocked };
+    },
+  },
+  form: {
+    title: 'Link',
+    about: 'Messages from one component to another are lost, late or slow.',
+    fields: [
+      { name: 'from', label: 'From', type: 'link-end', initial: 'etcd-raft-0' },
+      { name: 'to', label: 'To', type: 'link-end', initial: '*' },
+      input.number('delayMs', 'Delay', 'ms'),
+      input.number('jitterMs', 'Jitter', 'ms'),
+      { ...input.number('lossPercent', 'Loss', '%'), read: (typed) => ({ lossRate: Number(typed) * 0.01 }) },
+      {
+        ...input.number('bandwidthKib', 'Bandwidth', 'KiB/s'),
+        read: (typed) => ({ bandwidthBytesPerSecond: Number(typed) * 1_024 }),
+      },
+      {
+        ...input.text('messages', 'Only these messages', 'AppendEntries, watch pods'),
+        read: (typed) => ({ messages: commaList(typed) }),
+      },
+      input.flag('blocked', 'Block'),
+    ],
+    submitText: () => 'Break the link',
+  },
+};
+
+function describeDisturbance(fault: LinkFault): string {
+  const { messages } = fault;
+  const effects = [
+    fault.blocked === true ? (messages === undefined ? 'nothing passes' : 'dropped') : undefined,
+    fault.delayMs === undefined ? undefined : `${formatDuration(fault.delayMs)} late`,
+    fault.jitterMs === undefined ? undefined : `up to ${formatDuration(fault.jitterMs)} of jitter`,
+    fault.lossRate === undefined ? undefined : `${formatRate(fault.lossRate)} lost`,
+    fault.duplicateRate === undefined ? undefined : `${formatRate(fault.duplicateRate)} doubled`,
+    fault.reorderRate === undefined ? undefined : `${formatRate(fault.reorderRate)} overtaken`,
+    fault.bandwidthBytesPerSecond === undefined ? undefined : formatBandwidth(fault.bandwidthBytesPerSecond),
+  ].filter((effect) => effect !== undefined);
+  return `${messages === undefined ? '' : `${messages.join(', ')} `}${effects.join(', ')}`;
+}

@@ -1,0 +1,70 @@
+import type { PodSelection } from '../effect.js';
+import type { FaultType, Lasting } from '../fault-type.js';
+import { FaultError, faultLimits, podNameForm } from '../fields.js';
+import { input } from '../form.js';
+import { text, whole } from '../schema.js';
+
+/** Deletes pods without a grace period. */
+export interface PodFault extends Lasting, PodSelection {
+  readonly kind: 'podKill';
+}
+
+const podsText = ({ namespace, name, selector }: PodFault) => `${namespace}/${name ?? selector ?? ''}`;
+
+export const podKill: FaultType<PodFault> = {
+  kind: 'podKill',
+  isInstant: true,
+  parse(fields) {
+    const namespace = fields.text('namespace') ?? 'default';
+    const selector = fields.text('selector');
+    const name = fields.text('name');
+    if ((name === undefined) === (selector === undefined))
+      throw new FaultError(fields.path('selector'), 'set either a selector (app=web) or a name');
+    return {
+      kind: 'podKill',
+      namespace,
+      ...(selector === undefined ? {} : { selector }),
+      ...(name === undefined ? {} : { name }),
+      ...fields.whole('count', { least: 1, most: faultLimits.podsMax }),
+    };
+  },
+  describe(fault) {
+    const { namespace, name, selector, count = 1 } = fault;
+    if (name !== undefined) return `kill pod ${namespace}/${name}`;
+    return `kill ${count === 1 ? 'a pod' : `${count} pods`} of ${namespace}/${selector ?? ''}`;
+  },
+  effects: (fault) => [{ kind: 'pods', at: podsText(fault), fault }],
+  scope: { text: podsText, needs: () => [] },
+  properties: {
+    namespace: text('For pods: their namespace. For api: only requests in this namespace.'),
+    selector: text('For pods: a label selector such as app=web.'),
+    name: text('For a pod: its name. For api: only objects with this name; a final * matches any rest.'),
+    count: whole(1, 'For pods: how many are deleted. For api: how many requests are hit; all if absent.'),
+  },
+  rules: [
+    {
+      rule: `self.kind != 'podKill' || !has(self.count) || self.count <= ${faultLimits.podsMax}`,
+      message: `a fault deletes at most ${faultLimits.podsMax} pods`,
+    },
+  ],
+  command: {
+    word: 'pod',
+    options: [['--count <n>', 'pod: number of pods to delete; api: number of requests to hit', 'whole']],
+    examples: ['pod default/app=web --count 2'],
+    /** Pods are written as `default/app=web`, `web-0` or `prod/web-0`. */
+    fields(words, { count }) {
+      const [, namespace = 'default', pods = ''] = /^(?:([^/=]+)\/)?(.*)$/.exec(words.join(' ')) ?? [];
+      return { namespace, [podNameForm.test(pods) ? 'name' : 'selector']: pods, count };
+    },
+  },
+  form: {
+    title: 'Pods',
+    about: 'Deletes pods without a grace period.',
+    fields: [
+      input.text('namespace', 'Namespace', '', 'default'),
+      input.text('selector', 'Selector', 'app=web'),
+      input.number('count', 'How many', '', '1'),
+    ],
+    submitText: () => 'Kill pods',
+  },
+};

@@ -1,3 +1,4 @@
+import { omissions } from '@kubelab/checker';
 import { createSimulation } from '@kubelab/world';
 import type { Outcome } from '../comparison.js';
 import type { Scenario } from '../contract.js';
@@ -26,18 +27,12 @@ export async function searchSeed(
     return { outcome, operations: operations.slice(0, firstDifferingStep(outcome)) };
   };
   let best = await attempt(whole);
-  // Each round tries dropping each step, in parallel. Shrinking ends when every step is needed.
-  for (;;) {
-    const { operations } = best;
-    const shorter = await Promise.all(
-      operations.slice(0, -1).map((_, index) => attempt(operations.toSpliced(index, 1))),
-    );
-    const [shortest] = shorter
-      .filter((found) => found.operations.length > 0)
-      .sort((a, b) => a.operations.length - b.operations.length);
-    if (shortest === undefined) return best;
-    best = shortest;
+  // The last step shows the difference, so it stays.
+  for (const { rest } of omissions(() => best.operations.slice(0, -1))) {
+    const shorter = await attempt([...rest, ...best.operations.slice(-1)]);
+    if (shorter.operations.length > 0) best = shorter;
   }
+  return best;
 }
 
 function scenarioOf(name: string, operations: readonly Operation[]): Scenario {

@@ -1,5 +1,6 @@
 import { type CheckOptions, checkLinearizable, type Order, searchOrder, upTo } from './linearizability.js';
 import type { HistoryEntry, Model } from './model.js';
+import { omissions } from './shrink.js';
 
 /** The smallest part found of a history that is not linearizable. */
 export interface Counterexample<State, Operation> {
@@ -40,10 +41,6 @@ export function findCounterexample<State, Operation>(
   };
 }
 
-/**
- * Delta debugging (Zeller and Hildebrandt 2002): tries to remove halves, then quarters, down to single
- * operations, until nothing more can be removed.
- */
 function shrink<State, Operation>(
   model: Model<State, Operation>,
   history: readonly HistoryEntry<Operation>[],
@@ -56,17 +53,10 @@ function shrink<State, Operation>(
       searchOrder(model, candidate, { configurationsMax: shrinkConfigurationsMax }).verdict === 'violation'
     );
   };
-  for (let size = Math.ceil(entries.length / 2); size >= 1 && searches < searchesMax; ) {
-    let smaller = false;
-    for (let from = 0; from < entries.length && searches < searchesMax; ) {
-      const rest = without(model, entries, new Set(entries.slice(from, from + size)));
-      if (rest.length > 0 && violates(rest)) {
-        entries = rest;
-        smaller = true;
-      } else from += size;
-    }
-    if (size > 1) size = Math.ceil(size / 2);
-    else if (!smaller) break;
+  for (const { omitted } of omissions(() => entries)) {
+    if (searches >= searchesMax) break;
+    const rest = without(model, entries, new Set(omitted));
+    if (rest.length > 0 && violates(rest)) entries = rest;
   }
   // In the smaller history the failure may come earlier. Operations called after it are not needed.
   const { failsAtMs } = searchOrder(model, entries);

@@ -5,7 +5,7 @@ import { createLinks } from '@kubelab/wire';
 import { DiskError, type Simulation, type TlsMaterial, type World } from '@kubelab/world';
 import { type ComponentParts, type Observation, runSimulated } from './component-parts.js';
 import { DurableBackend, emptyPlatter, type Platter } from './durable-backend.js';
-import { initialMembers } from './faults.js';
+import { initialMembers } from './faults/store-schedule.js';
 import { RaftInvariants, Violation } from './invariants.js';
 import type { SimulationRecorder } from './recording.js';
 import type { Settings } from './settings.js';

@@ -59,7 +59,7 @@ export class SimulationRecorder {
   }
 
   /** `forMs` undefined: the fault lasts until everything is repaired. */
-  fault(id: number, fault: object, text: string, forMs: number | undefined): void {
+  fault(id: string, fault: object, text: string, forMs: number | undefined): void {
     const record: Begun = {
       id: `f${id}`,
       fault,

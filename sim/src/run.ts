@@ -12,8 +12,8 @@ import {
 import { type Store, StoreError } from '@kubelab/store';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import { membersMax, nameOf, SimulatedStore, type StartMember } from './cluster.js';
-import { FaultRunner } from './fault-runner.js';
-import { drawFaults, initialMembers } from './faults.js';
+import { FaultRunner } from './faults/store-runner.js';
+import { drawFaults, initialMembers } from './faults/store-schedule.js';
 import { Violation } from './invariants.js';
 import { Operator } from './operator.js';
 import type { StoreBug } from './planted/bugs.js';
@@ -123,7 +123,7 @@ class Run {
     const settled = this.#broken() ? undefined : await this.#settle();
     this.#watching.abort();
     await this.#until(this.#simulation.nowMs + 1_000, Promise.all(watchers));
-    const disturbedAtMs = [...this.#faults.disturbedAtMs, ...this.#store.electedAtMs];
+    const disturbedAtMs = [...this.#faults.injector.disturbedAtMs, ...this.#store.electedAtMs];
     const { finding, undecided } = judge(this.#recorder, { ...leaseBounds, disturbedAtMs });
     const violation = this.#store.violation ?? settled;
     const found: Finding | undefined =

@@ -34,6 +34,9 @@ function checkRecording(t: Test, text: string, faultCount: number): void {
   t.same([...new Set(active)].sort(), ['controller-manager', 'scheduler']);
   const senders = new Set(entries.flatMap((entry) => ('message' in entry ? [entry.message.from] : [])));
   for (const name of ['etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-1']) t.ok(senders.has(name), name);
-  const begun = entries.filter((entry) => 'fault' in entry && entry.fault.state === 'active');
-  t.equal(begun.length, faultCount);
+  const begun = entries.flatMap((entry) =>
+    'fault' in entry && entry.fault.state === 'active' ? entry.fault.id : [],
+  );
+  // An entry of the schedule may have several faults: f3, f3.1.
+  t.equal(begun.filter((id) => !id.includes('.')).length, faultCount);
 }

@@ -25,7 +25,7 @@ t.test('recording does not change a run, and the recording is complete', async (
   const states = (state: string) => faults.filter((fault) => fault.state === state).map(({ id }) => id);
   t.ok(states('active').length > 5);
   t.same(states('healed').sort(), states('active').sort(), 'each fault ends');
-  const partition = faults.find(({ fault }) => /partition|absence/.test(JSON.stringify(fault)));
+  const partition = faults.find(({ fault }) => /partition/.test(JSON.stringify(fault)));
   t.match(partition?.fault, { groups: [[String], [String, String]] }, 'a partition names its sides');
 });
 

@@ -91,7 +91,8 @@ export class SimulatedCluster {
     for (const name of this.#hosts.keys()) this.restart(name);
   }
 
-  crash(name: string): void {
+  /** With `wholeNode`, the node's containers end too. */
+  crash(name: string, wholeNode = false): void {
     const host = this.#hosts.get(name);
     if (host === undefined) {
       this.store.crash(name);
@@ -99,6 +100,7 @@ export class SimulatedCluster {
     }
     host.running = undefined;
     this.#simulation.crash(name);
+    if (wholeNode) this.machines.get(name)?.powerOff();
     this.record();
   }
 
@@ -130,10 +132,6 @@ export class SimulatedCluster {
       const up = this.#simulation.isUp(name);
       recorder.status(name, { up, role: running?.role() ?? '', ready: running?.ready() === true });
     }
-  }
-
-  isUp(name: string): boolean {
-    return this.#simulation.isUp(name);
   }
 
   /** Whether all components serve and are ready. */

@@ -47,7 +47,9 @@ export class Machine extends HollowRuntime {
       // Hollow containers read no files.
       writeFolder: () => undefined,
     };
-    return startKubeletOn(machine, world, { ...config, apiservers, containerRestartBackoffMs: 10_000 });
+    // No check reads the kubelets' Events, which would be a sixth of all writes.
+    const settings = { apiservers, containerRestartBackoffMs: 10_000, withEvents: false };
+    return startKubeletOn(machine, world, { ...config, ...settings });
   }
 
   /** Ends and forgets all running containers. */

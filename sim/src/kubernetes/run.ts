@@ -1,13 +1,13 @@
 import type { startControllerManager } from '@kubelab/controller-manager';
 import { createSimulation, type Simulation } from '@kubelab/world';
+import { type ClusterEntry, drawClusterFaults } from '../faults/cluster-schedule.js';
+import { Injector } from '../faults/injector.js';
 import { Violation } from '../invariants.js';
 import type { ControllerBug } from '../planted/bugs.js';
 import { importWith } from '../planted/load.adapter.js';
 import { SimulationRecorder } from '../recording.js';
 import type { Schedule } from '../shrink.js';
 import { complaints, holderOf } from './converged.js';
-import { ClusterFaultRunner } from './fault-runner.js';
-import { type ClusterFault, drawClusterFaults } from './faults.js';
 import { History } from './history.js';
 import { SimulatedCluster } from './hosts.js';
 import { ClusterInvariants, checkIdentities } from './invariants.js';
@@ -69,7 +69,7 @@ class Run {
   readonly #recorder: SimulationRecorder | undefined;
   readonly #history = new History();
   readonly #story: string[] = [];
-  readonly #faults: readonly ClusterFault[];
+  readonly #faults: readonly ClusterEntry[];
   readonly #actions: readonly Action[];
   readonly #faultMs: number;
   #violation: Violation | undefined;
@@ -164,17 +164,19 @@ class Run {
     if (!(await this.#until(calmMs, () => this.#complaints().length === 0)))
       return this.#late('calm', calmMs, this.#complaints());
     this.#note('the cluster is at rest; faults begin');
-    const runner = new ClusterFaultRunner(
+    const injector = new Injector({
       simulation,
-      cluster,
-      watcherHosts,
-      (what) => this.#note(what),
-      this.#recorder,
-    );
-    runner.start(this.#faults);
+      recorder: this.#recorder,
+      hosts: () => [...cluster.hosts(), ...watcherHosts],
+      crash: (name, wholeNode) => cluster.crash(name, wholeNode),
+      restart: (name) => cluster.restart(name),
+      note: (text) => this.#note(text),
+    });
+    for (const { id, atMs, faults } of this.#faults)
+      simulation.schedule(atMs, () => injector.begin(id, faults));
     for (const action of this.#actions) simulation.schedule(action.atMs, () => person.act(action));
     await this.#until(this.#faultMs, () => false);
-    runner.heal();
+    injector.heal((name) => simulation.isUp(name) || cluster.restart(name));
     return this.#rest(person);
   }
 

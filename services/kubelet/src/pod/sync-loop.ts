@@ -38,7 +38,7 @@ export interface PodSyncLoopOptions extends Pick<PodManagerOptions, 'probeClient
   readonly tracer?: Tracer;
   readonly client: Client;
   readonly runtime: ContainerRuntime;
-  readonly events: EventRecorder;
+  readonly events: Pick<EventRecorder, 'record'>;
   readonly backoff: Backoff;
   readonly nodeName: string;
   readonly nodeIp: string;

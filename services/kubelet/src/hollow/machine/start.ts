@@ -20,6 +20,8 @@ import { machineVolumes } from './volumes.js';
 interface MachineKubeletConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;
   readonly containerRestartBackoffMs: number;
+  /** Whether the pods' Events are written. Default: true. */
+  readonly withEvents?: boolean;
 }
 
 /** Runs the real kubelet's loop for pods on a simulated machine, with the heartbeat of a hollow node. */
@@ -42,7 +44,7 @@ export async function startKubeletOn(
     nodeIp,
     runtime,
     probeClient,
-    events,
+    events: config.withEvents === false ? { record: () => {} } : events,
     backoff: new Backoff(config.containerRestartBackoffMs),
     allocatable: capacity,
     manifestDirectory: undefined,

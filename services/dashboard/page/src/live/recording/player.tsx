@@ -122,7 +122,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
 
 function faultOrNone(fault: unknown, targets: readonly string[]) {
   try {
-    // A simulation has other kinds of faults, but also names the groups that they separate.
+    // Older recordings of simulations have other kinds of faults, which also name their groups.
     const hasGroups = typeof fault === 'object' && fault !== null && 'groups' in fault;
     return [{ fault: parseFault(hasGroups ? { kind: 'partition', groups: fault.groups } : fault), targets }];
   } catch {

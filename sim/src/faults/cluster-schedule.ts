@@ -1,0 +1,58 @@
+import type { Random } from '@kubelab/world';
+import { cutOff, type HostFault } from './host-fault.js';
+
+/** An entry of a schedule. Any part of a schedule can be run alone. */
+export interface ClusterEntry {
+  readonly id: number;
+  readonly atMs: number;
+  readonly faults: readonly HostFault[];
+}
+
+const directions = ['both', 'both', 'in', 'out'] as const;
+const downMsMax = 15_000;
+const lastingMsMax = 40_000;
+
+export interface FaultHosts {
+  readonly all: readonly string[];
+  /**
+   * Hosts of watchers. They are never stopped, because their observations are checked, but may
+   * be cut off, slowed and paused.
+   */
+  readonly watchers: readonly string[];
+}
+
+function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHosts): HostFault[] {
+  const lasting = (msMax = lastingMsMax) => 200 + random.next() * random.next() * msMax;
+  const direction = directions[random.int(directions.length)] ?? 'both';
+  const at = random.next();
+  if (at < 0.35 && !watchers.includes(target)) {
+    const wholeNode = target.startsWith('node-') && random.next() < 0.4;
+    return [{ kind: 'kill', target, wholeNode, durationMs: lasting(downMsMax) }];
+  }
+  if (at < 0.5) return [{ kind: 'pause', target, durationMs: lasting() }];
+  if (at < 0.7) return [cutOff(target, [...all, ...watchers], direction, lasting())];
+  if (at < 0.88) {
+    const others = all.filter((other) => other !== target);
+    return [cutOff(target, [others[random.int(others.length)] ?? ''], direction, lasting())];
+  }
+  const slow = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: lasting() };
+  return [
+    { kind: 'link', from: target, to: '*', ...slow },
+    { kind: 'link', from: '*', to: target, ...slow },
+  ];
+}
+
+/** Draws faults up to `untilMs`. Several may be active at once. */
+export function drawClusterFaults(
+  random: Random,
+  hosts: FaultHosts,
+  { everyMsMax, fromMs, untilMs }: { everyMsMax: number; fromMs: number; untilMs: number },
+): ClusterEntry[] {
+  const entries: ClusterEntry[] = [];
+  const all = [...hosts.all, ...hosts.watchers];
+  for (let atMs = fromMs; atMs < untilMs; atMs += random.next() * everyMsMax) {
+    const host = all[random.int(all.length)] ?? '';
+    entries.push({ id: entries.length, atMs, faults: drawFaultsOf(random, host, hosts) });
+  }
+  return entries;
+}

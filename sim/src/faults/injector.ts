@@ -1,0 +1,129 @@
+import { type Effect, faultTypeOf } from '@kubelab/chaos';
+import type { Simulation } from '@kubelab/world';
+import type { SimulationRecorder } from '../recording.js';
+import { describeBriefly, type HostFault } from './host-fault.js';
+
+export const healthySyncMsMax = 2;
+
+export interface InjectorParts {
+  readonly simulation: Simulation;
+  readonly recorder: SimulationRecorder | undefined;
+  /** The hosts that exist at the moment. */
+  hosts(): readonly string[];
+  crash(name: string, wholeNode?: boolean): void;
+  restart(name: string): void;
+  note(text: string): void;
+}
+
+/** Applies the effects of faults to the simulated world, as chaos-0 applies them to components. */
+export class Injector {
+  /** Times when something was broken or repaired. Leases may live longer afterwards. */
+  readonly disturbedAtMs: number[] = [];
+  readonly #parts: InjectorParts;
+
+  constructor(parts: InjectorParts) {
+    this.#parts = parts;
+  }
+
+  /** Announces and injects the faults of one entry of a schedule. */
+  begin(id: number, faults: readonly HostFault[]): void {
+    for (const [index, fault] of faults.entries()) {
+      this.announce(
+        index === 0 ? `${id}` : `${id}.${index}`,
+        fault,
+        describeBriefly(fault),
+        fault.durationMs,
+      );
+      this.inject(fault);
+    }
+  }
+
+  /** Without `durationMs`, the fault lasts until heal(). */
+  announce(id: string, fault: object, text: string, durationMs: number | undefined): void {
+    const { note, recorder, simulation } = this.#parts;
+    note(`[${id}] ${text}`);
+    recorder?.fault(id, fault, text, durationMs);
+    this.disturbedAtMs.push(simulation.nowMs);
+  }
+
+  inject(fault: HostFault): void {
+    for (const effect of this.#effects(fault)) this.#apply(effect);
+    if (fault.durationMs === undefined) return;
+    this.endAfter(fault.durationMs, () => {
+      for (const effect of this.#effects(fault)) this.#revert(effect);
+    });
+  }
+
+  endAfter(durationMs: number, end: () => void): void {
+    const { simulation } = this.#parts;
+    simulation.schedule(durationMs, () => {
+      this.disturbedAtMs.push(simulation.nowMs);
+      end();
+    });
+  }
+
+  /** Repairs all links and resumes all hosts. `recover` does the rest for each host. */
+  heal(recover: (name: string) => void): void {
+    const { note, recorder, simulation, hosts } = this.#parts;
+    note('everything is mended');
+    recorder?.healed();
+    this.disturbedAtMs.push(simulation.nowMs);
+    simulation.network.heal();
+    for (const name of hosts()) {
+      simulation.resume(name);
+      recover(name);
+    }
+  }
+
+  /** A member that encountered the fault has stopped taking part. A supervisor would restart it. */
+  repairDisk(name: string, fault: 'full' | 'failing'): void {
+    const { simulation } = this.#parts;
+    simulation.diskFaults(name)[fault] = false;
+    if (simulation.isUp(name)) this.crashAndRestart(name);
+  }
+
+  crashAndRestart(name: string): void {
+    const { simulation, hosts, crash, restart } = this.#parts;
+    if (!hosts().includes(name)) return;
+    crash(name);
+    simulation.schedule(20, () => restart(name));
+  }
+
+  #effects(fault: HostFault): readonly Effect[] {
+    return faultTypeOf(fault.kind).effects(fault, {
+      names: this.#parts.hosts(),
+      instances: (name) => [name],
+      healable: (name) => [name],
+      links: (candidates) => candidates,
+    });
+  }
+
+  #apply(effect: Effect): void {
+    const { simulation, crash } = this.#parts;
+    const { kind, at } = effect;
+    if (kind === 'kill' || kind === 'down') crash(at, kind === 'down' && effect.wholeNode);
+    else if (kind === 'asleep') simulation.pause(at);
+    else if (kind === 'link') simulation.network.setFaults(at, effect.to, effect.fault);
+    else if (kind === 'clock') simulation.skewClock(at, effect.skewMs);
+    else if (kind === 'disk') {
+      const disk = simulation.diskFaults(at);
+      disk.syncMsMax = effect.fault.fsyncDelayMs ?? disk.syncMsMax;
+      disk.full ||= effect.fault.full === true;
+    } else throw new Error(`the effect ${kind} is not simulated`);
+  }
+
+  /** Faults do not add up: the end of one also ends others of its kind in the same place. */
+  #revert(effect: Effect): void {
+    const { simulation, restart } = this.#parts;
+    const { kind, at } = effect;
+    if (kind === 'asleep') simulation.resume(at);
+    else if (kind === 'clock') simulation.skewClock(at, 0);
+    else if (kind === 'link') {
+      simulation.network.setFaults(at, effect.to, undefined);
+      simulation.network.setFaults(effect.to, at, undefined);
+    } else if (kind === 'disk') {
+      if (effect.fault.fsyncDelayMs !== undefined) simulation.diskFaults(at).syncMsMax = healthySyncMsMax;
+      if (effect.fault.full) this.repairDisk(at, 'full');
+    } else if (!simulation.isUp(at)) restart(at);
+  }
+}

@@ -1,0 +1,140 @@
+import type { Simulation } from '@kubelab/world';
+import type { SimulatedStore } from '../cluster.js';
+import type { Operator } from '../operator.js';
+import type { SimulationRecorder } from '../recording.js';
+import { cutOff } from './host-fault.js';
+import { healthySyncMsMax, Injector } from './injector.js';
+import {
+  describeSimulatedFault,
+  type SimulatedFault,
+  type StoreEntry,
+  type Strike,
+} from './store-schedule.js';
+
+/** Longest duration of a hunt, in case no leader is elected. */
+const huntMsMax = 6_000;
+const lookEveryMs = 5;
+const rotDownMs = 120;
+
+/** Carries out a schedule of faults, and repairs everything at the end. */
+export class FaultRunner {
+  readonly #simulation: Simulation;
+  readonly #store: SimulatedStore;
+  readonly #operator: Operator;
+  readonly injector: Injector;
+  /** Only one hunt runs at a time. */
+  #huntUntilMs = 0;
+  #isHealed = false;
+
+  constructor(
+    simulation: Simulation,
+    store: SimulatedStore,
+    operator: Operator,
+    recorder: SimulationRecorder | undefined,
+  ) {
+    this.injector = new Injector({
+      simulation,
+      recorder,
+      hosts: () => store.members(),
+      crash: (name) => store.crash(name),
+      restart: (name) => store.restart(name),
+      note: (text) => store.note(text),
+    });
+    this.#simulation = simulation;
+    this.#store = store;
+    this.#operator = operator;
+  }
+
+  start(faults: readonly StoreEntry[]): void {
+    for (const fault of faults) this.#simulation.schedule(fault.atMs, () => this.#begin(fault));
+  }
+
+  heal(): void {
+    this.#huntUntilMs = 0;
+    this.#isHealed = true;
+    this.injector.heal((name) => {
+      const disk = this.#simulation.diskFaults(name);
+      const hurt = disk.failing || disk.full;
+      Object.assign(disk, { failing: false, full: false, syncMsMax: healthySyncMsMax });
+      // A member whose disk failed has stopped for good and must be restarted.
+      if (hurt || !this.#store.isServing(name)) this.injector.crashAndRestart(name);
+    });
+    this.#restartStopped();
+  }
+
+  /**
+   * Restarts all members once, one after the other, because a disk fault that has already ended
+   * may have stopped some of them.
+   */
+  #restartStopped(): void {
+    this.#store.members().forEach((name, at) => {
+      this.#simulation.schedule(1_500 + at * 1_500, () => this.injector.crashAndRestart(name));
+    });
+  }
+
+  #begin({ id, target, fault }: StoreEntry): void {
+    const members = this.#store.members();
+    const name = target === 'leader' ? this.#store.leader() : members[target ?? 0];
+    if (name === undefined) return;
+    if (typeof fault === 'function') this.injector.begin(id, fault(name, members));
+    else this.#beginSimulated(id, fault, name);
+  }
+
+  #beginSimulated(id: number, fault: SimulatedFault, name: string): void {
+    const { injector } = this;
+    const durationMs = fault.kind === 'failingDisk' ? fault.durationMs : 0;
+    const text = describeSimulatedFault(fault, name);
+    injector.announce(`${id}`, fault, text, fault.kind === 'rot' ? undefined : durationMs);
+    if (fault.kind === 'hunt') this.#hunt([...fault.strikes]);
+    else if (fault.kind === 'rot') this.#rot(name, fault.at);
+    else if (fault.kind === 'failingDisk') {
+      this.#simulation.diskFaults(name).failing = true;
+      injector.endAfter(durationMs, () => injector.repairDisk(name, 'failing'));
+    } else this.#operator[fault.kind](name);
+  }
+
+  /**
+   * Crashes one leader after the other. Some are cut off for a moment first, so that proposals stay on
+   * them alone; others can still replicate. All return soon. Entries of several terms are then on some of
+   * the members (paper, figure 8).
+   */
+  #hunt(strikes: Strike[]): void {
+    if (this.#simulation.nowMs < this.#huntUntilMs) return;
+    this.#huntUntilMs = this.#simulation.nowMs + huntMsMax;
+    const look = () => {
+      if (this.#simulation.nowMs >= this.#huntUntilMs) return;
+      const leader = this.#store.leader();
+      if (leader === undefined) return this.#simulation.schedule(lookEveryMs, look);
+      const strike = strikes.shift();
+      if (strike === undefined) {
+        this.#huntUntilMs = 0;
+        return undefined;
+      }
+      if (strike.cut) this.injector.inject(cutOff(leader, this.#store.members(), 'both', strike.aliveMs));
+      return this.#simulation.schedule(strike.aliveMs, () => {
+        if (this.#simulation.nowMs >= this.#huntUntilMs) return;
+        this.#store.note(`the hunted ${leader} crashes`);
+        this.injector.inject({ kind: 'kill', target: leader, durationMs: strike.downMs });
+        this.#simulation.schedule(lookEveryMs, look);
+      });
+    };
+    look();
+  }
+
+  /** The member must notice the damage and refuse to start. The others continue without it. */
+  #rot(name: string, at: number): void {
+    const isMember = this.#store.members().includes(name);
+    if (this.#isHealed || !isMember || !this.#store.canSpare(name)) return;
+    if (this.#operator.busy) {
+      this.#simulation.schedule(rotDownMs, () => this.#rot(name, at));
+      return;
+    }
+    this.#store.condemn(name);
+    this.#store.crash(name);
+    this.#simulation.schedule(rotDownMs / 2, () => {
+      const flipped = this.#store.rot(name, at);
+      this.#store.note(flipped ?? 'its log is still too short for that');
+    });
+    this.#simulation.schedule(rotDownMs, () => this.#store.restart(name));
+  }
+}

@@ -1,0 +1,150 @@
+import { formatDuration, type LinkDisturbance } from '@kubelab/chaos';
+import type { Random } from '@kubelab/world';
+import { cutOff, type Direction, type HostFault } from './host-fault.js';
+
+/**
+ * An entry of a schedule, including all its random parameters. The schedule is drawn from the seed before
+ * the run, so that any part of it can be run again to shrink it.
+ */
+export type StoreEntry = { readonly id: number; readonly atMs: number } & Drawn;
+
+interface Drawn {
+  /** A member by its number, or the leader at that time. If there is none, nothing happens. */
+  readonly target?: number | 'leader';
+  readonly fault: SimulatedFault | ((target: string, members: readonly string[]) => HostFault[]);
+}
+
+/** Faults that only the simulated store has. */
+export type SimulatedFault =
+  | { readonly kind: 'failingDisk'; readonly durationMs: number }
+  /** One leader after the other crashes, some after being cut off, and returns soon (paper, figure 8). */
+  | { readonly kind: 'hunt'; readonly strikes: readonly Strike[] }
+  /** Flips a bit in the synced log while the member is down. `at` in [0, 1) selects the bit. */
+  | { readonly kind: 'rot'; readonly at: number }
+  /** Changes of leadership and membership (operator.ts). */
+  | { readonly kind: 'transfer' | 'grow' | 'remove' | 'replace' };
+
+export interface Strike {
+  readonly aliveMs: number;
+  readonly cut: boolean;
+  readonly downMs: number;
+}
+
+export const initialMembers = 3;
+const huntStrikes = 14;
+
+const directions = ['both', 'both', 'both', 'in', 'out'] as const;
+
+/** Returns all kinds of faults with their weights. The order of the random numbers defines each seed. */
+function kindsOf(random: Random): (readonly [weight: number, draw: () => Drawn])[] {
+  const upTo = (most: number) => random.next() * most;
+  const member = () => random.int(initialMembers);
+  const lasting = () => 50 + upTo(1_200);
+  const direction = () => directions[random.int(directions.length)] ?? 'both';
+  const strike = () => ({ aliveMs: 20 + upTo(130), cut: random.next() < 0.6, downMs: 20 + upTo(250) });
+  const strikes = () => Array.from({ length: 4 + random.int(huntStrikes - 4) }, strike);
+  const rates = () => ({ lossRate: upTo(0.4), duplicateRate: upTo(0.3), reorderRate: upTo(0.5) });
+  const brokenDisk = (): Drawn =>
+    random.next() < 0.5
+      ? { target: member(), fault: { kind: 'failingDisk', durationMs: lasting() } }
+      : on(member(), { kind: 'disk', full: true, durationMs: lasting() });
+  return [
+    [2, () => on(member(), { kind: 'kill', durationMs: lasting() })],
+    [1, () => powerCut(Array.from({ length: 5 }, () => upTo(200)))],
+    [1, () => partition(member(), lasting(), direction())],
+    [1.5, () => partition('leader', 400 + upTo(800), direction())],
+    [1, () => noise(lasting(), { ...rates(), jitterMs: upTo(40) })],
+    [0.7, () => on(member(), { kind: 'pause', durationMs: lasting() })],
+    // Long enough for the others to elect another leader.
+    [1, () => absence({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],
+    [0.5, () => on('leader', { kind: 'pause', durationMs: 400 + upTo(800) })],
+    [1, () => on(member(), { kind: 'disk', durationMs: lasting(), fsyncDelayMs: 20 + upTo(300) })],
+    [1, brokenDisk],
+    [1, () => ({ fault: { kind: 'hunt', strikes: strikes() } })],
+    [1, () => on(member(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
+    [0.4, () => ({ target: member(), fault: { kind: 'rot', at: random.next() } })],
+    [0.7, () => ({ target: member(), fault: { kind: 'transfer' } })],
+    [0.5, () => ({ fault: { kind: 'grow' } })],
+    [0.4, () => ({ target: member(), fault: { kind: 'remove' } })],
+    [0.6, () => ({ target: member(), fault: { kind: 'replace' } })],
+  ];
+}
+
+type WithoutTarget<F> = F extends { readonly target: string } ? Omit<F, 'target'> : never;
+
+function on(target: Drawn['target'], fault: WithoutTarget<HostFault>): Drawn {
+  return { target, fault: (name) => [{ ...fault, target: name }] };
+}
+
+function powerCut(downMs: readonly number[]): Drawn {
+  return {
+    fault: (_, members) =>
+      members.map((target, at) => ({ kind: 'kill', target, durationMs: downMs[at] ?? 100 })),
+  };
+}
+
+function partition(target: Drawn['target'], durationMs: number, direction: Direction): Drawn {
+  return { target, fault: (name, members) => [cutOff(name, members, direction, durationMs)] };
+}
+
+function noise(durationMs: number, disturbance: LinkDisturbance): Drawn {
+  return { fault: () => [{ kind: 'link', from: '*', to: '*', durationMs, ...disturbance }] };
+}
+
+/** The leader is paused, and still cut off when it resumes. It then acts on stale knowledge. */
+function absence({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: number }): Drawn {
+  return {
+    target: 'leader',
+    fault: (target, members) => [
+      cutOff(target, members, 'both', pausedMs + cutOffMs),
+      { kind: 'pause', target, durationMs: pausedMs },
+    ],
+  };
+}
+
+/**
+ * Draws the schedule of a seed up to `untilMs`. Several faults may be active at once. Each run omits some
+ * kinds, which leaves more room for the others (swarm testing, Groce et al. 2012).
+ */
+export function drawFaults(random: Random, everyMsMax: number, untilMs: number): StoreEntry[] {
+  const chosen = kindsOf(random).map(([weight, draw]) => ({
+    weight: random.next() < 0.75 ? weight : 0,
+    draw,
+  }));
+  const all = chosen.reduce((sum, { weight }) => sum + weight, 0);
+  const faults: StoreEntry[] = [];
+  for (let atMs = 300 + random.next() * 400; atMs < untilMs && all > 0; atMs += random.next() * everyMsMax) {
+    let at = random.next() * all;
+    const kind = chosen.find(({ weight }) => {
+      at -= weight;
+      return at < 0;
+    });
+    if (kind !== undefined) faults.push({ id: faults.length, atMs, ...kind.draw() });
+  }
+  // A member with a damaged log stays down, so only one such fault is kept. That leaves a majority, and
+  // prevents further changes of the membership.
+  const surplus = faults.filter(({ fault }) => 'kind' in fault && fault.kind === 'rot').slice(0, -1);
+  return faults.filter((entry) => !surplus.includes(entry));
+}
+
+/** Describes a fault of the member `name` for the story. */
+export function describeSimulatedFault(fault: SimulatedFault, name: string): string {
+  switch (fault.kind) {
+    case 'failingDisk':
+      return `disk of ${name}: failing for ${formatDuration(Math.round(fault.durationMs))}`;
+    case 'hunt':
+      return `${fault.strikes.length} leaders crash one after the other`;
+    case 'rot':
+      return `a bit flips in the log of ${name}, which is down`;
+    case 'transfer':
+      return `leadership is to go to ${name}`;
+    case 'grow':
+      return 'a new member is to learn, then to vote';
+    case 'remove':
+      return `${name} is to be removed`;
+    case 'replace':
+      return `${name} is to be removed, wiped, and to come back as a new member`;
+    default:
+      return fault satisfies never;
+  }
+}

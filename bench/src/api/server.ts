@@ -131,8 +131,8 @@ export class ApiCluster {
   }
 
   /** Starts a watch and calls `event` for each event. Resolves when the response starts. */
-  watch(path: string, event: (piece: Buffer) => void): Promise<() => void> {
-    return this.#client.watch(path, event);
+  watch(path: string, event: (piece: Buffer) => void, ended?: () => void): Promise<() => void> {
+    return this.#client.watch(path, event, ended);
   }
 
   /** Runs the installed kubectl as an administrator. Its messages and its cache stay in the directory. */

@@ -1,6 +1,7 @@
 import { until } from '@kubelab/e2e';
 import { load } from '../api/rows.js';
 import { type ApiCluster, sleep } from '../api/server.js';
+import { watchBoundPods } from './bound-pods.js';
 import { type Figure, memoryOf, type Suite } from './figure.js';
 
 const nodes = 500;
@@ -8,7 +9,6 @@ const nodes = 500;
 const podsPerNode = 10;
 const namespaceObjects = 5_000;
 const patience = { timeoutMs: 900_000, everyMs: 20 };
-const newline = 10;
 
 /** Nodes are objects without kubelets, so pods are bound but never start. */
 export const controlPlaneSuite: Suite = async function* (cluster) {
@@ -98,25 +98,11 @@ async function addNodes(cluster: ApiCluster, from: number, to: number): Promise<
 
 /** Creates a Deployment, and resolves when a watch has seen each of its pods on a node. */
 async function deploy(cluster: ApiCluster, app: string, replicas: number, spec: object): Promise<void> {
-  let bound = 0;
-  let rest: Buffer = Buffer.alloc(0);
-  const query = new URLSearchParams({
-    watch: '1',
-    resourceVersion: '0',
-    labelSelector: `app=${app}`,
-    fieldSelector: 'spec.nodeName!=',
-  });
-  const stop = await cluster.watch(`/api/v1/pods?${query}`, (piece) => {
-    rest = Buffer.concat([rest, piece]);
-    for (let end = rest.indexOf(newline); end >= 0; end = rest.indexOf(newline)) {
-      if (rest.subarray(0, 16).includes('"ADDED"')) bound += 1;
-      rest = rest.subarray(end + 1);
-    }
-  });
+  const bound = await watchBoundPods(cluster, app);
   await create(cluster, '/apis/apps/v1/namespaces/default/deployments', {
     metadata: { name: app },
     spec: { replicas, selector: { matchLabels: { app } }, template: { metadata: { labels: { app } }, spec } },
   });
-  await until(`${replicas} pods are bound`, async () => bound >= replicas, patience);
-  stop();
+  await until(`${replicas} pods are bound`, async () => (await bound.count()) >= replicas, patience);
+  bound.stop();
 }

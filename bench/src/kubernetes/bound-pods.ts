@@ -1,0 +1,44 @@
+import type { ApiCluster } from '../api/server.js';
+
+/**
+ * Counts the pods with the label `app` that have a node. Kubernetes ends a watch that falls behind, so
+ * `count` continues it from its last event, like an informer.
+ */
+export async function watchBoundPods(
+  cluster: ApiCluster,
+  app: string,
+): Promise<{ count(): Promise<number>; stop(): void }> {
+  let bound = 0;
+  let resourceVersion = '0';
+  let rest = '';
+  let hasEnded = false;
+  const read = (piece: Buffer) => {
+    const lines = (rest + piece.toString('latin1')).split('\n');
+    rest = lines.pop() ?? '';
+    for (const line of lines) {
+      if (line.startsWith('{"type":"ADDED"')) bound += 1;
+      // The error "too old" has no version. The next watch then begins with all bound pods.
+      resourceVersion = /"resourceVersion":"(\d+)"/.exec(line)?.[1] ?? '0';
+    }
+  };
+  const open = () => {
+    if (resourceVersion === '0') bound = 0;
+    hasEnded = false;
+    const selectors = { labelSelector: `app=${app}`, fieldSelector: 'spec.nodeName!=' };
+    const query = new URLSearchParams({ watch: '1', resourceVersion, ...selectors });
+    return cluster.watch(`/api/v1/pods?${query}`, read, () => {
+      hasEnded = true;
+    });
+  };
+  let close = await open();
+  return {
+    count: async () => {
+      if (hasEnded) {
+        close();
+        close = await open();
+      }
+      return bound;
+    },
+    stop: () => close(),
+  };
+}

@@ -27,7 +27,7 @@ export function recordText(outcomes: readonly Outcome[], version: string): strin
     '# Conformance',
     '',
     "These are kubelab's own checks, modelled on Kubernetes' conformance suite. **The official suite was not run,** and kubelab is not certified.",
-    'A check can be wrong in the same way as kubelab. `--kubernetes` runs the checks on Kubernetes, but no complete run is recorded.',
+    'The same checks also [run on Kubernetes](conformance-kubernetes.md), which shows whether they are right.',
     '',
     '`npm run conformance` runs them and writes this page; it exits with code 1 if one fails that passes here. To check another cluster,',
     'set KUBECONFIG or use `--kubeconfig FILE`. Without these, the checks of storage and network that start pods, and those that need isolation,',

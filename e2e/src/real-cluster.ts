@@ -44,7 +44,11 @@ export async function startRealCluster(
   };
   try {
     const common = ['--leader-elect=false', '--kube-api-qps=1000', '--kube-api-burst=1000'];
-    await plane.startControllers({ scheduler: common, controllerManager: common });
+    // Each check deletes its namespace, and some wait for that.
+    await plane.startControllers({
+      scheduler: common,
+      controllerManager: [...common, '--concurrent-namespace-syncs=50'],
+    });
     await writeImages(join(plane.directory, 'images'));
     for (const index of [1, 2]) nodes.push(await startRealNode(`real-${index}`, [programs]));
     await Promise.all(nodes.map((node, at) => connect(node, at + 1, plane)));
@@ -97,7 +101,7 @@ async function connect(node: RealNode, index: number, plane: RealControlPlane): 
   await objects.create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, spec: { podCIDR } });
   node.daemon(
     'kubelet',
-    `exec kubelet --kubeconfig ${kubeconfig} --node-ip ${ip} --resolv-conf= --sync-frequency 10s ${kubeletFlags}`,
+    `exec kubelet --kubeconfig ${kubeconfig} --node-ip ${ip} --resolv-conf= --cluster-domain cluster.local --sync-frequency 10s ${kubeletFlags}`,
   );
   const takesPods = async () => {
     const { spec, status } = await objects.get(undefined, name);

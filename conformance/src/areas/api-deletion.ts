@@ -1,6 +1,6 @@
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including, shown } from '../match.js';
+import { absent, at, expect, including } from '../match.js';
 import { idleContainer, template, workload } from '../samples.js';
 import type { Thing } from '../thing.js';
 import { condition } from '../verbs.js';
@@ -169,8 +169,8 @@ export const namespaces: readonly Behaviour[] = [
       expect(await lab.read('configmaps', 'waits'), { metadata: { deletionTimestamp: absent } });
       await lab.patch('pods', 'held', { metadata: { finalizers: null } });
       await lab.until('configmaps', 'waits', { metadata: { deletionTimestamp: /./ } });
-      const { status } = await lab.read('namespaces');
-      expect(status, { phase: 'Terminating', conditions: including({ status: 'True' }) }, shown(status));
+      const status = { phase: 'Terminating', conditions: including({ status: 'True' }) };
+      await lab.until('namespaces', lab.id, { status });
     },
     { since: 34 },
   ),

@@ -40,6 +40,12 @@ function cpu(amount: string): object {
 async function priorityClass(lab: Lab, value: number): Promise<string> {
   const name = `${lab.id}-${value}`;
   await lab.create('priorityclasses', { metadata: { name }, value });
+  // Admission reads the classes from a cache.
+  const pod = { spec: { priorityClassName: name, containers: [{ name: 'c', image: 'none' }] } };
+  await lab.wait(
+    () => lab.create('pods', pod, { query: { dryRun: 'All' } }).then(() => undefined),
+    'a pod of the new class',
+  );
   return name;
 }
 

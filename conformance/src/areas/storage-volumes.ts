@@ -256,7 +256,8 @@ const media = [
 const emptyDirs: readonly Behaviour[] = [
   ...media.flatMap(({ name, emptyDir }) => [
     check(`an emptyDir ${name} is open to all`, async (lab) => {
-      expect(await modeOf(lab, { emptyDir }, '/lab'), '777\n');
+      // Like the official check, this leaves out the sticky bit, which a tmpfs has by default.
+      expect(await modeOf(lab, { emptyDir }, '/lab'), /^1?777\n$/);
     }),
     ...['644', '666', '777'].flatMap((mode) => {
       const script = `echo hello > "$0"; chmod ${mode} "$0"; stat -c %a "$0"; cat "$0"`;

@@ -6,6 +6,8 @@ import { seriesEventKind } from './informers.js';
 
 /** Limit of Events that wait to be written. Further ones are dropped, and their number is logged. */
 const waitingMax = 10_000;
+/** As many Events as bindings are sent at once, so that Events keep up with them. */
+const writesMax = 64;
 /** Limit of Events that may become a series. Beyond it, each repetition is an Event of its own. */
 const repeatableMax = 10_000;
 /** A series ends after this long without a repetition. */
@@ -130,8 +132,7 @@ export class EventWriter {
 
   async #writeWaiting(): Promise<void> {
     const { log, world } = this.#parts;
-    this.#isWriting = true;
-    for (const next of this.#waiting) {
+    const tryWrite = async (next: Occurrences) => {
       this.#waiting.delete(next);
       try {
         await this.#write(next);
@@ -140,7 +141,9 @@ export class EventWriter {
         if (!(error instanceof ApiError)) throw error;
         log.debug({ reason: next.event.reason, error: error.message }, 'an Event could not be written');
       }
-    }
+    };
+    this.#isWriting = true;
+    while (this.#waiting.size > 0) await Promise.all([...this.#waiting].slice(0, writesMax).map(tryWrite));
     this.#isWriting = false;
     if (this.#dropped > 0) log.warn({ dropped: this.#dropped }, 'too many events at once; some were dropped');
     this.#dropped = 0;

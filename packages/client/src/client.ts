@@ -140,6 +140,17 @@ export class KindClient<T extends KubeObject> {
     });
   }
 
+  /** Deletes all objects of the kind in a namespace. Their dependents are collected in the background. */
+  async deleteCollection(namespace: string, context?: CallContext): Promise<void> {
+    await this.#call({
+      method: 'DELETE',
+      path: objectPath(this.kind, namespace),
+      body: encode({ propagationPolicy: 'Background' }),
+      deadlineMs: 30_000,
+      ...context,
+    });
+  }
+
   /** Sends a POST to a subresource, such as binding, eviction or token, and returns the response. */
   async post(
     target: { readonly namespace?: string | undefined; readonly name: string },

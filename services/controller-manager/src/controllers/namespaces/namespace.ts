@@ -3,14 +3,13 @@ import {
   deepEqual,
   definitionKind,
   type KindInfo,
-  type KubeObject,
   kinds,
   type Namespace,
   namespaceKind,
   type Pod,
   podKind,
 } from '@kubelab/api';
-import { type CallContext, isNotFound, type KindClient } from '@kubelab/client';
+import { type CallContext, isNotFound } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
 import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -20,8 +19,6 @@ import { type NamespaceContent, namespaceConditions, whilePodsRemain } from './n
 const againMinMs = 500;
 /** The longest delay before the next check while finalizers remain, as in Kubernetes. */
 const againMaxMs = 8_000;
-/** Limit of concurrent deletions in one namespace. */
-const deletionsAtOnce = 32;
 const finalizer = 'kubernetes';
 
 const isEmpty = ({ kinds: left, failures }: NamespaceContent) => left.size + failures.length === 0;
@@ -122,7 +119,7 @@ async function empty(
   try {
     const { items } = await client.list({ namespace }, call);
     const live = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    await deleteAll(client, live, call);
+    if (live.length > 0) await client.deleteCollection(namespace, call);
     const remaining = live.length === 0 ? items : (await client.list({ namespace }, call)).items;
     for (const { metadata } of remaining) {
       count(left.kinds, `${kind.resource}.${kind.group}`);
@@ -134,20 +131,6 @@ async function empty(
     if (!isNotFound(error) || !(await isRemoved(context, kind, call))) left.failures.push(error);
     return 0;
   }
-}
-
-async function deleteAll(
-  client: KindClient<KubeObject>,
-  objects: readonly KubeObject[],
-  call: CallContext,
-): Promise<void> {
-  const waiting = objects.values();
-  const work = async () => {
-    for (const { metadata } of waiting)
-      await unlessGone(client.delete(metadata, { propagationPolicy: 'Background' }, call));
-  };
-  const results = await Promise.allSettled(objects.slice(0, deletionsAtOnce).map(work));
-  for (const result of results) if (result.status === 'rejected') throw result.reason;
 }
 
 /** Whether a custom kind no longer exists. Its lists may also fail with 404 while its definition changes. */

@@ -33,7 +33,7 @@ export function strategies(parts: {
   readonly services: ServiceAllocator;
   readonly storage: Storage;
 }): (kind: KindInfo) => Strategy {
-  const findNamespace = (name: string) => parts.storage.read(namespaceKind, '', name);
+  const findNamespace = (name: string) => parts.storage.get(namespaceKind, '', name);
   const table: Readonly<Record<string, Strategy>> = {
     '/Pod': podStrategy,
     '/Namespace': namespaceStrategy,

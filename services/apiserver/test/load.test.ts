@@ -33,6 +33,24 @@ t.test('a slow watcher is disconnected with an error, and its buffered events ar
   t.same(seen, ['too slow']);
 });
 
+t.test('events bypass the queue only while its reader waits, so they keep their order', async (t) => {
+  const queue = new EventQueue();
+  const seen: string[] = [];
+  const push = (text: string) => queue.push(Buffer.from(text), undefined);
+  queue.take = ({ bytes }) => `${bytes}` !== 'large' && seen.push(`taken ${bytes}`) > 0;
+  push('early');
+  const reading = (async () => {
+    for await (const { bytes } of queue.drain()) seen.push(`read ${bytes}`);
+  })();
+  await new Promise(setImmediate);
+  for (const text of ['first', 'large', 'behind']) push(text);
+  await new Promise(setImmediate);
+  push('last');
+  queue.finish(undefined);
+  await reading;
+  t.same(seen, ['read early', 'taken first', 'read large', 'read behind', 'taken last']);
+});
+
 t.test('concurrent reads share one request for the revision, which is never outdated', async (t) => {
   const answers: ((revision: number) => void)[] = [];
   const check = new RevisionCheck(() => new Promise((resolve) => answers.push(resolve)));

@@ -2,6 +2,8 @@ import { bigVarintBytes, varintBytes, writeBigVarint, writeVarint } from '../var
 import { wireTypes } from './reader.js';
 
 const bytesFirst = 256;
+/** Up to this length, a loop copies a text faster than the two native calls that UTF-8 needs. */
+const shortTextMax = 64;
 /** Larger buffers are released by take(). */
 const bytesKept = 256 * 1024;
 /**
@@ -35,6 +37,7 @@ export class ProtobufWriter {
   }
 
   text(value: string): void {
+    if (value.length <= shortTextMax && this.#ascii(value)) return;
     const at = this.#reserve(Buffer.byteLength(value));
     this.#buffer.write(value, at);
   }
@@ -81,6 +84,20 @@ export class ProtobufWriter {
     if (this.#buffer.length > bytesKept) this.#buffer = Buffer.allocUnsafe(bytesFirst);
     this.#at = this.#buffer.length;
     return taken;
+  }
+
+  /** Returns false, and writes nothing, if the text has other characters than ASCII. */
+  #ascii(value: string): boolean {
+    const start = this.#reserve(value.length);
+    const buffer = this.#buffer;
+    let allBits = 0;
+    for (let at = 0; at < value.length; at += 1) {
+      const code = value.charCodeAt(at);
+      allBits |= code;
+      buffer[start + at] = code;
+    }
+    if (allBits >= 0x80) this.#at += value.length;
+    return allBits < 0x80;
   }
 
   /** Moves the front of the content by `size` bytes and returns its new position. May replace the buffer. */

@@ -20,7 +20,7 @@ export function watchType({ type }: AcceptedForm): string {
 
 /** The protobuf message of an object in lists and watches. It is encoded once and shared by all readers. */
 export function messageOfStored(stored: StoredObject): Uint8Array {
-  return stored.encoded('protobuf', () => encodeMessage(stored.object));
+  return stored.encoded('protobuf', () => encodeMessage(stored.peek()));
 }
 
 /**

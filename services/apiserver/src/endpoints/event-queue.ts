@@ -19,6 +19,8 @@ export class EventQueue {
   #wake: (() => void) | undefined;
   #finished = false;
   overflow: () => void = () => {};
+  /** Is offered each new event while drain() waits; see `ApiReply.offerChunks`. */
+  take: (chunk: StreamChunk) => boolean = () => false;
 
   /**
    * `span` lasts until the event is taken. If it is given, the chunk carries its
@@ -26,7 +28,12 @@ export class EventQueue {
    */
   push(bytes: Uint8Array, trace: string | undefined, span?: Span): void {
     if (this.#finished) return;
-    this.#items.push({ bytes, trace: span?.traceparent ?? trace, span });
+    const event = { bytes, trace: span?.traceparent ?? trace, span };
+    if (this.#wake !== undefined && this.#items.length === 0 && this.take(event)) {
+      span?.end();
+      return;
+    }
+    this.#items.push(event);
     this.#bytes += bytes.byteLength;
     this.#wake?.();
     if (this.#items.length <= queueMax && this.#bytes <= queueBytesMax) return;

@@ -5,7 +5,6 @@ import {
   isObject,
   jsonText,
   type KindInfo,
-  type KubeObject,
   parseJsonStrictly,
   parseYaml,
   statusErrors,
@@ -18,7 +17,7 @@ import { decodeProtobuf } from '../protobuf/decode.js';
 import { encodeProtobuf } from '../protobuf/encode.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
-import { knownLine } from '../storage/stored-json.js';
+import type { ReadObject } from '../storage/stored-json.js';
 import { servedForm } from '../storage/stored-object.js';
 
 const encoder = new TextEncoder();
@@ -187,13 +186,14 @@ export function reply(
 export function kindReply(
   call: ApiCall,
   code: number,
-  { kind, object }: { readonly kind: KindInfo; readonly object: KubeObject },
+  { kind, read }: { readonly kind: KindInfo; readonly read: ReadObject },
   form: AcceptedForm,
 ): ApiReply {
-  if (form.type === protobufType) return reply(call, code, object, form);
-  const known = form.type === yamlType || wantsPretty(call) ? undefined : knownLine(object);
-  if (known === undefined) return reply(call, code, servedForm(kind, object), form);
-  return { code, headers: { 'content-type': form.type }, body: known, value: () => servedForm(kind, object) };
+  if (form.type === protobufType) return reply(call, code, read.object(), form);
+  const value = () => servedForm(kind, read.object());
+  const body = form.type === yamlType || wantsPretty(call) ? undefined : read.line();
+  if (body === undefined) return reply(call, code, value(), form);
+  return { code, headers: { 'content-type': form.type }, body, value };
 }
 
 /** Whether to indent JSON: if `?pretty` is set, or for user agents that people use directly. */

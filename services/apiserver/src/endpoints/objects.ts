@@ -5,6 +5,7 @@ import {
   isObject,
   type KindInfo,
   type KubeObject,
+  namespaceKind,
   statusErrors,
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
@@ -20,7 +21,8 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';
 import { objectKeyText } from '../storage/keys.js';
-import { rememberJson } from '../storage/stored-json.js';
+import { type ReadObject, writtenLine } from '../storage/stored-json.js';
+import type { StoredObject } from '../storage/stored-object.js';
 import { decodeBody, readPatch } from './bodies.js';
 import { selection, turnsOf } from './list.js';
 import { listReply } from './list-body.js';
@@ -28,6 +30,9 @@ import { readResourceVersion } from './list-options.js';
 import { type AcceptedForm, includeObjectOf, kindReply, optionalBody, reply } from './negotiate.js';
 import { approvalAspect, finalizeAspect } from './subresources/object-aspects.js';
 import { ephemeralAspect, resizeAspect } from './subresources/pod-aspects.js';
+
+const lineFeed = Buffer.from('\n');
+const parallelDeletions = 64;
 
 export interface ObjectParts {
   readonly world: World;
@@ -47,19 +52,21 @@ export interface ObjectCall extends ObjectParts {
 
 export async function getObject(request: ObjectCall): Promise<ApiReply> {
   const notOlderThan = readResourceVersion(request.call.query);
-  if (notOlderThan !== undefined) return objectReply(request, 200, await cached(request, notOlderThan));
-  return objectReply(request, 200, await request.apiObjects.read(ref(request)));
+  const { kind, namespace, name, apiObjects } = request;
+  const found = await (notOlderThan === undefined
+    ? apiObjects.storage.read(kind, namespace, name)
+    : cached(request, notOlderThan));
+  if (found === undefined) throw statusErrors.notFound(kind, name);
+  return replyInForm(request, 200, found);
 }
 
 /** Reads from the cache without asking the store, because every state since `revision` is new enough. */
-async function cached(request: ObjectCall, revision: number): Promise<KubeObject> {
+async function cached(request: ObjectCall, revision: number): Promise<ReadObject | undefined> {
   const { kind, namespace, name, apiObjects, call } = request;
   const cache = apiObjects.storage.cache(kind);
   await cache.waitFor(revision, call.signal);
   const found = cache.get(objectKeyText(kind, namespace, name));
-  if (found === undefined) throw statusErrors.notFound(kind, name);
-  rememberJson(found.object, () => found.json);
-  return found.object;
+  return found && { object: () => found.object, line: () => Buffer.concat([found.json, lineFeed]) };
 }
 
 export async function createObject(request: ObjectCall): Promise<ApiReply> {
@@ -117,14 +124,21 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   const cache = await apiObjects.storage.fresh(kind, call.signal);
   const options = readDeleteOptions(call);
   const chosen = cache.all().filter(selects);
-  for (const { object } of chosen) {
+  const remove = async ({ object }: StoredObject) => {
     const { namespace: inside = '', name } = object.metadata;
     try {
       await apiObjects.delete(scope, { kind, namespace: inside, name }, options);
     } catch (error) {
       if (!isNotFound(error)) throw error; // Another client has deleted the object already.
     }
-  }
+  };
+  // Like Kubernetes, delete in order and stop at the first refusal. In a terminating namespace all objects
+  // are to go, so their deletions can share the store's flushes.
+  const isTerminating =
+    apiObjects.storage.cached(namespaceKind, '', namespace)?.metadata.deletionTimestamp !== undefined;
+  const batchSize = isTerminating ? parallelDeletions : 1;
+  for (let at = 0; at < chosen.length; at += batchSize)
+    await Promise.all(chosen.slice(at, at + batchSize).map(remove));
   const metadata = { resourceVersion: String(cache.revision) };
   return listReply({ call, kind, form, metadata, ...turnsOf(apiObjects.storage) }, chosen);
 }
@@ -194,9 +208,14 @@ export function deleteOptionsOf(body: Record<string, unknown>, query: ApiCall['q
 }
 
 function objectReply(request: ObjectCall, code: number, object: KubeObject): ApiReply {
+  return replyInForm(request, code, { object: () => object, line: () => writtenLine(object) });
+}
+
+function replyInForm(request: ObjectCall, code: number, read: ReadObject): ApiReply {
   const { call, form, kind, world } = request;
+  if (form.form === 'object') return kindReply(call, code, { kind, read }, form);
+  const object = read.object();
   if (form.form === 'partial') return reply(call, code, partialMetadata(object, form.version), form);
-  if (form.form !== 'table') return kindReply(call, code, { kind, object }, form);
   const includeObject = includeObjectOf(call);
   const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' };
   return reply(

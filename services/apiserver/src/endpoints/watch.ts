@@ -65,8 +65,8 @@ export async function watch(
   const headers = { 'content-type': watchType(form), 'transfer-encoding': 'chunked' };
   try {
     const began = await begin(parts, kind, options, call.signal);
-    const body = run(parts, call, options, { ...began, selects, encode });
-    return { code: 200, headers, body, messages: 'events' };
+    const stream = run(parts, call, options, { ...began, selects, encode });
+    return { code: 200, headers, messages: 'events', ...stream };
   } catch (error) {
     if (!(error instanceof ApiError) || !['Expired', 'Timeout'].includes(error.reason)) throw error;
     const body = only({ bytes: encode.error(error), trace: undefined });
@@ -114,7 +114,7 @@ function run(
   call: ApiCall,
   options: ListOptions,
   running: Running,
-): AsyncIterable<StreamChunk> {
+): Pick<ApiReply, 'body' | 'offerChunks'> {
   const { cache, from, initial, selects, encode } = running;
   const { allowWatchBookmarks: bookmarks, sendInitialEvents } = options;
   const { world, storage } = parts;
@@ -163,7 +163,12 @@ function run(
       ? encode.bookmark(from, { [initialEventsEnd]: 'true' })
       : undefined;
   const state = stateLines(initial, running, storage.beginWork());
-  return chunks(state, mark, queue, end);
+  return {
+    body: chunks(state, mark, queue, end),
+    offerChunks: (take) => {
+      queue.take = take;
+    },
+  };
 }
 
 /** Returns the function that encodes a change and queues it for the client. */

@@ -74,13 +74,6 @@ export class ApiObjects {
     return found;
   }
 
-  /** Like get(), for callers that do not change the object. */
-  async read({ kind, namespace, name }: ObjectRef): Promise<KubeObject> {
-    const found = await this.storage.read(kind, namespace, name);
-    if (found === undefined) throw statusErrors.notFound(kind, name);
-    return found;
-  }
-
   /**
    * Creates an object. Tries again if a generated name is taken, or if another request has taken a reserved
    * address or quota meanwhile.

@@ -164,7 +164,10 @@ interface Encoding {
   readonly write: WriteValue;
 }
 
-interface FieldEncoding extends FieldSpec, Encoding {}
+interface FieldEncoding extends Pick<FieldSpec, 'name' | 'number' | 'shape' | 'type' | 'embedded'>, Encoding {
+  /** Go writes the field even if JSON omits it. */
+  readonly hasZeroValue: boolean;
+}
 
 /** The fields of a message in descending order, because the writer works backwards. */
 type Compiled = readonly FieldEncoding[];
@@ -175,7 +178,12 @@ function compiled(spec: MessageSpec): Compiled {
   const known = compiledSpecs.get(spec);
   if (known !== undefined) return known;
   const fields = [...spec.fields.values()].sort((a, b) => b.number - a.number);
-  const made = fields.map((field) => ({ ...field, ...encodingOf(field.type, spec.scope) }));
+  // A spread would give each field a hidden class of its own, and V8 would look up each property by name.
+  const made = fields.map(({ name, number, shape, type, embedded, pointer }) => {
+    const { wireType, write } = encodingOf(type, spec.scope);
+    const hasZeroValue = shape !== 'list' && shape !== 'map' && !pointer && type !== '[]byte';
+    return { name, number, shape, type, embedded, hasZeroValue, wireType, write };
+  });
   compiledSpecs.set(spec, made);
   return made;
 }
@@ -203,10 +211,10 @@ function writeMessage(fields: Compiled, object: Readonly<Record<string, unknown>
       continue;
     }
     const value = Object.hasOwn(object, field.name) ? (object[field.name] ?? undefined) : undefined;
+    if (value === undefined && !field.hasZeroValue) continue;
     if (field.shape === 'list') writeList(field, value, depth);
     else if (field.shape === 'map') writeMap(field, value, depth);
-    else if (value !== undefined || !(field.pointer || field.type === '[]byte'))
-      writeField(field, value, depth);
+    else writeField(field, value, depth);
   }
 }
 
@@ -219,14 +227,12 @@ function writeField(field: FieldEncoding, value: unknown, depth: number, number 
 
 /** Writes each element separately. Kubernetes does not pack numbers either. */
 function writeList(field: FieldEncoding, value: unknown, depth: number): void {
-  if (value === undefined) return;
   if (!Array.isArray(value)) throw mismatch(field.name, 'a list');
   for (let at = value.length - 1; at >= 0; at -= 1) writeField(field, value[at] ?? undefined, depth);
 }
 
 /** Writes messages { 1 key, 2 value }, sorted by key like in Go. */
 function writeMap(field: FieldEncoding, value: unknown, depth: number): void {
-  if (value === undefined) return;
   const entries = recordAt(value, field.name);
   for (const key of Object.keys(entries).sort().reverse()) {
     const entry = entries[key] ?? undefined;

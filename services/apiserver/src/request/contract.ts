@@ -67,6 +67,11 @@ export interface ApiReply {
    */
   readonly repeated?: Readonly<Record<string, readonly string[]>>;
   readonly body: Uint8Array | AsyncIterable<StreamChunk>;
+  /**
+   * A shortcut for the reader of a streamed body. While the reader waits for the next chunk, new chunks are
+   * passed to `take` without any promise. The body yields those for which `take` returns false.
+   */
+  readonly offerChunks?: (take: (chunk: StreamChunk) => boolean) => void;
   /** Returns the object in the body for the audit log, or undefined if it is too large. */
   readonly value?: () => unknown;
   /**

@@ -30,7 +30,13 @@ import { Pace } from './pace.js';
 import { rangePage } from './range-page.js';
 import { RevisionCheck } from './revision-check.js';
 import { StoreFeed } from './store-feed.js';
-import { isStoredAsServed, rememberValue, rememberWritten, WrittenValue } from './stored-json.js';
+import {
+  isStoredAsServed,
+  lineOfValue,
+  type ReadObject,
+  rememberWritten,
+  WrittenValue,
+} from './stored-json.js';
 import { decodeAll, decodeStored, type StoredObject, storedText, UndecodableError } from './stored-object.js';
 import { TurnQueue } from './turn-queue.js';
 import { WatchCache } from './watch-cache.js';
@@ -264,15 +270,18 @@ export class Storage {
     return kv === undefined ? undefined : decodeStored(kind, kv);
   }
 
-  /** Like get(), for callers that do not change the object: its JSON need not be encoded again. */
-  async read(kind: KindInfo, namespace: string, name: string): Promise<KubeObject | undefined> {
-    if (!isStoredAsServed(kind)) return this.get(kind, namespace, name);
-    const { kvs } = await guarded(this.store.range({ key: objectKey(kind, namespace, name) }));
-    const [kv] = kvs;
+  /** Like get(), for a response: most clients want JSON, which needs no decoding. */
+  async read(kind: KindInfo, namespace: string, name: string): Promise<ReadObject | undefined> {
+    const key = objectKeyText(kind, namespace, name);
+    const { kvs } = await guarded(this.store.range({ key: Buffer.from(key) }));
+    const [kv] = isStoredAsServed(kind) ? kvs : await convertValues(kind, kvs);
     if (kv === undefined) return undefined;
-    const object = decodeStored(kind, kv);
-    rememberValue(object, kv.value, kv.modRevision);
-    return object;
+    // The cache holds only values that can be decoded.
+    const isIntact = this.#caches.get(kind.schema)?.get(key)?.revision === kv.modRevision;
+    return {
+      object: () => decodeStored(kind, kv),
+      line: () => (isIntact && isStoredAsServed(kind) ? lineOfValue(kv.value, kv.modRevision) : undefined),
+    };
   }
 
   /**

@@ -32,7 +32,7 @@ export function jsonOfValue(value: Uint8Array, revision: number): Uint8Array | u
 }
 
 /** Like jsonOfValue, with a line feed at the end: the body of a response. */
-function lineOfValue(value: Uint8Array, revision: number): Uint8Array | undefined {
+export function lineOfValue(value: Uint8Array, revision: number): Uint8Array | undefined {
   return withRevision(value, revision, (size) => Buffer.allocUnsafe(size));
 }
 
@@ -86,24 +86,22 @@ export class WrittenValue {
   }
 }
 
-const known = new WeakMap<object, () => Uint8Array | undefined>();
-
-/** Remembers the value of an object that was just read. Nobody may change the object later. */
-export function rememberValue(object: KubeObject, value: Uint8Array, revision: number): void {
-  known.set(object, () => lineOfValue(value, revision));
+/** An object for a response. Each form is only made if the client wants it. */
+export interface ReadObject {
+  /** The caller must not change the result. */
+  object(): KubeObject;
+  /** Returns the JSON and a line feed, or undefined if the object would have to be encoded for that. */
+  line(): Uint8Array | undefined;
 }
 
-/** Like rememberValue(), for an object that was just written. */
+const writtenLines = new WeakMap<KubeObject, ReadObject['line']>();
+
+/** Remembers the value of an object that was just written. Nobody may change the object later. */
 export function rememberWritten(object: KubeObject, written: WrittenValue, revision: number): void {
-  known.set(object, () => written.line(revision));
+  writtenLines.set(object, () => written.line(revision));
 }
 
-/** Like rememberValue(), for an object whose JSON others use too. */
-export function rememberJson(object: KubeObject, json: () => Uint8Array): void {
-  known.set(object, () => Buffer.concat([json(), Buffer.of(lineEnd)]));
-}
-
-/** Returns the JSON of an object and a line feed, or undefined if it is not known. */
-export function knownLine(object: object): Uint8Array | undefined {
-  return known.get(object)?.();
+/** Returns the JSON of an object and a line feed, or undefined if the object was not just written. */
+export function writtenLine(object: KubeObject): Uint8Array | undefined {
+  return writtenLines.get(object)?.();
 }

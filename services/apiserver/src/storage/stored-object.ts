@@ -65,6 +65,11 @@ export class StoredObject {
     return this.#object;
   }
 
+  /** Like `object`, for a single use: the decoded object is not kept in memory. */
+  peek(): KubeObject {
+    return this.#object ?? this.copy();
+  }
+
   /** Returns an object that the caller may change. */
   copy(): KubeObject {
     if (this.#object !== undefined) return deepClone(this.#object);

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { type IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
@@ -213,28 +212,39 @@ export async function packed(reply: ApiReply, acceptEncoding: unknown): Promise<
 export async function pump(
   options: HttpsOptions,
   to: Writable,
-  { body, finite }: { readonly body: AsyncIterable<StreamChunk>; readonly finite?: true },
+  { body, finite, offerChunks }: ApiReply & { readonly body: AsyncIterable<StreamChunk> },
   frame = (bytes: Uint8Array) => bytes,
 ): Promise<void> {
-  for await (const { bytes, trace } of body) {
-    if (to.destroyed) break;
+  const write = ({ bytes, trace }: StreamChunk): boolean => {
     if (finite !== true) report(options, 'send', 'watch event', trace, bytes.byteLength);
-    if (bytes.byteLength === 0 || to.write(frame(bytes))) continue;
-    const stalled = new AbortController();
-    const timer = options.world.timers.setTimeout(() => stalled.abort(), stalledMs);
-    try {
-      await Promise.race([
-        once(to, 'drain', { signal: stalled.signal }),
-        once(to, 'close', { signal: stalled.signal }),
-      ]);
-    } catch {
-      // Without an error, HTTP/2 clients would take the part that they received for the whole body.
-      to.destroy(new Error('the client has stopped reading'));
-    } finally {
-      timer.cancel();
-      stalled.abort();
-    }
+    return bytes.byteLength === 0 || to.write(frame(bytes));
+  };
+  offerChunks?.((chunk) => {
+    if (to.destroyed || to.writableLength + chunk.bytes.byteLength >= to.writableHighWaterMark) return false;
+    write(chunk);
+    return true;
+  });
+  for await (const chunk of body) {
+    if (to.destroyed) break;
+    if (!write(chunk)) await drained(options.world, to);
   }
+}
+
+/** Resolves when the stream takes more data or has closed. Destroys the stream of a stalled client. */
+function drained({ timers }: World, stream: Writable): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      timer.cancel();
+      stream.off('drain', end).off('close', end).off('error', end);
+      resolve();
+    };
+    const timer = timers.setTimeout(() => {
+      // Without an error, HTTP/2 clients would take the part that they received for the whole body.
+      stream.destroy(new Error('the client has stopped reading'));
+      end();
+    }, stalledMs);
+    stream.on('drain', end).on('close', end).on('error', end);
+  });
 }
 
 export function unauthorized(): ApiReply {

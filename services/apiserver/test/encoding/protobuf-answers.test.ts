@@ -213,7 +213,9 @@ t.test('a server answers in protobuf', async (t) => {
       const list = await call('GET', maps, { headers });
       t.equal(list.headers['content-type'], type);
       const items = listed(list.bytes);
-      const inJson = await call('GET', maps);
+      // The server writes objects of its own meanwhile, which raise the revision.
+      const sameRevision = `resourceVersion=${items.resourceVersion}&resourceVersionMatch=Exact`;
+      const inJson = await call('GET', `${maps}?${sameRevision}`);
       t.same([items.typeMeta.apiVersion, items.typeMeta.kind], ['v1', 'ConfigMapList']);
       t.equal(items.resourceVersion, inJson.at('metadata.resourceVersion'));
       t.same(items.messages, [...new Set(items.messages)]);

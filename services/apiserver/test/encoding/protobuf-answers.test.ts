@@ -214,8 +214,8 @@ t.test('a server answers in protobuf', async (t) => {
       t.equal(list.headers['content-type'], type);
       const items = listed(list.bytes);
       // The server writes objects of its own meanwhile, which raise the revision.
-      const sameRevision = `resourceVersion=${items.resourceVersion}&resourceVersionMatch=Exact`;
-      const inJson = await call('GET', `${maps}?${sameRevision}`);
+      const query = { resourceVersion: String(items.resourceVersion), resourceVersionMatch: 'Exact' };
+      const inJson = await call('GET', maps, { query });
       t.same([items.typeMeta.apiVersion, items.typeMeta.kind], ['v1', 'ConfigMapList']);
       t.equal(items.resourceVersion, inJson.at('metadata.resourceVersion'));
       t.same(items.messages, [...new Set(items.messages)]);

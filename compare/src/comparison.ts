@@ -38,7 +38,7 @@ export class Comparison {
   async run(scenario: Scenario): Promise<Outcome> {
     const { self, kubectl, reuse } = this.#options;
     const digest = createHash('sha256')
-      .update(String(scenario.run).replace(/[\s'",;()]/g, ''))
+      .update((scenario.steps ?? String(scenario.run)).replace(/[\s'",;()]/g, ''))
       .digest('hex');
     const file = join(savedFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);
     const isSaved = reuse && existsSync(file);

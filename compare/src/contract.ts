@@ -21,6 +21,10 @@ export interface Scenario {
   readonly slow?: boolean;
   /** The scenario differs on purpose. The text is the first cell of its row in docs/divergence.md. */
   readonly divergence?: string;
+  /** The steps as text, if the source of `run` does not contain them. `--reuse` notices their changes. */
+  readonly steps?: string;
+  /** While the scenario runs, new nodes get their pod CIDRs from this range. It needs `alone`. */
+  readonly podRange?: string;
   run(session: Session): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-import { isObject, type KubeObject } from '@kubelab/api';
+import { isObject, joinConfig, type KubeObject } from '@kubelab/api';
 import { until } from '@kubelab/e2e';
 import type { Scenario } from './contract.js';
 import { Api, patchTypes, pathOf } from './plane/api.js';
@@ -50,8 +50,9 @@ export class Side {
 
   /** Each name can be used once. While a scenario runs alone, the caller must not start another. */
   async run(scenario: Scenario): Promise<Transcript> {
-    const { name: namespace, alone = false } = scenario;
+    const { name: namespace, alone = false, podRange } = scenario;
     await (alone ? this.#removeNodes() : this.#addSharedNode());
+    const stopAllocating = podRange === undefined ? undefined : await this.#plane.allocatePodCidrs(podRange);
     const first = this.#mirror.appeared;
     const owns = (object: KubeObject) => {
       if (this.#mirror.ordinalOf(object) < first) return false;
@@ -71,6 +72,7 @@ export class Side {
     });
     const fail = (error: unknown) => session.record(failureLabel, String(error));
     await scenario.run(session).catch(fail);
+    await stopAllocating?.();
     if (this.#kubelet.failures.has(namespace)) fail(this.#kubelet.failures.get(namespace));
     await this.#purge((object) => owns(object) && !isHarmless(object)).catch(fail);
     return session.finish();
@@ -142,6 +144,7 @@ function isHarmless(object: KubeObject): boolean {
 /** Kubernetes notices new and removed nodes in rounds of 5 s, so these Events arrive in any scenario. */
 function isBackground({ kind, metadata, reason }: KubeObject): boolean {
   if (kind === 'Event') return reason === 'RegisteredNode' || reason === 'RemovingNode';
+  if (kind === 'ConfigMap') return metadata.name === joinConfig.name;
   return ['Lease', 'ServiceAccount'].includes(kind) && metadata.namespace?.startsWith('kube-') === true;
 }
 

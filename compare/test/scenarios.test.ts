@@ -9,10 +9,9 @@ const scenarios = Object.values(areas).flat();
 t.test('each controller and each plugin of the scheduler has a scenario', async (t) => {
   const covered = new Set(scenarios.flatMap(({ covers = [] }) => covers));
   const names = [...controllers, ...plugins].map(({ name }) => name);
-  // By default, neither control plane gives address ranges to nodes.
   t.strictSame(
     names.filter((name) => !covered.has(name)),
-    ['node-ipam'],
+    [],
   );
 });
 

@@ -1,11 +1,13 @@
+import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { configMapKind, joinConfig } from '@kubelab/api';
 import { readAuditFlags } from '@kubelab/apiserver';
-import type { ApiTransport } from '@kubelab/client';
+import { type ApiTransport, Client } from '@kubelab/client';
 import { httpsTransport } from '@kubelab/client/https';
-import { startRealControlPlane } from '@kubelab/e2e';
+import { kubernetesProgram, startRealControlPlane } from '@kubelab/e2e';
 import { createRealWorld } from '@kubelab/world';
 import { startAdaptedCluster } from 'kubelab/adapted-cluster';
 
@@ -17,6 +19,8 @@ export interface ControlPlane {
   readonly transport: ApiTransport;
   readonly kubeconfig: string;
   readonly auditLog: string;
+  /** Gives pod CIDRs of the range to nodes, until the returned function is called. */
+  allocatePodCidrs(range: string): Promise<() => unknown>;
   stop(): Promise<void>;
 }
 
@@ -38,8 +42,25 @@ export async function startKubernetes(): Promise<ControlPlane> {
     transport: plane.client.transport,
     kubeconfig: plane.kubeconfig('admin'),
     auditLog: join(plane.directory, 'audit.log'),
+    allocatePodCidrs: (range) => startNodeIpam(plane.kubeconfig('admin'), range),
     stop: plane.stop,
   };
+}
+
+/** Kubernetes takes the range from a flag, so a second controller-manager runs this controller. */
+async function startNodeIpam(kubeconfig: string, range: string): Promise<() => unknown> {
+  const flags = [
+    `--kubeconfig=${kubeconfig}`,
+    '--secure-port=0',
+    '--leader-elect=false',
+    '--controllers=node-ipam-controller',
+    '--allocate-node-cidrs',
+    `--cluster-cidr=${range}`,
+  ];
+  const child = spawn(await kubernetesProgram('kube-controller-manager'), flags, { stdio: 'ignore' });
+  const kill = () => child.kill('SIGKILL');
+  process.once('exit', kill);
+  return kill;
 }
 
 /** Starts kubelab in this process, with the Service addresses and the tolerations of the other side. */
@@ -64,5 +85,10 @@ export async function startKubelab(): Promise<ControlPlane> {
   // Like kind, kubelab brings a default StorageClass. Kubernetes alone has none.
   await transport.request({ method: 'DELETE', path: '/apis/storage.k8s.io/v1/storageclasses' });
   const stop = () => cluster.stop().finally(() => rmSync(directory, { recursive: true }));
-  return { transport, kubeconfig: kubeconfig.path, auditLog, stop };
+  const maps = new Client(transport).for(configMapKind);
+  const allocatePodCidrs = async (podRange: string) => {
+    await maps.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: joinConfig, data: { podRange } });
+    return () => maps.delete(joinConfig);
+  };
+  return { transport, kubeconfig: kubeconfig.path, auditLog, allocatePodCidrs, stop };
 }

@@ -3,6 +3,7 @@ import { apiScenarios } from './api/index.js';
 import { clusterScenarios } from './cluster/index.js';
 import { requestsScenarios } from './requests/index.js';
 import { schedulerScenarios } from './scheduler/index.js';
+import { usageScenarios } from './usage/index.js';
 import { workloadsScenarios } from './workloads/index.js';
 
 export const areas: Readonly<Record<string, readonly Scenario[]>> = {
@@ -10,5 +11,6 @@ export const areas: Readonly<Record<string, readonly Scenario[]>> = {
   workloads: workloadsScenarios,
   cluster: clusterScenarios,
   scheduler: schedulerScenarios,
+  usage: usageScenarios,
   requests: requestsScenarios,
 };

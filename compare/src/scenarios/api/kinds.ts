@@ -1,4 +1,4 @@
-import { isKubeObject, isObject, type KubeObject, objectPath } from '@kubelab/api';
+import { isKubeObject, objectPath } from '@kubelab/api';
 import type { Answer, Scenario } from '../../contract.js';
 import { patchTypes } from '../../plane/api.js';
 import { sampleGroups } from '../requests/index.js';
@@ -10,9 +10,6 @@ const owners = ({ code, body }: Answer) => ({
   code,
   owners: isKubeObject(body) ? body.metadata.managedFields : body,
 });
-/** See "details of managedFields and tables" in docs/divergence.md. */
-const hasOtherOwners = ({ kind, spec }: KubeObject) =>
-  kind === 'CertificateSigningRequest' || (kind === 'Pod' && isObject(spec) && 'resources' in spec);
 const cells = (answer: Answer) => withoutProse(answer).body;
 
 /** Compares the managedFields and the table row of each kind's samples. Some have fixed names and ports. */
@@ -25,9 +22,8 @@ export const everyKind: Scenario = {
       const title = `${sample.kind} ${at}`;
       const path = objectPath(kind, session.namespace, object.metadata.name);
       const create = { method: 'POST', path: objectPath(kind, session.namespace), body: object };
-      const select = hasOtherOwners(object) ? ({ code }: Answer) => code : owners;
       const dry = { ...create, path: `${create.path}?dryRun=All` };
-      await session.request({ ...dry, label: `create ${title}`, select });
+      await session.request({ ...dry, label: `create ${title}`, select: owners });
       await session.request({ ...dry, label: `row ${title}`, headers: { accept: tableType }, select: cells });
       await session.request({
         label: `apply ${title}`,
@@ -35,9 +31,9 @@ export const everyKind: Scenario = {
         path: `${path}?dryRun=All&fieldManager=a`,
         headers: { 'content-type': patchTypes.apply },
         body: object,
-        select,
+        select: owners,
       });
-      if (sample.createOnly === true || object.status === undefined || kind.kind === 'ResourceClaim')
+      if (sample.createOnly === true || object.status === undefined)
         continue;
       await session.request({ ...create, select: ({ code }) => code });
       await session.request({

@@ -1,6 +1,8 @@
 import { isObject, parseDocuments } from '@kubelab/api';
-import type { Answer, Request, Session } from '../../contract.js';
+import type { Answer, Request, Scenario, Session } from '../../contract.js';
 import { patchTypes } from '../../plane/api.js';
+import { untilEvent, untilGone, untilPhase } from '../cluster/steps.js';
+import { condition, endPod, makeReady } from '../workloads/steps.js';
 
 export const tableType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const patches = new Map(Object.entries(patchTypes).map(([name, type]) => [name.toUpperCase(), type]));
@@ -14,7 +16,10 @@ const patches = new Map(Object.entries(patchTypes).map(([name, type]) => [name.t
  *   PUT v1/configmaps/a raw {"broken              the body is sent as it is
  *   DELETE v1/pods/a quiet                        the body of a success is not recorded
  *   kubectl apply -f - < {kind: ConfigMap}
- *   settle
+ *   create {apiVersion: v1, kind: Secret}         also a list of objects
+ *   settle                                        `actions` has more of these steps
+ *
+ * $UID(configmaps/a) is the uid of an object, and $VERSION(configmaps/a) its resourceVersion.
  */
 export async function script(session: Session, text: string): Promise<void> {
   const indentation = /\n */.exec(text)?.[0] ?? '\n';
@@ -22,12 +27,56 @@ export async function script(session: Session, text: string): Promise<void> {
     .replaceAll('$NS', session.namespace)
     .trim()
     .split(new RegExp(`${indentation}(?! )`));
-  for (const step of steps.map((lines) => lines.replace(/\n */g, ' '))) {
-    const [command = '', input] = step.split(' < ');
-    if (step === 'settle') await session.settle();
-    else if (!step.startsWith('kubectl ')) await session.request(requestOf(step, session.namespace));
-    else await session.kubectl(command.split(' ').slice(1), input && JSON.stringify(yaml(input)));
+  for (const lines of steps) {
+    const line = lines.replace(/\n */g, ' ');
+    const step = await withReferences(session, line);
+    const [verb = '', ...words] = step.split(' ');
+    const action = actions.get(verb);
+    if (action !== undefined) await action(session, words);
+    else await session.request({ ...requestOf(step, session.namespace), label: line.slice(0, 150) });
   }
+}
+
+export function scripted(name: string, steps: string): Scenario {
+  return { name, steps, run: (session) => script(session, steps) };
+}
+
+/** The steps that are no plain requests, by their first word. */
+const actions = new Map<string, (session: Session, words: string[]) => Promise<void>>([
+  ['kubectl', kubectl],
+  ['create', (session, words) => session.create(...[yaml(words.join(' '))].flat().filter(isObject))],
+  ['watch', watch],
+  ['settle', (session) => session.settle()],
+  ['snapshot', (session, [label = '', ...random]) => session.snapshot(label, { random })],
+  ['ready', (session, [pods = '1']) => makeReady(session, Number(pods))],
+  ['exit', (session, [code]) => endPod(session, Number(code))],
+  ['condition', (session, [target = '', name = '']) => condition(session, target, name)],
+  ['phase', (session, [target = '', phase = '']) => untilPhase(session, target, phase)],
+  ['event', (session, [reason = '']) => untilEvent(session, reason)],
+  // Kubernetes' garbage collector looks for new kinds every 30 s.
+  ['gone', (session, [target = '']) => untilGone(session, target, 120_000)],
+]);
+
+function kubectl(session: Session, words: string[]): Promise<void> {
+  const [command = '', input] = words.join(' ').split(' < ');
+  return session.kubectl(command, input && JSON.stringify(yaml(input)));
+}
+
+/** Records the events that a watch of a core resource sends within three seconds. */
+async function watch(session: Session, [resource, query]: string[]): Promise<void> {
+  await session.request({
+    path: `/api/v1/namespaces/${session.namespace}/${resource}?watch=1&timeoutSeconds=3&${query}`,
+    select: ({ body }) => (typeof body === 'string' ? body.trim().split('\n').map(yaml) : body),
+  });
+}
+
+async function withReferences(session: Session, step: string): Promise<string> {
+  let text = step;
+  for (const [reference, field, target = ''] of step.matchAll(/\$(UID|VERSION)\((.*?)\)/g)) {
+    const { uid = '', resourceVersion = '' } = (await session.get(target))?.metadata ?? {};
+    text = text.replace(reference, field === 'UID' ? uid : resourceVersion);
+  }
+  return text;
 }
 
 export const yaml = (text: string): unknown => parseDocuments(text)[0];
@@ -38,7 +87,6 @@ function requestOf(step: string, namespace: string): Request {
   const given = options.filter((option) => option.includes(':')).map((option) => option.split(/:(.*)/));
   const inNamespace = target.replace(/(?<=^|\/)v\d\w*\//, `$&namespaces/${namespace}/`);
   return {
-    label: step.slice(0, 150),
     method: patches.has(verb) ? 'PATCH' : verb,
     path: target.startsWith('/') ? target : `/${target.startsWith('v1/') ? 'api' : 'apis'}/${inNamespace}`,
     headers: {
@@ -73,7 +121,7 @@ export function withoutProse(answer: Answer): Answer {
     ...answer,
     body: {
       columns,
-      rows: body.rows.map(({ cells, conditions }) => ({ cells: cells.slice(0, columns.length), conditions })),
+      rows: body.rows.map(({ cells, conditions }) => ({ cells, conditions })),
     },
   };
 }

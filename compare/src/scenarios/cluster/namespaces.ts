@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Namespace, ResourceQuota } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { manifest, pod, requesting, service, storageOf } from './objects.js';
@@ -193,6 +194,8 @@ export const namespaceScenarios: readonly Scenario[] = [
           spec: { group, versions, scope: 'Namespaced', names: { kind: 'Bolt', plural: 'bolts' } },
         }),
       );
+      // Kubernetes looks for new kinds every 30 s. A quota that is older is counted five minutes later.
+      await sleep(35_000);
       const bolt = (name: string) => manifest(`${group}/v1`, 'Bolt', name);
       const counted = `count/bolts.${group}`;
       const untilUsed = (count: string) =>

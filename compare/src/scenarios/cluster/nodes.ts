@@ -12,6 +12,33 @@ function untilTaints(session: Session, count: number): Promise<void> {
 
 export const nodeScenarios: readonly Scenario[] = [
   {
+    name: 'node-pod-cidrs',
+    covers: ['node-ipam'],
+    alone: true,
+    podRange: '10.244.0.0/22',
+    async run(session) {
+      const untilCidr = (name: string) =>
+        session.until(`${name} has a CIDR`, async () => (await session.get<Node>(`nodes/${name}`))?.spec?.podCIDR);
+      const add = async (name: string, spec: object = {}) => {
+        await session.kubelet.addNode(name, { spec });
+        await untilCidr(name);
+        await session.settle();
+      };
+      await add('a');
+      await add('own', { podCIDR: '10.244.1.0/24' });
+      await add('b');
+      await session.delete('nodes/a');
+      await add('c');
+      await add('d');
+      await session.kubelet.addNode('waiting');
+      await untilEvent(session, 'CIDRNotAvailable');
+      await session.delete('nodes/b');
+      await untilCidr('waiting');
+      // The count is that of the retries.
+      await session.snapshot('all ranges in use', { random: ['Event.count'] });
+    },
+  },
+  {
     name: 'node-conditions',
     covers: ['node-lifecycle', 'ttl'],
     alone: true,

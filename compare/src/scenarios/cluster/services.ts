@@ -100,11 +100,9 @@ export const serviceScenarios: readonly Scenario[] = [
       await session.patch('services/web', { spec: { selector: null } });
       await session.patch('services/alias', { spec: { type: 'ExternalName', externalName: 'example.com' } });
       await session.request({ path: `/api/v1/namespaces/${session.namespace}/services/alias` });
-      // Not random: see "`internalTrafficPolicy` of an ExternalName Service" in docs/divergence.md.
-      const hidden = { random: ['Service.spec.internalTrafficPolicy'] };
-      await session.snapshot('no selector', hidden);
+      await session.snapshot('no selector');
       await session.patch('services/web', { spec: { selector: { app: 'web' } } });
-      await session.snapshot('a selector again', hidden);
+      await session.snapshot('a selector again');
     },
   },
   {

@@ -144,14 +144,16 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-undo',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 1);
+      await start(session, 2);
       await session.kubectl('annotate deployment web kubernetes.io/change-cause=first');
       await session.snapshot('annotated');
       await setImage(session, web, 'unready:2');
-      await makeReady(session);
+      await makeReady(session, 2);
       await session.kubectl('annotate deployment web kubernetes.io/change-cause=second');
       await session.settle();
       await session.kubectl('rollout undo deployment/web');
+      // Until a pod is replaced, the reason of Progressing depends on which write of the status wins.
+      await makeReady(session);
       await session.snapshot('undoing');
       await makeReady(session);
       await session.kubectl('rollout history deployment/web');

@@ -1,0 +1,147 @@
+import type { Scenario } from '../../contract.js';
+import { scripted } from '../api/script.js';
+import { head, list, pods, selector, web } from './parts.js';
+
+/** Templates of charts render unset values as null, as empty collections or as empty strings. */
+const scaffold = `{${head('apps/v1', 'Deployment', 'web', 'annotations: null, labels: {}')}, spec: {strategy: {},
+      ${selector}, ${pods(
+        `securityContext: {}, resources: {}, env: [{name: A, value: ''}, {name: B, value: null}, {name: C, valueFrom:
+      {fieldRef: {fieldPath: status.podIP}}}], envFrom: null, args: [], imagePullPolicy: '', ports: [{name: http,
+      containerPort: 80}], livenessProbe: {httpGet: {port: http}, initialDelaySeconds: 0}`,
+        `nodeSelector: {}, tolerations: [], affinity: {podAffinity: null}, hostNetwork: false, priorityClassName: '',
+      volumes: [{name: a, emptyDir: null}, {name: b, configMap: {name: b}}]`,
+      )}}}`;
+const service = (spec: string) => `{${head('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
+const emptyService = service("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
+const stopped = (spec: string) => `{${web}, spec: {replicas: 0, ${selector}, ${spec}}}`;
+const database = (storage: string) => `{${head('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
+      ${selector}, ${pods()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
+      accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
+const hook = `${head('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
+const release = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
+      metadata: {name: sh.helm.release.v1.web.v${version}, labels: {owner: helm, status: ${status}}}}`;
+const applyWeb = 'APPLY apps/v1/deployments/web?fieldManager';
+const twice = 'env: [{name: A, value: a}, {name: A, value: b}]';
+const bothProtocols = 'ports: [{name: tcp, port: 53}, {name: udp, port: 53, protocol: UDP}]';
+
+/** The requests of Helm and of GitOps tools, with the kind of manifests that charts render. */
+export const chartScenarios: readonly Scenario[] = [
+  scripted(
+    'chart-client-side',
+    `
+    kubectl apply -f - < ${list(scaffold, emptyService)}
+    ready
+    kubectl apply -f - < ${list(scaffold, emptyService)}
+    snapshot upgraded
+    kubectl apply --server-side -f - < ${list(scaffold, emptyService)}
+    snapshot migrated`,
+  ),
+  scripted(
+    'chart-server-side',
+    `
+    ${applyWeb}=helm ${scaffold}
+    APPLY v1/services/web?fieldManager=helm ${emptyService}
+    ready
+    ${applyWeb}=helm ${scaffold}
+    APPLY v1/services/web?fieldManager=helm ${emptyService}
+    ${applyWeb}=flux&dryRun=All&force=true ${scaffold}
+    snapshot upgraded`,
+  ),
+  scripted(
+    'chart-hooks',
+    `
+    POST v1/secrets?fieldManager=helm ${release(1, 'pending-install')}
+    DELETE batch/v1/jobs/migrate {propagationPolicy: Background}
+    POST batch/v1/jobs?fieldManager=helm {${hook}, spec: {${pods('', 'restartPolicy: Never')}}}
+    exit 0
+    condition jobs/migrate Complete
+    kubectl describe job migrate
+    STRATEGIC batch/v1/jobs/migrate {spec: {${pods('args: [again]')}}}
+    PUT batch/v1/jobs/migrate {${hook}, spec: {${pods('', 'restartPolicy: Never')}}}
+    DELETE batch/v1/jobs/migrate {propagationPolicy: Background}
+    PUT v1/secrets/sh.helm.release.v1.web.v1?fieldManager=helm ${release(1, 'deployed')}
+    POST v1/secrets?fieldManager=helm ${release(2, 'failed')}
+    GET v1/secrets?labelSelector=owner%3Dhelm,status+in+(deployed,superseded)&fieldSelector=type%3Dhelm.sh/release.v1
+    snapshot installed`,
+  ),
+  scripted(
+    'chart-changed-unions',
+    `
+    create ${stopped(pods('env: [{name: A, value: a}], livenessProbe: {tcpSocket: {port: 80}}', 'volumes: [{name: a}]'))}
+    settle
+    ${applyWeb}=helm&force=true ${stopped('strategy: {type: Recreate}')}
+    ${applyWeb}=helm ${stopped(pods('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
+    STRATEGIC apps/v1/deployments/web {spec: {${pods('env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: a}}}]')}}}
+    STRATEGIC apps/v1/deployments/web {spec: {selector: {matchLabels: {release: a}}}}
+    STRATEGIC apps/v1/deployments/web {spec: {strategy: {$retainKeys: [type], type: Recreate}}}
+    settle
+    STRATEGIC apps/v1/deployments/web {spec: {template: {spec: {serviceAccountName: a}}}}
+    settle
+    STRATEGIC apps/v1/deployments/web {spec: {template: {spec: {serviceAccountName: null}}}}`,
+  ),
+  scripted(
+    'chart-repeated-keys',
+    `
+    ${applyWeb}=helm ${stopped(pods(twice))}
+    kubectl apply -f - < ${stopped(pods(twice))}
+    snapshot repeated
+    ${applyWeb}=other&dryRun=All ${stopped(pods('env: [{name: B, value: b}]'))}
+    ${applyWeb}=other&dryRun=All&force=true ${stopped(pods('env: [{name: A, value: c}]'))}
+    kubectl apply -f - < ${stopped(pods('env: [{name: A, value: b}]'))}
+    kubectl apply -f - < ${service('ports: [{name: tcp, port: 53}]')}
+    kubectl apply -f - < ${service(bothProtocols)}
+    GET v1/services/web
+    APPLY v1/services/web?fieldManager=helm&force=true ${service(bothProtocols)}
+    snapshot end`,
+  ),
+  scripted(
+    'chart-database',
+    `
+    create {${head('v1', 'PersistentVolume', '$NS')}, spec: {storageClassName: $NS, capacity: {storage: 1Gi},
+      accessModes: [ReadWriteOnce], hostPath: {path: /data}}}
+    phase persistentvolumes/$NS Available
+    create {${head('v1', 'PersistentVolumeClaim', 'data-db-0')}, spec: {storageClassName: $NS,
+      accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+    phase persistentvolumeclaims/data-db-0 Bound
+    create ${service('clusterIP: None, publishNotReadyAddresses: true, ports: [{port: 5432}]')}
+    APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('1Gi')}
+    ready
+    APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('1024Mi')}
+    APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('2Gi')}
+    MERGE v1/persistentvolumeclaims/data-db-0 {spec: {resources: {requests: {storage: 2Gi}}}}
+    kubectl delete statefulset db --cascade=orphan
+    APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('2Gi')}
+    snapshot replaced
+    kubectl rollout status statefulset/db
+    kubectl describe statefulset,pvc`,
+  ),
+  scripted(
+    'chart-service-types',
+    `
+    APPLY v1/services/web?fieldManager=helm ${service('type: LoadBalancer, loadBalancerClass: example.com/a, externalTrafficPolicy: Local, sessionAffinity: ClientIP, ports: [{port: 80}]')}
+    MERGE v1/services/web/status {status: {loadBalancer: {ingress: [{ip: 192.0.2.9}, {hostname: example.com}]}}}
+    GET v1/services table
+    APPLY v1/services/web?fieldManager=helm ${service('type: NodePort, ports: [{port: 81}]')}
+    PUT v1/services/web?fieldManager=helm ${service('ports: [{port: 80}]')}
+    MERGE v1/services/web {spec: {clusterIP: None}}
+    settle
+    MERGE v1/services/web {spec: {type: ExternalName, externalName: example.com}}
+    GET v1/services
+    MERGE v1/services/web {spec: {type: ClusterIP, clusterIP: None, externalName: null}}
+    snapshot end`,
+  ),
+  scripted(
+    'chart-replicas-handover',
+    `
+    ${applyWeb}=helm quiet {${web}, spec: {replicas: 1, ${selector}, ${pods()}}}
+    ready
+    PUT apps/v1/deployments/web/scale?fieldManager=scaler {${head('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
+    ready
+    ${applyWeb}=helm {${web}, spec: {replicas: 1, ${selector}, ${pods()}}}
+    ${applyWeb}=helm {${web}, spec: {${selector}, ${pods()}}}
+    JSON apps/v1/deployments/web [{op: replace, path: /metadata/managedFields, value: [{}]}]
+    ${applyWeb}=flux {${web}, spec: {replicas: 1}}
+    ${applyWeb}=flux {${web}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
+    snapshot end`,
+  ),
+];

@@ -1,0 +1,13 @@
+import type { Scenario } from '../../contract.js';
+import { chartScenarios } from './charts.js';
+import { operatorScenarios } from './operators.js';
+import { userScenarios } from './users.js';
+import { webhookScenarios } from './webhooks.js';
+
+/** Everyday tasks, each of which involves several parts of the control plane. */
+export const usageScenarios: readonly Scenario[] = [
+  ...operatorScenarios,
+  ...webhookScenarios,
+  ...chartScenarios,
+  ...userScenarios,
+];

@@ -1,0 +1,129 @@
+import type { Scenario } from '../../contract.js';
+import { any, definitions, named, things } from '../api/custom.js';
+import { scripted } from '../api/script.js';
+import { head, pods, selector } from './parts.js';
+
+const definition = (schema: string) =>
+  `{${named}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;
+const define = (schema: string) => `POST ${definitions} quiet ${definition(schema)}
+    condition customresourcedefinitions/things.$NS.io Established
+    settle`;
+/** A schema as controller-gen writes it, with these properties in its spec. */
+const generated = (properties: string) => `additionalPrinterColumns: [{name: Ready, type: string,
+      jsonPath: '.status.conditions[?(@.type=="Ready")].status'}], schema: {openAPIV3Schema: {type: object, properties:
+      {apiVersion: {type: string}, kind: {type: string}, metadata: {type: object}, spec: {type: object, properties:
+      {${properties}}}, status: {type: object, properties: {conditions: {type: array, x-kubernetes-list-type: map,
+      x-kubernetes-list-map-keys: [type], items: {type: object, required: [type, status], properties: {type: {type:
+      string}, status: {type: string, enum: ['True', 'False']}, reason: {type: string, minLength: 1},
+      lastTransitionTime: {type: string, format: date-time}}}}}}}}}`;
+const thing = (metadata = '') => head('$NS.io/v1', 'Thing', 'a', metadata);
+const owned = `ownerReferences: [{apiVersion: $NS.io/v1, kind: Thing, name: a, uid: $UID(things.$NS.io/a),
+      controller: true, blockOwnerDeletion: true}]`;
+const leases = 'coordination.k8s.io/v1/leases';
+const moment = "'2040-01-01T00:00:00.000000Z'";
+const regarded = '{apiVersion: v1, kind: ConfigMap, namespace: $NS, name: a, uid: $UID(configmaps/a)}';
+const partial = 'accept:application/json;as=PartialObjectMetadata';
+
+/** The requests that controller-runtime and client-go send for an operator. */
+export const operatorScenarios: readonly Scenario[] = [
+  {
+    slow: true,
+    ...scripted(
+      'operator-finalizer',
+      `
+    ${define(any)}
+    POST ${things} {${thing('finalizers: [cleanup]')}, spec: {size: 1}}
+    create {${head('apps/v1', 'Deployment', 'web', owned)}, spec: {${selector}, ${pods()}}}
+    ready
+    DELETE ${things}/a
+    POST ${things} {${thing()}}
+    JSON ${things}/a [{op: add, path: /metadata/finalizers/-, value: example.com/late}]
+    MERGE ${things}/a/status {status: {phase: Deleting}}
+    JSON ${things}/a [{op: test, path: /metadata/finalizers/0, value: cleanup}, {op: remove, path: /metadata/finalizers/0}]
+    MERGE ${things}/a/status {status: {phase: Deleted}}
+    gone deployments/web
+    snapshot deleted`,
+    ),
+  },
+  scripted(
+    'operator-conditions',
+    `
+    ${define(generated('size: {type: integer}'))}
+    POST ${things} {${thing('creationTimestamp: null')}, spec: {}, status: {}}
+    PUT ${things}/a/status {${thing()}, status: {}}
+    PUT ${things}/a/status {${thing("resourceVersion: '1'")}, status: {}}
+    PUT ${things}/a/status {${thing("resourceVersion: '$VERSION(things.$NS.io/a)'")}, spec: {size: 2},
+      status: {conditions: null, unknown: 1}}
+    MERGE ${things}/a/status {status: {conditions: [{type: Ready, status: 'True', reason: '', lastTransitionTime: null}]}}
+    APPLY ${things}/a/status?fieldManager=a {${thing()}, status: {conditions: [{type: Ready, status: 'True'}]}}
+    APPLY ${things}/a/status?fieldManager=b {${thing()}, status: {conditions: [{type: Synced, status: 'True'}]}}
+    APPLY ${things}/a/status?fieldManager=b {${thing()}, status: {conditions: [{type: Ready, status: 'False'}]}}
+    GET ${things} table
+    APPLY ${things}/a/status?fieldManager=a {${thing()}, status: {}}
+    APPLY ${things}/a/status?fieldManager=b {${thing()}}
+    STRATEGIC ${things}/a {spec: {size: 1}}`,
+  ),
+  scripted(
+    'operator-upgrade',
+    `
+    ${define(generated('size: {type: integer}, old: {type: string}'))}
+    POST ${things} {${thing()}, spec: {size: 9, old: a}}
+    MERGE ${definitions}/things.$NS.io quiet ${definition(generated('size: {type: integer, maximum: 5}, mode: {type: string, default: fast, x-kubernetes-validations: [{rule: self == oldSelf, message: is immutable}]}'))}
+    settle
+    GET ${things}/a
+    MERGE ${things}/a {metadata: {labels: {a: b}}}
+    MERGE ${things}/a {spec: {size: 8}}
+    MERGE ${things}/a {spec: {mode: slow}}
+    MERGE ${things}/a {spec: {mode: null, size: 5}}
+    MERGE ${definitions}/things.$NS.io {spec: {scope: Cluster}}
+    MERGE ${definitions}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true, ${any}}]}}
+    GET ${definitions}/things.$NS.io`,
+  ),
+  scripted(
+    'operator-uninstall',
+    `
+    ${define(any)}
+    POST ${things} {${thing('finalizers: [example.com/cleanup]')}}
+    DELETE ${definitions}/things.$NS.io
+    settle
+    GET ${definitions}/things.$NS.io
+    GET ${things}
+    POST ${things} {${head('$NS.io/v1', 'Thing', 'b')}}
+    MERGE ${things}/a {metadata: {finalizers: []}}
+    gone customresourcedefinitions/things.$NS.io
+    settle
+    GET ${things}`,
+  ),
+  scripted(
+    'operator-lease-and-events',
+    `
+    POST ${leases} {metadata: {name: a}, spec: {holderIdentity: a, leaseDurationSeconds: 15, renewTime: ${moment}, leaseTransitions: 0}}
+    PUT ${leases}/a {metadata: {name: a}, spec: {holderIdentity: b}}
+    PUT ${leases}/a {metadata: {name: a, resourceVersion: '$VERSION(leases/a)'}, spec: {holderIdentity: '', leaseDurationSeconds: 1}}
+    MERGE ${leases}/a {spec: {renewTime: '2040-01-01T00:00:00Z'}}
+    create {${head('v1', 'ConfigMap', 'a')}}
+    POST v1/events {metadata: {name: a}, involvedObject: ${regarded}, reason: Synced, message: a, type: Normal,
+      count: 1, source: {component: operator}, eventTime: null, reportingComponent: operator}
+    STRATEGIC v1/events/a {count: 2}
+    POST events.k8s.io/v1/events {metadata: {name: b}, regarding: ${regarded}, reason: Synced, note: b, type: Normal,
+      action: Sync, eventTime: ${moment}, reportingController: example.com/operator, reportingInstance: a}
+    STRATEGIC events.k8s.io/v1/events/b {series: {count: 2, lastObservedTime: ${moment}}}
+    STRATEGIC events.k8s.io/v1/events/b {note: c}
+    GET events.k8s.io/v1/events?fieldSelector=regarding.name%3Da
+    GET v1/events table
+    GET v1/events`,
+  ),
+  scripted(
+    'operator-cache',
+    `
+    create [{${head('v1', 'Secret', 'start')}}, {${head('v1', 'Secret', 'a', 'labels: {app: a}')}}]
+    MERGE v1/secrets/a ${partial};g=meta.k8s.io;v=v1 {metadata: {labels: {app: b}}}
+    MERGE v1/secrets/a quiet {metadata: {labels: {app: a}, finalizers: [example.com/a]}}
+    GET v1/secrets?limit=1 ${partial}List;g=meta.k8s.io;v=v1
+    GET v1/secrets?resourceVersion=$VERSION(secrets/start)&resourceVersionMatch=Exact
+    DELETE v1/secrets?labelSelector=app
+    MERGE v1/secrets/a quiet {metadata: {finalizers: null}}
+    watch secrets labelSelector=app%3Da&resourceVersion=$VERSION(secrets/start)
+    watch secrets fieldSelector=metadata.name%3Dstart`,
+  ),
+];

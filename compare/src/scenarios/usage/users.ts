@@ -1,0 +1,166 @@
+import type { Scenario } from '../../contract.js';
+import { scripted } from '../api/script.js';
+import { head, list, pods, selector, web } from './parts.js';
+
+const labelled = (name: string) => `{${head('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
+const robot = '--as=system:serviceaccount:$NS:robot';
+
+/** Work with kubectl, as tutorials teach it. */
+export const userScenarios: readonly Scenario[] = [
+  scripted(
+    'user-first-app',
+    `
+    kubectl create deployment web --image=unready --port=8080
+    ready
+    kubectl expose deployment web --port=80 --target-port=8080 --type=NodePort
+    kubectl create ingress web --class=nginx --rule=example.com/*=web:80,tls=cert
+    snapshot exposed
+    kubectl get all,ingress,endpoints,endpointslices -o wide --show-labels
+    kubectl describe service,ingress,replicaset,pod
+    kubectl delete all -l app=web --dry-run=server
+    kubectl delete deployment,service web
+    snapshot deleted`,
+  ),
+  scripted(
+    'user-set-and-restart',
+    `
+    create {${web}, spec: {${selector}, ${pods()}}}
+    ready
+    kubectl create configmap settings --from-literal=log-level=debug
+    kubectl set env deployment/web --from=configmap/settings
+    ready
+    kubectl set resources deployment/web --limits=cpu=0.5,memory=0.5Gi
+    ready
+    kubectl rollout restart deployment/web
+    ready
+    kubectl rollout undo deployment/web --to-revision=9
+    kubectl scale deployment/web --current-replicas=2 --replicas=3
+    snapshot restarted`,
+  ),
+  scripted(
+    'user-debug-pod',
+    `
+    kubectl run web --image=web --env=A=b --port=80 --expose -- sleep 100
+    phase pods/web Running
+    kubectl debug web --image=tools --container=debugger --target=web --profile=netadmin
+    kubectl debug web --image=tools --container=other --target=absent --profile=general
+    kubectl debug web --copy-to=copy --set-image=*=web:2 --profile=general
+    phase pods/copy Running
+    kubectl set image pod/web web=web:3
+    kubectl logs web -c absent
+    snapshot debugged
+    kubectl describe pod web
+    kubectl delete pod web --force --grace-period=0`,
+  ),
+  scripted(
+    'user-mistakes',
+    `
+    kubectl apply -f - < {${web}, spec: {replica: 2, ${selector}, ${pods('port: 80')}}}
+    kubectl apply -f - < {${web}, spec: {${selector}, ${pods('env: [{name: A, value: 1}]')}}}
+    kubectl apply -f - < {${web}, spec: {${selector}, ${pods('resources: {limits: {memory: 1GB}}')}}}
+    kubectl apply -f - < {${web}, spec: {${pods('volumeMounts: [{name: a, mountPath: /a}]', 'restartPolicy: Never')}}}
+    kubectl apply -f - < {${head('extensions/v1beta1', 'Ingress', 'web')}}
+    kubectl apply -f - < {${head('v1', 'Secret', 'a')}, data: {password: not base64}}
+    kubectl apply --server-side -f - < {${web}, spec: {replicas: two, ${selector}, ${pods()}}}
+    kubectl apply --server-side -f - < {${web}, spec: {${selector}, ${pods('command: sleep')}}}
+    kubectl create configmap My_Map
+    kubectl create configmap a -n absent
+    kubectl get pods --field-selector=spec.image=a`,
+  ),
+  scripted(
+    'user-secrets',
+    `
+    kubectl create secret generic login --from-literal=user=ada --type=kubernetes.io/basic-auth
+    kubectl create secret docker-registry pull --docker-server=example.com --docker-username=a --docker-password=b
+    kubectl patch serviceaccount default -p {"imagePullSecrets":[{"name":"pull"}]}
+    kubectl apply -f - < {${head('v1', 'Secret', 'a')}, stringData: {a: b, c: d}}
+    kubectl apply -f - < {${head('v1', 'Secret', 'a')}, stringData: {a: e}, immutable: true}
+    kubectl apply -f - < {${head('v1', 'Secret', 'a')}, stringData: {a: f}}
+    APPLY v1/secrets/b?fieldManager=a {${head('v1', 'Secret', 'b')}, stringData: {a: b, c: d}}
+    APPLY v1/secrets/b?fieldManager=b {${head('v1', 'Secret', 'b')}, stringData: {a: e}}
+    APPLY v1/secrets/b?fieldManager=a {${head('v1', 'Secret', 'b')}, data: {c: ZQ==}}
+    kubectl run web --image=web
+    phase pods/web Running
+    kubectl describe secrets,serviceaccounts
+    snapshot end`,
+  ),
+  scripted(
+    'user-permissions',
+    `
+    kubectl create serviceaccount robot
+    kubectl create role reader --verb=get,list --resource=pods,pods/log,deployments.apps
+    kubectl create rolebinding reader --role=reader --serviceaccount=$NS:robot
+    kubectl create rolebinding lost --clusterrole=absent --serviceaccount=$NS:robot
+    settle
+    kubectl auth can-i --list ${robot}
+    kubectl auth can-i delete pods ${robot}
+    kubectl auth whoami ${robot}
+    kubectl get all ${robot}
+    kubectl set subject rolebinding reader --group=team
+    MERGE rbac.authorization.k8s.io/v1/rolebindings/reader {roleRef: {name: other}}
+    kubectl get rolebindings -o wide
+    snapshot end`,
+  ),
+  scripted(
+    'user-prune',
+    `
+    kubectl apply -f - < ${list(labelled('a'), labelled('b'), labelled('c'))}
+    kubectl apply --prune -l set=a --prune-allowlist=core/v1/ConfigMap -f - < ${list(labelled('a'), labelled('c'))}
+    kubectl create configmap d
+    kubectl apply -f - < ${labelled('d')}
+    kubectl replace --force -f - < ${labelled('a')}
+    kubectl label configmap c set-
+    kubectl get configmaps --chunk-size=1 --sort-by=.metadata.name -L set
+    snapshot end`,
+  ),
+  scripted(
+    'user-quota-rollout',
+    `
+    create {${head('v1', 'LimitRange', 'defaults')}, spec: {limits: [{type: Container, default: {cpu: 500m, memory: 256Mi}}]}}
+    kubectl create quota team --hard=limits.cpu=500m,requests.memory=1G,count/deployments.apps=1
+    settle
+    create {${web}, spec: {${selector}, ${pods()}}}
+    ready
+    kubectl create deployment second --image=web
+    kubectl set image deployment/web main=unready:2
+    condition deployments/web ReplicaFailure
+    kubectl describe namespace $NS
+    kubectl get quota,deployments
+    MERGE v1/resourcequotas/team quiet {spec: {hard: {limits.cpu: 1}}}
+    ready
+    snapshot end`,
+  ),
+  scripted(
+    'user-resize',
+    `
+    create {${head('v1', 'Pod', 'web')}, spec: {initContainers: [{name: init, image: web}, {name: proxy, image: web,
+      restartPolicy: Always}], readinessGates: [{conditionType: example.com/balanced}],
+      containers: [{name: main, image: web, resources: {requests: {cpu: 100m}}}]}}
+    phase pods/web Running
+    kubectl create quota team --hard=pods=2
+    STRATEGIC v1/pods/web/resize {spec: {containers: [{name: main, resources: {requests: {cpu: 0.2}}}]}}
+    STRATEGIC v1/pods/web/resize {spec: {initContainers: [{name: init, resources: {requests: {cpu: 1}}}]}}
+    APPLY v1/pods/web/status?fieldManager=balancer {${head('v1', 'Pod', 'web')},
+      status: {conditions: [{type: example.com/balanced, status: 'True'}]}}
+    kubectl get pods -o wide
+    kubectl wait pod/web --for=condition=example.com/balanced
+    snapshot end`,
+  ),
+  scripted(
+    'user-pending-pod',
+    `
+    create {${head('v1', 'Pod', 'web')}, spec: {nodeSelector: {disk: fast}, containers: [{name: a, image: web}, {name: b, image: web}]}}
+    event FailedScheduling
+    kubectl logs web
+    GET v1/pods/web/log
+    GET v1/pods/web/log?container=a&tailLines=-1
+    kubectl exec web -c a -- true
+    GET v1/pods/web/proxy/
+    kubectl create service clusterip web --tcp=80
+    settle
+    GET v1/services/web:80/proxy/
+    GET v1/services/web:81/proxy/
+    kubectl events --for pod/web --types=Warning
+    kubectl get events --field-selector=involvedObject.name=web,type=Warning -o wide`,
+  ),
+];

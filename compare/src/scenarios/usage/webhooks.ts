@@ -1,0 +1,136 @@
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { KubeObject } from '@kubelab/api';
+import { ensurePki } from '@kubelab/pki';
+import { createRealWorld } from '@kubelab/world';
+import type { Scenario, Session } from '../../contract.js';
+import { any, definitions, named, things } from '../api/custom.js';
+import { script } from '../api/script.js';
+import { head, pods, selector, web } from './parts.js';
+
+/** The request of an AdmissionReview or of a ConversionReview. */
+interface Review {
+  readonly object?: KubeObject | null;
+  readonly objects?: readonly KubeObject[];
+  readonly desiredAPIVersion?: string;
+}
+
+type Respond = (review: Review, session: Session) => object;
+
+async function issueCertificate(): Promise<{ ca: string; cert: string; key: string }> {
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
+  const read = (name: string) => readFileSync(join(directory, name), 'utf8');
+  try {
+    const request = { name: 'hook', commonName: 'hook', organizations: [], hosts: ['127.0.0.1'] };
+    await ensurePki(createRealWorld({ host: 'compare' }), directory, [request]);
+    return { ca: read('ca.crt'), cert: read('hook.crt'), key: read('hook.key') };
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+/** Runs a script beside a webhook on the loopback interface. $CLIENT is the webhook's clientConfig. */
+function withWebhook(name: string, respond: Respond, steps: string): Scenario {
+  const run = async (session: Session) => {
+    const credentials = await issueCertificate();
+    const server = createServer(credentials, async (incoming, outgoing) => {
+      const { apiVersion, kind, request } = JSON.parse(await text(incoming));
+      const response = { uid: request.uid, ...respond(request, session) };
+      outgoing.writeHead(200, { 'content-type': 'application/json' });
+      outgoing.end(JSON.stringify({ apiVersion, kind, response }));
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const client = `{url: 'https://127.0.0.1:${Object(server.address()).port}', caBundle: ${btoa(credentials.ca)}}`;
+    try {
+      await script(session, steps.replaceAll('$CLIENT', client));
+    } finally {
+      server.closeAllConnections();
+      server.close();
+    }
+  };
+  return { name, steps, run };
+}
+
+const register = (type: string, rule: string) =>
+  `create {${head('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, '$NS')}, webhooks: [{name: a.example.com,
+      clientConfig: $CLIENT, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 30, namespaceSelector:
+      {matchLabels: {kubernetes.io/metadata.name: $NS}}, rules: [{apiGroups: ['*'], apiVersions: ['*'], ${rule}}]}]}
+    settle
+    settle`;
+
+const sidecar = [{ op: 'add', path: '/spec/containers/-', value: { name: 'proxy', image: 'proxy' } }];
+const verdicts = new Map<string | undefined, object>([
+  ['silent', { allowed: false }],
+  ['denied', { allowed: false, status: { code: 403, reason: 'Forbidden', message: 'no' }, warnings: ['a'] }],
+  ['invalid', { allowed: false, status: { code: 422, reason: 'Invalid', details: { causes: [{ field: 'a' }] } } }],
+]);
+
+export const webhookScenarios: readonly Scenario[] = [
+  withWebhook(
+    'operator-injection',
+    (review, session) => {
+      session.record('reviewed', review.object);
+      return { allowed: true, patchType: 'JSONPatch', patch: btoa(JSON.stringify(sidecar)) };
+    },
+    `
+    ${register('Mutating', 'operations: [CREATE], resources: [pods]')}
+    POST v1/pods?dryRun=All {metadata: {name: a}, spec: {containers: [{name: main, image: web}]}}
+    POST v1/pods {metadata: {name: a}, spec: {containers: [{name: proxy, image: web}]}}
+    create {${web}, spec: {${selector}, ${pods()}}}
+    ready
+    snapshot injected`,
+  ),
+  withWebhook(
+    'operator-validation',
+    (review, session) => {
+      session.record('review', review);
+      return verdicts.get(review.object?.metadata.name) ?? { allowed: true, warnings: ['deprecated'] };
+    },
+    `
+    ${register('Validating', "operations: ['*'], resources: [secrets, deployments/scale, pods/eviction]")}
+    POST v1/secrets {metadata: {name: silent}}
+    POST v1/secrets {metadata: {name: denied}}
+    POST v1/secrets {metadata: {name: invalid}}
+    APPLY v1/secrets/a?fieldManager=a&fieldValidation=Strict {${head('v1', 'Secret', 'a')}}
+    MERGE v1/secrets/a?dryRun=All {stringData: {a: b}}
+    DELETE v1/secrets/a?dryRun=All
+    DELETE v1/secrets {propagationPolicy: Background}
+    create {${web}, spec: {replicas: 0, ${selector}, ${pods()}}}
+    settle
+    MERGE apps/v1/deployments/web/scale?dryRun=All {spec: {replicas: 1}}
+    POST v1/pods/a/eviction {${head('policy/v1', 'Eviction', 'a')}}`,
+  ),
+  withWebhook(
+    'operator-conversion',
+    ({ objects = [], desiredAPIVersion: apiVersion = '' }) => ({
+      result: { status: 'Success' },
+      convertedObjects: objects.map(({ size, replicas, ...rest }) => ({
+        ...rest,
+        apiVersion,
+        [apiVersion.endsWith('v1') ? 'size' : 'replicas']: size ?? replicas,
+      })),
+    }),
+    `
+    create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${named}, conversion: {strategy: Webhook,
+      webhook: {conversionReviewVersions: [v1], clientConfig: $CLIENT}}, versions: [{name: v1, served: true, storage: true,
+      deprecated: true, ${any}}, {name: v2, served: true, storage: false, ${any}}]}}
+    condition customresourcedefinitions/things.$NS.io Established
+    settle
+    APPLY ${things}/a?fieldManager=a {${head('$NS.io/v1', 'Thing', 'a')}, size: 1}
+    GET $NS.io/v2/things
+    APPLY $NS.io/v2/things/a?fieldManager=b {${head('$NS.io/v2', 'Thing', 'a')}, replicas: 2}
+    MERGE $NS.io/v2/things/a {replicas: 3}
+    JSON ${definitions}/things.$NS.io [{op: add, path: /spec/versions/0/storage, value: false},
+      {op: add, path: /spec/versions/1/storage, value: true}]
+    settle
+    MERGE ${things}/a {}
+    MERGE ${definitions}/things.$NS.io/status {status: {storedVersions: [v2]}}
+    DELETE ${things}/a
+    DELETE ${definitions}/things.$NS.io quiet
+    gone customresourcedefinitions/things.$NS.io`,
+  ),
+];

@@ -70,7 +70,18 @@ t.test('the programs behave as envtest expects', async (t) => {
   t.equal(await first.stop(), 0);
 
   writeFileSync(join(directory, 'tokens.csv'), 'secret,ada,1\n');
+  const policy = {
+    apiVersion: 'audit.k8s.io/v1',
+    kind: 'Policy',
+    rules: [{ level: 'Metadata', users: ['ada'] }],
+  };
+  writeFileSync(join(directory, 'policy.json'), JSON.stringify(policy));
   await startApiserver([
+    `--audit-policy-file=${directory}/policy.json`,
+    `--audit-log-path=${directory}/audit.log`,
+    '--audit-log-maxsize=1',
+    '--audit-log-maxbackup=1',
+    '--audit-log-maxage=1',
     '--allow-privileged=false',
     '--default-unreachable-toleration-seconds=7',
     '--enable-admission-plugins=OwnerReferencesPermissionEnforcement',
@@ -104,6 +115,14 @@ t.test('the programs behave as envtest expects', async (t) => {
     text: "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on",
   });
   t.equal((await call(`POST ${core}/configmaps`, blocking)).code, 201);
+  const audited = () => readFileSync(join(directory, 'audit.log'), 'utf8').split('\n').slice(0, -1);
+  await until('both stages of three requests are audited', async () => audited().length === 6);
+  t.same(
+    audited()
+      .flatMap((line) => JSON.parse(line).responseStatus?.code ?? [])
+      .sort(),
+    [201, 403, 403],
+  );
 });
 
 t.test('variables add controllers and nodes', async (t) => {

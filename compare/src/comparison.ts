@@ -55,12 +55,14 @@ export class Comparison {
       reference?.run(scenario) ?? readTranscript(file),
       candidate.run(scenario),
     ]);
-    if (!isSaved && defectOf(expected) === undefined) {
+    const found = differences(expected, actual);
+    const isDisputed = self && found.length > 0;
+    if (!isSaved && !isDisputed && defectOf(expected) === undefined) {
       mkdirSync(savedFolder, { recursive: true });
       writeFileSync(file, JSON.stringify(expected));
     }
     const tookMs = performance.now() - startedMs;
-    return { scenario, expected, actual, differences: differences(expected, actual), tookMs };
+    return { scenario, expected, actual, differences: found, tookMs };
   }
 
   /** Runs `jobs` scenarios at a time, and then those that need the cluster for themselves. */

@@ -20,7 +20,7 @@ A word is an area (${Object.keys(areas).join(', ')}) or a part of a scenario's n
   --random N           run N random sequences instead, and shrink those that differ
   --seed N             the seed of the first sequence (default 1)
   --brief              leave out slow scenarios, and those that need the cluster for themselves
-  --reuse              take Kubernetes' answers from an earlier run, if the text of the scenario's function is the same
+  --reuse              take Kubernetes' answers from an earlier run, if the text of the scenario is the same
   --jobs N             scenarios at a time (default 8)
   --show N             differences to print for each scenario (default 10)
   --out FOLDER         write both transcripts of each scenario
@@ -93,7 +93,7 @@ async function main(): Promise<number> {
   const sequences = values.random === undefined ? 0 : count('random', values.random, 10_000);
   const scenarios = sequences > 0 ? [] : choose(positionals, values.brief);
   const kubectl = await findPrograms(values.kubernetes);
-  const comparison = new Comparison({ kubectl, self, reuse: values.reuse && sequences === 0 });
+  const comparison = new Comparison({ kubectl, self, reuse: values.reuse });
   for (const signal of ['SIGINT', 'SIGTERM'])
     process.once(signal, () => comparison.close().then(() => process.exit(130)));
   const results: Verdict[] = [];

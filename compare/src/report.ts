@@ -22,13 +22,14 @@ export function outcomeLines(outcome: Outcome, { self, show }: { self: boolean; 
   if (verdict === 'known') return [`${head}: ${scenario.divergence}`];
   if (verdict === 'broken') return [head, `  on Kubernetes, ${defectOf(expected)}`];
   const distinct = withoutRepetitions(differences);
-  const shown = distinct
-    .slice(0, show)
-    .flatMap((difference) => [
+  const shown = distinct.slice(0, show).flatMap((difference) => {
+    const [reference, candidate] = excerpts(difference);
+    return [
       `  ${difference.path.slice(0, 2).join(' > ')} ${difference.path.slice(2).join('.')}`,
-      `      Kubernetes: ${brief(difference.expected)}`,
-      `      ${self ? 'the second:' : 'kubelab:   '} ${brief(difference.actual)}`,
-    ]);
+      `      Kubernetes: ${reference}`,
+      `      ${self ? 'the second:' : 'kubelab:   '} ${candidate}`,
+    ];
+  });
   return [
     head,
     ...shown,
@@ -46,8 +47,18 @@ function withoutRepetitions(differences: readonly Difference[]): Difference[] {
   return [...first.values()];
 }
 
-function brief(value: unknown): string {
-  const text =
-    JSON.stringify(value, (name, inner) => (name === 'managedFields' ? undefined : inner)) ?? '(absent)';
-  return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text;
+/** Shortens both values to the part around their first difference. */
+function excerpts({ expected, actual }: Difference): string[] {
+  const [first, second] = [textOf(expected), textOf(actual)];
+  let common = 0;
+  while (common < first.length && first[common] === second[common]) common += 1;
+  const start = Math.max(0, common - valueLengthMax / 2);
+  const end = start + valueLengthMax;
+  return [first, second].map(
+    (text) => `${start > 0 ? '...' : ''}${text.slice(start, end)}${text.length > end ? '...' : ''}`,
+  );
+}
+
+function textOf(value: unknown): string {
+  return JSON.stringify(value, (name, inner) => (name === 'managedFields' ? undefined : inner)) ?? '(absent)';
 }

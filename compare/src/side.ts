@@ -152,8 +152,12 @@ function isBackground({ kind, metadata, reason }: KubeObject): boolean {
 const warmUp: Scenario = {
   name: 'warm-up',
   run: async (session) => {
-    // Requests OpenAPI in advance, because kubelab is slow to build it while scenarios run.
+    // Requests OpenAPI in advance, because kubelab is slow to build it while scenarios run. A List needs v2.
     await session.request({ path: '/openapi/v3' });
+    await session.kubectl(
+      'create --dry-run=client -f -',
+      '{"apiVersion": "v1", "kind": "List", "items": []}',
+    );
     const template = {
       metadata: { labels: { app: 'a' } },
       spec: { containers: [{ name: 'a', image: 'a' }] },

@@ -38,6 +38,7 @@ export async function searchSeed(
 function scenarioOf(name: string, operations: readonly Operation[]): Scenario {
   return {
     name,
+    steps: operations.map(({ text }) => text).join('\n'),
     run: async (session) => {
       for (const [index, operation] of operations.entries()) {
         await operation.run(session);

@@ -40,6 +40,23 @@ export async function readRequest(pem: string): Promise<RequestedCertificate | u
   };
 }
 
+/** The errors of Go for a wrong signature, by the key's algorithm. RSA is the default. */
+const signatureErrors = new Map([
+  ['ECDSA', 'x509: ECDSA verification failure'],
+  ['Ed25519', 'x509: Ed25519 verification failure'],
+]);
+
+/** Says why a text is not a request that its own key has signed. Returns undefined for a sound request. */
+export async function requestDefect(pem: string): Promise<string | undefined> {
+  try {
+    const request = new Pkcs10CertificateRequest(pem);
+    if (await request.verify()) return undefined;
+    return signatureErrors.get(request.signatureAlgorithm.name) ?? 'crypto/rsa: verification error';
+  } catch (error) {
+    return `cannot read the certificate request: ${error instanceof Error ? error.message : error}`;
+  }
+}
+
 function namesOf(request: Pkcs10CertificateRequest): SubjectAlternativeNameExtension | undefined {
   return request.extensions.find((extension) => extension instanceof SubjectAlternativeNameExtension);
 }

@@ -135,9 +135,10 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
   noteKind(parts, state, kind);
   const isRequest =
     reviewKinds.includes(kind) || kind === bindingKind || requestSubresources.includes(info.subresource);
+  const isClaimStatus = info.subresource === 'status' && kind.group === 'resource.k8s.io';
   const form = streamedSubresources.includes(info.subresource)
     ? jsonForm
-    : acceptedForm(call.headers.accept, kind, !isRequest);
+    : acceptedForm(call.headers.accept, kind, !isRequest && !isClaimStatus);
   if (info.subresource === '') checkTarget(kind, info);
   if (reviewKinds.includes(kind)) return review(parts, kind, call, form, parts.context.world.clock.nowMs());
   if (kind === componentStatusKind) {

@@ -1,6 +1,7 @@
 import { ApiError, groupVersions } from '@kubelab/api';
 import { annotateDecision } from './auth/authorize-request.js';
 import { discovery } from './endpoints/discovery.js';
+import { turnsOf } from './endpoints/list.js';
 import { type HealthChecks, health, isHealth } from './endpoints/monitoring/health.js';
 import { metricsGroupVersion } from './endpoints/monitoring/metrics-api.js';
 import { jsonForm, reply, textReply } from './endpoints/negotiate.js';
@@ -10,6 +11,7 @@ import type { HandlerParts } from './handler-parts.js';
 import { documentsWith } from './openapi/documents.js';
 import type { ApiCall, ApiReply } from './request/contract.js';
 import type { Annotate } from './request/scope.js';
+import { Pace } from './storage/pace.js';
 
 /** Throws Forbidden (403) if the user may not use a path that belongs to no resource. */
 export function authorizePath(
@@ -31,7 +33,11 @@ export function authorizePath(
 /** Serves health checks, discovery, OpenAPI, token keys, the version and metrics. */
 export async function nonResource(parts: HandlerParts, call: ApiCall, path: string): Promise<ApiReply> {
   const { custom, apiServices } = parts;
-  const turn = parts.apiObjects.storage.beginWork();
+  // The OpenAPI documents have hundreds of pieces. On a busy server, a pause after each adds up to a minute.
+  const pace = new Pace(turnsOf(parts.apiObjects.storage));
+  const turn = async () => {
+    if (pace.due) await pace.rest();
+  };
   const answer =
     health(parts.health, call, path) ??
     discovery(call, path, apiServices.discovered([...custom.groupVersions(), metricsGroupVersion])) ??

@@ -1,3 +1,5 @@
+import { commonName, requestFor } from './auth/certificate-requests.js';
+
 /** A typical object of a kind, optionally with a status and the cells of its table row in kubectl. */
 export interface Sample {
   readonly name?: string;
@@ -27,7 +29,7 @@ const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' 
 const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' };
 const subjects = [{ kind: 'User', name: 'jane', apiGroup: 'rbac.authorization.k8s.io' }];
 const policyRules = [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }];
-const csr = '-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n';
+const csr = requestFor([[commonName('jane')]]).pem;
 const condition = (type: string) => ({
   type,
   status: 'True',

@@ -7,6 +7,8 @@ import { TestCluster } from './harness.js';
 t.test('the first free /24 overlaps no other range', async (t) => {
   t.equal(freePodCidr('10.64.128.0/17', ['10.64.1.0/24', 'fd00::/64']), '10.64.128.0/24');
   t.equal(freePodCidr('10.64.128.0/17', ['10.64.128.0/23', '10.64.130.16/28']), '10.64.131.0/24');
+  t.equal(freePodCidr('10.0.0.0/23', [], '10.0.0.0/24'), '10.0.1.0/24', 'the search continues');
+  t.equal(freePodCidr('10.0.0.0/23', [], '10.0.1.0/24'), '10.0.0.0/24', 'and goes round');
   for (const range of ['10.64.128.0/24', '10.0.0.0/25', 'fd00::/16', 'none'])
     t.equal(freePodCidr(range, ['10.64.128.0/24']), undefined, range);
 });
@@ -23,7 +25,7 @@ t.test('nodes get pod CIDRs once there is a range, and when one becomes free', a
   await cluster.addNode('c');
   await cluster.advance(1_000);
   t.same(await cidrs(), ['', '10.64.128.0/24', '10.64.129.0/24']);
-  t.match(await cluster.events('CIDRNotAvailable'), [/no free IPv4 range/]);
+  t.match(await cluster.events('CIDRNotAvailable'), [/Node c status is now/]);
   await cluster.act(() => cluster.client.for<Node>(nodeKind).delete({ name: 'a' }));
   await cluster.advance(1_000);
   t.same(await cidrs(), ['10.64.128.0/24', '10.64.129.0/24']);

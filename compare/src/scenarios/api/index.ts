@@ -6,8 +6,10 @@ import { auditScenarios } from './audit.js';
 import { columnScenarios } from './columns.js';
 import { customScenarios } from './custom.js';
 import { customApplyScenarios } from './custom-apply.js';
+import { expressionScenarios } from './expressions.js';
 import { everyKind } from './kinds.js';
 import { readScenarios } from './reads.js';
+import { signatures } from './signatures.js';
 import { writeScenarios } from './writes.js';
 
 export const apiScenarios: readonly Scenario[] = [
@@ -20,5 +22,7 @@ export const apiScenarios: readonly Scenario[] = [
   ...customApplyScenarios,
   ...readScenarios,
   ...writeScenarios,
+  ...expressionScenarios,
+  signatures,
   everyKind,
 ];

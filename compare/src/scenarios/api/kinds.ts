@@ -33,8 +33,7 @@ export const everyKind: Scenario = {
         body: object,
         select: owners,
       });
-      if (sample.createOnly === true || object.status === undefined)
-        continue;
+      if (sample.createOnly === true || object.status === undefined) continue;
       await session.request({ ...create, select: ({ code }) => code });
       await session.request({
         label: `row with status ${title}`,

@@ -18,7 +18,10 @@ export const nodeScenarios: readonly Scenario[] = [
     podRange: '10.244.0.0/22',
     async run(session) {
       const untilCidr = (name: string) =>
-        session.until(`${name} has a CIDR`, async () => (await session.get<Node>(`nodes/${name}`))?.spec?.podCIDR);
+        session.until(
+          `${name} has a CIDR`,
+          async () => (await session.get<Node>(`nodes/${name}`))?.spec?.podCIDR,
+        );
       const add = async (name: string, spec: object = {}) => {
         await session.kubelet.addNode(name, { spec });
         await untilCidr(name);

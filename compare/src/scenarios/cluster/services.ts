@@ -98,11 +98,33 @@ export const serviceScenarios: readonly Scenario[] = [
       await session.patch('services/web', { spec: { selector: { app: 'db' } } });
       await session.snapshot('another selector');
       await session.patch('services/web', { spec: { selector: null } });
-      await session.patch('services/alias', { spec: { type: 'ExternalName', externalName: 'example.com' } });
+      await session.patch('services/alias', {
+        spec: { type: 'ExternalName', externalName: 'example.com', internalTrafficPolicy: null },
+      });
       await session.request({ path: `/api/v1/namespaces/${session.namespace}/services/alias` });
       await session.snapshot('no selector');
       await session.patch('services/web', { spec: { selector: { app: 'web' } } });
       await session.snapshot('a selector again');
+    },
+  },
+  {
+    name: 'service-external-name',
+    divergence: '`internalTrafficPolicy` of an ExternalName Service',
+    async run(session) {
+      await prepare(session, service('alias'));
+      await session.patch('services/alias', { spec: { type: 'ExternalName', externalName: 'example.com' } });
+      await session.snapshot('as a watch shows it');
+    },
+  },
+  {
+    name: 'endpoints-orphaned',
+    covers: ['endpointslice', 'garbage-collector'],
+    async run(session) {
+      await prepare(session, service('web'));
+      await session.delete('services/web', { propagationPolicy: 'Orphan' });
+      await session.snapshot('orphaned');
+      await session.create(service('web'));
+      await session.snapshot('created again');
     },
   },
   {

@@ -21,6 +21,7 @@ export const divergenceScenarios: readonly Scenario[] = [
         '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}',
       );
       await session.patch('configmaps/a', { metadata: { labels: { a: '!' } } });
+      await session.patch('configmaps/a', { data: 1 });
       await session.patch('configmaps/a', { apiVersion: null });
       const path = `/api/v1/namespaces/${session.namespace}/configmaps`;
       await session.request({ method: 'POST', path, body: { kind: 7 } });

@@ -57,7 +57,7 @@ export const chartScenarios: readonly Scenario[] = [
     condition jobs/migrate Complete
     kubectl describe job migrate
     STRATEGIC batch/v1/jobs/migrate {spec: {${pods('args: [again]')}}}
-    PUT batch/v1/jobs/migrate {${hook}, spec: {${pods('', 'restartPolicy: Never')}}}
+    kubectl replace -f - < {${hook}, spec: {${pods('', 'restartPolicy: Never')}}}
     DELETE batch/v1/jobs/migrate {propagationPolicy: Background}
     PUT v1/secrets/sh.helm.release.v1.web.v1?fieldManager=helm ${release(1, 'deployed')}
     POST v1/secrets?fieldManager=helm ${release(2, 'failed')}
@@ -125,7 +125,7 @@ export const chartScenarios: readonly Scenario[] = [
     PUT v1/services/web?fieldManager=helm ${service('ports: [{port: 80}]')}
     MERGE v1/services/web {spec: {clusterIP: None}}
     settle
-    MERGE v1/services/web {spec: {type: ExternalName, externalName: example.com}}
+    MERGE v1/services/web {spec: {type: ExternalName, externalName: example.com, internalTrafficPolicy: null}}
     GET v1/services
     MERGE v1/services/web {spec: {type: ClusterIP, clusterIP: None, externalName: null}}
     snapshot end`,
@@ -143,5 +143,19 @@ export const chartScenarios: readonly Scenario[] = [
     ${applyWeb}=flux {${web}, spec: {replicas: 1}}
     ${applyWeb}=flux {${web}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
     snapshot end`,
+  ),
+  scripted(
+    'chart-unset-values',
+    `
+    ${applyWeb}=helm ${stopped(`revisionHistoryLimit: 3, ${pods('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
+    settle
+    ${applyWeb}=other&dryRun=All ${stopped(`revisionHistoryLimit: null, ${pods('args: null, env: null, resources: null')}`)}
+    ${applyWeb}=other&dryRun=All&force=true ${stopped(`revisionHistoryLimit: null, ${pods('args: null, env: null')}`)}
+    ${applyWeb}=helm&dryRun=All ${stopped(`revisionHistoryLimit: null, ${pods('args: null, env: null, resources: null')}`)}
+    ${applyWeb}=helm&dryRun=All ${stopped(pods('env: [{name: A, value: true}]'))}
+    ${applyWeb}=helm&dryRun=All ${stopped(pods('env: {A: a}'))}
+    APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a', 'labels: {version: 1}')}}
+    APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a')}, data: {a: null}}
+    APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a')}, data: null}`,
   ),
 ];

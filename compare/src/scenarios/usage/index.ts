@@ -1,5 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { chartScenarios } from './charts.js';
+import { monitoring } from './monitoring.js';
 import { operatorScenarios } from './operators.js';
 import { userScenarios } from './users.js';
 import { webhookScenarios } from './webhooks.js';
@@ -10,4 +11,5 @@ export const usageScenarios: readonly Scenario[] = [
   ...webhookScenarios,
   ...chartScenarios,
   ...userScenarios,
+  monitoring,
 ];

@@ -100,7 +100,7 @@ export const operatorScenarios: readonly Scenario[] = [
     POST ${leases} {metadata: {name: a}, spec: {holderIdentity: a, leaseDurationSeconds: 15, renewTime: ${moment}, leaseTransitions: 0}}
     PUT ${leases}/a {metadata: {name: a}, spec: {holderIdentity: b}}
     PUT ${leases}/a {metadata: {name: a, resourceVersion: '$VERSION(leases/a)'}, spec: {holderIdentity: '', leaseDurationSeconds: 1}}
-    MERGE ${leases}/a {spec: {renewTime: '2040-01-01T00:00:00Z'}}
+    POST ${leases} {metadata: {name: b}, spec: {renewTime: '2040-01-01T00:00:00Z'}}
     create {${head('v1', 'ConfigMap', 'a')}}
     POST v1/events {metadata: {name: a}, involvedObject: ${regarded}, reason: Synced, message: a, type: Normal,
       count: 1, source: {component: operator}, eventTime: null, reportingComponent: operator}
@@ -125,5 +125,23 @@ export const operatorScenarios: readonly Scenario[] = [
     MERGE v1/secrets/a quiet {metadata: {finalizers: null}}
     watch secrets labelSelector=app%3Da&resourceVersion=$VERSION(secrets/start)
     watch secrets fieldSelector=metadata.name%3Dstart`,
+  ),
+  scripted(
+    'operator-applied-spec',
+    `
+    ${define(generated('size: {type: integer}, name: {type: string}, enabled: {type: boolean}, tags: {type: object, additionalProperties: {type: string}}'))}
+    APPLY ${things}/a?fieldManager=a {${thing()}, spec: {size: '1'}}
+    APPLY ${things}/a?fieldManager=a {${thing()}, spec: {name: 1.5}}
+    APPLY ${things}/a?fieldManager=a {${thing()}, spec: {enabled: 'true'}}
+    APPLY ${things}/a?fieldManager=a {${thing()}, spec: {tags: [a]}}
+    APPLY ${things}/a?fieldManager=a {${thing('creationTimestamp: null')}, spec: {size: 1, tags: {a: a}}, status: {conditions: null}}
+    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}, spec: {size: null, tags: {a: a}}}
+    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}, spec: {size: 1, tags: {}}}
+    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}, spec: {size: 1}}
+    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}, spec: {}}
+    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}}
+    APPLY ${things}/a/status?fieldManager=a {${thing()}, status: {conditions: [{type: Ready, status: 'True'}]}}
+    APPLY ${things}/a/status?fieldManager=a&dryRun=All {${thing()}, status: {conditions: []}}
+    APPLY ${things}/a/status?fieldManager=a&dryRun=All {${thing()}}`,
   ),
 ];

@@ -34,7 +34,7 @@ async function issueCertificate(): Promise<{ ca: string; cert: string; key: stri
 }
 
 /** Runs a script beside a webhook on the loopback interface. $CLIENT is the webhook's clientConfig. */
-function withWebhook(name: string, respond: Respond, steps: string): Scenario {
+export function withWebhook(name: string, respond: Respond, steps: string): Scenario {
   const run = async (session: Session) => {
     const credentials = await issueCertificate();
     const server = createServer(credentials, async (incoming, outgoing) => {
@@ -55,7 +55,7 @@ function withWebhook(name: string, respond: Respond, steps: string): Scenario {
   return { name, steps, run };
 }
 
-const register = (type: string, rule: string) =>
+export const register = (type: string, rule: string) =>
   `create {${head('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, '$NS')}, webhooks: [{name: a.example.com,
       clientConfig: $CLIENT, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 30, namespaceSelector:
       {matchLabels: {kubernetes.io/metadata.name: $NS}}, rules: [{apiGroups: ['*'], apiVersions: ['*'], ${rule}}]}]}
@@ -66,7 +66,10 @@ const sidecar = [{ op: 'add', path: '/spec/containers/-', value: { name: 'proxy'
 const verdicts = new Map<string | undefined, object>([
   ['silent', { allowed: false }],
   ['denied', { allowed: false, status: { code: 403, reason: 'Forbidden', message: 'no' }, warnings: ['a'] }],
-  ['invalid', { allowed: false, status: { code: 422, reason: 'Invalid', details: { causes: [{ field: 'a' }] } } }],
+  [
+    'invalid',
+    { allowed: false, status: { code: 422, reason: 'Invalid', details: { causes: [{ field: 'a' }] } } },
+  ],
 ]);
 
 export const webhookScenarios: readonly Scenario[] = [

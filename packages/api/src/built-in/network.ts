@@ -83,7 +83,7 @@ export const ipAddress: BuiltInKind = {
   kind: 'IPAddress',
   shortNames: ['ip'],
   validator: ipAddressValidator,
-  columns: [nameColumn, column<IPAddress>('ParentRef', ipParent)],
+  columns: [nameColumn, column<IPAddress>('ParentRef', ipParent), { ...ageColumn, isUnlisted: true }],
 };
 
 export const serviceCidr: BuiltInKind = {

@@ -168,7 +168,7 @@ function literalProblems(expr: Expr): Problem[] {
     try {
       getField(literals, part.name)?.(arg.value);
     } catch (error) {
-      const why = error instanceof SyntaxError ? `: ${error.message}` : '';
+      const why = error instanceof SyntaxError && part.name !== 'matches' ? `: ${error.message}` : '';
       problems.push({ at: arg.at, message: `invalid ${part.name} argument${why}` });
     }
   };

@@ -34,6 +34,13 @@ export function compareObjects(typeName: string, before: JsonObject, after: Json
   return found;
 }
 
+/** Whether the value is null, `{}` or `[]`. */
+export function isEmptyContainer(value: unknown): boolean {
+  if (typeof value !== 'object') return false;
+  for (const _member in value) return false;
+  return true;
+}
+
 /** The changes below one object, map or list. */
 class Comparison implements Changes {
   readonly changed: Record<string, FieldSet> = {};
@@ -64,7 +71,7 @@ class Comparison implements Changes {
     }
     if (deepEqual(was, is)) return;
     const [wasLeaf, becomesLeaf] = [isLeaf(type, field, was), isLeaf(type, field, is)];
-    if (wasLeaf && becomesLeaf) {
+    if ((wasLeaf && becomesLeaf) || (isEmptyContainer(was) && isEmptyContainer(is))) {
       this.changed[element] = emptySet;
       return;
     }

@@ -1,9 +1,10 @@
 import type { ApiError, KindInfo, KubeObject } from '../contract.js';
 import { decodeObject } from '../decode.js';
-import { isObject, type JsonObject } from '../json/json.js';
+import { isKubeObject, isObject, type JsonObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 import { apiError } from '../status-errors.js';
 import { itemKey, pathText } from './field-set.js';
+import { mistypedValues } from './mistyped.js';
 
 /**
  * Describes the fields of an apply that the kind does not declare, like structured-merge-diff. Returns
@@ -20,7 +21,27 @@ export function undeclaredText(
     kind.custom === undefined && isObject(intent)
       ? undeclaredFields(kind.schema, intent)
       : unknownFields.map((field) => `.${field}`);
-  const messages = fields.map((field) => `${field}: field not declared in schema`);
+  return errorsText(fields.map((field) => `${field}: field not declared in schema`));
+}
+
+/** Like decodeObject(), but values of a wrong type get the error of server-side apply. */
+export function decodeIntent(kind: KindInfo, intent: unknown): ReturnType<typeof decodeObject> {
+  const checkTypes = () => {
+    if (!isKubeObject(intent) || intent.kind !== kind.kind) return;
+    const messages = mistypedValues(kind.schema, intent);
+    if (messages.length > 0) throw untypedIntent(kind, intent, errorsText(messages));
+  };
+  // Decoding only notices wrong types in built-in kinds.
+  if (kind.custom !== undefined) checkTypes();
+  try {
+    return decodeObject(kind, intent);
+  } catch (error) {
+    checkTypes();
+    throw error;
+  }
+}
+
+function errorsText(messages: readonly string[]): string {
   return messages.length === 1
     ? messages.join('')
     : `errors:\n${messages.map((message) => `  ${message}`).join('\n')}`;
@@ -57,11 +78,13 @@ function ofValue(type: FieldType, field: Field | undefined, value: unknown, path
 /** The error for an intent that does not fit the schema. Kubernetes gives it code 500 and no reason. */
 export function untypedIntent(
   { group, version, kind }: KindInfo,
-  { metadata: { namespace = '', name } }: KubeObject,
+  { metadata: { namespace, name } }: KubeObject,
   why: string,
 ): ApiError {
+  // The metadata may be the part that has wrong types.
+  const textOf = (value: unknown) => (typeof value === 'string' ? value : '');
   return apiError(
     '',
-    `failed to create typed patch object (${namespace}/${name}; ${group}/${version}, Kind=${kind}): ${why}`,
+    `failed to create typed patch object (${textOf(namespace)}/${textOf(name)}; ${group}/${version}, Kind=${kind}): ${why}`,
   );
 }

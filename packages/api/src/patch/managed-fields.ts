@@ -1,4 +1,5 @@
 import type { KindInfo, KubeObject, ManagedFieldsEntry, StatusCause } from '../contract.js';
+import { decodeObject } from '../decode.js';
 import { deepClone, deepEqual, isObject, type JsonObject } from '../json/json.js';
 import { groupVersionOf } from '../kinds.js';
 import { normalize } from '../normalize/normalize.js';
@@ -7,7 +8,7 @@ import { deducedType, type Field, type FieldType, objectType } from '../schema.j
 import { apiError } from '../status-errors.js';
 import { timestamp } from '../values/names.js';
 import { isAtomicItem } from './atomic.js';
-import { compareObjects } from './compare.js';
+import { compareObjects, isEmptyContainer } from './compare.js';
 import { untypedIntent } from './declared.js';
 import {
   difference,
@@ -17,6 +18,7 @@ import {
   fieldsOf,
   intersection,
   isEmpty,
+  isLeaf,
   paths,
   pathText,
   union,
@@ -31,6 +33,7 @@ import {
 import { keepLastApplied, kubectlManager, lastAppliedFields } from './last-applied.js';
 import { mergeOrder } from './merge-order.js';
 import { removePaths } from './remove-paths.js';
+import { withSentNulls } from './sent-nulls.js';
 
 /** Maximum of entries with the operation Update. The oldest ones are merged into one entry. */
 const updateEntriesMax = 10;
@@ -202,7 +205,7 @@ export function applyIntent(
   live: KubeObject | undefined,
   intent: KubeObject,
 ): KubeObject {
-  const { kind } = context;
+  const { kind, sent } = context;
   const repeated = repeatedItem(kind.schema, intent);
   if (repeated !== undefined) throw untypedIntent(kind, intent, repeated);
   const wanted = fieldsOf(kind.schema, intent, 'applied');
@@ -213,9 +216,11 @@ export function applyIntent(
   const entries = live === undefined ? [] : withFirstOwner(context, live);
   const mine = entries.find((entry) => isSame(entry, context, 'Apply'));
   const others = entries.filter((entry) => entry !== mine);
-  const merged = mergeTyped({ is: 'object', name: kind.schema }, undefined, deepClone(start), intent);
-  const result = toObject(merged, intent);
-  const changed = others.length === 0 ? emptySet : compareObjects(kind.schema, start, result).changed;
+  const merged = toObject(mergeIntent(kind.schema, deepClone(start), withSentNulls(intent, sent)), intent);
+  // A null counts as a change, and then clears its field.
+  const [before, result] =
+    sent === undefined ? [start, merged] : [withNulls(kind, start), decodeObject(kind, merged).object];
+  const changed = others.length === 0 ? emptySet : compareObjects(kind.schema, before, merged).changed;
   const conflicts = others.map((entry) => {
     const other = otherVersion(kind, entry.apiVersion);
     const theirs = other === undefined ? changed : changesIn(other, context, start, result).changed;
@@ -224,11 +229,13 @@ export function applyIntent(
   if (!context.force) {
     const own = context.manager === kubectlManager ? lastAppliedFields(kind.schema, start) : emptySet;
     const reported = ({ entry, set }: Conflict) => ({ entry, set: difference(set, own) });
-    throwConflicts(conflicts.map((conflict) => reported(withoutOmitted(kind, start, intent, conflict))));
+    throwConflicts(
+      conflicts.map((conflict) => reported(withoutOmitted(kind, start, sent ?? intent, conflict))),
+    );
   }
   const abandoned =
     mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others, wanted });
-  if (context.manager === kubectlManager) keepLastApplied(result, intent);
+  if (context.manager === kubectlManager) keepLastApplied(result, sent ?? intent);
   const removed = isEmpty(abandoned) ? emptySet : compareObjects(kind.schema, start, result).removed;
   const left = conflicts.map(({ entry, set }) => {
     const other = otherVersion(kind, entry.apiVersion);
@@ -237,7 +244,7 @@ export function applyIntent(
   });
   const time =
     live !== undefined && sameContent(start, result) ? (mine?.time ?? '') : timestamp(context.nowMs);
-  const set = context.sent === undefined ? wanted : fieldsOf(kind.schema, context.sent, 'applied');
+  const set = sent === undefined ? wanted : fieldsOf(kind.schema, sent, 'applied');
   writeEntries(result, [...left, { time, set, ...identity(context, 'Apply') }]);
   return result;
 }
@@ -262,7 +269,12 @@ function removeAbandoned(
   // Entries of other versions use other paths, so every field that is not abandoned counts as owned.
   const owned = isMixed ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(others);
   const applied = ownedBy(others.filter(({ operation }) => operation === 'Apply'));
-  removePaths(kind.schema, merged, abandoned, { owned, wanted, applied });
+  removePaths(kind.schema, merged, abandoned, {
+    owned,
+    wanted,
+    applied,
+    leavesNull: kind.custom !== undefined,
+  });
   return abandoned;
 }
 
@@ -292,7 +304,11 @@ function toObject(merged: unknown, intent: KubeObject): KubeObject {
 function withFirstOwner(context: WriteContext, live: KubeObject): Entry[] {
   const entries = readEntries(context.kind, live);
   if (entries.length > 0) return entries;
-  const set = compareObjects(context.kind.schema, emptyObject(context.kind), live).changed;
+  const { kind, subresource } = context;
+  const { changed } = compareObjects(kind.schema, emptyObject(kind), live);
+  // The part that this endpoint cannot change gets no owner.
+  const { [subresource === 'status' ? 'f:spec' : 'f:status']: _other, ...changeable } = changed;
+  const set = kind.hasStatus ? changeable : changed;
   return [
     {
       ...identity({ ...context, manager: 'before-first-apply', subresource: '' }, 'Update'),
@@ -421,6 +437,8 @@ export function mergeIntent(typeName: string, live: JsonObject, intent: JsonObje
  */
 function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, intent: unknown): unknown {
   if (field?.listType === 'atomic' || (field === undefined && isAtomicItem(type))) return intent;
+  // A null has no members to merge, so the live ones stay.
+  if (intent === null && !isLeaf(type, field, live) && !isEmptyContainer(live)) return live;
   switch (type.is) {
     case 'scalar':
       return intent;

@@ -1,14 +1,16 @@
 import { parseExact } from '../json/exact-json.js';
-import { isObject, type JsonObject } from '../json/json.js';
+import { isObject, type JsonObject, setField } from '../json/json.js';
 import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
 import { type FieldSet, itemAt, type KnownItems, paths, subtree, union } from './field-set.js';
 
-interface Owners {
+interface RemovalOptions {
   readonly owned: FieldSet;
   readonly wanted: FieldSet;
   /** The part of `owned` that belongs to appliers. Default: all. */
   readonly applied?: FieldSet;
+  /** An owned field that loses its last member becomes null, which a custom resource's schema may refuse. */
+  readonly leavesNull?: boolean;
 }
 
 /**
@@ -22,12 +24,12 @@ export function removePaths(
   typeName: string,
   object: JsonObject,
   abandoned: FieldSet,
-  { owned, wanted, applied = owned }: Owners,
+  { owned, wanted, applied = owned, leavesNull = false }: RemovalOptions,
 ): void {
   const root: FieldType = { is: 'object', name: typeName };
   const kept = union(owned, wanted);
   const isKept = (outer: readonly string[]) => subtree(kept, outer) !== undefined;
-  const removal: Removal = { typeName, known: new Map(), sizes: new Map(), isKept };
+  const removal: Removal = { typeName, known: new Map(), sizes: new Map(), isKept, leavesNull };
   for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(applied, path) ?? subtree(wanted, path)) !== undefined;
@@ -58,6 +60,7 @@ type Container = JsonObject | unknown[];
 interface Removal {
   readonly typeName: string;
   readonly known: KnownItems;
+  readonly leavesNull: boolean;
   /** The number of members that are left in each container from which something was removed. */
   readonly sizes: Map<Container, number>;
   /** Returns true for containers in which somebody owns something. They stay, even if they are empty. */
@@ -106,6 +109,10 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     step.remove();
     const outer = path.slice(0, length - 1);
     const isField = outer.at(-1)?.startsWith('f:') === true;
-    if (!isField || left > 0 || (outer.length === 1 && lasting.has(outer[0] ?? '')) || isKept(outer)) return;
+    if (!isField || left > 0) return;
+    const parent = steps[length - 2]?.inside;
+    if (removal.leavesNull && isKept(outer) && outer[0] !== 'f:metadata' && isObject(parent))
+      setField(parent, outer.at(-1)?.slice(2) ?? '', null);
+    if ((outer.length === 1 && lasting.has(outer[0] ?? '')) || isKept(outer)) return;
   }
 }

@@ -12,6 +12,8 @@ export interface Column {
   readonly description?: string;
   /** Columns with priority 1 or higher are shown only with `-o wide`. */
   readonly priority?: number;
+  /** Rows have the cell, but the table does not define the column, so kubectl does not show it. */
+  readonly isUnlisted?: true;
   readonly cell: (object: KubeObject, nowMs: number) => Cell;
 }
 

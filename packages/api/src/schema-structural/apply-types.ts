@@ -35,7 +35,7 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
     if (additional !== undefined) return { is: 'map', of: typeOf(additional, `${typeName}{}`) };
     if (inner.properties === undefined && (preservesUnknown(inner) || inner.additionalProperties === true))
       return deducedType;
-    if (inner.type !== 'object') return inner.type === undefined ? deducedType : untyped;
+    if (inner.type !== 'object') return inner.type === undefined ? deducedType : scalarOf(inner);
     defineObject(inner, typeName, isEmbedded(inner));
     return { is: 'object', name: typeName };
   };
@@ -51,6 +51,13 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
   };
   defineObject(schema, name, true);
   return () => forgetTypes(defined);
+}
+
+function scalarOf({ type, format }: Schema): FieldType {
+  if (type === 'integer') return { is: 'scalar', scalar: 'int64' };
+  // In expressions, a string with a format may be a time, a duration or bytes.
+  const isPlain = type === 'number' || type === 'boolean' || (type === 'string' && format === undefined);
+  return isPlain ? { is: 'scalar', scalar: type } : untyped;
 }
 
 function fieldOf(name: string, schema: Schema, type: FieldType): Field {

@@ -29,7 +29,14 @@ export function validate(
     const kept = new Set(faults.map(textOf));
     errors = errors.filter((error) => !kept.has(textOf(error)));
   }
-  return kind.custom === undefined ? errors : errors.concat(kind.custom.validate(object, old));
+  if (kind.custom === undefined) return errors;
+  const found = kind.custom.validate(object, old);
+  return errors.concat(subresource === 'status' ? found.map(relativeToStatus) : found);
+}
+
+/** Kubernetes checks a status against its own part of the schema, so paths in messages begin below it. */
+function relativeToStatus(error: FieldError): FieldError {
+  return { ...error, message: error.message.replace(/: status\.?(\S* in body )/, ': $1') };
 }
 
 /** All errors but those from a custom resource's schema. They name the fields of the stored version. */

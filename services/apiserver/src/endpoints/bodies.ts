@@ -1,6 +1,7 @@
 import {
   ApiError,
   apiError,
+  decodeIntent,
   decodeObject,
   groupVersionOf,
   isKubeObject,
@@ -117,7 +118,7 @@ export function readPatch(request: BodyRequest): Patch {
  * their owner.
  */
 function decodeDeclared(kind: KindInfo, intent: unknown): KubeObject {
-  const { object, unknownFields } = decodeObject(kind, intent);
+  const { object, unknownFields } = decodeIntent(kind, intent);
   const { apiVersion = '', kind: named = '' } = isObject(intent) ? intent : object;
   if (!apiVersion || !named)
     throw statusErrors.badRequest(

@@ -13,13 +13,18 @@ export interface Aspect {
   readonly byServer?: boolean;
 }
 
+/** Leaves out the fields that an update of the main endpoint ignores. They get no owner. */
+export function ownedPart(kind: KindInfo, object: KubeObject): KubeObject {
+  if (!kind.hasStatus) return object;
+  const { status: _status, ...rest } = object;
+  if (kind.custom === undefined && kind.kind === 'CertificateSigningRequest') delete rest.spec;
+  return rest;
+}
+
 /** The main endpoint changes everything but the status. */
 export const mainAspect: Aspect = {
   subresource: '',
-  applied: (kind, intent) => {
-    const { status: _status, ...rest } = intent;
-    return kind.hasStatus ? rest : intent;
-  },
+  applied: ownedPart,
   merge: (kind, old, sent) => {
     if (!kind.hasStatus) return sent;
     const { status: _status, ...rest } = sent;

@@ -1,5 +1,6 @@
 import { type KindInfo, type KubeObject, trackUpdate } from '@kubelab/api';
 import type { RequestScope } from '../request/scope.js';
+import { ownedPart } from './aspects.js';
 
 /**
  * Sets the managed fields of a new object. The client owns the fields that it sent and their defaults, but
@@ -7,13 +8,10 @@ import type { RequestScope } from '../request/scope.js';
  */
 export function trackCreate(scope: RequestScope, kind: KindInfo, object: KubeObject): void {
   const nowMs = scope.world.clock.nowMs();
-  // This copy shares the object's metadata.
-  const { status: _status, ...sent } = object;
-  // Updates cannot change this spec, and Kubernetes gives it no owner.
-  if (kind.custom === undefined && kind.kind === 'CertificateSigningRequest') delete sent.spec;
+  // The owned part shares the object's metadata.
   trackUpdate(
     { kind, manager: scope.fieldManager, subresource: '', nowMs },
     undefined,
-    kind.hasStatus ? sent : object,
+    ownedPart(kind, object),
   );
 }

@@ -34,11 +34,12 @@ export function tableHead(kind: KindInfo, options: Pick<TableOptions, 'metadata'
 }
 
 function headOf(columns: readonly Column[], options: Pick<TableOptions, 'metadata' | 'version'>) {
+  const listed = columns.filter(({ isUnlisted }) => !isUnlisted);
   return {
     kind: 'Table',
     apiVersion: `meta.k8s.io/${options.version}`,
     metadata: options.metadata,
-    columnDefinitions: columns.map(
+    columnDefinitions: listed.map(
       ({
         name,
         type = 'string',

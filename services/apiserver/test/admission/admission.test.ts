@@ -292,11 +292,10 @@ t.test('admission', async (t) => {
         ['dashboard-user', /^(?!403)/],
       ] as const)
         t.match(await ask(requestFor([[group('developers')], [commonName(name)]]).pem), expected);
-      for (const unreadable of [
-        '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n',
-        requestFor([[organization(tlv(0x1a, Buffer.from(masters)))]]).pem,
-      ])
-        t.match(await ask(unreadable), /^403 .* is forbidden: failed to parse CSR$/);
+      const malformed = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
+      t.match(await ask(malformed), /^422 .* cannot read the certificate request/);
+      const unreadable = requestFor([[organization(tlv(0x1a, Buffer.from(masters)))]]).pem;
+      t.match(await ask(unreadable), /^403 .* is forbidden: failed to parse CSR$/);
       const kubelets = await ask(requestFor([[group('system:nodes')]]).pem, 'kube-apiserver-client-kubelet');
       t.notMatch(kubelets, /forbidden/, 'other signers have rules of their own');
     },

@@ -221,7 +221,7 @@ const pointed = (rule: string, column: number, why: string) =>
 
 /** Invalid rules, which make the apiserver reject the definition. */
 const misspelled: readonly (readonly [rule: string, column: number, why: string])[] = [
-  ['"x".matches("(")', 13, 'invalid matches argument: error parsing regexp: missing closing ): `(`'],
+  ['"x".matches("(")', 13, 'invalid matches argument'],
   [
     'matches("x", "(a{1,1000}b{1,1000}){1,100}")',
     14,

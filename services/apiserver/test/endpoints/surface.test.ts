@@ -1,6 +1,7 @@
 import { groupVersionOf, groupVersions, kinds, reviewKinds, viewKinds } from '@kubelab/api';
 import t from 'tap';
 import { metricsGroupVersion } from '../../src/endpoints/monitoring/metrics-api.js';
+import { commonName, requestFor } from '../auth/certificate-requests.js';
 import { type Answer, pick, readyServer } from '../harness.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
@@ -158,7 +159,7 @@ t.test('the API surface', async (t) => {
 
   t.test('the server records the requester of a certificate; approval changes only conditions', async (t) => {
     const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
-    const request = Buffer.from('-----BEGIN CERTIFICATE REQUEST-----\nAA==\n').toString('base64');
+    const request = btoa(requestFor([[commonName('jane')]]).pem);
     const spec = {
       request,
       signerName: 'example.com/s',

@@ -57,6 +57,8 @@ export const optionalLibrary: Library = [
     '_[?_](optional<list<A>>, int): optional<A>',
     '_[?_](optional<map<A, B>>, A): optional<B>',
   ].map((signature) => declare(signature, optionalElement)),
+  declare('list<A>->first(): optional<A>', (list: Value[]) => optionalElement(list, 0n)),
+  declare('list<A>->last(): optional<A>', (list: Value[]) => optionalElement(list, BigInt(list.length - 1))),
   declare('optional.none(): optional<A>', () => Optional.none),
   declare('optional.of(A): optional<A>', (value: Value) => new Optional(value)),
   declare('optional.ofNonZeroValue(A): optional<A>', (value: Value) =>

@@ -150,7 +150,7 @@ function expressionErrors(
   { field, text, wanted }: { readonly field: string; readonly text: string; readonly wanted: ResultType },
 ): FieldError[] {
   try {
-    by.check(text, wanted);
+    by.checkNew(text, wanted);
     return [];
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;

@@ -17,6 +17,7 @@ import {
 } from '@kubelab/api/cel';
 import type { Authorizer } from '../../auth/authorize.js';
 import type { ReviewedAttributes } from '../contract.js';
+import { requestType } from './request-type.js';
 
 /** Kubernetes' cost limit of an expression. */
 const costMax = 1_000_000;
@@ -76,11 +77,22 @@ export function authorizerValues(
  */
 export class Expressions {
   readonly #environment: CelEnvironment;
+  readonly #strictEnvironment: CelEnvironment;
   readonly #programs = new Map<string, CelProgram>();
 
   constructor(names: readonly string[], { hasPatches = false }: Pick<EnvironmentOptions, 'hasPatches'> = {}) {
     const variables = Object.fromEntries(names.map((name) => [name, types.dyn]));
     this.#environment = new CelEnvironment({ variables: { ...variables, ...authorizerTypes }, hasPatches });
+    this.#strictEnvironment = new CelEnvironment({
+      variables: { ...variables, ...authorizerTypes, request: requestType },
+      hasPatches,
+    });
+  }
+
+  /** Like check(), but also checks the fields of `request`. Stored expressions may not pass that. */
+  checkNew(text: string, wanted: ResultType): void {
+    this.#parse(text, this.#strictEnvironment);
+    this.check(text, wanted);
   }
 
   /** Throws ExpressionError if the text does not compile or has another result type than `wanted`. */
@@ -124,10 +136,10 @@ export class Expressions {
     return program;
   }
 
-  #parse(text: string): CelProgram {
+  #parse(text: string, environment = this.#environment): CelProgram {
     if (text.trim() === '') throw new ExpressionError('expression is not specified');
     try {
-      return this.#environment.compile(text);
+      return environment.compile(text);
     } catch (error) {
       if (error instanceof CompileError) throw new ExpressionError(`compilation failed: ${error.message}`);
       throw error;

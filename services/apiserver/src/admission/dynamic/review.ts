@@ -1,4 +1,13 @@
-import { groupVersionOf, isObject, jsonText, type KindInfo, type KubeObject, parseExact } from '@kubelab/api';
+import {
+  groupVersionOf,
+  isKubeObject,
+  isObject,
+  jsonText,
+  type KindInfo,
+  type KubeObject,
+  parseExact,
+  type Status,
+} from '@kubelab/api';
 import type { ReviewedAttributes } from '../contract.js';
 import { convertObject } from './equivalents.js';
 
@@ -87,13 +96,33 @@ export async function objectsOf(
 }
 
 export async function reviewOf(attributes: ReviewedAttributes, as: KindInfo, uid: string): Promise<string> {
-  const request = { uid, ...requestOf(attributes, as), ...(await objectsOf(attributes, as)) };
+  const { object, oldObject } = await objectsOf(attributes, as);
+  const isNamed =
+    attributes.object.metadata.name !== '' && attributes.scope.request?.verb !== 'deletecollection';
+  const request = {
+    uid,
+    ...requestOf(attributes, as),
+    name: isNamed ? attributes.object.metadata.name : undefined,
+    object: withoutEmptyName(object),
+    oldObject,
+  };
   return jsonText({ kind: 'AdmissionReview', apiVersion, request });
+}
+
+/** Mutating webhooks run before a name is generated. */
+function withoutEmptyName(object: object | null): object | null {
+  if (!isKubeObject(object) || object.metadata.name !== '') return object;
+  return { ...object, metadata: { ...object.metadata, name: undefined } };
 }
 
 export interface ReviewAnswer {
   readonly allowed: boolean;
-  readonly status: { readonly code?: number; readonly message?: string; readonly reason?: string };
+  readonly status: {
+    readonly code?: number;
+    readonly message?: string;
+    readonly reason?: string;
+    readonly details?: Status['details'];
+  };
   readonly warnings: readonly string[];
   readonly auditAnnotations: Readonly<Record<string, unknown>>;
   /** JSON patch (RFC 6902). Undefined if nothing changes. */
@@ -112,7 +141,7 @@ export function parseAnswer(text: string, uid: string): ReviewAnswer {
   if (response.uid !== uid)
     throw new Error(`expected response.uid="${uid}", got "${String(response.uid ?? '')}"`);
   const status = of(response, 'status');
-  const { code, message, reason } = isObject(status) ? status : {};
+  const { code, message, reason, details } = isObject(status) ? status : {};
   const warnings = Array.isArray(response.warnings) ? response.warnings.map(String) : [];
   return {
     allowed: response.allowed === true,
@@ -120,6 +149,7 @@ export function parseAnswer(text: string, uid: string): ReviewAnswer {
       ...(typeof code === 'number' ? { code } : {}),
       ...(typeof message === 'string' ? { message } : {}),
       ...(typeof reason === 'string' ? { reason } : {}),
+      ...(isObject(details) ? { details } : {}),
     },
     warnings,
     auditAnnotations: isObject(response.auditAnnotations) ? response.auditAnnotations : {},

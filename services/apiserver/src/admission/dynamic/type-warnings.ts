@@ -21,6 +21,7 @@ import {
 } from '@kubelab/api/cel';
 import type { AdmissionOptions } from '../contract.js';
 import { authorizerTypes } from './expressions.js';
+import { requestType } from './request-type.js';
 
 /** Kubernetes checks at most this many kinds per rule. */
 const kindsMax = 10;
@@ -167,33 +168,3 @@ class SchemaTypes {
     }
   }
 }
-
-const record = (name: string, fields: Readonly<Record<string, Type>>): Type =>
-  structOf(name, new Map(Object.entries(fields).map(([property, type]) => [property, { type, property }])));
-const text = types.string;
-const kindType = record('kubernetes.GroupVersionKind', { group: text, version: text, kind: text });
-const resourceType = record('kubernetes.GroupVersionResource', {
-  group: text,
-  version: text,
-  resource: text,
-});
-const userType = record('kubernetes.UserInfo', {
-  username: text,
-  uid: text,
-  groups: listOf(text),
-  extra: mapOf(text, listOf(text)),
-});
-const requestType = record('kubernetes.AdmissionRequest', {
-  kind: kindType,
-  resource: resourceType,
-  subResource: text,
-  requestKind: kindType,
-  requestResource: resourceType,
-  requestSubResource: text,
-  name: text,
-  namespace: text,
-  operation: text,
-  userInfo: userType,
-  dryRun: types.bool,
-  options: types.dyn,
-});

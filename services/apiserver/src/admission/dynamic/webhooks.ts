@@ -188,7 +188,10 @@ function messageOf(error: unknown): string {
 }
 
 /** Translates a rejection like Kubernetes. Codes below 400 are raised, because they would mean success. */
-function refusal(name: string, { code = 0, message = '', reason = '' }: ReviewAnswer['status']): ApiError {
+function refusal(
+  name: string,
+  { code = 0, message = '', reason = '', details }: ReviewAnswer['status'],
+): ApiError {
   const why = message !== '' ? `: ${message}` : reason !== '' ? `: ${reason}` : ' without explanation';
   return new ApiError({
     kind: 'Status',
@@ -197,6 +200,7 @@ function refusal(name: string, { code = 0, message = '', reason = '' }: ReviewAn
     status: 'Failure',
     message: `admission webhook "${name}" denied the request${why}`,
     ...(isStatusReason(reason) ? { reason } : {}),
+    ...(details === undefined ? {} : { details }),
     code: Math.max(400, code),
   });
 }

@@ -7,6 +7,7 @@ const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 const expirationSeconds = 3_607;
 /** 0644 in octal. */
 const defaultMode = 420;
+const namePrefix = 'kube-api-access-';
 const fieldRef = { apiVersion: 'v1', fieldPath: 'metadata.namespace' };
 
 /**
@@ -20,9 +21,12 @@ export function mountToken(spec: PodSpec, account: ServiceAccount, random: Rando
     ({ volumeMounts = [] }) => !volumeMounts.some((mount) => mount.mountPath === mountPath),
   );
   if (without.length === 0) return;
-  const name = generateName('kube-api-access-', random);
+  // A sidecar that a webhook has added shares the volume of the other containers.
+  const existing = spec.volumes?.find(({ name = '' }) => name.startsWith(namePrefix));
+  const name = existing?.name ?? generateName(namePrefix, random);
   for (const container of without)
     container.volumeMounts = [...(container.volumeMounts ?? []), { name, readOnly: true, mountPath }];
+  if (existing !== undefined) return;
   const volume: Volume = {
     name,
     projected: {

@@ -58,11 +58,13 @@ function writeScale(request: ObjectCall, paths: ScalePaths): Promise<KubeObject>
     const sent = changedScale(request, old);
     checkNamed(request, sent);
     checkPreconditions(request, object, sent.metadata);
+    const owners = ownersFromScale(object, paths.spec, sent);
+    // Webhooks see a Scale as a client does.
+    for (const { metadata } of [sent, old]) delete metadata.managedFields;
     const { body } = await apiObjects.review(scope, request, { bodyKind: scaleKind, body: sent, old });
     const replicas = Number(at(body, builtInPaths.spec) ?? 0);
     if (replicas < 0) throw negativeReplicas(request, paths, replicas);
     put(object, paths.spec, replicas);
-    const owners = ownersFromScale(object, paths.spec, sent);
     object.metadata.managedFields = owners.length === 0 ? undefined : owners;
   };
   return apiObjects.mutate({ ...scope, isReviewed: true }, request, 'scale', change, { tracked: true });

@@ -1,4 +1,4 @@
-import { isObject, type KubeObject, timestamp } from '@kubelab/api';
+import { fieldErrors, isObject, type KubeObject, timestamp } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
 /** The signer relies on the requester's identity, so the server writes it, and the spec is immutable. */
@@ -13,6 +13,13 @@ export const certificateStrategy: Strategy = {
       ...(uid === undefined ? {} : { uid }),
       ...(extra === undefined ? {} : { extra }),
     };
+  },
+  validate: async ({ spec }, old) => {
+    if (old !== undefined || !isObject(spec)) return [];
+    // Imported on demand, because few clusters get such requests.
+    const { requestDefect } = await import('@kubelab/pki');
+    const defect = await requestDefect(Buffer.from(String(spec.request), 'base64').toString());
+    return defect === undefined ? [] : [fieldErrors.invalid('spec.request', spec.request, defect)];
   },
   prepareUpdate: (object, old, subresource, nowMs) => {
     object.spec = old.spec;

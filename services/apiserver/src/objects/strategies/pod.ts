@@ -10,11 +10,13 @@ const gated = {
 };
 
 export const podStrategy: Strategy = {
+  defaultCreate: ({ spec }: Pod) => spec && defaultPodRequests(spec),
   /** New pods are Pending, regardless of the status that the client sent. */
   prepareCreate: (object) => {
     const { spec } = object as Pod;
     if (spec !== undefined) {
-      defaultPodRequests(spec);
+      // A webhook may have added the limits.
+      if (spec.resources?.requests === undefined) defaultPodRequests(spec);
       mergeLabelKeys(spec, object.metadata);
       copyAppArmorAnnotations(spec, object.metadata);
     }

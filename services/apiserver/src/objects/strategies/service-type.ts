@@ -21,6 +21,7 @@ export function defaultIpModes({ status }: Service): void {
 /** Prepares an updated Service for validation, in place. */
 export function prepareServiceUpdate({ spec }: Service, { spec: before }: Service): void {
   if (spec === undefined || before === undefined) return;
+  if (before.type === 'ExternalName' && spec.clusterIP) spec.clusterIPs ??= [spec.clusterIP];
   keepAllocated(spec, before);
   dropOfOtherType(spec, before);
 }

@@ -13,6 +13,7 @@ import {
 import { keyOf } from '@kubelab/client';
 import { unlessGone } from '../../common/claim.js';
 import type { Controller } from '../../controller.js';
+import { reportNode } from './node-lifecycle.js';
 
 const nodePrefix = 24;
 const nodeSize = 2 ** (32 - nodePrefix);
@@ -20,19 +21,23 @@ const nodeSize = 2 ** (32 - nodePrefix);
 const partsMax = 4_096;
 const configKey = `${joinConfig.namespace}/${joinConfig.name}`;
 
-/** Returns the first /24 of an IPv4 range that overlaps none of `taken`. */
-export function freePodCidr(range: string, taken: readonly string[]): string | undefined {
+/**
+ * Returns a /24 of an IPv4 range that overlaps none of `taken`. The search goes round, and begins after
+ * `last`, so the addresses of a deleted node are used again as late as possible.
+ */
+export function freePodCidr(range: string, taken: readonly string[], last = ''): string | undefined {
   const whole = parseCidr(range);
   if (whole?.address.version !== 4 || whole.prefix > nodePrefix) return undefined;
   const others = taken.flatMap((text) => parseCidr(text) ?? []);
   const overlaps = (part: Cidr) =>
     others.some((other) => containsCidr(other, part) || containsCidr(part, other));
-  for (let index = 0; index < Math.min(partsMax, sizeOfCidr(whole) / nodeSize); index += 1) {
-    const text = `${addressInCidr(whole, index * nodeSize)}/${nodePrefix}`;
+  const length = Math.min(partsMax, sizeOfCidr(whole) / nodeSize);
+  const parts = Array.from({ length }, (_, at) => `${addressInCidr(whole, at * nodeSize)}/${nodePrefix}`);
+  const first = parts.indexOf(last) + 1;
+  return [...parts.slice(first), ...parts.slice(0, first)].find((text) => {
     const part = parseCidr(text);
-    if (part !== undefined && !overlaps(part)) return text;
-  }
-  return undefined;
+    return part !== undefined && !overlaps(part);
+  });
 }
 
 const lacksCidr = ({ spec }: Node) => (spec?.podCIDR ?? '') === '';
@@ -43,6 +48,7 @@ const lacksCidr = ({ spec }: Node) => (spec?.podCIDR ?? '') === '';
  */
 export const nodeIpamController: Controller = {
   name: 'node-ipam',
+  eventSource: 'cidrAllocator',
   workers: 1,
   start: (context, queue) => {
     const nodes = context.informer<Node>(nodeKind);
@@ -51,6 +57,7 @@ export const nodeIpamController: Controller = {
      * The CIDRs that this controller has assigned, by node name. The informer may not have reported them yet.
      */
     const chosen = new Map<string, string>();
+    let last = '';
     const retryAll = () => {
       if (maps.get(configKey) === undefined) return;
       for (const node of nodes.list().filter(lacksCidr)) queue.add(node.metadata.name);
@@ -68,13 +75,13 @@ export const nodeIpamController: Controller = {
       const range = maps.get(configKey)?.data?.podRange;
       if (node === undefined || range === undefined || !lacksCidr(node)) return undefined;
       const taken = [...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []), ...chosen.values()];
-      const podCIDR = chosen.get(name) ?? freePodCidr(range, taken);
+      const podCIDR = chosen.get(name) ?? freePodCidr(range, taken, last);
       if (podCIDR === undefined) {
-        const message = `podRange of the ConfigMap ${configKey} has no free IPv4 range /${nodePrefix}: ${range}`;
-        context.events.record(node, { type: 'Warning', reason: 'CIDRNotAvailable', message });
+        reportNode(context, node, 'CIDRNotAvailable', 'status is now: CIDRNotAvailable');
         return undefined;
       }
       chosen.set(name, podCIDR);
+      last = podCIDR;
       const patch = { spec: { podCIDR, podCIDRs: [podCIDR] } };
       await unlessGone(context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, call));
       return undefined;

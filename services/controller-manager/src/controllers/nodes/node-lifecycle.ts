@@ -40,7 +40,7 @@ export const nodeLifecycleController: Controller = {
     context.informer<Node>(nodeKind).handle({
       changed: (node, old, trace) => {
         if (old === undefined)
-          report(
+          reportNode(
             context,
             node,
             'RegisteredNode',
@@ -50,7 +50,12 @@ export const nodeLifecycleController: Controller = {
         queue.add(node.metadata.name, trace);
       },
       deleted: (node) => {
-        report(context, node, 'RemovingNode', `event: Removing Node ${node.metadata.name} from Controller`);
+        reportNode(
+          context,
+          node,
+          'RemovingNode',
+          `event: Removing Node ${node.metadata.name} from Controller`,
+        );
         steps.removed(node.metadata.name);
         queue.add(node.metadata.name);
       },
@@ -88,7 +93,7 @@ function heartbeatOf(node: Node | undefined): string | undefined {
   return node?.status?.conditions?.find(({ type }) => type === 'Ready')?.lastHeartbeatTime;
 }
 
-function report({ events }: ControllerContext, node: Node, reason: string, text: string): void {
+export function reportNode({ events }: ControllerContext, node: Node, reason: string, text: string): void {
   const { resourceVersion, ...metadata } = node.metadata;
   events.record({ ...node, metadata }, { type: 'Normal', reason, message: `Node ${metadata.name} ${text}` });
 }
@@ -122,7 +127,7 @@ async function markUnknown(
       .map((type) => ({ type, lastHeartbeatTime, ...never })),
   ];
   if (statusOf(node, 'Ready') === 'True')
-    report(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
+    reportNode(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
   await markPodsNotReady(context, pods, call);
   const timeMs = context.steps.nowMs();
   const updated = await context.client

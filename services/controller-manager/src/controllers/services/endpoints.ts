@@ -217,7 +217,9 @@ async function reconcileEndpoints(
     [headlessLabel]: headless,
   });
   const capacity = isTruncated ? 'truncated' : undefined;
-  const stored = [known?.subsets ?? [], known?.metadata.labels, known?.metadata.annotations?.[overCapacity]];
+  // As in Kubernetes, the headless label alone causes no write.
+  const storedLabels = definedMarks({ ...known?.metadata.labels, [headlessLabel]: headless });
+  const stored = [known?.subsets ?? [], storedLabels, known?.metadata.annotations?.[overCapacity]];
   if (deepEqual(stored, [subsets, labels, capacity])) return undefined;
   const annotations = definedMarks({
     ...known?.metadata.annotations,

@@ -29,6 +29,8 @@ const unseenMs = 2_000;
 const serviceLabel = 'kubernetes.io/service-name';
 const managedByLabel = 'endpointslice.kubernetes.io/managed-by';
 
+const isEmpty = ({ endpoints, ports }: EndpointSlice | EndpointGroup) => !endpoints?.length && !ports?.length;
+
 interface WriterOptions {
   readonly manager: string;
   readonly ownerKind: KindInfo;
@@ -111,7 +113,10 @@ export class SliceWriter {
       (marks.annotations === undefined ||
         deepEqual(annotationsOf(metadata.annotations), annotationsOf(marks.annotations)));
     const existing = this.slicesOf(key);
-    const owned = existing.filter((slice) => isOwnedBy(slice, owner));
+    // The empty slice of an earlier Service with this name serves until there are endpoints.
+    const isPlaceholder = (slice: EndpointSlice) =>
+      isEmpty(slice) && groups.every(isEmpty) && isMarked(slice);
+    const owned = existing.filter((slice) => isOwnedBy(slice, owner) || isPlaceholder(slice));
     const { create, update, remove } = planSlices(owned, groups, endpointsMax, isMarked);
     const fresh = {
       namespace,
@@ -135,14 +140,18 @@ export class SliceWriter {
     };
     for (const group of deletionTimestamp === undefined ? create : []) await save(undefined, group);
     for (const { slice, group } of update) await save(slice, group);
-    await this.remove(key, [...remove, ...existing.filter((slice) => !owned.includes(slice))], call);
+    // A deletion with the policy Orphan takes the owner from the slices, so that they stay.
+    const foreign = deletionTimestamp === undefined ? existing.filter((slice) => !owned.includes(slice)) : [];
+    await this.remove(key, [...remove, ...foreign], call);
   }
 
   async remove(key: string, slices: readonly EndpointSlice[], call: CallContext): Promise<void> {
     const client = this.#context.client.for(endpointSliceKind);
     for (const { metadata, endpoints } of slices) {
       const record = prepareSteps(this.#context, key, call);
-      await unlessGone(client.delete(metadata, { preconditions: { uid: metadata.uid } }, call));
+      // The slice may have been orphaned since the informer saw it.
+      const { uid, resourceVersion } = metadata;
+      await unlessGone(client.delete(metadata, { preconditions: { uid, resourceVersion } }, call));
       record(endpoints ?? [], []);
     }
   }

@@ -1,0 +1,60 @@
+import type { Scenario } from '../../contract.js';
+
+/** Functions of each CEL library, and common mistakes. */
+const expressions = `
+  [1, 2].isSorted() && [1].sum() == [1].max() && [1].indexOf(1) == 0
+  [2, 1].sort() == [1, 2].distinct().slice(0, 1) && lists.range(1) == [[0]].flatten()
+  ['a'].sortBy(x, x.size()).first().hasValue()
+  {'a': 1}.all(k, v, v > 0) && [1].transformMap(i, v, v).size() == 1
+  [1].first() == [1].last()
+  sets.contains([1], [1])
+  'a'.find('a').upperAscii().split('').join() == '%s'.format(['a'])
+  url('https://a').getHost() == strings.quote('a')
+  quantity('1Gi').add(1).isGreaterThan(quantity('1'))
+  cidr('10.0.0.0/8').containsIP(ip('10.0.0.1'))
+  format.dns1123Label().validate('a').hasValue()
+  semver('v1.2', true).major() == 1
+  object.?a.orValue(1) < 1.5
+  authorizer.group('').resource('pods').labelSelector('a').check('get').allowed()
+  base64.encode(b'a') == ''
+  1 == 'a'
+  [1, 'a'].size() == 2
+  'a'.matches('(')
+  duration('1d') > duration('1h')
+  request.absent
+  self.a
+  1`;
+
+const extensions = `
+  math.greatest(1, 2) == 2
+  cel.bind(a, 1, a == 1)
+  'ab'.reverse() == 'ba'`;
+
+const compiling = (name: string, steps: string): Scenario => ({
+  name,
+  steps,
+  async run(session) {
+    const resourceRules = [
+      { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
+    ];
+    for (const expression of steps.trim().split(/\n */))
+      await session.request({
+        label: expression,
+        method: 'POST',
+        path: '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies?dryRun=All',
+        body: {
+          metadata: { name: 'a' },
+          spec: { matchConstraints: { resourceRules }, validations: [{ expression }] },
+        },
+        select: (answer) => (answer.code < 300 ? answer.code : answer),
+      });
+  },
+});
+
+export const expressionScenarios: readonly Scenario[] = [
+  compiling('api-cel-libraries', expressions),
+  {
+    ...compiling('api-cel-extensions', extensions),
+    divergence: '`math`, `cel.bind` and `reverse` of strings in CEL',
+  },
+];

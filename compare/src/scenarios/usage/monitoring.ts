@@ -1,0 +1,67 @@
+import type { Scenario } from '../../contract.js';
+import { definitions, named, things } from '../api/custom.js';
+import { head } from './parts.js';
+import { register, withWebhook } from './webhooks.js';
+
+/** The stable and beta metrics of kube-apiserver, without those that docs/divergence.md names. */
+const names = [
+  ...['controller', 'step', 'webhook'].map(
+    (part) => `apiserver_admission_${part}_admission_duration_seconds`,
+  ),
+  'apiserver_cel_compilation_duration_seconds',
+  'apiserver_cel_evaluation_duration_seconds',
+  'apiserver_current_inflight_requests',
+  'apiserver_flowcontrol_current_executing_requests',
+  'apiserver_flowcontrol_current_executing_seats',
+  'apiserver_flowcontrol_current_inqueue_requests',
+  'apiserver_flowcontrol_dispatched_requests_total',
+  'apiserver_flowcontrol_nominal_limit_seats',
+  'apiserver_flowcontrol_request_wait_duration_seconds',
+  'apiserver_longrunning_requests',
+  'apiserver_request_duration_seconds',
+  'apiserver_request_total',
+  'apiserver_requested_deprecated_apis',
+  'apiserver_response_sizes',
+  'apiserver_storage_objects',
+  'apiserver_storage_size_bytes',
+  'apiserver_validating_admission_policy_check_duration_seconds',
+  'apiserver_validating_admission_policy_check_total',
+];
+const admission = 'admissionregistration.k8s.io/v1';
+
+/** Many metrics appear with their first value. */
+const activity = withWebhook(
+  'monitoring',
+  () => ({ allowed: true }),
+  `
+    POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true,
+      schema: {openAPIV3Schema: {type: object, x-kubernetes-validations: [{rule: 'true'}]}}}]}}
+    condition customresourcedefinitions/things.$NS.io Established
+    create {${head(admission, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],
+      matchConstraints: {resourceRules: [{apiGroups: [$NS.io], apiVersions: [v1], operations: [CREATE], resources: [things]}]}}}
+    create {${head(admission, 'ValidatingAdmissionPolicyBinding', '$NS')}, spec: {policyName: $NS, validationActions: [Warn]}}
+    ${register('Validating', 'operations: [CREATE], resources: [things]')}
+    POST ${things} quiet {${head('$NS.io/v1', 'Thing', 'a')}}
+    GET v1/endpoints`,
+);
+
+/** Returns the parts of a metric that queries rely on: its type, the names of its labels, and its buckets. */
+function shapeOf(text: string, name: string): object {
+  const series = text.match(new RegExp(`^${name}(_bucket)?[{ ].*`, 'gm'))?.join() ?? '';
+  return {
+    type: new RegExp(`# TYPE ${name} (\\w+)`).exec(text)?.[1],
+    labels: [...new Set(series.match(/\w+(?==")/g))].sort(),
+    buckets: [...new Set(series.match(/(?<=\ble=")\d[^"]*/g))].map(Number),
+  };
+}
+
+export const monitoring: Scenario = {
+  ...activity,
+  async run(session) {
+    await activity.run(session);
+    await session.request({
+      path: '/metrics',
+      select: ({ body }) => Object.fromEntries(names.map((name) => [name, shapeOf(String(body), name)])),
+    });
+  },
+};

@@ -1,0 +1,53 @@
+import { isObject } from '../json/json.js';
+import { deducedType, type Field, type FieldType, objectType, type ScalarType } from '../schema.js';
+import { itemKey, pathText } from './field-set.js';
+import { goText } from './go-text.js';
+
+/** An error names at most this many values. */
+const reportedMax = 100;
+
+/** Describes the values of an apply that have a wrong type, in the words of structured-merge-diff. */
+export function mistypedValues(typeName: string, intent: unknown): string[] {
+  return mistyped({ is: 'object', name: typeName }, undefined, intent, '').slice(0, reportedMax);
+}
+
+function mistyped(type: FieldType, field: Field | undefined, value: unknown, path: string): string[] {
+  if (value === null || type === deducedType) return [];
+  if (type.is === 'scalar') {
+    const text = scalarMismatch(type.scalar, value);
+    return text === undefined ? [] : [`${path}: ${text}`];
+  }
+  if (type.is === 'list') {
+    if (!Array.isArray(value)) return [`${path}: expected list, got &{${goText(value)}}`];
+    return value.flatMap((item, at) => {
+      const isKeyed = field?.listType === 'map' && isObject(item);
+      return mistyped(
+        type.of,
+        undefined,
+        item,
+        path + (isKeyed ? pathText([itemKey(field, item)]) : `[${at}]`),
+      );
+    });
+  }
+  if (!isObject(value)) return [`${path}: expected map, got &{${goText(value)}}`];
+  return Object.entries(value).flatMap(([name, item]) => {
+    if (type.is === 'map') return mistyped(type.of, undefined, item, `${path}.${name}`);
+    const inner = objectType(type.name).get(name);
+    return inner === undefined ? [] : mistyped(inner.type, inner, item, `${path}.${name}`);
+  });
+}
+
+function scalarMismatch(scalar: ScalarType, value: unknown): string | undefined {
+  const isNumeric = typeof value === 'number' || typeof value === 'bigint';
+  if (['int32', 'int64', 'number'].includes(scalar) && !isNumeric)
+    return `expected numeric (int or float), got ${goTypeOf(value)}`;
+  if (scalar === 'boolean' && typeof value !== 'boolean') return `expected boolean, got &{${goText(value)}}`;
+  if (['string', 'bytes'].includes(scalar) && typeof value !== 'string')
+    return `expected string, got &value.valueUnstructured{Value:${goText(value)}}`;
+  return undefined;
+}
+
+function goTypeOf(value: unknown): string {
+  if (typeof value === 'object') return Array.isArray(value) ? '[]interface {}' : 'map[string]interface {}';
+  return typeof value === 'boolean' ? 'bool' : 'string';
+}

@@ -1,0 +1,20 @@
+import type { KubeObject } from '../contract.js';
+import { getField, isObject, type JsonObject } from '../json/json.js';
+
+/** Puts back the nulls that decoding has dropped from an apply, except those in the object's metadata. */
+export function withSentNulls(intent: KubeObject, sent: KubeObject | undefined): JsonObject {
+  return sent === undefined ? intent : { ...restoreFields(intent, sent), metadata: intent.metadata };
+}
+
+function restoreFields(decoded: JsonObject, sent: JsonObject): JsonObject {
+  return Object.fromEntries([
+    ...Object.entries(sent).filter(([, value]) => value === null),
+    ...Object.entries(decoded).map(([name, value]) => [name, restore(value, getField(sent, name))]),
+  ]);
+}
+
+function restore(decoded: unknown, sent: unknown): unknown {
+  if (Array.isArray(decoded) && Array.isArray(sent))
+    return decoded.map((item, at) => restore(item, sent[at]));
+  return isObject(decoded) && isObject(sent) ? restoreFields(decoded, sent) : decoded;
+}

@@ -1,0 +1,33 @@
+import { listOf, mapOf, structOf, type Type, types } from '@kubelab/api/cel';
+
+const record = (name: string, fields: Readonly<Record<string, Type>>): Type =>
+  structOf(name, new Map(Object.entries(fields).map(([property, type]) => [property, { type, property }])));
+const text = types.string;
+const kindType = record('kubernetes.GroupVersionKind', { group: text, version: text, kind: text });
+const resourceType = record('kubernetes.GroupVersionResource', {
+  group: text,
+  version: text,
+  resource: text,
+});
+const userType = record('kubernetes.UserInfo', {
+  username: text,
+  uid: text,
+  groups: listOf(text),
+  extra: mapOf(text, listOf(text)),
+});
+
+/** The type of the variable `request` in expressions. */
+export const requestType = record('kubernetes.AdmissionRequest', {
+  kind: kindType,
+  resource: resourceType,
+  subResource: text,
+  requestKind: kindType,
+  requestResource: resourceType,
+  requestSubResource: text,
+  name: text,
+  namespace: text,
+  operation: text,
+  userInfo: userType,
+  dryRun: types.bool,
+  options: types.dyn,
+});

@@ -36,7 +36,7 @@ export class ScriptedKubelet {
     this.#mirror = mirror;
     mirror.listen((object) => this.#notice(object));
     // The next round repeats a renewal that failed.
-    const renewAll = () => Promise.allSettled([...this.#liveNodes].map((name) => this.#renew(name)));
+    const renewAll = () => Promise.allSettled([...this.#liveNodes].map((name) => this.#keepAlive(name)));
     this.#timer = setInterval(renewAll, leaseEveryMs);
   }
 
@@ -54,8 +54,7 @@ export class ScriptedKubelet {
       addNode: (name, patch = {}) => this.#addNode(name, patch),
       setNode: async (name, state) => {
         if (state === 'silent') return void this.#liveNodes.delete(name);
-        const body = { status: { conditions: nodeConditions(state === 'ready') } };
-        await this.#api.must({ ...asPatch, path: `/api/v1/nodes/${name}/status`, body });
+        await this.#reportNode(name, state === 'ready');
         await this.#serve(name);
       },
       setPod: (name, state, details) =>
@@ -77,6 +76,18 @@ export class ScriptedKubelet {
       return !node?.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready');
     };
     await until(`${name} takes pods`, takesPods, { timeoutMs: 120_000 });
+  }
+
+  async #reportNode(name: string, isReady: boolean): Promise<void> {
+    const body = { status: { conditions: nodeConditions(isReady) } };
+    await this.#api.must({ ...asPatch, path: `/api/v1/nodes/${name}/status`, body });
+  }
+
+  /** After a stall of the machine, a node counts as lost. Without a new status, later scenarios fail. */
+  async #keepAlive(name: string): Promise<void> {
+    await this.#renew(name);
+    const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` }, outdated);
+    if (node?.status?.conditions?.some(({ reason }) => reason === 'NodeStatusUnknown')) await this.#reportNode(name, true);
   }
 
   async #serve(node: string): Promise<void> {

@@ -51,7 +51,7 @@ export async function requestDefect(pem: string): Promise<string | undefined> {
   try {
     const request = new Pkcs10CertificateRequest(pem);
     if (await request.verify()) return undefined;
-    return signatureErrors.get(request.signatureAlgorithm.name) ?? 'crypto/rsa: verification error';
+    return signatureErrors.get(request.publicKey.algorithm.name) ?? 'crypto/rsa: verification error';
   } catch (error) {
     return `cannot read the certificate request: ${error instanceof Error ? error.message : error}`;
   }

@@ -124,7 +124,7 @@ export const userScenarios: readonly Scenario[] = [
     kubectl create deployment second --image=web
     kubectl set image deployment/web main=unready:2
     condition deployments/web ReplicaFailure
-    kubectl describe namespace $NS
+    kubectl describe quota
     kubectl get quota,deployments
     MERGE v1/resourcequotas/team quiet {spec: {hard: {limits.cpu: 1}}}
     ready
@@ -138,6 +138,8 @@ export const userScenarios: readonly Scenario[] = [
       containers: [{name: main, image: web, resources: {requests: {cpu: 100m}}}]}}
     phase pods/web Running
     kubectl create quota team --hard=pods=2
+    STRATEGIC v1/pods/web/resize {spec: {containers: [{name: main, resources: {requests: {cpu: 0.2}}}]}}
+    JSON v1/pods/web/status quiet [{op: add, path: /status/containerStatuses/0/resources, value: {requests: {cpu: 100m}}}]
     STRATEGIC v1/pods/web/resize {spec: {containers: [{name: main, resources: {requests: {cpu: 0.2}}}]}}
     STRATEGIC v1/pods/web/resize {spec: {initContainers: [{name: init, resources: {requests: {cpu: 1}}}]}}
     APPLY v1/pods/web/status?fieldManager=balancer {${head('v1', 'Pod', 'web')},

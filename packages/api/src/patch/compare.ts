@@ -86,12 +86,29 @@ class Comparison implements Changes {
   }
 
   #items(of: FieldType, field: Field, [before, after]: readonly [unknown, unknown]): void {
-    const byElement = (list: unknown) =>
-      new Map((Array.isArray(list) ? list : []).map((item) => [elementOf(field, item), item]));
-    const [was, is] = [byElement(before), byElement(after)];
+    const [was, is] = [itemsByElement(field, before), itemsByElement(field, after)];
     const type: FieldType = field.listType === 'set' ? { is: 'scalar', scalar: 'any' } : of;
-    for (const [element, item] of is) this.value(element, type, undefined, [was.get(element), item]);
-    for (const [element, item] of was)
-      if (!is.has(element)) this.value(element, type, undefined, [item, undefined]);
+    const whole = (items: readonly unknown[]) => (items.length > 1 ? undefined : valueSet(type, undefined, items[0], 'all')) ?? emptySet;
+    for (const [element, items] of is) {
+      const old = was.get(element) ?? [];
+      if (items.length === 1 && old.length <= 1) this.value(element, type, undefined, [old[0], items[0]]);
+      // Items with the same key are owned together, and replaced together.
+      else if (!deepEqual(old, items)) {
+        this.changed[element] = whole(items);
+        if (old.length === 1) this.removed[element] = whole(old);
+      }
+    }
+    for (const [element, items] of was) if (!is.has(element)) this.removed[element] = whole(items);
   }
+}
+
+function itemsByElement(field: Field, list: unknown): Map<string, unknown[]> {
+  const groups = new Map<string, unknown[]>();
+  for (const item of Array.isArray(list) ? list : []) {
+    const element = elementOf(field, item);
+    const group = groups.get(element);
+    if (group === undefined) groups.set(element, [item]);
+    else group.push(item);
+  }
+  return groups;
 }

@@ -10,6 +10,8 @@ export type { Attributes } from './attributes.js';
 
 /** Members of this group may do everything, regardless of roles. */
 export const masters = 'system:masters';
+/** The rights of a node follow from its pods, and cannot be listed as rules. */
+export const unlistedNodeRules = 'node authorizer does not support user rule resolution';
 
 export const authorizationModes = ['Node', 'RBAC', 'AlwaysAllow', 'AlwaysDeny'] as const;
 export type AuthorizationMode = (typeof authorizationModes)[number];
@@ -75,7 +77,7 @@ export class Authorizer {
   ruleErrors(user: UserInfo, namespace: string): string[] {
     const { errors } = this.#rbac.rulesFor(user, namespace);
     const isNode = this.#modes.includes('Node') && nodeNameOf(user) !== undefined;
-    return isNode ? ['node authorizer does not support user rule resolution', ...errors] : errors;
+    return isNode ? [unlistedNodeRules, ...errors] : errors;
   }
 
   /**

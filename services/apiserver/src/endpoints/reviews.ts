@@ -1,3 +1,4 @@
+import { unlistedNodeRules } from '../auth/authorize.js';
 import {
   decodeObject,
   type FieldError,
@@ -88,7 +89,7 @@ const answers: Readonly<
         ...(resourceNames === undefined ? {} : { resourceNames }),
       })),
       nonResourceRules: nonResourceRules.map(({ verbs, nonResourceURLs }) => ({ verbs, nonResourceURLs })),
-      incomplete: errors.length > 0,
+      incomplete: errors.includes(unlistedNodeRules),
       ...(errors.length === 0 ? {} : { evaluationError: errors.join(', ') }),
     };
   },

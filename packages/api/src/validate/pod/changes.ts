@@ -116,6 +116,7 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   const qosOf = (pod: PodSpec | undefined) => qosClass({ containers: [], ...pod });
   if (qosOf(spec.value) !== qosOf(old.spec))
     spec.invalid('Pod QOS Class may not change as a result of resizing', qosOf(old.spec));
+  if (!canNodeResize(old)) spec.forbidden('Pod running on node without support for resize');
   const pairs = (['initContainers', 'containers'] as const).flatMap((list) =>
     spec.each(list).map((container, at) => ({
       resources: container.at('resources'),
@@ -142,4 +143,11 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
         `only cpu and memory resources ${list === 'containers' ? '' : 'for sidecar containers '}are mutable`,
       );
   }
+}
+
+/** A kubelet that can resize reports the resources of running containers. Ours leaves out empty ones. */
+function canNodeResize({ spec, status }: Pod): boolean {
+  const running = status?.containerStatuses?.find(({ state }) => state?.running !== undefined);
+  const container = spec?.containers.find(({ name }) => name === running?.name);
+  return container?.resources?.requests === undefined || running?.resources !== undefined;
 }

@@ -70,6 +70,7 @@ async function podTarget(
 ): Promise<Target> {
   const { apiObjects, namespace } = request;
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
+  if (!pod.spec?.nodeName) throw statusErrors.badRequest('address not allowed');
   const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
   const named = ports.find((declared) => (port === '' ? true : declared.name === port))?.containerPort;
   const number = /^\d+$/.test(port) ? Number(port) : (named ?? (scheme === 'https' ? 443 : 80));

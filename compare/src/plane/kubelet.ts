@@ -87,7 +87,8 @@ export class ScriptedKubelet {
   async #keepAlive(name: string): Promise<void> {
     await this.#renew(name);
     const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` }, outdated);
-    if (node?.status?.conditions?.some(({ reason }) => reason === 'NodeStatusUnknown')) await this.#reportNode(name, true);
+    if (node?.status?.conditions?.some(({ reason }) => reason === 'NodeStatusUnknown'))
+      await this.#reportNode(name, true);
   }
 
   async #serve(node: string): Promise<void> {

@@ -34,7 +34,7 @@ export const nodeScenarios: readonly Scenario[] = [
       await add('c');
       await add('d');
       await session.kubelet.addNode('waiting');
-      await untilEvent(session, 'CIDRNotAvailable');
+      await session.settle();
       await session.delete('nodes/b');
       await untilCidr('waiting');
       // The count is that of the retries.

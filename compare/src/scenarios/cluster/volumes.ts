@@ -57,6 +57,7 @@ export const volumeScenarios: readonly Scenario[] = [
         claim('thief', naming('reserved')),
         claim('early', naming('missing')),
       );
+      await untilPhase(session, 'persistentvolumeclaims/data', 'Bound');
       await session.snapshot('named', repeats);
       await session.create(claim('owner', { storageClassName: 'other' }));
       await session.snapshot('reserved', repeats);

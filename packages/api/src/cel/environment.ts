@@ -168,7 +168,9 @@ function literalProblems(expr: Expr): Problem[] {
     try {
       getField(literals, part.name)?.(arg.value);
     } catch (error) {
-      const why = error instanceof SyntaxError && part.name !== 'matches' ? `: ${error.message}` : '';
+      // Kubernetes gives no reason for a wrong pattern of matches(). Our own limits need one.
+      const isBare = part.name === 'matches' && String(error).includes('error parsing regexp');
+      const why = error instanceof SyntaxError && !isBare ? `: ${error.message}` : '';
       problems.push({ at: arg.at, message: `invalid ${part.name} argument${why}` });
     }
   };

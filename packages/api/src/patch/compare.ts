@@ -88,7 +88,8 @@ class Comparison implements Changes {
   #items(of: FieldType, field: Field, [before, after]: readonly [unknown, unknown]): void {
     const [was, is] = [itemsByElement(field, before), itemsByElement(field, after)];
     const type: FieldType = field.listType === 'set' ? { is: 'scalar', scalar: 'any' } : of;
-    const whole = (items: readonly unknown[]) => (items.length > 1 ? undefined : valueSet(type, undefined, items[0], 'all')) ?? emptySet;
+    const whole = (items: readonly unknown[]) =>
+      (items.length > 1 ? undefined : valueSet(type, undefined, items[0], 'all')) ?? emptySet;
     for (const [element, items] of is) {
       const old = was.get(element) ?? [];
       if (items.length === 1 && old.length <= 1) this.value(element, type, undefined, [old[0], items[0]]);

@@ -1,4 +1,3 @@
-import { unlistedNodeRules } from '../auth/authorize.js';
 import {
   decodeObject,
   type FieldError,
@@ -12,6 +11,7 @@ import {
 } from '@kubelab/api';
 import type { Attributes } from '../auth/attributes.js';
 import type { Authorizer } from '../auth/authorize.js';
+import { unlistedNodeRules } from '../auth/authorize.js';
 import type { Tokens } from '../auth/tokens/index.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { UserInfo } from '../request/scope.js';

@@ -94,7 +94,7 @@ export interface CustomKind {
   /** Removes fields that are not in the schema, in place, and returns their paths. */
   prune(object: KubeObject): string[];
   /** Applies the schema's defaults, in place. */
-  applyDefaults(object: KubeObject): void;
+  applyDefaults(object: KubeObject, options?: DefaultingOptions): void;
   validate(object: KubeObject, old: KubeObject | undefined): FieldError[];
   /** The apiVersion of stored objects. */
   readonly storedApiVersion: string;
@@ -139,6 +139,11 @@ export type StatusReason =
   | 'ServiceUnavailable'
   | 'Timeout'
   | '';
+
+export interface DefaultingOptions {
+  /** After a server-side apply, a custom resource keeps the nulls that its schema forbids, and is refused. */
+  readonly keepsNulls?: boolean | undefined;
+}
 
 export interface StatusCause {
   reason?: string;

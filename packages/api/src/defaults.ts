@@ -1,4 +1,4 @@
-import type { KindInfo, KubeObject } from './contract.js';
+import type { DefaultingOptions, KindInfo, KubeObject } from './contract.js';
 import type {
   Container,
   Deployment,
@@ -25,9 +25,9 @@ import { type FieldType, objectType } from './schema.js';
  * most frequent kinds have functions here, and `rules/` describes the others. Values such as ClusterIP and
  * NodePort are allocated elsewhere.
  */
-export function applyDefaults(kind: KindInfo, object: KubeObject): void {
+export function applyDefaults(kind: KindInfo, object: KubeObject, options?: DefaultingOptions): void {
   if (kind.custom !== undefined) {
-    kind.custom.applyDefaults(object);
+    kind.custom.applyDefaults(object, options);
     return;
   }
   dropZeros(kind, object);

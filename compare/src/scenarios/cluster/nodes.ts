@@ -28,6 +28,7 @@ export const nodeScenarios: readonly Scenario[] = [
         await session.settle();
       };
       await add('a');
+      await session.request({ path: '/api/v1/nodes/a' });
       await add('own', { podCIDR: '10.244.1.0/24' });
       await add('b');
       await session.delete('nodes/a');
@@ -37,8 +38,11 @@ export const nodeScenarios: readonly Scenario[] = [
       await session.settle();
       await session.delete('nodes/b');
       await untilCidr('waiting');
-      // The count is that of the retries.
-      await session.snapshot('all ranges in use', { random: ['Event.count'] });
+      // Kubernetes sometimes handles a node twice, and then skips a range until the others are used.
+      session.record('ranges', (await session.list<Node>('nodes')).map(({ spec }) => spec?.podCIDRs).sort());
+      await session.kubectl(
+        'get events -A --field-selector=involvedObject.name=waiting,reason=CIDRNotAvailable -o jsonpath={..type},{..source},{..message}',
+      );
     },
   },
   {

@@ -2,6 +2,7 @@ import type { Scenario } from '../../contract.js';
 import { chartScenarios } from './charts.js';
 import { monitoring } from './monitoring.js';
 import { operatorScenarios } from './operators.js';
+import { platformScenarios } from './platform.js';
 import { userScenarios } from './users.js';
 import { webhookScenarios } from './webhooks.js';
 
@@ -11,5 +12,6 @@ export const usageScenarios: readonly Scenario[] = [
   ...webhookScenarios,
   ...chartScenarios,
   ...userScenarios,
+  ...platformScenarios,
   monitoring,
 ];

@@ -273,7 +273,7 @@ function removeAbandoned(
     owned,
     wanted,
     applied,
-    leavesNull: kind.custom !== undefined,
+    isCustom: kind.custom !== undefined,
   });
   return abandoned;
 }

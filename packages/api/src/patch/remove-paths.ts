@@ -9,8 +9,8 @@ interface RemovalOptions {
   readonly wanted: FieldSet;
   /** The part of `owned` that belongs to appliers. Default: all. */
   readonly applied?: FieldSet;
-  /** An owned field that loses its last member becomes null, which a custom resource's schema may refuse. */
-  readonly leavesNull?: boolean;
+  /** In a custom resource, an owned field that loses its last member becomes null. */
+  readonly isCustom?: boolean;
 }
 
 /**
@@ -24,12 +24,12 @@ export function removePaths(
   typeName: string,
   object: JsonObject,
   abandoned: FieldSet,
-  { owned, wanted, applied = owned, leavesNull = false }: RemovalOptions,
+  { owned, wanted, applied = owned, isCustom = false }: RemovalOptions,
 ): void {
   const root: FieldType = { is: 'object', name: typeName };
   const kept = union(owned, wanted);
   const isKept = (outer: readonly string[]) => subtree(kept, outer) !== undefined;
-  const removal: Removal = { typeName, known: new Map(), sizes: new Map(), isKept, leavesNull };
+  const removal: Removal = { typeName, known: new Map(), sizes: new Map(), isKept, isCustom };
   for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(applied, path) ?? subtree(wanted, path)) !== undefined;
@@ -53,14 +53,14 @@ function isKeyOfKept(owned: FieldSet, path: readonly string[]): boolean {
 }
 
 /** Fields that remain even if they are empty. */
-const lasting: ReadonlySet<string> = new Set(['f:metadata', 'f:spec', 'f:status']);
+const builtInStructs = ['f:metadata', 'f:spec', 'f:status'];
 
 type Container = JsonObject | unknown[];
 
 interface Removal {
   readonly typeName: string;
   readonly known: KnownItems;
-  readonly leavesNull: boolean;
+  readonly isCustom: boolean;
   /** The number of members that are left in each container from which something was removed. */
   readonly sizes: Map<Container, number>;
   /** Returns true for containers in which somebody owns something. They stay, even if they are empty. */
@@ -73,6 +73,7 @@ interface Removal {
  */
 function removePath(removal: Removal, object: JsonObject, path: readonly string[]): void {
   const { typeName, known, sizes, isKept } = removal;
+  const lasting = removal.isCustom ? ['f:metadata'] : builtInStructs;
   const steps: { readonly inside: Container; readonly remove: () => void }[] = [];
   let value: unknown = object;
   let type: FieldType = { is: 'object', name: typeName };
@@ -85,7 +86,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
       steps.push({ inside, remove: () => void delete inside[name] });
       field = type.is === 'object' ? objectType(type.name).get(name) : undefined;
       const outer = path.slice(0, depth + 1);
-      if (field !== undefined && !(depth === 0 && lasting.has(element)) && !isKept(outer)) break;
+      if (field !== undefined && !(depth === 0 && lasting.includes(element)) && !isKept(outer)) break;
       type = type.is === 'map' ? type.of : (field?.type ?? { is: 'scalar', scalar: 'any' });
       value = inside[name];
     } else {
@@ -111,8 +112,8 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     const isField = outer.at(-1)?.startsWith('f:') === true;
     if (!isField || left > 0) return;
     const parent = steps[length - 2]?.inside;
-    if (removal.leavesNull && isKept(outer) && outer[0] !== 'f:metadata' && isObject(parent))
+    if (removal.isCustom && isKept(outer) && outer[0] !== 'f:metadata' && isObject(parent))
       setField(parent, outer.at(-1)?.slice(2) ?? '', null);
-    if ((outer.length === 1 && lasting.has(outer[0] ?? '')) || isKept(outer)) return;
+    if ((outer.length === 1 && lasting.includes(outer[0] ?? '')) || isKept(outer)) return;
   }
 }

@@ -1,3 +1,4 @@
+import type { DefaultingOptions } from '../contract.js';
 import { deepClone, isObject } from '../json/json.js';
 import { additionalOf, itemsOf, propertiesOf, propertyOf, type Schema } from './model.js';
 
@@ -6,14 +7,14 @@ import { additionalOf, itemsOf, propertiesOf, propertyOf, type Schema } from './
  * or removed if there is none. Nulls in lists without a default are kept, and rejected by validation
  * (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable).
  */
-export function applySchemaDefaults(schema: Schema, value: unknown): void {
+export function applySchemaDefaults(schema: Schema, value: unknown, options?: DefaultingOptions): void {
   if (Array.isArray(value)) {
     const items = itemsOf(schema);
     if (items === undefined) return;
     for (const [at, item] of value.entries()) {
       if (item === null && items.nullable !== true && items.default !== undefined)
         value[at] = deepClone(items.default);
-      applySchemaDefaults(items, value[at]);
+      applySchemaDefaults(items, value[at], options);
     }
     return;
   }
@@ -29,9 +30,9 @@ export function applySchemaDefaults(schema: Schema, value: unknown): void {
     const inner = propertyOf(schema, name) ?? additional;
     if (inner === undefined) continue;
     if (value[name] === null && inner.nullable !== true) {
-      if (inner.default === undefined) delete value[name];
-      else value[name] = deepClone(inner.default);
+      if (inner.default !== undefined) value[name] = deepClone(inner.default);
+      else if (options?.keepsNulls !== true) delete value[name];
     }
-    applySchemaDefaults(inner, value[name]);
+    applySchemaDefaults(inner, value[name], options);
   }
 }

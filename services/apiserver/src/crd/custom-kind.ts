@@ -142,7 +142,7 @@ function customKind(
     storedApiVersion,
     selectableFields: (version.selectableFields ?? []).map(({ jsonPath }) => jsonPath.replace(/^\./, '')),
     prune: (object) => prune(schema, object, true),
-    applyDefaults: (object) => applySchemaDefaults(schema, object),
+    applyDefaults: (object, options) => applySchemaDefaults(schema, object, options),
     validate: (object, old) => {
       const errors = [
         ...schemaValueErrors(schema, object, old),

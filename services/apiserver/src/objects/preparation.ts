@@ -57,7 +57,7 @@ export class Preparation {
     clearIdentity(kind, namespace, object);
     dropRepeatedOwners(scope, object);
     if (kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true) delete object.status;
-    applyDefaults(kind, object);
+    applyDefaults(kind, object, { keepsNulls: tracked });
     normalizeObject(kind, object);
     this.#strategyOf(kind).defaultCreate?.(object);
     if (tracked !== true) trackCreate(scope, kind, object);
@@ -90,7 +90,8 @@ export class Preparation {
     const metadataErrors = identityErrors(next, old);
     keepIdentity(kind, next, old);
     dropRepeatedOwners(scope, next);
-    if (aspect.subresource === '' || kind.custom !== undefined) applyDefaults(kind, next);
+    if (aspect.subresource === '' || kind.custom !== undefined)
+      applyDefaults(kind, next, { keepsNulls: options.tracked });
     else if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
     const { subresource } = aspect;
     normalizeObject(kind, next);

@@ -116,7 +116,9 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   const qosOf = (pod: PodSpec | undefined) => qosClass({ containers: [], ...pod });
   if (qosOf(spec.value) !== qosOf(old.spec))
     spec.invalid('Pod QOS Class may not change as a result of resizing', qosOf(old.spec));
-  if (!canNodeResize(old)) spec.forbidden('Pod running on node without support for resize');
+  // validate() also checks the old pod against itself, and tolerates the errors of that check.
+  if (spec.value !== old.spec && !canNodeResize(old))
+    spec.forbidden('Pod running on node without support for resize');
   const pairs = (['initContainers', 'containers'] as const).flatMap((list) =>
     spec.each(list).map((container, at) => ({
       resources: container.at('resources'),

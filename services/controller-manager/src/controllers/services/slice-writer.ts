@@ -17,7 +17,7 @@ import {
 import { unlessGone } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { controllerReference, isOwnedBy } from '../../owners.js';
-import { definedMarks, type Marks } from './marks.js';
+import { definedMarks, headlessLabel, type Marks } from './marks.js';
 import { inHashOrder } from './port-order.js';
 import { type EndpointGroup, planSlices } from './slices-plan.js';
 import { triggerTimeAnnotation } from './trigger-times.js';
@@ -108,15 +108,19 @@ export class SliceWriter {
     const labels = definedMarks({ ...marks.labels, [serviceLabel]: name, [managedByLabel]: manager });
     const annotationsOf = (known: Marks | undefined, time?: string) =>
       definedMarks({ ...known, [triggerTimeAnnotation]: time });
-    const isMarked = ({ metadata }: EndpointSlice) =>
-      deepEqual(metadata.labels, labels) &&
+    const isIdle = (slice: EndpointSlice) => isEmpty(slice) && groups.every(isEmpty);
+    // As in Kubernetes, the headless label alone causes no write of an empty slice.
+    const labelsOf = (slice: EndpointSlice) =>
+      isIdle(slice)
+        ? definedMarks({ ...slice.metadata.labels, [headlessLabel]: labels?.[headlessLabel] })
+        : slice.metadata.labels;
+    const isMarked = (slice: EndpointSlice) =>
+      deepEqual(labelsOf(slice), labels) &&
       (marks.annotations === undefined ||
-        deepEqual(annotationsOf(metadata.annotations), annotationsOf(marks.annotations)));
+        deepEqual(annotationsOf(slice.metadata.annotations), annotationsOf(marks.annotations)));
     const existing = this.slicesOf(key);
     // The empty slice of an earlier Service with this name serves until there are endpoints.
-    const isPlaceholder = (slice: EndpointSlice) =>
-      isEmpty(slice) && groups.every(isEmpty) && isMarked(slice);
-    const owned = existing.filter((slice) => isOwnedBy(slice, owner) || isPlaceholder(slice));
+    const owned = existing.filter((slice) => isOwnedBy(slice, owner) || (isIdle(slice) && isMarked(slice)));
     const { create, update, remove } = planSlices(owned, groups, endpointsMax, isMarked);
     const fresh = {
       namespace,

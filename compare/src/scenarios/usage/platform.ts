@@ -1,0 +1,79 @@
+import type { Scenario } from '../../contract.js';
+import { scripted } from '../api/script.js';
+import { head, pods, selector, web } from './parts.js';
+
+const rbac = 'rbac.authorization.k8s.io/v1';
+const network = 'networking.k8s.io/v1';
+const applyTwice = (path: string, body: string) => `APPLY ${path}?fieldManager=helm ${body}
+    settle
+    APPLY ${path}?fieldManager=helm ${body}`;
+const operator = 'impersonate-user:system:serviceaccount:$NS:default';
+
+/** The objects that surround an application: agents, backups, policies, rights and routes. */
+export const platformScenarios: readonly Scenario[] = [
+  scripted(
+    'platform-node-agent',
+    `
+    create {${head('scheduling.k8s.io/v1', 'PriorityClass', '$NS')}, value: 1000}
+    settle
+    APPLY apps/v1/daemonsets/agent?fieldManager=helm {${head('apps/v1', 'DaemonSet', 'agent')}, spec: {${selector},
+      ${pods('ports: [{containerPort: 9100}]', 'hostNetwork: true, priorityClassName: $NS, tolerations: [{operator: Exists}]')}}}
+    ready
+    MERGE /api/v1/namespaces/$NS {metadata: {labels: {pod-security.kubernetes.io/enforce: baseline}}}
+    settle
+    kubectl rollout restart daemonset/agent
+    event FailedCreate
+    snapshot refused`,
+  ),
+  scripted(
+    'platform-backup',
+    `
+    ${applyTwice('batch/v1/cronjobs/backup', `{${head('batch/v1', 'CronJob', 'backup')}, spec: {schedule: '@yearly', suspend: true, timeZone: Etc/UTC, jobTemplate: {metadata: {creationTimestamp: null}, spec: {backoffLimit: 0, ${pods('', 'restartPolicy: Never')}}}}}`)}
+    kubectl create job once --image=web -- backup
+    exit 0
+    condition jobs/once Complete
+    MERGE batch/v1/jobs/once {spec: {suspend: true, activeDeadlineSeconds: 1}}
+    snapshot done
+    kubectl get cronjobs,jobs -o wide`,
+  ),
+  scripted(
+    'platform-routes',
+    `
+    ${applyTwice(`${network}/networkpolicies/a`, `{${head(network, 'NetworkPolicy', 'a')}, spec: {podSelector: {}, ingress: [{}], egress: [{to: [{namespaceSelector: {}}], ports: [{port: 53}]}]}}`)}
+    APPLY ${network}/networkpolicies/a?fieldManager=helm {${head(network, 'NetworkPolicy', 'a')}, spec: {podSelector: {matchLabels: null}, ingress: []}}
+    ${applyTwice(`${network}/ingresses/a`, `{${head(network, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')}, spec: {tls: null, rules: [{host: '', http: {paths: [{pathType: ImplementationSpecific, backend: {service: {name: a, port: {name: http}}}}]}}]}}`)}
+    PUT ${network}/ingresses/a/status {metadata: {name: a}, status: {loadBalancer: {ingress: [{hostname: example.com}]}}}
+    kubectl describe ingress,networkpolicy`,
+  ),
+  scripted(
+    'platform-delegation',
+    `
+    ${applyTwice(`${rbac}/roles/a`, `{${head(rbac, 'Role', 'a')}, rules: [{apiGroups: [rbac.authorization.k8s.io, ''], resources: [roles, rolebindings, secrets], verbs: [create, patch]}]}`)}
+    ${applyTwice(`${rbac}/rolebindings/a`, `{${head(rbac, 'RoleBinding', 'a')}, roleRef: {kind: Role, name: a}, subjects: [{kind: ServiceAccount, name: default, apiGroup: ''}]}`)}
+    ${applyTwice(`${rbac}/roles/empty`, `{${head(rbac, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
+    APPLY ${rbac}/roles/b?fieldManager=a ${operator} {${head(rbac, 'Role', 'b')}, rules: [{apiGroups: [''], resources: [secrets, pods], verbs: [get, create]}]}
+    POST ${rbac}/rolebindings ${operator} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
+    GET /api/v1/secrets?limit=500&resourceVersion=0 ${operator}`,
+  ),
+  scripted(
+    'platform-restore',
+    `
+    POST apps/v1/deployments {${head('apps/v1', 'Deployment', 'web', "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}")},
+      spec: {${selector}, ${pods()}}, status: {replicas: 3}}
+    ready
+    PUT apps/v1/deployments/web {${head('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${pods()}}}
+    APPLY apps/v1/deployments/web?fieldManager=a {${head('apps/v1', 'Deployment', 'web', 'uid: a')}}
+    PUT apps/v1/deployments/web {${web}, spec: {${selector}, ${pods()}}}
+    create {${head('v1', 'PersistentVolumeClaim', 'data', "annotations: {pv.kubernetes.io/bind-completed: 'yes'}")},
+      spec: {volumeName: $NS, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+    phase persistentvolumeclaims/data Lost
+    snapshot restored`,
+  ),
+  scripted(
+    'platform-typed-apply',
+    `
+    ${applyTwice('apps/v1/statefulsets/a', `{${head('apps/v1', 'StatefulSet', 'a', 'creationTimestamp: null')}, spec: {replicas: 0, serviceName: '', updateStrategy: {}, ${selector}, ${pods('resources: {}')}, volumeClaimTemplates: [{metadata: {name: a, creationTimestamp: null}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}, status: {}}]}, status: {replicas: 0, availableReplicas: 0}}`)}
+    ${applyTwice('v1/services/a', `{${head('v1', 'Service', 'a', 'creationTimestamp: null')}, spec: {ports: [{port: 80, targetPort: 0}]}, status: {loadBalancer: {}}}`)}
+    ${applyTwice('policy/v1/poddisruptionbudgets/a', `{${head('policy/v1', 'PodDisruptionBudget', 'a')}, spec: {minAvailable: null, maxUnavailable: 25%, ${selector}}, status: {expectedPods: 0}}`)}`,
+  ),
+];

@@ -1,0 +1,24 @@
+import t from 'tap';
+import { applyIntent, decodeIntent, type KubeObject, deploymentKind as kind } from '../../src/index.js';
+
+function apply(manager: string, live: KubeObject | undefined, spec: object): KubeObject {
+  const sent = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' }, spec };
+  const context = { kind, manager, sent, subresource: '', nowMs: 0, force: false };
+  return applyIntent(context, live, decodeIntent(kind, sent).object);
+}
+
+const live = apply('a', undefined, { replicas: 2, strategy: { type: 'Recreate' } });
+
+t.test('an applied null changes a scalar, and leaves the members of a struct', async (t) => {
+  t.throws(() => apply('b', live, { replicas: null }), /conflict with "a": .spec.replicas/);
+  t.strictSame(apply('b', live, { strategy: null }).spec, live.spec);
+  const unowned = { ...live, spec: { paused: true } };
+  t.strictSame(apply('b', unowned, { paused: null }).spec, {});
+});
+
+t.test('a value of a wrong type is named by its path', async (t) => {
+  t.throws(
+    () => apply('a', live, { replicas: '2' }),
+    /typed patch object .*: .spec.replicas: expected numeric/,
+  );
+});

@@ -135,7 +135,7 @@ async function endGroup(leader) {
 }
 
 /** Signals a process group. Returns whether the group still has any process. */
-function signalGroup(leader, signal) {
+export function signalGroup(leader, signal) {
   try {
     return process.kill(-leader, signal);
   } catch {

@@ -1,0 +1,106 @@
+// `npm run mutate`: makes small mistakes in an area's code, and lists those that its tests do not notice.
+// docs/proof.md has the method and the scores.
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
+import { areas } from './mutation/areas.mjs';
+import { judge } from './mutation/judge.mjs';
+import { prepare, root } from './prepare.mjs';
+
+const usage = `usage: npm run mutate -- ${[...areas.keys()].join('|')} [--sample N] [--seed S] [--file WORD]
+
+  --sample N    the number of mutants, 100 by default
+  --seed S      selects the mutants, 1 by default
+  --file WORD   mutates only the files whose path contains the word`;
+const shownCharactersMax = 90;
+
+const { area, sampleSize, seed, word } = readArguments();
+prepare();
+// The parser is installed by prepare().
+const { compileWithSwitches, mutantsOf } = await import('./mutation/mutants.mjs');
+
+const files = filesIn('src', area.sources).filter(({ path }) => path.includes(word));
+const candidates = files
+  .flatMap(({ path, source }) =>
+    mutantsOf(path, source).map((mutant, position) => ({ path, rank: rankOf(path, position), ...mutant })),
+  )
+  .map((mutant, id) => ({ id, ...mutant }));
+if (candidates.length === 0) refuse(`no file with mutants matches "${word}"`);
+const sample = candidates
+  .sort((a, b) => a.rank - b.rank)
+  .slice(0, sampleSize)
+  .sort((a, b) => a.id - b.id);
+const modules = files.map(({ path, source, url }) => {
+  const mutants = sample.filter((mutant) => mutant.path === path);
+  return [url, compileWithSwitches(path, source, mutants)];
+});
+const testUrls = filesIn('test', area.tests)
+  .filter(({ path }) => /(?<!\.long)\.test\.ts$/.test(path))
+  .map(({ url }) => url);
+
+const counts = { killed: 0, survived: 0, uncovered: 0, stalled: 0 };
+const verdicts = judge(sample, { modules, testUrls }, area.omittedTests);
+for await (const { verdict, path, line, original, replacement } of verdicts) {
+  counts[verdict] += 1;
+  if (verdict !== 'killed')
+    console.log(`${verdict} ${path}:${line}  ${brief(original)}  →  ${brief(replacement)}`);
+}
+const summary = Object.entries(counts).map(([verdict, count]) => `${count} ${verdict}`);
+console.log(`${sample.length} of ${candidates.length} mutants, seed ${seed}: ${summary.join(', ')}`);
+
+/** A rank does not depend on other files, comments or names, so a sample outlasts most edits. */
+function rankOf(path, position) {
+  return createHash('sha256')
+    .update(`${seed} ${basename(path)} ${position}`)
+    .digest()
+    .readUInt32BE();
+}
+
+function filesIn(folder, pattern) {
+  return readdirSync(join(root, area.workspace, folder), { recursive: true })
+    .filter((name) => name.endsWith('.ts') && pattern.test(name))
+    .sort()
+    .map((name) => ({
+      path: join(area.workspace, folder, name),
+      source: readFileSync(join(root, area.workspace, folder, name), 'utf8'),
+      url: pathToFileURL(join(root, area.workspace, 'dist', folder, name.replace(/ts$/, 'js'))).href,
+    }));
+}
+
+function brief(code) {
+  return code.replace(/\s+/g, ' ').slice(0, shownCharactersMax);
+}
+
+function readArguments() {
+  const options = {
+    sample: { type: 'string', default: '100' },
+    seed: { type: 'string', default: '1' },
+    file: { type: 'string', default: '' },
+    help: { type: 'boolean' },
+  };
+  try {
+    const { values, positionals } = parseArgs({ allowPositionals: true, options });
+    if (values.help) {
+      console.log(usage);
+      process.exit(0);
+    }
+    if (process.platform !== 'linux') refuse('this needs Linux: it reads processor times from /proc');
+    if (positionals.length !== 1 || !areas.has(positionals[0])) refuse('name one area');
+    if (!/^[1-9]\d*$/.test(values.sample)) refuse('--sample must be a positive whole number');
+    return {
+      area: areas.get(positionals[0]),
+      sampleSize: Number(values.sample),
+      seed: values.seed,
+      word: values.file,
+    };
+  } catch (error) {
+    return refuse(error.message);
+  }
+}
+
+function refuse(reason) {
+  console.error(`${reason}\n\n${usage}`);
+  process.exit(2);
+}

@@ -1,0 +1,63 @@
+// Runs an area's tests against its mutants.
+import { Runner } from './runner.mjs';
+
+/** Yields each mutant with its verdict: killed, survived, uncovered or stalled. */
+export async function* judge(mutants, suite, omittedTests) {
+  let runner = new Runner();
+  try {
+    const loaded = await mustPass('loading the tests', runner.ask({ suite }));
+    const tests = [];
+    for (const [index, name] of loaded.names.entries())
+      if (!omittedTests?.test(name))
+        tests.push({ index, name, ...(await mustPass(name, runner.ask({ test: index }))) });
+    tests.sort((a, b) => a.cpuSeconds - b.cpuSeconds);
+    for (const mutant of mutants) {
+      if (!runner.isAlive) {
+        runner = new Runner();
+        await mustPass('loading the tests', runner.ask({ suite }));
+      }
+      const covering = tests.filter(({ reached }) => reached.includes(mutant.id));
+      let verdict = await runUntilFailure(runner, mutant.id, covering, { confirm: true });
+      // An expression that runs during an import is only mutated if its switch is on from the start.
+      if (verdict !== 'killed' && loaded.reached.includes(mutant.id))
+        verdict = await runInOwnProcess(suite, mutant.id, tests);
+      else if (verdict === 'unconfirmed') verdict = await runInOwnProcess(suite, mutant.id, covering);
+      yield { verdict, ...mutant };
+    }
+  } finally {
+    runner.stop();
+  }
+}
+
+/** `confirm` repeats a failed test without the mutant, because an earlier one may have damaged shared state. */
+async function runUntilFailure(runner, mutant, tests, { confirm }) {
+  for (const { index: test, cpuSeconds } of tests) {
+    const cpuSecondsMax = 2 + 5 * cpuSeconds;
+    const { outcome } = await runner.ask({ test, mutant }, cpuSecondsMax);
+    if (outcome === 'passed') continue;
+    if (outcome === 'stalled') return outcome;
+    if (!confirm || !runner.isAlive) return 'killed';
+    if ((await runner.ask({ test }, cpuSecondsMax)).outcome === 'passed') return 'killed';
+    runner.stop();
+    return 'unconfirmed';
+  }
+  return tests.length === 0 ? 'uncovered' : 'survived';
+}
+
+async function runInOwnProcess(suite, mutant, tests) {
+  const runner = new Runner();
+  try {
+    const { outcome } = await runner.ask({ suite, mutant });
+    if (outcome !== 'passed') return outcome === 'failed' ? 'killed' : outcome;
+    return await runUntilFailure(runner, mutant, tests, { confirm: false });
+  } finally {
+    runner.stop();
+  }
+}
+
+async function mustPass(name, pending) {
+  const result = await pending;
+  if (result.outcome !== 'passed')
+    throw new Error(`"${name}" ${result.outcome} without a mutant; run npm test`);
+  return result;
+}

@@ -1,0 +1,59 @@
+// A process that has loaded an area's tests (runner-main.mjs). It serves many mutants, because loading the
+// modules takes longer than most tests.
+import { fork } from 'node:child_process';
+import { join } from 'node:path';
+import { root } from '../prepare.mjs';
+import { secondsOfProcess } from '../processor-time.mjs';
+import { signalGroup } from '../test-process.mjs';
+import { testEnvironment } from '../tests.mjs';
+
+const checkEveryMs = 100;
+const idleMsMax = 15_000;
+
+export class Runner {
+  isAlive = true;
+  #child = fork(new URL('./runner-main.mjs', import.meta.url), {
+    cwd: root,
+    env: { ...testEnvironment(), TAP_TIMEOUT: '0' },
+    execArgv: ['--require', join(root, 'scripts/no-async-hooks.cjs')],
+    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+    detached: true,
+  });
+  #answer = () => {};
+
+  constructor() {
+    // tap sends messages of its own.
+    this.#child.on('message', (message) => message.outcome !== undefined && this.#answer(message));
+    for (const event of ['exit', 'error']) this.#child.on(event, () => this.stop('failed'));
+  }
+
+  /**
+   * Resolves with the `outcome`: passed, failed or stalled. Only processor time can fail a test, so a busy
+   * machine kills no mutant. A test that stops using the processor has stalled, which proves nothing.
+   */
+  async ask(request, cpuSecondsMax = 120) {
+    const startSeconds = secondsOfProcess(this.#child.pid);
+    const usedSeconds = () => secondsOfProcess(this.#child.pid) - startSeconds;
+    let [lastSeconds, idleMs] = [0, 0];
+    const timer = setInterval(() => {
+      const seconds = usedSeconds();
+      idleMs += checkEveryMs;
+      if (seconds > lastSeconds + 0.1) [lastSeconds, idleMs] = [seconds, 0];
+      if (seconds > cpuSecondsMax) this.stop('failed');
+      else if (idleMs > idleMsMax) this.stop('stalled');
+    }, checkEveryMs);
+    const result = await new Promise((answer) => {
+      this.#answer = answer;
+      this.#child.send(request);
+    });
+    clearInterval(timer);
+    return { cpuSeconds: usedSeconds(), ...result };
+  }
+
+  /** Ends the process and its children. A pending request gets `outcome`. */
+  stop(outcome) {
+    if (this.isAlive) signalGroup(this.#child.pid, 'SIGKILL');
+    this.isAlive = false;
+    this.#answer({ outcome });
+  }
+}

@@ -1,8 +1,10 @@
 import type { Configuration, MembershipChange } from '../src/contract.js';
 import { decodeConfigurationData } from '../src/raft/configuration.js';
+import type { MessageBody } from '../src/raft/core.js';
 import { RaftLog } from '../src/raft/log.js';
 import { Raft } from '../src/raft/raft.js';
 import type { Entry, HardState, RaftConfig, RaftMessage, ReadState } from '../src/raft/types.js';
+import { describeMessage } from './raft-script-text.js';
 
 export const members = ['a', 'b', 'c'];
 const fresh: HardState = { term: 0, votedFor: undefined, commit: 0 };
@@ -110,3 +112,22 @@ export const at = (rafts: readonly Raft[], id: string): Raft => {
 
 export const change = (raft: Raft, ...changes: MembershipChange[]) =>
   raft.proposeChange(changes, bytes('why'));
+
+/** Like settle(), with the messages in the notation of the scripts. */
+export const sentBy = (raft: Raft): string[] => settle(raft).map(describeMessage);
+
+/** Gives a member one message, by default of its own term. Returns the messages that it sends. */
+export function receive(raft: Raft, from: string, body: MessageBody): string[] {
+  raft.step({ ...body, from, to: raft.id, term: body.term ?? raft.term });
+  return sentBy(raft);
+}
+
+/** Ticks a member, and returns the messages that it sends. */
+export function tick(raft: Raft, times: number): string[] {
+  for (let count = 0; count < times; count += 1) raft.tick();
+  return sentBy(raft);
+}
+
+/** Entries from index 1 on, with these terms and two bytes each. */
+export const entriesOf = (...terms: number[]): Entry[] =>
+  terms.map((term, offset) => entry(offset + 1, term, 'xy'));

@@ -48,6 +48,7 @@ const commands: Readonly<Record<string, Command>> = {
   },
   'add-learner': changeOf('addLearner'),
   promote: changeOf('promote'),
+  remove: changeOf('remove'),
   transfer(group, [id = '', to = '']) {
     group.act(id, (raft) => printRefusal(group, raft.transferLeadership(to)));
   },

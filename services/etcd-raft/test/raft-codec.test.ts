@@ -1,0 +1,67 @@
+import t from 'tap';
+import { decodeMessage, describeMessage, encodeMessage } from '../src/raft/codec.js';
+import type { MessageBody } from '../src/raft/core.js';
+import { decodeEntries, encodedRuns, makeEntries } from '../src/raft/entries.js';
+import { bytes } from './raft-group.js';
+
+const append = { type: 'appendEntries', prevIndex: 16, prevTerm: 2, commit: 9 } as const;
+const last = { lastIndex: 300, lastTerm: 2 };
+const batch = () => makeEntries(17, 3, ['x', 'yy', ''].map(bytes));
+
+t.test('each message arrives as it was sent, and has a label for traces', async (t) => {
+  const entries = [...batch(), ...makeEntries(20, 3, [bytes('z')], 'configuration')];
+  const cases: [MessageBody, string][] = [
+    [{ type: 'preVote', ...last }, 'PreVote term 3'],
+    [{ type: 'preVoteReply', granted: true }, 'PreVoteReply term 3 granted'],
+    [{ type: 'requestVote', transfer: true, ...last }, 'RequestVote term 3'],
+    [{ type: 'requestVote', transfer: false, ...last }, 'RequestVote term 3'],
+    [{ type: 'requestVoteReply', granted: false }, 'RequestVoteReply term 3 refused'],
+    [{ entries, ...append }, 'AppendEntries term 3 idx 17..20'],
+    [{ entries: [], ...append }, 'AppendEntries term 3 commit 9'],
+    [{ type: 'appendReply', ok: true, matchIndex: 20 }, 'AppendEntriesReply term 3 match 20'],
+    [
+      { type: 'appendReply', ok: false, rejectedIndex: 16, hintIndex: 5, hintTerm: 1 },
+      'AppendEntriesReply term 3 rejected 16',
+    ],
+    [{ type: 'heartbeat', commit: 9, round: 4 }, 'Heartbeat term 3'],
+    [{ type: 'heartbeatReply', round: 4 }, 'HeartbeatReply term 3'],
+    [{ type: 'readIndex', context: 7 }, 'ReadIndex term 3'],
+    [{ type: 'readIndexReply', context: 7, index: 9 }, 'ReadIndexReply term 3'],
+    [{ type: 'commit', commit: 9 }, 'Commit term 3 commit 9'],
+    [{ type: 'timeoutNow' }, 'TimeoutNow term 3'],
+  ];
+  for (const [body, label] of cases) {
+    const message = { ...body, from: 'a', to: 'b', term: 3 };
+    const { fields, entries } = encodeMessage(message);
+    t.strictSame(decodeMessage({ fields, entries: new Uint8Array(entries) }), message);
+    const { kind, key } = describeMessage(fields);
+    t.equal(`${kind} ${key}`, label);
+  }
+});
+
+t.test('adjacent entries are sent as one view of their buffer', async (t) => {
+  const entries = batch();
+  t.equal(
+    encodeMessage({ from: 'a', to: 'b', term: 3, entries, ...append }).entries.buffer,
+    entries[0]?.data.buffer,
+  );
+  const runs = encodedRuns(entries.filter(({ index }) => index !== 18));
+  t.strictSame(
+    runs.map((run) => run.join()),
+    ['0,17,3,1,120', '0,19,3,0'],
+  );
+  t.equal(encodedRuns([...entries.slice(0, 1), ...batch().slice(1)]).length, 2, 'two buffers');
+});
+
+t.test('damaged messages and entries are refused', async (t) => {
+  const fields = Uint8Array.of(99, 1, 0, 0);
+  t.throws(() => decodeMessage({ fields, entries: bytes('') }), /no such raft message/);
+  t.throws(() => describeMessage(fields), /no such raft message/);
+  for (const [encoded, count, reason] of [
+    [[0, 1, 1, 0], 5, /more entries than bytes/],
+    [[2, 1, 1, 0], 1, /no such type/],
+    [[0, 0x81, 0, 1, 0], 1, /shortest form/],
+    [[0, 1, 1, 0, 0], 1, /after the last entry/],
+  ] as const)
+    t.throws(() => decodeEntries(Uint8Array.from(encoded), count), reason);
+});

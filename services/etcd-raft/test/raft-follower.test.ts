@@ -1,0 +1,232 @@
+// A single follower or candidate, and its replies to single messages.
+import t from 'tap';
+import type { MessageBody } from '../src/raft/core.js';
+import type { Raft } from '../src/raft/raft.js';
+import type { Entry, RaftConfig } from '../src/raft/types.js';
+import { entriesOf, entry, member, members, receive, sentBy, tick, votersOf } from './raft-group.js';
+
+const heartbeat = { type: 'heartbeat', commit: 0, round: 1 } as const;
+const preVote = { type: 'preVote', lastIndex: 3, lastTerm: 2 } as const;
+const vote = { ...preVote, type: 'requestVote', transfer: false } as const;
+const append = (prevIndex: number, prevTerm: number, entries: Entry[] = [], commit = 0) =>
+  ({ type: 'appendEntries', prevIndex, prevTerm, entries, commit }) as const;
+
+/** Member b in term 2, with the log 1@1 2@2 3@2. It waits 15 ticks for a leader that it has heard. */
+function restarted(config: Partial<RaftConfig> = {}): Raft {
+  const hardState = { term: 2, votedFor: undefined, commit: 0 };
+  return member('b', { hardState, entries: entriesOf(1, 2, 2), config: { random: () => 0.5, ...config } });
+}
+
+function following(config: Partial<RaftConfig> = {}): Raft {
+  const raft = restarted(config);
+  receive(raft, 'a', heartbeat);
+  return raft;
+}
+
+function preCandidate(): Raft {
+  const raft = following();
+  tick(raft, 15);
+  return raft;
+}
+
+function candidate(): Raft {
+  const raft = following();
+  receive(raft, 'a', { type: 'timeoutNow' });
+  return raft;
+}
+
+t.test('votes and pre-votes compare the last term first, then the length (5.4.1)', async (t) => {
+  for (const [lastIndex, lastTerm, answer] of [
+    [9, 1, 'refused'],
+    [2, 2, 'refused'],
+    [3, 2, 'granted'],
+    [1, 3, 'granted'],
+  ] as const) {
+    const request = { lastIndex, lastTerm, term: 4 };
+    t.strictSame(receive(restarted(), 'c', { ...vote, ...request }), [
+      `b -> c requestVoteReply term=4 ${answer}`,
+    ]);
+    const term = answer === 'granted' ? 4 : 2;
+    t.strictSame(receive(restarted(), 'c', { ...preVote, ...request }), [
+      `b -> c preVoteReply term=${term} ${answer}`,
+    ]);
+  }
+});
+
+const cases: [title: string, start: () => Raft, MessageBody, state: string, reply?: string][] = [
+  [
+    'an old leader learns the term',
+    following,
+    { ...heartbeat, term: 1 },
+    'follower 2 a',
+    'heartbeatReply term=2 round=0',
+  ],
+  [
+    'an old pre-candidate learns the term',
+    following,
+    { ...preVote, term: 1 },
+    'follower 2 a',
+    'preVoteReply term=2 refused',
+  ],
+  ['a pre-vote for a begun term fails', restarted, preVote, 'follower 2', 'preVoteReply term=2 refused'],
+  [
+    'a term with a leader has no vote left',
+    following,
+    vote,
+    'follower 2 a',
+    'requestVoteReply term=2 refused',
+  ],
+  ['a candidate has voted for itself', candidate, vote, 'candidate 3', 'requestVoteReply term=3 refused'],
+  ['a candidate follows the winner', candidate, heartbeat, 'follower 3 c', 'heartbeatReply term=3 round=1'],
+  ['an old request for votes is ignored', restarted, { ...vote, term: 1 }, 'follower 2'],
+  ['a follower stays with a live leader', following, { ...vote, term: 3 }, 'follower 2 a'],
+  ['a commit names the leader', restarted, { type: 'commit', commit: 1 }, 'follower 2 c'],
+  ['a pre-vote is no vote', candidate, { type: 'preVoteReply', granted: true }, 'candidate 3'],
+  [
+    'nor is one for the next term',
+    candidate,
+    { type: 'preVoteReply', granted: true, term: 4 },
+    'candidate 3',
+  ],
+  ['a vote is no pre-vote', preCandidate, { type: 'requestVoteReply', granted: true }, 'preCandidate 2'],
+  [
+    'a pre-vote counts for one term',
+    preCandidate,
+    { type: 'preVoteReply', granted: true, term: 4 },
+    'preCandidate 2',
+  ],
+  [
+    'a refusal brings a newer term',
+    preCandidate,
+    { type: 'preVoteReply', granted: false, term: 7 },
+    'follower 7',
+  ],
+  ['one refusal decides nothing', candidate, { type: 'requestVoteReply', granted: false }, 'candidate 3'],
+  ['a candidate ignores TimeoutNow', candidate, { type: 'timeoutNow' }, 'candidate 3'],
+];
+for (const [title, start, message, state, reply] of cases)
+  t.test(title, async (t) => {
+    const raft = start();
+    t.strictSame(receive(raft, 'c', message), reply === undefined ? [] : [`b -> c ${reply}`]);
+    t.equal([raft.role, raft.term, raft.leader].join(' ').trim(), state, 'role, term and leader');
+  });
+
+t.test('only a granted vote is stored and restarts the election timer (figure 2)', async (t) => {
+  const raft = restarted({ electsEarly: false });
+  tick(raft, 5);
+  receive(raft, 'a', { ...vote, lastIndex: 2 });
+  t.strictSame([raft.hardState.votedFor, raft.ticksUntilDue], [undefined, 10]);
+  raft.step({ from: 'c', to: 'b', term: 2, ...vote });
+  t.strictSame([raft.takeReady(true).hardState?.votedFor, raft.ticksUntilDue], ['c', 15]);
+  t.match(receive(raft, 'c', vote), [/granted/], 'a repeated request gets the same answer');
+  tick(raft, 15);
+  receive(raft, 'c', heartbeat);
+  t.equal(raft.hardState.votedFor, 'c', 'the vote outlasts changes of role');
+});
+
+t.test('a member gives no vote for one election timeout after it may have heard a leader', async (t) => {
+  for (const raft of [following(), restarted({ leaseMs: 900 })]) {
+    tick(raft, 9);
+    t.strictSame(receive(raft, 'c', { ...preVote, term: 3 }), []);
+    tick(raft, 1);
+    t.match(receive(raft, 'c', { ...vote, term: 3 }), [/granted/]);
+    t.match(receive(raft, 'a', { ...vote, term: 4 }), [/granted/]);
+  }
+});
+
+t.test('elections are repeated early, unless leases or the configuration forbid it', async (t) => {
+  const timeoutsOf = (raft: Raft) =>
+    [1, 2].map(() => {
+      const ticks = raft.ticksUntilDue;
+      t.strictSame([tick(raft, ticks - 1).length, tick(raft, 1).length], [0, 2]);
+      return ticks;
+    });
+  t.strictSame(timeoutsOf(restarted()), [2, 2]);
+  t.strictSame(timeoutsOf(following()), [15, 5]);
+  t.strictSame(timeoutsOf(following({ leaseMs: 900 })), [15, 15]);
+  t.strictSame(timeoutsOf(restarted({ electsEarly: false })), [15, 15]);
+  const voter = restarted();
+  receive(voter, 'c', { ...vote, term: 3 });
+  t.strictSame(timeoutsOf(voter), [5, 5], 'votes need time for the disk');
+  receive(voter, 'c', heartbeat);
+  voter.setTicks({ electionTicks: 20, heartbeatTicks: 1 });
+  voter.unreachable('a');
+  t.equal(voter.ticksUntilDue, 30, "a follower's end changes nothing");
+  voter.unreachable('c');
+  t.strictSame(timeoutsOf(voter), [5, 3], "after the leader's end, a has the first turn");
+});
+
+t.test('a follower commits only entries that the leader has confirmed, and never fewer', async (t) => {
+  const raft = following();
+  for (const [message, commit, reply] of [
+    [append(1, 1, [], 3), 1, 'match=1'],
+    [append(3, 1, [], 3), 1, 'rejected=3 hint=1@1'],
+    [append(2, 2, [], 0), 1, 'match=2'],
+    [append(3, 2, [], 2), 2, 'match=3'],
+    [append(0, 0, entriesOf(1), 1), 2, 'match=2'],
+  ] as const)
+    t.strictSame(
+      [receive(raft, 'a', message), raft.log.commit],
+      [[`b -> a appendReply term=2 ${reply}`], commit],
+    );
+  for (const commit of [9, 1])
+    for (const type of ['commit', 'heartbeat'] as const) {
+      receive(raft, 'a', { type, commit, round: 1 });
+      t.equal(raft.log.commit, 3);
+    }
+});
+
+t.test('an entry that is replaced during its write is written again before it is applied', async (t) => {
+  const raft = following();
+  raft.step({ from: 'a', to: 'b', term: 2, ...append(3, 2, [entry(4, 2, 'old')]) });
+  const writing = raft.takeReady(true);
+  raft.step({ from: 'c', to: 'b', term: 3, ...append(3, 2, [entry(4, 3, 'new')], 4) });
+  raft.step({ from: 'c', to: 'b', term: 3, ...heartbeat });
+  raft.persisted(writing);
+  const { messages, committed, entries } = raft.takeReady(false);
+  t.strictSame([messages, entries, committed.length], [[], [], 3], 'replies wait for the new term, too');
+  t.notOk(raft.hasReady(false));
+  t.strictSame(raft.takeReady(true).entries, [entry(4, 3, 'new')]);
+});
+
+t.test('the commit index is written with entries, a term or a configuration, but not alone', async (t) => {
+  const raft = following();
+  const writtenAfter = (body: MessageBody, term = 2) => {
+    raft.step({ ...body, from: 'a', to: 'b', term });
+    return raft.takeReady(true).hardState?.commit;
+  };
+  t.equal(writtenAfter({ type: 'commit', commit: 1 }), undefined);
+  t.equal(writtenAfter(append(0, 0)), undefined);
+  t.equal(writtenAfter(append(3, 2, [entry(4, 2, '')])), 1);
+  t.equal(writtenAfter({ type: 'commit', commit: 2 }, 3), 2);
+  raft.applyConfiguration(votersOf('a', 'b'));
+  t.equal(raft.takeReady(true).hardState?.commit, 2);
+});
+
+t.test('while a snapshot is restored, a member neither writes, applies nor campaigns', async (t) => {
+  const raft = following();
+  raft.step({ from: 'a', to: 'b', term: 2, ...append(3, 2, [entry(4, 2, '')], 1) });
+  t.strictSame([raft.leaderHeard('c', 1), raft.leaderHeard('c', 3)], [false, true]);
+  raft.beginRestore();
+  const { entries, committed } = raft.takeReady(true);
+  t.strictSame([entries, committed], [[], []]);
+  for (const message of [append(4, 2), { type: 'commit', commit: 3 }, { type: 'timeoutNow' }] as const)
+    t.strictSame(receive(raft, 'c', message), []);
+  t.strictSame([tick(raft, 15), raft.log.commit, raft.ticksUntilDue], [[], 1, 10]);
+  const configuration = votersOf(...members, 'd');
+  raft.restored({ index: 9, term: 3, configuration });
+  t.strictSame([raft.hasReady(true), raft.configuration, raft.ticksUntilDue], [false, configuration, 1]);
+  raft.leaderHeard('c', 3);
+  raft.acknowledge(9);
+  t.strictSame([sentBy(raft), raft.ticksUntilDue], [['b -> c appendReply term=3 match=9'], 15]);
+});
+
+t.test('a member without a leader refuses reads and transfers, and sends nothing', async (t) => {
+  const raft = restarted();
+  raft.acknowledge(3);
+  t.strictSame(
+    [raft.readIndex(1), raft.transferLeadership('a'), raft.isSpare('a')],
+    [false, 'notLeader', false],
+  );
+  t.strictSame(sentBy(raft), []);
+});

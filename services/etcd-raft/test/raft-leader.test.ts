@@ -1,0 +1,201 @@
+// A single leader, whose followers the tests play.
+import t from 'tap';
+import type { Configuration, MembershipChange } from '../src/contract.js';
+import type { Raft } from '../src/raft/raft.js';
+import { type RaftConfig, raftLimits } from '../src/raft/types.js';
+import { bytes, change, member, processReady, receive, sentBy, tick, votersOf } from './raft-group.js';
+
+const withLearner = { ...votersOf('a', 'b', 'c'), learners: ['d'] };
+const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
+  receive(raft, from, { type: 'appendReply', ok: true, matchIndex });
+
+/** The leader of term 1, with the voters b and c and the learner d. `responding` have its first entry. */
+function leader(responding = 'bcd', config: Partial<RaftConfig> = {}): Raft {
+  const raft = member('a', { config, configuration: withLearner });
+  receive(raft, 'b', { type: 'timeoutNow' });
+  receive(raft, 'b', { type: 'requestVoteReply', granted: true });
+  for (const from of responding) acknowledge(raft, from, 1);
+  return raft;
+}
+
+function propose(raft: Raft, count = 1): string[] {
+  raft.append(Array.from({ length: count }, () => bytes('x')));
+  return sentBy(raft);
+}
+
+t.test('proposals are refused while too much data is uncommitted', async (t) => {
+  const raft = leader();
+  t.strictSame(raft.append([new Uint8Array(raftLimits.uncommittedBytesMax - 1)]), { first: 2, term: 1 });
+  t.equal(raft.append([bytes('x'), bytes('y')]), 'tooMuch');
+  t.strictSame(raft.append([bytes('x')]), { first: 3, term: 1 });
+  acknowledge(raft, 'b', 2);
+  t.strictSame(raft.append([bytes('xy')]), { first: 4, term: 1 });
+});
+
+t.test('a membership change needs the members that the next majority relies on', async (t) => {
+  const cases: [responding: string, MembershipChange['type'], string, isAccepted: boolean][] = [
+    ['bc', 'addVoter', 'e', true],
+    ['bd', 'addVoter', 'e', false],
+    ['b', 'addLearner', 'e', true],
+    ['bd', 'promote', 'd', true],
+    ['b', 'promote', 'd', false],
+    ['b', 'remove', 'b', false],
+    ['b', 'remove', 'a', false],
+    ['b', 'remove', 'c', true],
+    ['bd', 'remove', 'd', true],
+  ];
+  for (const [responding, type, id, isAccepted] of cases)
+    t.strictSame(
+      change(leader(responding), { type, id }),
+      isAccepted ? { first: 2, term: 1 } : 'unhealthy',
+      `${type} ${id} with ${responding}`,
+    );
+  const addE = { type: 'addVoter', id: 'e' } as const;
+  t.match(change(leader('b'), addE, { type: 'remove', id: 'c' }), { first: 2 }, 'a silent voter is replaced');
+  t.equal(change(leader('b'), addE, { type: 'remove', id: 'd' }), 'unhealthy');
+  t.equal(change(leader('b'), { type: 'remove', id: 'b' }, { type: 'remove', id: 'd' }), 'unhealthy');
+});
+
+t.test('a learner may lack five entries at its promotion', async (t) => {
+  const raft = leader();
+  const promote = () => change(raft, { type: 'promote', id: 'd' }, { type: 'addLearner', id: 'e' });
+  propose(raft, 6);
+  t.equal(promote(), 'learnerNotReady');
+  acknowledge(raft, 'd', 2);
+  t.strictSame(promote(), { first: 8, term: 1 });
+});
+
+t.test('leadership goes only to a voter with the whole log (dissertation, 3.10)', async (t) => {
+  const raft = leader();
+  t.strictSame(
+    [...'adx'].map((to) => raft.transferLeadership(to)),
+    ['ok', 'badTransferee', 'badTransferee'],
+  );
+  propose(raft, 2);
+  raft.transferLeadership('c');
+  t.equal(change(raft, { type: 'remove', id: 'd' }), 'transferring');
+  t.strictSame(acknowledge(raft, 'c', 2), []);
+  t.strictSame(acknowledge(raft, 'b', 3), ['a -> b commit term=1 commit=3']);
+  t.strictSame(acknowledge(raft, 'b', 3), [], 'a commit index is sent once');
+  t.strictSame(acknowledge(raft, 'c', 3), ['a -> c commit term=1 commit=3', 'a -> c timeoutNow term=1']);
+  raft.applyConfiguration(votersOf('a', 'b', 'c'));
+  t.equal(raft.transferee, 'c');
+  raft.applyConfiguration(votersOf('a', 'b'));
+  t.equal(raft.transferee, undefined, 'its removal ends the transfer');
+});
+
+t.test('a leader wakes up for heartbeats, the quorum check and the end of a transfer', async (t) => {
+  const raft = leader();
+  raft.setTicks({ electionTicks: 10, heartbeatTicks: 4 });
+  raft.transferLeadership('b');
+  tick(raft, 1);
+  raft.transferLeadership('c');
+  sentBy(raft);
+  for (const expected of ['3 3 c', '4 3 c', '2 0 c', '1 0 none', '1 3 none', '4 3 none']) {
+    const ticks = raft.ticksUntilDue;
+    t.equal(
+      `${ticks} ${tick(raft, ticks).length} ${raft.transferee ?? 'none'}`,
+      expected,
+      'ticks, heartbeats, transferee',
+    );
+  }
+});
+
+t.test('only replies of voters keep a leader in office, and a new voter gets time to reply', async (t) => {
+  const cases: [(raft: Raft) => unknown, string][] = [
+    [(raft) => acknowledge(raft, 'd', 1), 'follower'],
+    [(raft) => receive(raft, 'x', { type: 'heartbeatReply', round: 1 }), 'follower'],
+    [(raft) => acknowledge(raft, 'b', 1), 'leader'],
+    [(raft) => raft.applyConfiguration(votersOf('a', 'e')), 'leader'],
+  ];
+  for (const [happen, role] of cases) {
+    const raft = leader('');
+    happen(raft);
+    raft.diskStalled(false);
+    tick(raft, 10);
+    t.equal(raft.role, role);
+  }
+});
+
+t.test('heartbeats ask for replies twice per election timeout, or always if somebody waits', async (t) => {
+  const roundsOf = (raft: Raft) => Array.from({ length: 7 }, () => tick(raft, 1).at(-1)?.at(-1)).join('');
+  t.equal(roundsOf(leader()), '1111122');
+  const waiting = leader();
+  propose(waiting);
+  for (const raft of [waiting, leader('b'), leader('bcd', { leaseMs: 900 })])
+    t.equal(roundsOf(raft), '1234567');
+});
+
+t.test('a follower is spare if enough voters are at least as far', async (t) => {
+  const sparesOf = (raft: Raft) => [...'abcd'].filter((id) => raft.isSpare(id)).join('');
+  t.strictSame(
+    ['bcd', 'b', 'c', 'd'].map((responding) => sparesOf(leader(responding))),
+    ['cd', 'cd', 'bd', 'cd'],
+  );
+  const raft = leader();
+  raft.transferLeadership('c');
+  t.equal(sparesOf(raft), 'd');
+  const unsafe: Configuration[] = [{ ...withLearner, votersOutgoing: ['a'] }, votersOf('b', 'c', 'd')];
+  for (const configuration of unsafe) {
+    raft.applyConfiguration(configuration);
+    t.equal(sparesOf(raft), '');
+  }
+});
+
+t.test('a read needs a commit of this term, and a heartbeat sent after it (dissertation, 6.4)', async (t) => {
+  const raft = leader('');
+  const read = (context: number) => receive(raft, 'c', { type: 'readIndex', context });
+  const confirm = (round: number) => receive(raft, 'b', { type: 'heartbeatReply', round });
+  t.strictSame(read(1), []);
+  acknowledge(raft, 'b', 1);
+  propose(raft);
+  acknowledge(raft, 'b', 2);
+  read(2);
+  t.strictSame(confirm(1), ['a -> c readIndexReply term=1 read=1 index=1']);
+  t.strictSame(confirm(1), []);
+  t.strictSame(confirm(2), ['a -> c readIndexReply term=1 read=2 index=2']);
+});
+
+t.test('the number of waiting reads is limited', async (t) => {
+  const raft = leader('');
+  const accepted = Array.from({ length: raftLimits.pendingReadsMax + 1 }, (_, at) => raft.readIndex(at));
+  t.equal(accepted.indexOf(false), raftLimits.pendingReadsMax);
+});
+
+t.test('a lease counts from the sending of the confirmed heartbeat, and ends with a transfer', async (t) => {
+  for (const [round, readAtMs, transferee, indexes] of [
+    [0, 300, 'a', []],
+    [2, 1_099, 'a', [1]],
+    [2, 1_100, 'a', []],
+    [3, 1_100, 'a', [1]],
+    [3, 300, 'b', []],
+  ] as const) {
+    let nowMs = 0;
+    const raft = leader('bcd', { leaseMs: 900, nowMs: () => nowMs });
+    for (nowMs of [100, 200, 300]) tick(raft, 1);
+    nowMs = readAtMs;
+    receive(raft, 'b', { type: 'heartbeatReply', round });
+    raft.transferLeadership(transferee);
+    raft.readIndex(7);
+    t.strictSame(
+      processReady(raft).readStates.map(({ index }) => index),
+      indexes,
+    );
+  }
+});
+
+t.test('a follower gets one snapshot at a time, and none while it is silent', async (t) => {
+  const raft = leader('b');
+  const snapshotsAfter = (happen: () => unknown) => {
+    happen();
+    return processReady(raft).snapshotsWanted;
+  };
+  const reply = () => raft.step({ type: 'heartbeatReply', from: 'c', to: 'a', term: 1, round: 0 });
+  raft.log.compact(1);
+  t.strictSame([snapshotsAfter(reply), snapshotsAfter(reply)], [['c'], []]);
+  raft.snapshotSent('b', 1);
+  raft.snapshotSent('c', undefined);
+  t.strictSame(sentBy(raft), []);
+  tick(raft, 10);
+  t.strictSame([snapshotsAfter(() => raft.append([bytes('x')])), snapshotsAfter(reply)], [[], ['c']]);
+});

@@ -1,0 +1,77 @@
+import t from 'tap';
+import { Progress } from '../src/raft/progress.js';
+import { raftLimits } from '../src/raft/types.js';
+
+/** A follower that has acknowledged entry 5, with further messages of one entry in flight. */
+function replicating(messages: number, bytes = 1): Progress {
+  const progress = new Progress(6, true);
+  progress.acknowledged(5);
+  for (let count = 0; count < messages; count += 1) progress.sent(progress.next, 1, bytes);
+  return progress;
+}
+const stateOf = ({ state, match, next, inflight, paused }: Progress) =>
+  `${state} match=${match} next=${next} inflight=${inflight}${paused ? ' paused' : ''}`;
+
+t.test('a full window pauses the leader until a reply makes room', async (t) => {
+  for (const [messages, bytes] of [
+    [raftLimits.inflightMessagesMax, 1],
+    [4, raftLimits.inflightBytesMax / 4],
+  ] as const) {
+    const progress = replicating(messages, bytes);
+    t.ok(progress.paused);
+    progress.acknowledged(6);
+    t.notOk(progress.paused);
+    progress.sent(progress.next, 1, bytes);
+    progress.heartbeatAnswered();
+    progress.heartbeatAnswered();
+    t.strictSame([progress.paused, progress.inflight], [false, messages - 1], 'room for one message');
+    progress.sent(progress.next, 1, bytes);
+    progress.rejected(9, 6);
+    progress.acknowledged(6);
+    t.equal(stateOf(progress), 'replicate match=6 next=7 inflight=0', 'a rejection empties the window');
+  }
+});
+
+t.test('late replies and empty messages change nothing', async (t) => {
+  const progress = replicating(2);
+  t.strictSame([progress.acknowledged(4), progress.acknowledged(5)], [false, false]);
+  progress.rejected(5, 1);
+  progress.sent(7, 0, 0);
+  t.equal(stateOf(progress), 'replicate match=5 next=8 inflight=2');
+  progress.acknowledged(8);
+  t.equal(stateOf(progress), 'replicate match=8 next=9 inflight=0');
+});
+
+t.test('a rejected probe goes back to the hint, but not behind acknowledged entries', async (t) => {
+  for (const [rejected, hint, expected] of [
+    [9, 6, 'next=7 inflight=0'],
+    [9, 2, 'next=6 inflight=0'],
+    [9, 20, 'next=9 inflight=0'],
+    [8, 6, 'next=10 inflight=1 paused'],
+  ] as const) {
+    const progress = replicating(0);
+    progress.becomeProbe(10);
+    progress.sent(10, 1, 1);
+    progress.rejected(rejected, hint);
+    t.equal(stateOf(progress), `probe match=5 ${expected}`);
+  }
+});
+
+t.test('during a snapshot, only a new acknowledgement resumes replication', async (t) => {
+  const progress = replicating(1);
+  progress.becomeSnapshot();
+  progress.heartbeatAnswered();
+  progress.acknowledged(5);
+  t.equal(stateOf(progress), 'snapshot match=5 next=7 inflight=0 paused');
+  progress.acknowledged(20);
+  t.equal(stateOf(progress), 'replicate match=20 next=21 inflight=0');
+});
+
+t.test('a follower is present from its first acknowledgement until it misses a whole check', async (t) => {
+  t.notOk(new Progress(1, true).isThere);
+  const progress = replicating(0);
+  for (const expected of [true, true, false]) {
+    t.equal(progress.isThere, expected);
+    progress.quorumChecked();
+  }
+});

@@ -5,7 +5,7 @@ export const areas = new Map([
     {
       workspace: 'services/etcd-raft',
       sources: /^raft\//,
-      tests: /^(raft|commit-news|election-timers|lost-disk|spare-followers|wal)/,
+      tests: /(^|\/)(raft|commit-news|election-timers|lost-disk|spare-followers|wal)/,
       // These three tests of the server's snapshots take twice as long as all others together.
       omittedTests: /interrupted snapshot|of a large state|state has shrunk/,
     },

@@ -68,10 +68,6 @@ export class Leader {
     return this.#transferee;
   }
 
-  get uncommittedBytes(): number {
-    return this.#uncommittedBytes;
-  }
-
   matchIndexes(): Map<MemberId, number> {
     return new Map([...this.#progress].map(([member, { match }]) => [member, match]));
   }

@@ -94,19 +94,12 @@ export class Progress {
     return hasAdvanced;
   }
 
-  /**
-   * Records that the follower rejected an AppendEntries after `rejectedIndex`. Returns false
-   * if the rejection is out of date.
-   */
-  rejected(rejectedIndex: number, retryAfter: number): boolean {
+  /** Records that the follower rejected an AppendEntries after `rejectedIndex`. Ignores stale rejections. */
+  rejected(rejectedIndex: number, retryAfter: number): void {
     if (this.state === 'replicate') {
-      if (rejectedIndex <= this.match) return false;
-      this.becomeProbe(this.match + 1);
-      return true;
-    }
-    if (this.next - 1 !== rejectedIndex) return false;
-    this.becomeProbe(Math.max(this.match + 1, Math.min(rejectedIndex, retryAfter + 1)));
-    return true;
+      if (rejectedIndex > this.match) this.becomeProbe(this.match + 1);
+    } else if (this.next - 1 === rejectedIndex)
+      this.becomeProbe(Math.max(this.match + 1, Math.min(rejectedIndex, retryAfter + 1)));
   }
 
   /**

@@ -133,3 +133,21 @@ const wrongProfiles: readonly (readonly [string, string, RegExp])[] = [
 ];
 for (const [title, text, message] of wrongProfiles)
   t.test(`refused: ${title}`, async (t) => t.throws(() => pluginsOf(text), { name: 'ConfigError', message }));
+
+t.test('each plugin checks the names and ranges of its arguments', async (t) => {
+  const constraint = '{ maxSkew: 1, topologyKey: k, whenUnsatisfiable: DoNotSchedule }';
+  for (const [name, args, message] of [
+    ['InterPodAffinity', 'hardPodAffinityWeight: 101', /from 0 to 100/],
+    ['DefaultPreemption', 'minCandidateNodesAbsolute: -1', /from 0 to 2147483647/],
+    ['VolumeBinding', 'bindTimeoutSeconds: -1', /from 0 to/],
+    ['PodTopologySpread', `defaultConstraints: [${constraint}]`, /defaultingType List/],
+    ['NodeResourcesFit', 'scoringStrategy: { type: RequestedToCapacityRatio }', /at least one point/],
+    ['NodeResourcesFit', 'scoringStrategy: { kind: MostAllocated }', /unknown field/],
+  ] as const) {
+    const create = (text: string) => () =>
+      pluginsOf(`{ pluginConfig: [{ name: ${name}, args: { ${text} } }] }`);
+    t.throws(create(args), { message });
+    t.throws(create('other: 1'), { message: /unknown field "other"/ });
+    t.doesNotThrow(create(''));
+  }
+});

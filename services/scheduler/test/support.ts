@@ -198,3 +198,42 @@ export function scoresOf(decision: Decision, plugin: string): Record<string, num
     ? undefined
     : Object.fromEntries(decision.feasible.map(({ name }, at) => [name, scores[at] ?? Number.NaN]));
 }
+
+/** Returns the names of the nodes on which the pod fits, in one word. */
+export function fitting(world: TestCluster, wanted: Pod): string {
+  const decision = world.decide(wanted, { dryRun: true });
+  return decision.kind === 'fits'
+    ? decision.feasible
+        .map(({ name }) => name)
+        .sort()
+        .join('')
+    : '';
+}
+
+/** Returns the text of a configuration with these arguments for one plugin. */
+export function configOf(name: string, args: object): string {
+  const profiles = [{ pluginConfig: [{ name, args }] }];
+  return JSON.stringify({
+    apiVersion: 'kubescheduler.config.k8s.io/v1',
+    kind: 'KubeSchedulerConfiguration',
+    profiles,
+  });
+}
+
+export const termFor = (app: string, topologyKey = zone) => ({
+  topologyKey,
+  labelSelector: { matchLabels: { app } },
+});
+type Term = ReturnType<typeof termFor>;
+export const near = (...terms: Term[]) => ({
+  affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
+});
+export const awayFrom = (...terms: Term[]) => ({
+  affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
+});
+
+/** A pod of the app web, which is spread over zones. */
+export const spreading = (more: object = {}) => ({
+  labels: { app: 'web' },
+  topologySpreadConstraints: [{ maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...termFor('web'), ...more }],
+});

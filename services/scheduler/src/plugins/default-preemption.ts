@@ -180,9 +180,7 @@ async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: H
   handle.preempted?.(victims.length);
   try {
     // Pods of lower priority that were nominated to this node look for another one immediately.
-    const outdone = handle.nominations
-      .on(node.name)
-      .filter(({ priority, key }) => priority < preemptor.priority && key !== preemptor.key);
+    const outdone = handle.nominations.on(node.name).filter(({ priority }) => priority < preemptor.priority);
     for (const other of outdone) await handle.actions.clearNomination(other);
     const waiting = [...victims];
     const deleteNext = async (): Promise<void> => {

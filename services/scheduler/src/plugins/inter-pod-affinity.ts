@@ -135,18 +135,22 @@ class AffinityFilter implements NodeFilter {
     const friends = keys.map((topologyKey) => ({
       topologyKey,
       counts: countMatching(required, topologyKey, snapshot, counter),
+      added: new Map<string, number>(),
     }));
     const isFriend = (other: PodInfo) => required.every((term) => termMatches(term, other, labelsOf));
-    this.#friends = friends.map(({ topologyKey, counts }) => ({
+    this.#friends = friends.map(({ topologyKey, counts, added }) => ({
       topologyKey,
       in: (value) => counts.in(value),
-      added: new Map(),
+      added,
       counts: isFriend,
     }));
     this.#isFirst = () =>
       isFriend(info) &&
-      friends.every(({ counts }) => counts.pods === 0) &&
-      this.#friends.every(({ added }) => added.size === 0);
+      friends.every(({ counts, added }) => {
+        let pods = counts.pods;
+        for (const simulated of added.values()) pods += simulated;
+        return pods === 0;
+      });
     this.#foes = requiredAnti.map((term) => {
       const counts = countMatching([term], term.topologyKey, snapshot, counter);
       const matches = (other: PodInfo) => termMatches(term, other, labelsOf);

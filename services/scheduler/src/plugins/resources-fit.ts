@@ -163,8 +163,7 @@ function rater({ type, shape }: ScoringStrategy): (all: Shares) => number {
     for (const { capacity, requested, weight } of all) {
       if (capacity === 0) continue;
       const used = Math.min(requested, capacity);
-      const over = requested > capacity;
-      const part = least ? (over ? 0 : capacity - used) : used;
+      const part = least ? capacity - used : used;
       sum += Math.trunc((part * 100) / capacity) * weight;
       weights += weight;
     }

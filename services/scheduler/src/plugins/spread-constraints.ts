@@ -152,7 +152,7 @@ export function spreadQuery(
     constraint.topologyKey,
     required.map(({ topologyKey }) => topologyKey).join(','),
     constraint.honorAffinity && info.requiredNodes !== undefined ? JSON.stringify(affinity) : '',
-    constraint.honorTaints ? JSON.stringify(spec?.tolerations) : '',
+    constraint.honorTaints ? JSON.stringify(spec?.tolerations ?? []) : '',
   ].join('|');
   const { selector } = constraint;
   return {

@@ -98,17 +98,18 @@ export function findVolume(
     if ((spec?.volumeAttributesClassName ?? '') !== (claim.spec?.volumeAttributesClassName ?? '')) continue;
     if ((spec?.volumeMode ?? 'Filesystem') !== (claim.spec?.volumeMode ?? 'Filesystem')) continue;
     const size = quantityValue(spec?.capacity?.storage);
-    if (size < wanted || !volumeFitsNode(volume, node)) continue;
+    if (size < wanted) continue;
     const { claimRef } = spec ?? {};
     if (claimRef !== undefined) {
       const isOurs =
         claimRef.name === claim.metadata.name &&
         claimRef.namespace === claim.metadata.namespace &&
         (claimRef.uid === undefined || claimRef.uid === '' || claimRef.uid === claim.metadata.uid);
-      if (isOurs) return volume;
+      // The volume binder gives the claim this volume, so no other one may stand in for it.
+      if (isOurs) return volumeFitsNode(volume, node) ? volume : undefined;
       continue;
     }
-    if (status?.phase !== 'Available' || size >= smallestSize) continue;
+    if (status?.phase !== 'Available' || size >= smallestSize || !volumeFitsNode(volume, node)) continue;
     if (selector !== undefined && !selector.matches(metadata.labels)) continue;
     if (!modes.every((mode) => spec?.accessModes?.includes(mode) === true)) continue;
     smallest = volume;

@@ -1,0 +1,152 @@
+import { setImmediate as settled } from 'node:timers/promises';
+import { type Pod, statusErrors } from '@kubelab/api';
+import t from 'tap';
+import { createPodInfo } from '../src/framework/pod-info.js';
+import {
+  asks,
+  awayFrom,
+  type ClusterShape,
+  cluster,
+  configOf,
+  listerOf,
+  near,
+  node,
+  type PodShape,
+  pod,
+  spreading,
+  termFor,
+  zone,
+} from './support.js';
+import { boundTo, nodes, user, using, volume } from './volume-objects.js';
+
+const web = { labels: { app: 'web' } };
+const whole = asks('4');
+const high = (shape: PodShape = whole) => pod('high', { priority: 100, ...shape });
+const onlyA = [
+  node('a', { labels: { [zone]: 'a' } }),
+  node('b', { labels: { [zone]: 'b' }, unschedulable: true }),
+];
+
+async function victimsOf(shape: ClusterShape, wanted: Pod): Promise<string> {
+  const { decide, preempted } = cluster(shape);
+  decide(wanted);
+  await settled();
+  return preempted
+    .map((text) => text.split(' ')[0])
+    .sort()
+    .join();
+}
+
+t.test('only the pods that are in the way are preempted', async (t) => {
+  const bystanders = [pod('idle', { on: 'a' }), pod('foreign', { on: 'a', namespace: 'other', ...web })];
+  const cases: [string, placed: PodShape, wanted: PodShape, victims: string][] = [
+    ['anti-affinity', web, awayFrom(termFor('web')), 'x'],
+    ["the victim's anti-affinity", awayFrom(termFor('web'), termFor('db')), web, 'x'],
+    ['spreading', web, spreading(), 'x'],
+    ['affinity to the victim', { ...web, ...whole }, { ...whole, ...near(termFor('web')) }, ''],
+    ['affinity to its own group', { ...web, ...whole }, { ...web, ...whole, ...near(termFor('web')) }, 'x'],
+  ];
+  for (const [title, placed, wanted, victims] of cases)
+    t.equal(
+      await victimsOf(
+        { nodes: onlyA, pods: [pod('x', { on: 'a', ...placed }), ...bystanders] },
+        high(wanted),
+      ),
+      victims,
+      title,
+    );
+  const listers = {
+    claims: listerOf([boundTo('data', 'v', { accessModes: ['ReadWriteOncePod'] })]),
+    volumes: listerOf([volume('v')]),
+  };
+  t.equal(
+    await victimsOf(
+      { nodes, listers, pods: [user('x', 'b', 'data'), ...bystanders] },
+      high(using('data').spec),
+    ),
+    'x',
+    'ReadWriteOncePod',
+  );
+});
+
+t.test('the search ends with enough candidates, if one of them violates no budget', async (t) => {
+  const names = [...'abcd'];
+  const pods = names.map((on, at) => pod(on, { on, priority: 9 - at, labels: { on }, ...whole }));
+  const budgetFor = (matchLabels: Record<string, string>, namespace = 'default') => [
+    {
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata: { name: 'b', namespace },
+      spec: { selector: { matchLabels } },
+    },
+  ];
+  for (const [minCandidateNodesAbsolute, minCandidateNodesPercentage, budgets, victim] of [
+    [1, 0, [], 'a'],
+    [1, 70, [], 'b'],
+    [3, 50, [], 'c'],
+    [1, 0, budgetFor({ on: 'a' }), 'b'],
+    [1, 0, budgetFor({ on: 'a' }, 'other'), 'a'],
+    [1, 0, budgetFor({}), 'a'],
+  ] as const) {
+    const config = configOf('DefaultPreemption', { minCandidateNodesAbsolute, minCandidateNodesPercentage });
+    const listers = { disruptionBudgets: listerOf(budgets) };
+    t.equal(
+      await victimsOf({ nodes: names.map((name) => node(name)), pods, config, listers }, high()),
+      victim,
+    );
+  }
+});
+
+t.test(
+  'a nominated pod waits only for its own kind of victims, on a node that it can still use',
+  async (t) => {
+    const cases: [PodShape, condition: object, victims: string][] = [
+      [{}, {}, ''],
+      [{ deleting: false }, {}, 'y'],
+      [{ priority: 100 }, {}, 'y'],
+      [{ on: 'b' }, {}, 'y'],
+      [{}, { status: 'False' }, 'y'],
+      [{}, { reason: 'EvictionByEvictionAPI' }, 'y'],
+    ];
+    for (const [shape, difference, victims] of cases) {
+      const conditions = [
+        { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler', ...difference },
+      ];
+      const pods = [
+        { ...pod('x', { on: 'a', deleting: true, ...shape }), status: { conditions } },
+        pod('y', { on: 'a', ...whole }),
+      ];
+      t.equal(
+        await victimsOf(
+          { nodes: onlyA, pods },
+          { ...high(), status: { nominatedNodeName: shape.on ?? 'a' } },
+        ),
+        victims,
+      );
+    }
+  },
+);
+
+t.test('a pod is held back while its victims are deleted, and lower nominations are cleared', async (t) => {
+  for (const [isDue, isRefused, expected] of [
+    [false, false, []],
+    [true, false, ['activate']],
+    [true, true, ['retry']],
+  ] as const) {
+    const { decide, handle, nominator, profile } = cluster({
+      nodes: onlyA,
+      pods: [pod('x', { on: 'a', ...whole })],
+    });
+    const calls: string[] = [];
+    for (const name of ['activate', 'retry'] as const) handle[name] = () => calls.push(name);
+    handle.actions.clearNomination = async ({ key }) => void calls.push(key);
+    if (isRefused) handle.actions.preempt = () => Promise.reject(statusErrors.internal('no'));
+    for (const priority of [99, 100]) nominator.set(createPodInfo(pod(`p${priority}`, { priority })), 'a');
+    const isHeld = () =>
+      profile.plugins.preEnqueue.some((plugin) => plugin.preEnqueue?.(createPodInfo(high())));
+    decide(high());
+    if (isDue) t.ok(isHeld());
+    await settled();
+    t.strictSame([calls, isHeld()], [['default/p99', ...expected], false]);
+  }
+});

@@ -1,0 +1,117 @@
+import t from 'tap';
+import { createPodInfo } from '../src/framework/pod-info.js';
+import { resourcesFit } from '../src/plugins/resources-fit.js';
+import { asks, cluster, configOf, container, fitting, node, pod, scoresOf } from './support.js';
+
+const fit = 'NodeResourcesFit';
+const resources = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
+const tenOfEach = { more: Object.fromEntries(resources.map((name) => [name, '10'])) };
+const requesting = (requests: Record<string, string>, on?: string) =>
+  pod(on ?? 'p', { on, containers: [container(requests)] });
+
+function refusal(used: Record<string, string>, wanted: Record<string, string>, pods = '2'): string {
+  const { cache, snapshot } = cluster({
+    nodes: [node('a', { pods, ...tenOfEach })],
+    pods: [requesting(used, 'a')],
+  });
+  const prepared = resourcesFit().preFilter?.(createPodInfo(requesting(wanted)), snapshot);
+  const target = cache.node('a');
+  if (target === undefined || prepared === undefined || 'refused' in prepared) throw new Error('no filter');
+  const status = prepared.filter?.filter(target);
+  return status === undefined ? 'fits' : `${status.code}: ${status.reasons.join(', ')}`;
+}
+
+for (const name of resources) {
+  t.test(`${name}: a pod may take all that is left; preemption helps up to the node's size`, async (t) => {
+    const [forNow, forEver] = [`unschedulable: Insufficient ${name}`, `unresolvable: Insufficient ${name}`];
+    t.strictSame(
+      ['6', '7', '10', '11'].map((amount) => refusal({ [name]: '4' }, { [name]: amount })),
+      ['fits', forNow, forNow, forEver],
+    );
+    t.equal(
+      refusal({ [name]: '12' }, { cpu: '1', memory: '1', [name]: '0' }),
+      'fits',
+      'overcommitted, but not requested',
+    );
+    t.equal(refusal({}, { [name]: '11' }, '1'), `unresolvable: Too many pods, Insufficient ${name}`);
+  });
+
+  t.test(`${name}: the score counts bound pods and the new one, but no absent resource`, async (t) => {
+    const config = configOf(fit, {
+      scoringStrategy: { type: 'LeastAllocated', resources: [{ name }, { name: 'a.io/other' }] },
+    });
+    const nodes = [node('a', tenOfEach), node('b', { more: { 'a.io/other': '1', ...tenOfEach.more } })];
+    const { decide } = cluster({ config, nodes, pods: [requesting({ [name]: '4' }, 'a')] });
+    t.strictSame(scoresOf(decide(requesting({ [name]: '1' })), fit), { a: 50, b: 90 });
+  });
+}
+
+t.test('a pod without requests needs only a place', async (t) => {
+  t.strictSame([refusal({}, {}, '2'), refusal({}, {}, '1')], ['fits', 'unschedulable: Too many pods']);
+});
+
+t.test('resources are ignored by name or by group', async (t) => {
+  const config = configOf(fit, { ignoredResources: ['a.io/x'], ignoredResourceGroups: ['b.io'] });
+  const world = cluster({ config, nodes: [node('a')] });
+  t.strictSame(
+    ['a.io/x', 'a.io/y', 'b.io/y'].map((name) => fitting(world, requesting({ [name]: '1' }))),
+    ['a', '', 'a'],
+  );
+});
+
+t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out scores of zero', async (t) => {
+  const shape = [
+    { utilization: 20, score: 2 },
+    { utilization: 60, score: 10 },
+    { utilization: 80, score: 0 },
+  ];
+  const weighted = [{ name: 'cpu', weight: 3 }, { name: 'memory' }, { name: 'a.io/gpu' }];
+  const scoringStrategy = {
+    type: 'RequestedToCapacityRatio',
+    resources: weighted,
+    requestedToCapacityRatio: { shape },
+  };
+  const { decide } = cluster({
+    config: configOf(fit, { scoringStrategy }),
+    nodes: [node('a', tenOfEach), node('b', tenOfEach)],
+  });
+  for (const [cpu, memory, score] of [
+    ['1', '1', 20],
+    ['4', '6', 70],
+    ['7', '9', 50],
+    ['9', '9', 0],
+  ] as const)
+    t.equal(scoresOf(decide(pod('p', asks(cpu, memory))), fit)?.a, score);
+});
+
+t.test('pods without requests count with defaults for the fit, and not at all for the balance', async (t) => {
+  const small = { cpu: '1', memory: '1000Mi' };
+  const { decide } = cluster({ nodes: [node('a', small), node('b', small)], pods: [requesting({}, 'a')] });
+  const decision = decide(requesting({ cpu: '500m' }));
+  t.strictSame(scoresOf(decision, fit), { a: 50, b: 65 });
+  t.strictSame(scoresOf(decision, 'NodeResourcesBalancedAllocation'), { a: 75, b: 75 });
+});
+
+t.test('the balance covers the configured resources that the pod can use', async (t) => {
+  const plugin = 'NodeResourcesBalancedAllocation';
+  const config = configOf(plugin, { resources: [{ name: 'cpu' }, { name: 'a.io/gpu' }] });
+  const { decide } = cluster({ config, nodes: [node('a', tenOfEach), node('b', tenOfEach)] });
+  t.equal(scoresOf(decide(requesting({ cpu: '2', 'a.io/gpu': '8' })), plugin)?.a, 70);
+  t.equal(scoresOf(decide(requesting({ cpu: '2' })), plugin)?.a, 100);
+});
+
+t.test('images of all containers count, with or without a tag', async (t) => {
+  const images = ['hub:5000/web:latest', 'db:1'].map((name) => ({
+    names: [name],
+    sizeBytes: 1_012 * 2 ** 20,
+  }));
+  const wanted = pod('p', {
+    initContainers: [{ name: 'db', image: 'db:1' }],
+    containers: [{ name: 'web', image: 'hub:5000/web' }],
+  });
+  // Half of the nodes have 2,024 MiB: (1012 - 23) / (2000 - 23).
+  t.strictSame(
+    scoresOf(cluster({ nodes: [node('a', { images }), node('b')] }).decide(wanted), 'ImageLocality'),
+    { a: 50, b: 0 },
+  );
+});

@@ -1,0 +1,60 @@
+// The nodes and pods that count for a pod's spreading.
+import t from 'tap';
+import {
+  cluster,
+  configOf,
+  fitting,
+  listerOf,
+  node,
+  type PodShape,
+  pod,
+  spreading,
+  zone,
+} from './support.js';
+import { meta, nodes } from './volume-objects.js';
+
+t.test('pods with the same selector but other policies do not share their counts', async (t) => {
+  const taints = [{ key: 'k', effect: 'NoSchedule' }];
+  const world = cluster({
+    nodes: [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' }, taints })],
+    pods: [pod('x', { on: 'a', labels: { app: 'web' } })],
+  });
+  const [nodeSelector, honoring] = [{ [zone]: 'a' }, spreading({ nodeTaintsPolicy: 'Honor' })];
+  const cases: [PodShape, string][] = [
+    [spreading(), ''],
+    [honoring, 'a'],
+    [{ tolerations: [{ operator: 'Exists' }], ...honoring }, 'b'],
+    [{ nodeSelector, ...spreading() }, 'a'],
+    [{ nodeSelector, ...spreading({ nodeAffinityPolicy: 'Ignore' }) }, ''],
+  ];
+  for (const [shape, expected] of cases) t.equal(fitting(world, pod('p', shape)), expected);
+});
+
+t.test("default constraints count the pods that match the pod's Services and its controller", async (t) => {
+  const defaultConstraints = [{ maxSkew: 1, topologyKey: zone, whenUnsatisfiable: 'DoNotSchedule' }];
+  const config = configOf('PodTopologySpread', { defaultingType: 'List', defaultConstraints });
+  const [app, tier] = [{ app: 'web' }, { tier: 'front' }];
+  // Zone a has more pods with both labels, and zone b has more with either of them.
+  const pods = [{ ...app, ...tier }, app, app, tier, tier].map((labels, at) =>
+    pod(`x${at}`, { labels, on: at === 0 ? 'a' : 'b' }),
+  );
+  const object = <Spec>(kind: string, spec: Spec) =>
+    listerOf([{ apiVersion: 'v1', kind, metadata: meta('web'), spec }]);
+  for (const [apiVersion, kind, selector, expected] of [
+    ['apps/v1', 'ReplicaSet', undefined, 'a'],
+    ['apps/v1', 'ReplicaSet', tier, 'b'],
+    ['v1', 'ReplicationController', tier, 'b'],
+    ['v1', 'Node', tier, 'a'],
+    ['other/v1', 'ReplicaSet', { ...tier, app: 'db' }, 'ab'],
+    ['other/v1', 'ReplicationController', undefined, 'ab'],
+  ] as const) {
+    const listers = {
+      services: object('Service', { selector }),
+      replicaSets: object('ReplicaSet', { selector: { matchLabels: app } }),
+      replicationControllers: object('ReplicationController', { selector: app }),
+    };
+    const wanted = pod('p', { labels: { ...app, ...tier } });
+    wanted.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
+    t.equal(fitting(cluster({ nodes, pods, config, listers }), wanted), expected, kind);
+  }
+});

@@ -1,0 +1,102 @@
+// The steps of VolumeBinding between the choice of a node and the pod's binding.
+import { type PersistentVolume, type PersistentVolumeClaim, statusErrors } from '@kubelab/api';
+import t from 'tap';
+import { createPodInfo } from '../src/framework/pod-info.js';
+import { volumeBinding } from '../src/plugins/volume-binding.js';
+import { cluster, listerOf, pod } from './support.js';
+import { boundTo, claim, meta, nodes, onHost, storageClasses, using, volume } from './volume-objects.js';
+
+const made = claim('data', { storageClassName: 'made' });
+const selected = {
+  ...made,
+  metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'a' }, ...meta('data') },
+};
+
+/** Reserves node a for a pod with these claims. */
+function reserved(claims: PersistentVolumeClaim[], volumes: PersistentVolume[]) {
+  const wanted = using(...claims.map(({ metadata }) => metadata.name));
+  const state = { claims, pods: [wanted], nodes: [...nodes], nowMs: 0, meanwhile: () => {} };
+  const writes: string[] = [];
+  const { handle, cache } = cluster({
+    nodes: state.nodes,
+    listers: {
+      storageClasses,
+      claims: listerOf(claims),
+      volumes: listerOf(volumes),
+      pods: listerOf(state.pods),
+    },
+    actions: {
+      selectNode: async ({ metadata }, name) => void writes.push(`${metadata.name} on ${name}`),
+      bindVolume: async (chosen, { metadata }) =>
+        void writes.push(`${metadata.name} gets ${chosen.metadata.name}`),
+    },
+  });
+  const sleep = async (delayMs: number) => {
+    state.nowMs += delayMs;
+    if (state.nowMs > 10_000) throw new Error('the binding does not time out');
+    state.meanwhile();
+  };
+  const plugin = volumeBinding({ bindTimeoutSeconds: 2 }, { ...handle, sleep, now: () => state.nowMs });
+  const info = createPodInfo(wanted);
+  const reserve = (name: string) => {
+    const target = cache.node(name);
+    return target !== undefined && plugin.reserve?.(info, target) === undefined;
+  };
+  reserve('a');
+  return {
+    state,
+    writes,
+    handle,
+    reserve,
+    bind: async () => (await plugin.preBind?.(info, 'a'))?.reasons.join() ?? 'bound',
+  };
+}
+
+t.test('the smallest claim gets the smallest volume', async (t) => {
+  const claims = [claim('large', { resources: { requests: { storage: '2Gi' } } }), claim('small'), made];
+  const { writes, bind, reserve } = reserved(
+    claims,
+    ['3Gi', '2Gi', '9Gi'].map((storage) => volume(storage, { capacity: { storage } })),
+  );
+  t.ok(reserve('a'), 'the same claims may use their reservation again');
+  await bind();
+  t.strictSame(writes, ['small gets 2Gi', 'large gets 3Gi', 'data on a']);
+});
+
+t.test('a claim keeps its chosen node until the binding times out', async (t) => {
+  const { state, bind, reserve } = reserved([made], []);
+  t.notOk(reserve('b'));
+  t.strictSame([await bind(), state.nowMs], ['binding volumes: context deadline exceeded', 2_000]);
+  t.ok(reserve('b'));
+});
+
+t.test('the wait for a volume ends as soon as its outcome is known', async (t) => {
+  const cases: [(state: ReturnType<typeof reserved>['state']) => unknown, RegExp][] = [
+    [({ claims }) => claims.fill(boundTo('data', 'near')), /^bound$/],
+    [({ claims }) => claims.fill(boundTo('data', 'far')), /pv "far" node affinity doesn't match node "a"/],
+    [({ claims }) => claims.fill(made), /provisioning failed for PVC "data"/],
+    [({ claims }) => claims.pop(), /"data" not found/],
+    [({ pods }) => pods.pop(), /pod does not exist any more/],
+    [({ pods }) => pods.fill(pod('p', { deleting: true })), /pod does not exist any more/],
+    [({ nodes }) => nodes.shift(), /node "a" not found/],
+  ];
+  for (const [change, expected] of cases) {
+    const { state, writes, bind } = reserved(
+      [selected],
+      [volume('near', onHost('a')), volume('far', onHost('b'))],
+    );
+    state.meanwhile = () => change(state);
+    t.match(await bind(), expected);
+    t.strictSame([state.nowMs, writes], [250, []]);
+  }
+});
+
+t.test('a refused write fails the binding, and a bug is not hidden', async (t) => {
+  const bindWith = (error: Error) => {
+    const { handle, bind } = reserved([made], []);
+    handle.actions.selectNode = () => Promise.reject(error);
+    return bind();
+  };
+  t.equal(await bindWith(statusErrors.badRequest('no')), 'binding volumes: no');
+  await t.rejects(bindWith(new TypeError('bug')), TypeError);
+});

@@ -1,0 +1,178 @@
+import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
+import t from 'tap';
+import { cluster, fitting, listerOf, node, outcome, pod, zone } from './support.js';
+import {
+  boundTo,
+  claim,
+  csi,
+  csiNode,
+  meta,
+  nodes,
+  onHost,
+  storageClass,
+  storageClasses,
+  user,
+  using,
+  volume,
+} from './volume-objects.js';
+
+const head = <Kind extends string>(kind: Kind, name: string) => ({
+  apiVersion: 'storage.k8s.io/v1',
+  kind,
+  metadata: { name },
+});
+
+t.test('a claim gets a free volume that matches it, or the one that names it', async (t) => {
+  const fast = (spec: PersistentVolume['spec'] = {}) =>
+    volume('v', { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'], ...spec }, { disk: 'fast' });
+  const data = claim('data', {
+    accessModes: ['ReadWriteOnce', 'ReadOnlyMany'],
+    selector: { matchLabels: { disk: 'fast' } },
+  });
+  const cases: [string, PersistentVolume[], string][] = [
+    ['matching', [fast()], 'ab'],
+    ['without the label', [{ ...fast(), metadata: { name: 'v' } }], ''],
+    ['with one of two modes', [fast({ accessModes: ['ReadWriteOnce'] })], ''],
+    ['a block device', [fast({ volumeMode: 'Block' })], ''],
+    ['with other attributes', [fast({ volumeAttributesClassName: 'gold' })], ''],
+    ['released', [{ ...fast(), status: { phase: 'Released' } }], ''],
+    ['being deleted', [{ ...fast(), metadata: { deletionTimestamp: 'now', ...fast().metadata } }], ''],
+    ['for this claim', [fast({ claimRef: meta('data') })], 'ab'],
+    ['for its name', [fast({ claimRef: { ...meta('data'), uid: '' } })], 'ab'],
+    ['for an earlier claim', [fast({ claimRef: { ...meta('data'), uid: 'old' } })], ''],
+    ['for another namespace', [fast({ claimRef: { name: 'data', namespace: 'other' } })], ''],
+    [
+      'for this claim, beside a free one',
+      [fast(), volume('own', { claimRef: meta('data'), ...onHost('b') })],
+      'b',
+    ],
+  ];
+  for (const [title, volumes, expected] of cases) {
+    const listers = { storageClasses, claims: listerOf([data]), volumes: listerOf(volumes) };
+    t.equal(fitting(cluster({ nodes, listers }), using('data')), expected, title);
+  }
+});
+
+t.test('a claim that names a volume counts as bound only when the binder has completed it', async (t) => {
+  const metadata = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' }, ...meta('done') };
+  const claims = [
+    claim('late'),
+    claim('begun', { volumeName: 'v' }),
+    claim('done', { volumeName: 'v' }, { metadata }),
+  ];
+  const listers = {
+    storageClasses,
+    claims: listerOf(claims),
+    volumes: listerOf([volume('v', { storageClassName: 'x', ...onHost('b') })]),
+  };
+  const { decide } = cluster({ nodes, listers });
+  t.equal(outcome(decide(using('done'))), 'b');
+  t.match(outcome(decide(using('late', 'begun'))), /unbound immediate/);
+  t.match(outcome(decide(using('late', 'done'))), /1 node.* node affinity, 2 node.* find available/);
+});
+
+t.test('the claim of an ephemeral volume must be controlled by its pod', async (t) => {
+  for (const [uid, controller, expected] of [
+    ['uid-default-p', true, 'ab'],
+    ['uid-default-p', false, ''],
+    ['old', true, ''],
+  ] as const) {
+    const metadata = {
+      ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid, controller }],
+      ...meta('p-v'),
+    };
+    const listers = {
+      storageClasses,
+      claims: listerOf([claim('p-v', { storageClassName: 'made' }, { metadata })]),
+    };
+    t.equal(
+      fitting(cluster({ nodes, listers }), pod('p', { volumes: [{ name: 'v', ephemeral: {} }] })),
+      expected,
+    );
+  }
+});
+
+t.test('a volume is provisioned where its driver reports room (KEP-1472)', async (t) => {
+  const room = {
+    ...head('CSIStorageCapacity', 'b'),
+    storageClassName: 'made',
+    capacity: '1Gi',
+    nodeTopology: { matchLabels: { [zone]: 'b' } },
+  };
+  const cases: [Partial<CSIStorageCapacity>, string][] = [
+    [{}, 'b'],
+    [{ maximumVolumeSize: '1Mi' }, ''],
+    [{ storageClassName: 'x' }, ''],
+    [{ nodeTopology: undefined }, ''],
+  ];
+  for (const [difference, expected] of cases) {
+    const listers = {
+      storageClasses,
+      claims: listerOf([claim('data', { storageClassName: 'made' })]),
+      csiDrivers: listerOf([{ ...head('CSIDriver', 'kubelab.dev/local'), spec: { storageCapacity: true } }]),
+      storageCapacities: listerOf([
+        { ...room, capacity: '1Mi' },
+        { ...room, ...difference },
+      ]),
+    };
+    t.equal(fitting(cluster({ nodes, listers }), using('data')), expected);
+  }
+});
+
+t.test("a node's limit counts attached volumes, and those that will be provisioned", async (t) => {
+  const spec = { attacher: 'd', nodeName: 'a', source: { persistentVolumeName: 'v' } };
+  const listers = {
+    storageClasses: listerOf([storageClass('late', 'd'), storageClass('free', 'other')]),
+    claims: listerOf([
+      claim('x'),
+      claim('y'),
+      claim('free', { storageClassName: 'free' }),
+      boundTo('attached', 'v'),
+      boundTo('plain', 'w'),
+    ]),
+    volumes: listerOf([volume('v', csi('1')), volume('w')]),
+    csiNodes: listerOf([csiNode('a', 1), csiNode('b', 1)]),
+    volumeAttachments: listerOf(
+      [spec, { ...spec, source: {} }].map((spec) => ({ spec, ...head('VolumeAttachment', 'v') })),
+    ),
+  };
+  for (const [names, expected] of [
+    [['x', 'free'], 'b'],
+    [['x', 'y'], ''],
+    [['attached', 'plain'], 'ab'],
+  ] as const)
+    t.equal(fitting(cluster({ nodes, listers }), using(...names)), expected, names.join());
+});
+
+t.test('pods of a node share a disk only if both read it, and never one of AWS', async (t) => {
+  const kinds: [(name: string, readOnly: boolean) => Volume, readers: string][] = [
+    [(name, readOnly) => ({ name, gcePersistentDisk: { pdName: name, readOnly } }), 'ab'],
+    [(name, readOnly) => ({ name, iscsi: { iqn: name, lun: 0, targetPortal: 't', readOnly } }), 'ab'],
+    [(name, readOnly) => ({ name, rbd: { image: name, monitors: ['m'], readOnly } }), 'ab'],
+    [(name, readOnly) => ({ name, awsElasticBlockStore: { volumeID: name, readOnly } }), 'b'],
+  ];
+  for (const [disk, readers] of kinds) {
+    const pods = [
+      user('idle', 'a'),
+      pod('x', { on: 'a', volumes: [disk('read', true), disk('written', false)] }),
+    ];
+    const wanted = [disk('read', true), disk('read', false), disk('written', true), disk('free', false)];
+    t.strictSame(
+      wanted.map((first) =>
+        fitting(cluster({ nodes, pods }), pod('p', { volumes: [first, disk('own', false)] })),
+      ),
+      [readers, 'b', 'b', 'ab'],
+    );
+  }
+});
+
+t.test('all zone labels of a volume must match, also old ones, unless the node has none', async (t) => {
+  const region = { 'topology.kubernetes.io/region': 'r' };
+  const volumes = listerOf([volume('v', {}, { 'failure-domain.beta.kubernetes.io/zone': 'a', ...region })]);
+  const more = [node('c', { labels: { [zone]: 'a', ...region } }), node('d')];
+  const world = cluster({
+    nodes: [...nodes, ...more],
+    listers: { volumes, claims: listerOf([boundTo('data', 'v')]) },
+  });
+  t.equal(fitting(world, using('data')), 'cd');
+});

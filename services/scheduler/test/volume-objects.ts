@@ -1,0 +1,83 @@
+import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
+import { listerOf, node, pod, zone } from './support.js';
+
+export const meta = (name: string) => ({ name, namespace: 'default', uid: `uid-${name}` });
+export const claim = (
+  name: string,
+  more: NonNullable<PersistentVolumeClaim['spec']> = {},
+  extra: Partial<PersistentVolumeClaim> = {},
+): PersistentVolumeClaim => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: meta(name),
+  spec: {
+    accessModes: ['ReadWriteOnce'],
+    storageClassName: 'late',
+    resources: { requests: { storage: '1Gi' } },
+    ...more,
+  },
+  ...extra,
+});
+export const boundTo = (
+  name: string,
+  volumeName: string,
+  more: NonNullable<PersistentVolumeClaim['spec']> = {},
+) => claim(name, { volumeName, ...more }, { status: { phase: 'Bound' } });
+export const volume = (
+  name: string,
+  more: NonNullable<PersistentVolume['spec']> = {},
+  labels: Record<string, string> = {},
+): PersistentVolume => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  metadata: { name, labels },
+  spec: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], storageClassName: 'late', ...more },
+  status: { phase: 'Available' },
+});
+export const onHost = (name: string) => ({
+  nodeAffinity: {
+    required: {
+      nodeSelectorTerms: [
+        { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }] },
+      ],
+    },
+  },
+});
+export const storageClass = (
+  name: string,
+  provisioner: string,
+  more: Partial<StorageClass> = {},
+): StorageClass => ({
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'StorageClass',
+  metadata: { name },
+  provisioner,
+  volumeBindingMode: 'WaitForFirstConsumer',
+  ...more,
+});
+export const storageClasses = listerOf([
+  storageClass('late', 'kubernetes.io/no-provisioner'),
+  storageClass('made', 'kubelab.dev/local'),
+  storageClass('zonal', 'kubelab.dev/local', {
+    allowedTopologies: [{ matchLabelExpressions: [{ key: zone, values: ['b'] }] }],
+  }),
+  storageClass('now', 'kubelab.dev/local', { volumeBindingMode: 'Immediate' }),
+]);
+export const nodes = [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' } })];
+export const using = (...names: string[]) =>
+  pod('p', {
+    volumes: names.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
+  });
+export const user = (name: string, on: string, ...names: string[]): Pod => ({
+  ...using(...names),
+  metadata: meta(name),
+  spec: { ...using(...names).spec, containers: [], nodeName: on },
+});
+export const none = (why: string, head = '0/2 nodes are available:') => `${head} ${why}.`;
+export const csiNode = (name: string, count: number): CSINode => ({
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'CSINode',
+  metadata: { name },
+  spec: { drivers: [{ name: 'd', nodeID: name, allocatable: { count } }] },
+});
+export const csi = (volumeHandle: string) => ({ csi: { driver: 'd', volumeHandle } });

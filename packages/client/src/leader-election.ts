@@ -270,6 +270,8 @@ export class LeaderElector {
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',
       metadata: { name: this.#options.name, namespace },
+      // As in client-go, the first holder does not count as a transition.
+      spec: { holderIdentity: this.#options.identity },
     };
     this.#observe(await this.#leases.create(this.#claimed(lease), this.#call()));
     return true;

@@ -6,6 +6,7 @@ import { Client } from '../src/client.js';
 import { type ControllerOf, type ControllerRun, runControllers } from '../src/controllers.js';
 import { EventRecorder } from '../src/events.js';
 import { MemoryApi } from '../src/memory-api.js';
+import { simulatedHost } from './support.js';
 
 t.test('a forbidden kind stops only its controllers, and an absent one none', async (t) => {
   const simulation = createSimulation({ seed: 1 });
@@ -43,4 +44,37 @@ t.test('a forbidden kind stops only its controllers, and an absent one none', as
   api.refuse = undefined;
   await simulation.run({ untilMs: simulation.nowMs + 6_000 });
   t.equal(worked.at(-1), 'pods', 'it begins when it is allowed');
+});
+
+t.test('controllers share informers, begin when those are synced, and stop with them', async (t) => {
+  const host = simulatedHost();
+  const api = new MemoryApi();
+  const put = (name: string) => api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name } });
+  const client = new Client(api);
+  const base = { client, events: new EventRecorder({ client, component: 'test', ...host }), ...host };
+  const seen: string[] = [];
+  const controller: ControllerOf<ControllerRun> = {
+    name: 'test',
+    workers: 1,
+    start: ({ informer, release }, queue) => {
+      const released = informer(podKind);
+      t.equal(informer(podKind), released);
+      release(podKind);
+      released.handle({ deleted: () => seen.push('released') });
+      informer(podKind).handle({ deleted: () => seen.push('deleted') });
+      queue.add('key');
+      return async () => void seen.push(`${informer(podKind).size} pods`);
+    },
+  };
+  for (const name of 'ab') put(name);
+  const stopping = new AbortController();
+  const running = runControllers([controller], base, stopping.signal);
+  await host.pass(1);
+  api.remove('pods', 'a');
+  await host.pass(1);
+  stopping.abort();
+  await host.finish(Promise.all([running, runControllers([controller], base, stopping.signal)]));
+  api.remove('pods', 'b');
+  await host.pass(1);
+  t.strictSame([seen, host.logged], [['2 pods', 'deleted'], []]);
 });

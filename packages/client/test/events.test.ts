@@ -4,7 +4,9 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { Client } from '../src/client.js';
 import { EventRecorder } from '../src/events.js';
+import { MemoryApi } from '../src/memory-api.js';
 import type { ApiRequest, ApiTransport } from '../src/transport.js';
+import { simulatedHost } from './support.js';
 
 const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value));
 
@@ -60,4 +62,52 @@ t.test('similar events are combined in the API; a deleted one is written again',
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
   t.match([...stored.values()], [{ message: '(combined from similar events): try 13', count: 5 }]);
   recorder.stop();
+});
+
+function recording() {
+  const host = simulatedHost();
+  const api = new MemoryApi();
+  return {
+    api,
+    recorder: new EventRecorder({ ...host, client: new Client(api), component: 'kubelet', host: 'node-1' }),
+    ...host,
+  };
+}
+const pulled = { type: 'Normal', reason: 'Pulled', message: 'done' } as const;
+
+t.test('an Event names its object and its source, and has the time in its name', async (t) => {
+  const { api, recorder, world, pass } = recording();
+  const metadata = { resourceVersion: '7', ...pod.metadata };
+  const nowMs = Math.floor(world.clock.nowMs());
+  recorder.record({ ...pod, metadata }, { fieldPath: 'spec', ...pulled });
+  recorder.record({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'system:node' } }, pulled);
+  await pass(1);
+  const [first, second] = api.list('events');
+  t.hasStrict(first, {
+    ...pulled,
+    involvedObject: { kind: 'Pod', fieldPath: 'spec', ...metadata },
+    source: { component: 'kubelet', host: 'node-1' },
+    reportingInstance: 'node-1',
+    count: 1,
+  });
+  t.equal(BigInt(first?.metadata.name.replace('web.', '0x') ?? 0) / 1_000_000n, BigInt(nowMs));
+  t.match(second?.metadata, { namespace: 'default', name: /^[0-9a-f-]{36}$/ });
+  t.equal(api.writes.length, 2);
+});
+
+t.test('a flood of events is limited, refusals end nothing, and a stopped recorder is silent', async (t) => {
+  const { api, recorder, pass, logged } = recording();
+  api.refuse = () => 500;
+  for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulled);
+  await pass(1);
+  t.strictSame([api.count('POST events'), api.count('PATCH events')], [1, 24]);
+  api.refuse = undefined;
+  const other = recorder.as('other');
+  t.equal(recorder.as('other'), other);
+  for (const reason of ['Begun', 'Waiting']) recorder.record(pod, { ...pulled, type: 'Warning', reason });
+  recorder.stop();
+  other.record(pod, pulled);
+  await pass(1);
+  t.strictSame(api.events, [{ reason: 'Begun', name: 'web', message: 'done' }]);
+  t.strictSame(logged, ['warn too many events at once; some were dropped']);
 });

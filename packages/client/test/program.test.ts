@@ -1,14 +1,19 @@
 // Own process: the watchdog of a program ends the process group of its host.
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lease } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
-import t from 'tap';
+import t, { type Test } from 'tap';
+import { connectKubeconfig } from '../src/https/index.js';
 import { holderNameOf } from '../src/leader-election.js';
 import { startChild } from '../src/program/child.adapter.js';
-import { argumentsOf } from '../src/program/host.js';
+import { argumentsOf, hostProgram } from '../src/program/host.js';
 import { InferredTraces } from '../src/program/inferred-traces.js';
 import { ObservedLease } from '../src/program/observed-lease.js';
 import type { ApiRequest } from '../src/transport.js';
+import { tls } from './loopback-tls.js';
+import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
@@ -113,4 +118,124 @@ t.test('the output and the end of a program are reported', async (t) => {
     await (await startChild({ ...options, path: '/no/such', args: [] })).ended,
     /cannot be started: it is missing/,
   );
+});
+
+/** Hosts a real shell script, with a virtual clock and disk. The test makes the program's requests. */
+async function hostScript(t: Test, script: string) {
+  const host = simulatedHost();
+  const api = new ScriptedTransport();
+  const program = { path: '/bin/sh', args: ['-c', script], directory: '/tmp', failureMs: 2_000 };
+  const address = { host: 'client', port: 1 };
+  await host.pass(10_000);
+  const hosted = await hostProgram({
+    ...host,
+    tls,
+    program,
+    address,
+    transport: api,
+    lease: 'lock',
+    name: 'a',
+    kubernetesFlags: {},
+  });
+  t.teardown(() => {
+    if (hosted.program.failure() === undefined) process.kill(hosted.program.pid);
+    return hosted.stop();
+  });
+  const { transport } = await connectKubeconfig(host, { path: '/tmp/kubeconfig', userAgent: 'test' });
+  return { api, hosted, transport, ...host };
+}
+
+t.test(
+  'a program is ready after a second and an answer, or after five seconds without requests',
+  async (t) => {
+    for (const [code, expected] of [
+      [200, 'false,true,true'],
+      [400, 'false,false,false'],
+      [undefined, 'false,false,true'],
+    ] as const) {
+      const { api, hosted, transport, pass } = await hostScript(t, 'exec sleep 600');
+      api.answer = () => reply({}, code);
+      if (code !== undefined) await transport.request({ method: 'GET', path: '/api' });
+      const states: boolean[] = [];
+      for (const pauseMs of [900, 200, 4_000]) states.push(await pass(pauseMs).then(hosted.ready));
+      t.equal(states.join(), expected);
+    }
+  },
+);
+
+t.test('a program gets JSON if it accepts that, except for ControllerRevisions', async (t) => {
+  const { api, hosted, transport, pass } = await hostScript(t, 'exec sleep 600');
+  const [protobuf, json] = ['application/vnd.kubernetes.protobuf', 'application/json'];
+  const both = `${protobuf},${json}`;
+  api.open = () => streamOf([line(1)]);
+  for (const [path, accept, expected] of [
+    ['/apis/apps/v1/deployments', both, json],
+    ['/apis/apps/v1/deployments', protobuf, protobuf],
+    ['/apis/apps/v1/controllerrevisions', both, both],
+    ['/apis/other/v1/controllerrevisions', both, json],
+  ] as const) {
+    const chunks = await readAll(
+      transport.stream({ method: 'GET', path, query: { watch: '1' }, headers: { accept } }),
+    );
+    t.strictSame([chunks.join(''), api.requests.pop()?.headers?.accept], ['1\n', expected]);
+  }
+  await pass(1_100);
+  t.ok(hosted.ready(), 'a watch counts as an answer');
+  await hosted.stop();
+  t.equal(hosted.program.failure(), '/bin/sh ended by SIGTERM');
+});
+
+t.test("a program's failure has its last eight lines, without the frames of a stack", async (t) => {
+  const script = 'printf "%s\\n" 1 2 3 4 5 6 7 "W0102 odd" "E0102 bad" "  at main"; exit 3';
+  const { hosted, finish, pass, simulation, logged } = await hostScript(t, script);
+  while (hosted.program.failure() === undefined) await sleep(5);
+  const { message } = await finish(hosted.failed);
+  t.equal(message, '/bin/sh ended with exit code 3\n2\n3\n4\n5\n6\n7\nW0102 odd\nE0102 bad');
+  t.strictSame(logged, ['warn W0102 odd', 'error E0102 bad']);
+  t.equal(Math.floor(simulation.nowMs / 1000), 12, 'it can be read for failureMs before the host ends');
+  await pass(5_000);
+  t.notOk(hosted.ready());
+});
+
+t.test("a program's term lasts through its renewals, and reads or dry runs begin none", async (t) => {
+  const host = simulatedHost();
+  const transport = new ScriptedTransport();
+  transport.answer = () => reply('stale', 409);
+  const observed = new ObservedLease({
+    ...host,
+    transport,
+    lease: 'lock',
+    name: 'a',
+    address: { host: 'a', port: 1 },
+  });
+  const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+  const steps: [pauseMs: number, Partial<ApiRequest>, holder: string, role: string][] = [
+    [0, { path: '/apis/coordination.k8s.io/v1/namespaces/other/leases/lock' }, 'me', 'serving'],
+    [0, { query: { dryRun: 'All' } }, 'me', 'standby'],
+    [0, { method: 'DELETE' }, 'b', 'standby'],
+    [0, { method: 'POST', path: leases }, 'me', 'active'],
+    [3_000, {}, 'me', 'active'],
+    [3_000, { method: 'GET' }, 'me', 'active'],
+    [2_000, { method: 'GET' }, 'me', 'standby'],
+    [0, {}, 'me', 'active'],
+    [0, {}, '', 'standby'],
+  ];
+  for (const [pauseMs, request, holderIdentity, role] of steps) {
+    await host.pass(pauseMs);
+    const spec = { holderIdentity, leaseDurationSeconds: 4 };
+    const response = reply({
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      metadata: { name: 'lock' },
+      spec,
+    });
+    const { body } = await observed.observe({ method: 'PUT', path: `${leases}/lock`, ...request }, response);
+    t.strictSame([observed.role, body === response.body], [role, true]);
+  }
+  t.match(host.steps, [
+    { text: /b has not renewed it/, wait: { value: '4 s' } },
+    { kind: 'lease.acquired' },
+    { kind: 'lease.lost' },
+  ]);
+  t.equal(host.steps.at(-1)?.kind, 'lease.acquired', 'a release is no loss');
 });

@@ -1,0 +1,116 @@
+import { deploymentKind, type Node, podKind, statusErrors } from '@kubelab/api';
+import t from 'tap';
+import { Client, isConflict, isNotFound } from '../src/client.js';
+import { MemoryApi } from '../src/memory-api.js';
+import { renewNodeLease } from '../src/node-lease.js';
+import type { ApiStream } from '../src/transport.js';
+import { line, reply, ScriptedTransport, streamOf, textOf } from './support.js';
+
+const web = { namespace: 'shop', name: 'web' };
+const pod = { apiVersion: 'v1', kind: 'Pod', metadata: web };
+
+function answering(value: unknown, code = 200) {
+  const transport = new ScriptedTransport();
+  transport.answer = () => reply(value, code);
+  const client = new Client(transport);
+  return { transport, client, pods: client.for(podKind) };
+}
+
+async function watch(stream: ApiStream) {
+  const { transport, pods } = answering({});
+  transport.open = () => stream;
+  const events: unknown[] = [];
+  for await (const { type, object } of pods.watch({}, new AbortController().signal))
+    events.push({ type, object });
+  return events;
+}
+
+t.test("each verb has the method, path, query and body of Kubernetes' API", async (t) => {
+  const { transport, pods } = answering(pod);
+  const cases: [() => Promise<unknown>, string, query?: object, body?: object][] = [
+    [() => pods.get('shop', 'web', { resourceVersion: '0' }), 'GET pods/web', { resourceVersion: '0' }],
+    [() => pods.create(pod), 'POST pods', {}, pod],
+    [() => pods.update(pod), 'PUT pods/web', {}, pod],
+    [() => pods.updateStatus(pod), 'PUT pods/web/status', {}, pod],
+    [() => pods.patch({ subresource: 'status', ...web }, 'json', []), 'PATCH pods/web/status', {}, []],
+    [() => pods.patch(web, 'apply', pod, { force: true }), 'PATCH pods/web', { force: 'true' }, pod],
+    [() => pods.delete(web, { gracePeriodSeconds: 0 }), 'DELETE pods/web', {}, { gracePeriodSeconds: 0 }],
+    [() => pods.post(web, 'eviction', {}), 'POST pods/web/eviction', {}, {}],
+    [() => pods.put(web, 'resize', pod), 'PUT pods/web/resize', {}, pod],
+  ];
+  for (const [call, target, query, body] of cases) {
+    await call();
+    const sent = transport.requests.pop();
+    t.strictSame(
+      [`${sent?.method} ${sent?.path}`, JSON.stringify(sent?.query), textOf(sent?.body)].map(
+        (text) => text ?? '{}',
+      ),
+      [target.replace(' ', ' /api/v1/namespaces/shop/'), JSON.stringify(query), JSON.stringify(body) ?? ''],
+    );
+  }
+});
+
+t.test('an answer of another shape is an ApiError', async (t) => {
+  for (const value of [
+    null,
+    5,
+    { ...pod, kind: 'Node' },
+    { kind: 'Pod', items: [] },
+    { items: [], metadata: null },
+  ]) {
+    const { client, pods } = answering(value);
+    for (const call of [
+      () => pods.get('shop', 'web'),
+      () => pods.list(),
+      () => client.readScale(deploymentKind, 'shop', 'web'),
+    ])
+      await t.rejects(call, { code: 500 });
+  }
+  const scale = { ...pod, kind: 'Scale' };
+  t.strictSame(await answering(scale).client.readScale(deploymentKind, 'shop', 'web'), scale);
+});
+
+t.test('a refusal keeps its Status, and any other body becomes the message', async (t) => {
+  const errorOf = (body: unknown, code: number) =>
+    answering(body, code)
+      .pods.list()
+      .catch((error) => error);
+  const { status } = statusErrors.badRequest('no');
+  t.strictSame((await errorOf(status, 400)).status, status);
+  t.match(await errorOf({ proxy: 'down' }, 502), { code: 502, message: '{"proxy":"down"}' });
+  for (const reason of ['Conflict', 'NotFound', 'AlreadyExists']) {
+    const error = await errorOf({ ...status, reason }, 409);
+    t.strictSame([isConflict(error), isNotFound(error)], [reason === 'Conflict', reason === 'NotFound']);
+  }
+});
+
+t.test('watch events may be split anywhere, even inside a character', async (t) => {
+  const events = ['ADDED', 'BOOKMARK'].map((type) => ({
+    type,
+    object: { ...pod, status: { message: 'größer €' } },
+  }));
+  const bytes = Buffer.concat([...events.map(line), Buffer.from('\n')]);
+  t.strictSame(await watch(streamOf([bytes])), events);
+  t.strictSame(await watch(streamOf([...bytes].map((byte) => Uint8Array.of(byte)))), events);
+});
+
+t.test('a watch throws refusals, ERROR events and lines that are no events', async (t) => {
+  const { status } = statusErrors.badRequest('no');
+  await t.rejects(watch(streamOf([line(status)], 400)), { reason: 'BadRequest' });
+  await t.rejects(watch(streamOf([line({ type: 'ERROR', object: status })])), { reason: 'BadRequest' });
+  for (const value of [null, 5, { type: 'ADDED' }, { object: pod }, { type: 'ERROR', object: {} }])
+    await t.rejects(watch(streamOf([line(value)])), { code: 500, message: /not understood/ });
+});
+
+t.test("a node's Lease is created once, and then renewed", async (t) => {
+  const api = new MemoryApi();
+  const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a', uid: 'u' } };
+  for (const nowMs of [0, 10_000]) await renewNodeLease(new Client(api), node, nowMs);
+  t.hasStrict(api.get('leases', 'kube-node-lease/a'), {
+    metadata: { ownerReferences: [{ kind: 'Node', name: 'a', uid: 'u' }] },
+    spec: { holderIdentity: 'a', leaseDurationSeconds: 40, renewTime: '1970-01-01T00:00:10.000000Z' },
+  });
+  api.refuse = () => 500;
+  await t.rejects(renewNodeLease(new Client(api), node, 0), { code: 500 });
+  t.equal(api.count('POST leases'), 1);
+});

@@ -1,0 +1,139 @@
+// The HTTPS client of a kubeconfig, and the gateway of hosted programs as its server.
+import { statusErrors } from '@kubelab/api';
+import { aborted } from '@kubelab/world';
+import t, { type Test } from 'tap';
+import { connectCluster } from '../src/connect.js';
+import { serveGateway } from '../src/program/gateway.adapter.js';
+import { tls } from './loopback-tls.js';
+import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf, textOf } from './support.js';
+
+const get = { method: 'GET', path: '/api/v1/pods' } as const;
+const trusting = { 'certificate-authority-data': btoa(tls.caPem) };
+
+async function connected(t: Test, user: object = { token: 'own' }, trust: object = trusting) {
+  const host = simulatedHost();
+  const api = new ScriptedTransport();
+  const gateway = await serveGateway({ transport: api, tls, log: host.log, token: 'own' });
+  t.teardown(gateway.close);
+  const config = {
+    'current-context': 'a',
+    contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
+    clusters: [{ name: 'a', cluster: { server: gateway.url, ...trust } }],
+    users: [{ name: 'a', user }],
+  };
+  await host.world.disk.writeFileAtomic('/config', JSON.stringify(config));
+  await host.world.disk.writeFileAtomic('/token', 'first\n');
+  const { transport } = await connectCluster(host, { addresses: [], tls, kubeconfig: '/config' });
+  return { api, gateway, transport, ...host };
+}
+
+t.test('a request arrives with its query, body, trace and the headers that matter', async (t) => {
+  const { api, transport, logged } = await connected(t);
+  api.answer = () => reply('made', 201);
+  const headers = {
+    'impersonate-group': ['a', 'b'],
+    accept: 'text/plain',
+    'content-type': 'a/b',
+    'user-agent': 'me',
+  };
+  const request = { method: 'POST', path: '/api', body: line('x'), trace: 'trace' } as const;
+  const { code, body } = await transport.request({
+    ...request,
+    query: { watch: '1', b: undefined },
+    headers: { cookie: 'x', ...headers },
+  });
+  t.strictSame([code, body, logged], [201, line('made'), []]);
+  t.hasStrict(api.requests[0], request);
+  t.strictSame([api.requests[0]?.query, api.requests[0]?.headers], [{ watch: '1' }, headers]);
+});
+
+t.test("only the program's token gets the host's identity; others go on to the apiserver", async (t) => {
+  for (const token of ['owl', 'longer']) {
+    const { api, transport } = await connected(t, { token });
+    await transport.request(get);
+    t.equal(api.requests[0]?.headers?.authorization, `Bearer ${token}`);
+  }
+  const { api, transport, logged, pass } = await connected(t, {});
+  for (const pauseMs of [20_000, 20_000, 20_000]) {
+    await pass(pauseMs);
+    t.equal((await transport.request(get)).code, 401);
+  }
+  t.strictSame([api.requests, logged.length], [[], 2], 'the client warns every 30 s');
+  await t.rejects(connected(t, { token: 'two words' }), /credentials cannot be used/);
+});
+
+t.test('a token file is read again after a minute, and a damaged one is ignored', async (t) => {
+  const { api, transport, world, pass, logged } = await connected(t, { token: 'own', tokenFile: 'token' });
+  for (const [text, pauseMs, token] of [
+    ['second', 59_000, 'first'],
+    ['second', 2_000, 'second'],
+    ['third', 1_000, 'second'],
+    ['', 60_000, 'second'],
+  ] as const) {
+    await world.disk.writeFileAtomic('/token', text);
+    await pass(pauseMs);
+    await transport.request(get);
+    t.equal(api.requests.pop()?.headers?.authorization, `Bearer ${token}`);
+  }
+  t.match(logged, [/cannot be read again/]);
+});
+
+t.test('of all refusals with 403, only that of the Lease is logged', async (t) => {
+  const { api, transport, logged } = await connected(t);
+  const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/lock';
+  for (const [path, code, warnings] of [
+    [get.path, 403, 0],
+    [lease, 200, 0],
+    [lease, 403, 1],
+  ] as const) {
+    api.answer = () => reply({}, code);
+    await transport.request({ ...get, path });
+    t.equal(logged.length, warnings);
+  }
+});
+
+t.test('watches and followed logs are streamed, and end when their source breaks', async (t) => {
+  const { api, transport } = await connected(t);
+  api.open = () => streamOf([line(1), line(2)]);
+  const read = async (request: object) => (await readAll(transport.stream({ ...get, ...request }))).join('');
+  for (const request of [
+    { query: { watch: 'true' } },
+    { query: { follow: '1' } },
+    { path: '/api/v1/watch/pods' },
+  ])
+    t.equal(await read(request), '1\n2\n');
+  t.equal(await read({ query: { watch: 'false' } }), '{}\n');
+  api.open = () => streamOf([line(1), statusErrors.serviceUnavailable('gone')], 410);
+  const { code, body } = await transport.request({ ...get, query: { watch: '1' } });
+  t.strictSame([code, textOf(body)], [410, '1\n']);
+});
+
+t.test('a body may have 4 MiB', async (t) => {
+  const { api, transport } = await connected(t);
+  const post = async (size: number) =>
+    (await transport.request({ ...get, method: 'POST', body: new Uint8Array(size) })).code;
+  t.strictSame([await post(2 ** 22), await post(2 ** 22 + 1)], [200, 413]);
+  t.strictSame(
+    api.requests.map(({ body }) => body?.length),
+    [2 ** 22],
+  );
+});
+
+t.test('a request that was sent fails with 504, and one to an untrusted server with 503', async (t) => {
+  const { api, transport, logged } = await connected(t);
+  const caller = new AbortController();
+  const cancelled = new Promise<void>((resolve) => {
+    api.answer = async ({ signal }) => {
+      caller.abort();
+      if (signal !== undefined) await aborted(signal).then(resolve);
+      return reply({});
+    };
+  });
+  await t.rejects(transport.request({ signal: caller.signal, ...get }), { code: 504 });
+  await t.resolves(cancelled, 'the gateway cancels it, too');
+  await t.rejects(transport.request({ signal: caller.signal, ...get }), /aborted/);
+  t.strictSame([logged, api.requests.length], [[], 1]);
+  const untrusted = await connected(t, { token: 'own' }, {});
+  await t.rejects(untrusted.transport.request(get), { code: 503 });
+  t.match(untrusted.logged, [/cannot be reached/]);
+});

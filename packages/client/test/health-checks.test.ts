@@ -1,0 +1,70 @@
+import { noBytes, serveWire } from '@kubelab/wire';
+import t from 'tap';
+import { HealthChecks, wireProbes } from '../src/health-checks.js';
+import { simulatedHost } from './support.js';
+
+const target = (name: string, host = name, port = 1) => ({ name, address: { host, port } });
+
+t.test('a paused component is slow, then down, and well again when it answers', async (t) => {
+  const host = simulatedHost();
+  const { simulation, world, tls, pass, finish } = host;
+  for (const name of ['ready', 'starting']) {
+    const services = [{ unary: { 'debug.ready': () => ({ head: name === 'ready', payload: noBytes }) } }];
+    await finish(
+      serveWire(simulatedHost(name, simulation), { address: target(name).address, tls, services }),
+    );
+  }
+  const checks = new HealthChecks(world, wireProbes(host, tls));
+  const names = ['ready', 'starting', 'absent'];
+  checks.follow(names.map((name) => target(name)));
+  const healthAfter = async (durationMs: number) => {
+    await pass(durationMs);
+    await finish(new Promise<void>((known) => checks.whenKnown(known)));
+    return names.map((name) => checks.of(name)).join(' ');
+  };
+  t.equal(await healthAfter(100), 'well down down');
+  simulation.pause('ready');
+  t.equal(await healthAfter(1_100), 'slow down down');
+  t.equal(await healthAfter(5_000), 'down down down');
+  simulation.resume('ready');
+  t.equal(await healthAfter(10_000), 'well down down');
+});
+
+t.test(
+  'results are refreshed after 500 ms, and callers wait only for those older than a second',
+  async (t) => {
+    const { world, pass } = simulatedHost();
+    const happened: string[] = [];
+    const check = async () => {
+      happened.push('check');
+      await world.timers.sleep(10);
+      happened.push('result');
+      return true;
+    };
+    const checks = new HealthChecks(world, () => ({ check, close: () => undefined }));
+    checks.follow([target('a')]);
+    for (const [pauseMs, expected] of [
+      [0, 'check result well'],
+      [400, 'well'],
+      [200, 'check well result'],
+      [1_000, 'check result well'],
+    ] as const) {
+      await pass(pauseMs);
+      checks.whenKnown(() => happened.push(checks.of('a')));
+      await pass(20);
+      t.equal(happened.splice(0).join(' '), expected);
+    }
+  },
+);
+
+t.test('a probe is replaced only if the address changes', async (t) => {
+  const probes: string[] = [];
+  const checks = new HealthChecks(simulatedHost().world, ({ name }) => {
+    probes.push(`+${name}`);
+    return { check: async () => true, close: () => probes.push(`-${name}`) };
+  });
+  checks.follow([target('a'), target('b'), target('c')]);
+  checks.follow([target('a'), target('b', 'other'), target('c', 'c', 2)]);
+  checks.stop();
+  t.equal(probes.join(' '), '+a +b +c -b -c +b +c -a -b -c');
+});

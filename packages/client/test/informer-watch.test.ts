@@ -1,0 +1,103 @@
+import { type KubeObject, podKind } from '@kubelab/api';
+import t from 'tap';
+import { Client } from '../src/client.js';
+import { Informer, keyOf, splitKey } from '../src/informer.js';
+import { MemoryApi } from '../src/memory-api.js';
+import { line, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
+
+const pod = (name: string, more: Partial<KubeObject['metadata']> = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name, ...more },
+});
+
+function scripted() {
+  const host = simulatedHost();
+  const transport = new ScriptedTransport();
+  transport.answer = () => reply({ metadata: { resourceVersion: '1' }, items: [] });
+  return { transport, informer: new Informer(new Client(transport), podKind, host), ...host };
+}
+
+t.test('keys have a namespace only if the object has one', async (t) => {
+  t.strictSame(
+    [undefined, '', 'shop'].map((namespace) => keyOf(pod('a', { namespace }))),
+    ['a', 'a', 'shop/a'],
+  );
+  t.strictSame(['a', 'shop/a'].map(splitKey), [
+    { namespace: undefined, name: 'a' },
+    { namespace: 'shop', name: 'a' },
+  ]);
+});
+
+t.test('a watch resumes after its last event or bookmark, and lists again only after 410', async (t) => {
+  const { transport, informer, pass } = scripted();
+  const streams = [
+    streamOf([line({ type: 'ADDED', object: pod('a', { resourceVersion: '2' }) })]),
+    streamOf([line({ type: 'DELETED', object: pod('unknown', { resourceVersion: '3' }) })]),
+    streamOf([line({ type: 'BOOKMARK', object: pod('', { resourceVersion: '7' }) })]),
+    streamOf([], 500),
+    streamOf([], 410),
+  ];
+  transport.open = () => {
+    if (streams.length === 0) informer.stop();
+    return streams.shift() ?? streamOf([]);
+  };
+  const changes: string[] = [];
+  informer.handle({
+    changed: (now) => changes.push(`+${keyOf(now)}`),
+    deleted: (old) => changes.push(`-${keyOf(old)}`),
+  });
+  informer.start();
+  await pass(5_000);
+  t.equal(
+    transport.requests.map(({ query }) => query?.resourceVersion ?? 'list').join(' '),
+    'list 1 2 3 7 7 list 1',
+  );
+  t.strictSame(changes, ['+a', '-a']);
+});
+
+t.test('a watch is reopened within 50 ms after its end, after an event, or without a server', async (t) => {
+  const broken = [line({ type: 'ADDED', object: pod('a') }), line(null)];
+  for (const stream of [streamOf([]), streamOf(broken), streamOf([], 503)]) {
+    const { transport, informer, pass } = scripted();
+    transport.open = () => stream;
+    informer.start();
+    await pass(1_000);
+    t.ok(transport.requests.length > 20 && transport.requests.length <= 42);
+  }
+});
+
+t.test('a refused list is repeated with backoff; only a lasting 403 settles the informer', async (t) => {
+  for (const code of [403, 404, 503]) {
+    const { transport, informer, pass } = scripted();
+    transport.answer = () => reply('refused', code);
+    const settledWithin = (durationMs: number) =>
+      Promise.race([informer.whenSettled().then(() => true), pass(durationMs).then(() => false)]);
+    informer.start();
+    t.equal(await settledWithin(4_900), false);
+    await pass(6_000);
+    t.ok(transport.requests.length < 13);
+    t.strictSame([await settledWithin(1), informer.synced], [code === 403, false]);
+  }
+});
+
+t.test('late handlers and indexes get the existing objects, and then follow changes', async (t) => {
+  const host = simulatedHost();
+  const api = new MemoryApi();
+  const informer = new Informer(new Client(api), podKind, host);
+  for (const name of 'abc') api.put('pods', pod(name, { finalizers: ['x', 'y'] }));
+  informer.start();
+  await host.finish(informer.whenSynced());
+  await host.finish(Promise.all([informer.whenSynced(), informer.whenSettled()]));
+  const changed: string[] = [];
+  informer.handle({ changed: (object) => changed.push(keyOf(object)) });
+  const index = informer.index(({ metadata }) => metadata.finalizers ?? []);
+  api.put('pods', pod('a', { finalizers: ['y', 'z'] }));
+  api.remove('pods', 'c');
+  await host.pass(1);
+  t.strictSame(
+    [...'xyz'].map((key) => index.get(key).map(keyOf).join()),
+    ['b', 'a,b', 'a'],
+  );
+  t.strictSame([changed.join(), informer.size], ['a,b,c,a', 2]);
+});

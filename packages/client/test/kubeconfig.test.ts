@@ -1,0 +1,61 @@
+import t from 'tap';
+import { readKubeconfig } from '../src/https/kubeconfig.js';
+import { simulatedHost } from './support.js';
+
+const pem = (name: string) => `-----BEGIN ${name}-----`;
+
+async function read({ cluster = {}, user = {}, top = {} }) {
+  const { world, finish } = simulatedHost();
+  const config = {
+    'current-context': 'lab',
+    contexts: [{ name: 'other' }, { name: 'lab', context: { cluster: 'c', user: 'u' } }],
+    clusters: [{ name: 'c', cluster: { server: 'https://127.0.0.1:6443/', ...cluster } }],
+    users: [{ name: 'u', user }],
+    ...top,
+  };
+  await finish(world.disk.makeDirectory('/kube'));
+  await finish(world.disk.writeFileAtomic('/kube/config', JSON.stringify(config)));
+  await finish(world.disk.writeFileAtomic('/kube/a.pem', pem('FILE')));
+  return finish(readKubeconfig(world.disk, '/kube/config'));
+}
+
+t.test('files are relative to the kubeconfig, and data takes precedence over them', async (t) => {
+  const user = {
+    'client-certificate': 'a.pem',
+    'client-key': 'a.pem',
+    'client-key-data': btoa(pem('DATA')),
+    tokenFile: 'token',
+  };
+  t.strictSame(await read({ user, cluster: { 'tls-server-name': 'api' } }), {
+    server: 'https://127.0.0.1:6443',
+    serverName: 'api',
+    skipsVerification: false,
+    caPem: undefined,
+    certPem: pem('FILE'),
+    keyPem: pem('DATA'),
+    token: undefined,
+    tokenFile: '/kube/token',
+  });
+  const top = { contexts: [{ name: 'lab', context: { cluster: 'c' } }] };
+  t.hasStrict(await read({ top, user, cluster: { 'insecure-skip-tls-verify': true } }), {
+    skipsVerification: true,
+    keyPem: undefined,
+  });
+});
+
+t.test('a mistake is named, with the file', async (t) => {
+  for (const [config, reason] of [
+    [{ top: { 'current-context': '' } }, 'no current-context'],
+    [{ top: { 'current-context': 'other' } }, 'no cluster ""'],
+    [{ top: { users: null } }, 'no user "u"'],
+    [{ user: { exec: {} } }, '"exec" is not supported'],
+    [{ cluster: { 'proxy-url': 'x' } }, '"proxy-url" is not supported'],
+    [{ cluster: { server: 'http://127.0.0.1' } }, 'must be a URL'],
+    [{ cluster: { server: 'https://' } }, 'must be a URL'],
+    [{ cluster: { 'certificate-authority-data': 'eA==' } }, 'not in PEM format'],
+    [{ user: { 'client-key': 'a.pem' } }, 'needs both'],
+    [{ user: { 'client-key': 'missing.pem' } }, 'missing.pem'],
+    [{ user: { token: 5 } }, 'must be a text'],
+  ] as const)
+    await t.rejects(read(config), { message: new RegExp(`^/kube/.*${reason}`) });
+});

@@ -1,0 +1,193 @@
+// Several electors, with one Lease that refuses stale writes, and a simulated network between them.
+import { apiError, type Lease } from '@kubelab/api';
+import { serveWire } from '@kubelab/wire';
+import { aborted } from '@kubelab/world';
+import t from 'tap';
+import { Client } from '../src/client.js';
+import { type ElectionOptions, LeaderElector } from '../src/leader-election.js';
+import { watchableProcess } from '../src/process-watch.js';
+import type { ApiRequest } from '../src/transport.js';
+import { reply, ScriptedTransport, simulatedHost, textOf } from './support.js';
+
+class Election {
+  readonly host = simulatedHost();
+  readonly pass = this.host.pass;
+  /** The beginnings and ends of the leaders' work, with their seconds. */
+  readonly terms: string[] = [];
+  readonly cutOff = new Set<string>();
+  lease: Lease | undefined;
+  #version = 0;
+
+  async join(identity: string, options: Partial<ElectionOptions> = {}) {
+    const { simulation } = this.host;
+    const host = simulatedHost(identity, simulation);
+    const { world, log, tls, telemetry, steps } = host;
+    const transport = new ScriptedTransport();
+    transport.answer = (request) => (this.cutOff.has(identity) ? reply('down', 503) : this.#answer(request));
+    await host.finish(serveWire(host, { address: { host: identity, port: 1 }, tls, services: [] }));
+    const elector = new LeaderElector({
+      world,
+      log,
+      identity,
+      name: 'lock',
+      tracer: telemetry.tracer,
+      client: new Client(transport),
+      watchable: watchableProcess(host, { name: identity, address: { host: '0.0.0.0', port: 1 }, tls }),
+      lead: async (signal) => {
+        this.terms.push(`+${identity} ${Math.floor(simulation.nowMs / 1000)}`);
+        await aborted(signal);
+        await world.timers.sleep(10);
+        this.terms.push(`-${identity} ${Math.floor(simulation.nowMs / 1000)}`);
+      },
+      ...options,
+    });
+    elector.start();
+    await this.pass(100);
+    const calls = () =>
+      transport.requests
+        .map(({ method, query }) => (query?.resourceVersion === '0' ? 'cached' : method))
+        .join(' ');
+    return { elector, steps, calls, requests: transport.requests };
+  }
+
+  store(lease: Lease): void {
+    this.#version += 1;
+    this.lease = { ...lease, metadata: { ...lease.metadata, resourceVersion: String(this.#version) } };
+  }
+
+  #answer({ method, body }: ApiRequest) {
+    if (method !== 'POST' && this.lease === undefined) throw apiError('NotFound', 'no Lease');
+    if (method === 'GET') return reply(this.lease);
+    const lease: Lease = JSON.parse(textOf(body));
+    if (lease.metadata.resourceVersion !== this.lease?.metadata.resourceVersion)
+      throw apiError('Conflict', 'stale');
+    this.store(lease);
+    return reply(this.lease);
+  }
+}
+
+async function pair(options: Partial<ElectionOptions> = {}) {
+  const election = new Election();
+  return { election, a: await election.join('a', options), b: await election.join('b', options) };
+}
+
+t.test('the holder renews without reading, and a standby reads from the cache', async (t) => {
+  let observations = 0;
+  const { election, a, b } = await pair({ observed: () => observations++ });
+  const first = election.lease?.spec;
+  await election.pass(17_000);
+  t.strictSame(
+    [a.calls(), b.calls(), observations],
+    ['GET POST PUT PUT PUT', 'GET cached cached cached cached', 9],
+  );
+  t.strictSame([election.terms, a.elector.isLeader, b.elector.isLeader], [['+a 0'], true, false]);
+  t.hasStrict(election.lease?.spec, {
+    holderIdentity: 'a',
+    leaseDurationSeconds: 15,
+    leaseTransitions: 0,
+    acquireTime: first?.acquireTime,
+  });
+  t.not(election.lease?.spec?.renewTime, first?.renewTime);
+});
+
+t.test('a holder that cannot renew stops before a standby takes over', async (t) => {
+  const { election, a, b } = await pair();
+  await election.pass(6_000);
+  election.cutOff.add('a');
+  await election.pass(20_000);
+  // a renewed at 5 s and fails from 10 s on, every 2 s. b saw that renewal at 8 s.
+  t.strictSame(election.terms, ['+a 0', '-a 16', '+b 23']);
+  t.strictSame(
+    a.requests.slice(3, 8).map(({ deadlineMs = 0 }) => Math.round(deadlineMs / 1000)),
+    [5, 3, 1, 0, 10],
+  );
+  t.hasStrict(election.lease?.spec, { leaseTransitions: 1, acquireTime: election.lease?.spec?.renewTime });
+  t.match(a.steps, [
+    {
+      text: /could not renew/,
+      wait: { value: '10 s' },
+      causes: [{ inferred: true }, { withinMs: 20_000, inferred: true, otherwise: true }],
+    },
+  ]);
+  t.match(b.steps, [
+    { text: /a has not renewed it/, wait: { value: '15 s' }, causes: [{ inferred: true }] },
+    { kind: 'lease.acquired' },
+  ]);
+});
+
+t.test('a holder leads again after an outage if nobody has taken over', async (t) => {
+  const election = new Election();
+  const { steps } = await election.join('a', { watchable: undefined });
+  election.cutOff.add('a');
+  await election.pass(12_000);
+  election.cutOff.clear();
+  await election.pass(2_000);
+  t.strictSame(election.terms, ['+a 0', '-a 11', '+a 13']);
+  t.match(steps[1], { kind: 'lease.acquired', causes: [{ kind: 'lease.lost' }] });
+});
+
+t.test('only the holder releases the Lease when it stops, after its work has ended', async (t) => {
+  const { election, a, b } = await pair();
+  const c = await election.join('c');
+  await election.host.finish(c.elector.stop());
+  t.equal(election.lease?.spec?.holderIdentity, 'a');
+  await election.host.finish(a.elector.stop());
+  t.strictSame([election.terms, a.elector.isLeader], [['+a 0', '-a 0'], false]);
+  await election.pass(5_000);
+  t.equal(election.terms.at(-1), '+b 4');
+  t.match(b.steps[0], { text: /a has released it/, wait: undefined });
+  election.cutOff.add('b');
+  await t.resolves(election.host.finish(b.elector.stop()), 'a failed release is no error');
+});
+
+t.test('a crashed holder is replaced at once, a paused one when its Lease expires', async (t) => {
+  for (const [fault, term, text] of [
+    ['crash', '+b 0', /a has ended/],
+    ['pause', '+b 15', /not renewed/],
+  ] as const) {
+    const { election, b } = await pair();
+    election.host.simulation[fault]('a');
+    await election.pass(20_000);
+    t.strictSame(election.terms, ['+a 0', term]);
+    t.match(b.steps[0], { text });
+  }
+});
+
+t.test('a holder restores a deleted Lease, keeps an edited one, and yields to another holder', async (t) => {
+  const election = new Election();
+  const { calls, steps } = await election.join('a');
+  const edit = (holderIdentity: string) =>
+    election.lease && election.store({ ...election.lease, spec: { holderIdentity } });
+  election.lease = undefined;
+  for (const holder of ['a', 'other']) {
+    await election.pass(5_000);
+    edit(holder);
+  }
+  await election.pass(5_000);
+  t.equal(calls(), 'GET POST PUT GET POST PUT GET PUT PUT GET');
+  t.match(steps, [{ text: /another one holds/, wait: undefined }]);
+  await election.pass(16_000);
+  t.strictSame(election.terms, ['+a 0', '-a 15', '+a 30'], 'a Lease without a duration lasts 15 s');
+});
+
+t.test('an urgent holder takes a short Lease, and is replaced within four seconds', async (t) => {
+  let isUrgent = false;
+  const { election, a, b } = await pair({ isUrgent: () => isUrgent });
+  isUrgent = true;
+  a.elector.hurry();
+  await election.pass(1);
+  t.equal(election.lease?.spec?.leaseDurationSeconds, 3);
+  await election.pass(8_000);
+  t.notOk(b.elector.isLeader);
+  election.cutOff.add('a');
+  await election.pass(4_000);
+  t.ok(b.elector.isLeader);
+});
+
+t.test('in a new cluster, the first attempts follow each other quickly', async (t) => {
+  const election = new Election();
+  election.cutOff.add('a');
+  const { calls } = await election.join('a');
+  await election.pass(300);
+  t.equal(calls(), 'GET GET GET GET', 'at 0, 50, 150 and 300 ms');
+});

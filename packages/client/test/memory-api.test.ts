@@ -1,0 +1,53 @@
+import { namespaceKind, podKind } from '@kubelab/api';
+import t from 'tap';
+import { Client } from '../src/client.js';
+import { MemoryApi } from '../src/memory-api.js';
+
+const web = { namespace: 'shop', name: 'web' };
+const pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: web,
+  spec: { containers: [{ name: 'a' }], nodeName: '' },
+  status: { phase: 'Pending' },
+};
+
+t.test('objects are created, patched, bound and deleted as by an apiserver', async (t) => {
+  const api = new MemoryApi();
+  const client = new Client(api);
+  const pods = client.for(podKind);
+  await pods.create(pod);
+  await t.rejects(pods.create(pod), { code: 409 });
+  await pods.patch(web, 'merge', { spec: { containers: [{ name: 'b' }] } });
+  await pods.patch(web, 'strategic', { spec: { containers: [{ name: 'c' }] } });
+  const bind = () => pods.post(web, 'binding', { target: { name: 'node-1' } });
+  await bind();
+  await t.rejects(bind, { reason: 'Conflict' });
+  const { spec, status } = await pods.get('shop', 'web');
+  t.strictSame(spec, { containers: [{ name: 'c' }, { name: 'b' }], nodeName: 'node-1' });
+  t.strictSame(status, { phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'True' }] });
+  await pods.delete(web);
+  for (const call of [bind, () => pods.get('shop', 'web'), () => client.read('/api/v1/others', {})])
+    await t.rejects(call, { reason: 'NotFound' });
+  t.strictSame([api.writes.length, api.count('POST pods'), api.count('POST pods/binding')], [8, 2, 3]);
+});
+
+t.test('a watch has the changes of its kind after its version, until it is aborted', async (t) => {
+  const api = new MemoryApi();
+  const namespaces = new Client(api).for(namespaceKind);
+  const put = (name: string) =>
+    api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
+  put('old');
+  const { resourceVersion } = (await namespaces.get(undefined, 'old')).metadata;
+  api.put('pods', pod);
+  put('old');
+  const stopping = new AbortController();
+  const nextActions = [() => put('new'), () => api.remove('namespaces', 'old'), () => stopping.abort()];
+  const events: string[] = [];
+  for await (const { type } of namespaces.watch({ resourceVersion }, stopping.signal)) {
+    events.push(type);
+    api.remove('namespaces', 'absent');
+    setImmediate(() => nextActions.shift()?.());
+  }
+  t.strictSame(events, ['MODIFIED', 'ADDED', 'DELETED']);
+});

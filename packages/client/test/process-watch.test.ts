@@ -1,0 +1,27 @@
+import { serveWire } from '@kubelab/wire';
+import t from 'tap';
+import { watchableProcess } from '../src/process-watch.js';
+import { simulatedHost } from './support.js';
+
+t.test('a process has ended only while nobody listens at its address', async (t) => {
+  const host = simulatedHost();
+  const { simulation, tls, pass, finish } = host;
+  const address = { host: 'server', port: 1 };
+  const listen = () => finish(serveWire(simulatedHost('server', simulation), { address, tls, services: [] }));
+  const own = watchableProcess(host, { name: 'client', address: { host: '127.0.0.1', port: 2 }, tls });
+  t.equal(own.address.host, '127.0.0.1');
+  let ends = 0;
+  const watch = own.watch({ address, to: 'server', ended: () => ends++ });
+  const stateLater = async () => {
+    await pass(10_000);
+    return { ends, hasAnswered: watch.hasAnswered, hasEnded: await finish(watch.confirmEnded()) };
+  };
+  t.strictSame(await stateLater(), { ends: 1, hasAnswered: false, hasEnded: true });
+  await listen();
+  t.equal(await finish(watch.confirmEnded()), false, 'a successor is found before the watch reconnects');
+  t.strictSame(await stateLater(), { ends: 1, hasAnswered: true, hasEnded: false });
+  simulation.pause('server');
+  t.strictSame(await stateLater(), { ends: 1, hasAnswered: true, hasEnded: false });
+  simulation.crash('server');
+  t.strictSame(await stateLater(), { ends: 2, hasAnswered: true, hasEnded: true });
+});

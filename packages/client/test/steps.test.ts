@@ -1,0 +1,19 @@
+import t from 'tap';
+import { endpointChanges } from '../src/steps.js';
+
+t.test('only pods that become ready or stop being ready are changes of a Service', async (t) => {
+  const endpoint = (name: string, conditions = {}) => ({ addresses: [], targetRef: { name }, conditions });
+  const before = ['same', 'sick', 'ending', 'gone'].map((name) => endpoint(name));
+  const after = [
+    endpoint('same', { ready: true }),
+    endpoint('sick', { ready: false }),
+    endpoint('ending', { ready: false, terminating: true }),
+    endpoint('new'),
+  ];
+  t.strictSame(
+    endpointChanges({ namespace: 'shop', service: 'web' }, before, after).map(
+      ({ pod, isAdded, isLeaving }) => `${isAdded ? '+' : '-'}${pod}${isLeaving ? ' leaves' : ''}`,
+    ),
+    ['-sick', '-ending leaves', '-gone leaves', '+new'],
+  );
+});

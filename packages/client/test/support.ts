@@ -1,0 +1,80 @@
+import { type Step, silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import { createSimulation } from '@kubelab/world';
+import type { ApiRequest, ApiResponse, ApiStream, ApiTransport } from '../src/transport.js';
+
+export const textOf = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
+export const line = (value: unknown): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);
+const headers = { 'content-type': 'application/json' };
+export const reply = (value: unknown, code = 200): ApiResponse => ({ code, headers, body: line(value) });
+
+/** A stream that ends after these chunks, or throws the error among them. */
+export function streamOf(chunks: readonly (Uint8Array | Error)[], code = 200): ApiStream {
+  const iterate = async function* () {
+    for (const bytes of chunks) {
+      if (bytes instanceof Error) throw bytes;
+      yield { bytes, trace: undefined };
+    }
+  };
+  return { code, headers, cancel: () => undefined, [Symbol.asyncIterator]: iterate };
+}
+
+export async function readAll(stream: Promise<ApiStream>): Promise<string[]> {
+  const chunks: string[] = [];
+  for await (const { bytes } of await stream) chunks.push(textOf(bytes));
+  return chunks;
+}
+
+/** Records requests, and answers them as the test says. */
+export class ScriptedTransport implements ApiTransport {
+  readonly requests: ApiRequest[] = [];
+  answer: (request: ApiRequest) => ApiResponse | Promise<ApiResponse> = () => reply({});
+  open: (request: ApiRequest) => ApiStream = () => streamOf([]);
+
+  async request(request: ApiRequest): Promise<ApiResponse> {
+    this.requests.push(request);
+    return this.answer(request);
+  }
+
+  async stream(request: ApiRequest): Promise<ApiStream> {
+    this.requests.push(request);
+    return this.open(request);
+  }
+
+  async close(): Promise<void> {}
+}
+
+/** A host in virtual time that keeps its steps, warnings and errors. */
+export function simulatedHost(name = 'client', simulation = createSimulation({ seed: 1 })) {
+  simulation.makeDiskInstant(name);
+  const world = simulation.world(name);
+  const silent = silentTelemetry(world, 'test', name);
+  const steps: Step[] = [];
+  const logged: string[] = [];
+  silent.tracer.step = (step) => void steps.push(step);
+  const keep = (level: string) => (_fields: object, message: string) =>
+    void logged.push(`${level} ${message}`);
+  const log = { ...silent.log, warn: keep('warn'), error: keep('error') };
+  const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: name, organizations: [] } };
+  const finish = async <T>(work: Promise<T>): Promise<T> => {
+    let isSettled = false;
+    void Promise.allSettled([work]).then(() => {
+      isSettled = true;
+    });
+    if (await simulation.run({ untilMs: simulation.nowMs + 700_000, until: () => isSettled })) return work;
+    throw new Error('the work did not end in virtual time');
+  };
+  const pass = (durationMs: number) => finish(world.timers.sleep(durationMs));
+  return {
+    simulation,
+    world,
+    log,
+    telemetry: { ...silent, log },
+    links: createLinks(),
+    tls,
+    steps,
+    logged,
+    finish,
+    pass,
+  };
+}

@@ -103,7 +103,6 @@ class Graph {
         this.#nodes.delete(uid);
         this.#unlink(object, trace);
         for (const dependent of this.#dependents.get(uid) ?? []) queue.add(dependent, trace);
-        if (this.#dependents.get(uid)?.size === 0) this.#dependents.delete(uid);
       },
     });
   }
@@ -111,7 +110,9 @@ class Graph {
   /** Removes the object from its owners' dependents. An owner that waited for it may now be deleted. */
   #unlink(object: KubeObject, trace: CallContext['trace']): void {
     for (const owner of ownersOf(object)) {
-      this.#dependents.get(owner.uid)?.delete(object.metadata.uid ?? '');
+      const siblings = this.#dependents.get(owner.uid);
+      siblings?.delete(object.metadata.uid ?? '');
+      if (siblings?.size === 0) this.#dependents.delete(owner.uid);
       this.#queue.add(owner.uid, trace);
     }
   }

@@ -1,0 +1,159 @@
+import type { Pod } from '@kubelab/api';
+import t from 'tap';
+import { daemonSetController } from '../src/controllers/workloads/daemonset.js';
+import { pinned } from '../src/controllers/workloads/daemonset-plan.js';
+import {
+  deleting,
+  head,
+  type Metadata,
+  ofRevision,
+  ownedBy,
+  podIn,
+  revisionsOf,
+  Scene,
+  second,
+  workload,
+} from './scene.js';
+
+const set = { ...head('DaemonSet', 'web'), spec: workload };
+const surge = { maxSurge: 1, maxUnavailable: 0 };
+/** The name is NODE-REVISION. */
+function daemon(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
+  const [node, revision = ''] = name.split('-');
+  return podIn(state, name, { ...ownedBy(set), ...ofRevision(revision), ...metadata }, node);
+}
+
+/** Nodes a and b, and the node t, which takes no new pods. */
+function sceneOf(spec: object, ...pods: Pod[]): Scene {
+  const tainted = { ...head('Node', 't'), spec: { taints: [{ key: 'k', effect: 'NoSchedule' }] } };
+  const revisions = revisionsOf(set, 'old', 'unused', 'spare', 'new');
+  return new Scene(
+    daemonSetController,
+    { ...set, spec: { ...workload, ...spec } },
+    head('Node', 'a'),
+    head('Node', 'b'),
+    tainted,
+    ...revisions,
+    ...pods,
+  );
+}
+
+const [aOld, bOld, aNew, bNew] = [daemon('a-old'), daemon('b-old'), daemon('a-new'), daemon('b-new')];
+const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
+  [
+    'an unavailable old pod goes first and uses up the limit',
+    {},
+    [aOld, daemon('b-old', 'Running')],
+    'b-old',
+  ],
+  ['a percentage of unavailable pods is rounded up', { maxUnavailable: '60%' }, [aOld, bOld], 'a-old b-old'],
+  ['a terminating pod occupies its node', {}, [daemon('a-new', 'Ready', deleting), bOld], ''],
+  ['a terminating pod that has ended does not', {}, [daemon('a-new', 'Failed', deleting), bOld], 'create'],
+  [
+    'a surge does not wait for a terminating pod',
+    surge,
+    [daemon('a-new', 'Ready', deleting), bNew],
+    'create',
+  ],
+  ['a surge starts on one node', surge, [aOld, bOld], 'create'],
+  ['a surge waits for its new pod', surge, [aOld, daemon('a-new', 'Running'), bOld], ''],
+  [
+    'an unready old pod is replaced beyond the surge',
+    surge,
+    [aOld, daemon('b-old', 'Running')],
+    'create create',
+  ],
+  [
+    'an unready old pod does not wait for its successor',
+    surge,
+    [daemon('a-old', 'Running'), daemon('a-new', 'Running'), bNew],
+    'a-old',
+  ],
+  ['an old pod on a tainted node gets no successor', surge, [aNew, bNew, daemon('t-old')], 't-old'],
+  [
+    'that pod stays while another node is not served',
+    surge,
+    [aNew, daemon('b-new', 'Running'), daemon('t-old')],
+    '',
+  ],
+  [
+    'of two pods the older stays, whatever its revision',
+    {},
+    [daemon('a-old', 'Ready', { creationTimestamp: second(0) }), aNew, bNew],
+    'a-old',
+  ],
+  [
+    'of the pods of a missing node only the unbound one is deleted',
+    {},
+    [aNew, bNew, daemon('x-new'), pinned(daemon('-new', 'Pending'), 'x')],
+    '-new',
+  ],
+];
+for (const [title, rollingUpdate, pods, expected] of cases)
+  t.test(title, async (t) => {
+    const writes = await sceneOf({ updateStrategy: { rollingUpdate } }, ...pods).run();
+    t.equal(writes.join(' ').replaceAll('DELETE pods/', '').replaceAll('POST pods', 'create'), expected);
+  });
+
+t.test('the status counts nodes, and the history keeps the revisions of pods', async (t) => {
+  const scene = sceneOf({ revisionHistoryLimit: 2 }, aOld, daemon('b-new', 'Running'), daemon('t-new'));
+  t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
+  t.strictSame(scene.status, {
+    desiredNumberScheduled: 2,
+    currentNumberScheduled: 2,
+    numberMisscheduled: 1,
+    numberReady: 1,
+    updatedNumberScheduled: 1,
+    numberAvailable: 1,
+    numberUnavailable: 1,
+    observedGeneration: 1,
+  });
+  await scene.put({ ...head('Node', 'a'), status: { phase: 'Running' } }).run();
+  t.equal(scene.status, undefined, "a node's status causes no work");
+});
+
+t.test('failed pods of a node are deleted after 0, 1, 2 and 4 s; a new spec ends the wait', async (t) => {
+  const failed = daemon('a-new', 'Failed');
+  const scene = sceneOf({}, failed, bNew);
+  const deletion = ['DELETE pods/a-new'];
+  const failAgain = async (pod = failed) => {
+    await scene.remove(failed).run();
+    scene.put(pod);
+  };
+  t.strictSame(await scene.run(), deletion);
+  for (const waitMs of [1_000, 2_000, 4_000]) {
+    await failAgain();
+    t.strictSame([await scene.run(waitMs - 100), await scene.run(110)], [[], deletion]);
+  }
+  await failAgain(daemon('a-new', 'Succeeded'));
+  t.strictSame(await scene.run(), deletion);
+  await failAgain();
+  t.strictSame(await scene.put({ ...set, ...head('DaemonSet', 'web', { generation: 2 }) }).run(), deletion);
+  t.match(scene.events, [
+    /^FailedDaemonPod/,
+    /^SuccessfulDelete/,
+    /^SuccessfulCreate/,
+    /^SucceededDaemonPod/,
+  ]);
+});
+
+t.test("a daemon's tolerations replace equal ones of the template, and keep the others", async (t) => {
+  const forever = { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' };
+  const others = [
+    { ...forever, key: 'k' },
+    { ...forever, effect: 'NoSchedule' },
+    { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' },
+  ];
+  for (const [hostNetwork, count] of [
+    [false, 9],
+    [true, 10],
+  ] as const) {
+    const spec = {
+      containers: [],
+      hostNetwork,
+      tolerations: [{ tolerationSeconds: 5, ...forever }, ...others],
+    };
+    const tolerations = pinned({ ...aNew, spec }, 'a').spec?.tolerations ?? [];
+    t.strictSame([tolerations.slice(0, 4), tolerations.length], [[forever, ...others], count]);
+  }
+});

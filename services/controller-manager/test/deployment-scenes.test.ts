@@ -1,0 +1,229 @@
+import { apiError, type Deployment, type ReplicaSet } from '@kubelab/api';
+import t from 'tap';
+import { deploymentController } from '../src/controllers/workloads/deployment.js';
+import { maxUnavailableOf, surgeOf } from '../src/controllers/workloads/deployment-limits.js';
+import { missingAnnotations, newSet } from '../src/controllers/workloads/deployment-revisions.js';
+import { scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
+import { rolloutStatus, withPauseAndStart } from '../src/controllers/workloads/deployment-status.js';
+import {
+  deleting,
+  head,
+  type Metadata,
+  ownedBy,
+  podIn,
+  Scene,
+  second,
+  startMs,
+  templateOf,
+  workload,
+} from './scene.js';
+
+const prefix = 'deployment.kubernetes.io/';
+const recreate = { strategy: { type: 'Recreate' } };
+const rolling = (maxSurge: number | string, maxUnavailable: number | string = 1) => ({
+  strategy: { rollingUpdate: { maxSurge, maxUnavailable } },
+});
+const deployment = (
+  spec: object = {},
+  status: Deployment['status'] = {},
+  metadata: Metadata = {},
+): Deployment => ({ ...head('Deployment', 'web', metadata), spec: { ...workload, ...spec }, status });
+
+/** A set whose pods are available. The image `new` is the current one. */
+function setOf(
+  image: string,
+  revision: number,
+  replicas: number,
+  notes: Record<string, number | string> = {},
+): ReplicaSet {
+  const annotations = Object.fromEntries(
+    Object.entries({ revision, ...notes }).map(([key, value]) => [prefix + key, String(value)]),
+  );
+  return {
+    ...head('ReplicaSet', image, {
+      annotations,
+      creationTimestamp: second(revision - 99),
+      ...ownedBy(deployment()),
+    }),
+    spec: { ...workload, replicas, template: templateOf(image) },
+    status: { replicas, availableReplicas: replicas, observedGeneration: 1 },
+  };
+}
+
+t.test('the surge is rounded up, the unavailable pods down, and they are not both zero', async (t) => {
+  for (const [spec, expected] of [
+    [{}, [3, 2]],
+    [rolling(0, '5%'), [0, 1]],
+    [rolling(1, 0), [1, 0]],
+    [rolling(0, 20), [0, 10]],
+    [recreate, [0, 0]],
+  ] as const)
+    t.strictSame(
+      [surgeOf, maxUnavailableOf].map((limit) => limit(deployment({ replicas: 10, ...spec }))),
+      expected,
+    );
+});
+
+t.test('scaling gives the remainder to the larger set, or to the newer up and the older down', async (t) => {
+  const cases: [old: number, current: number, spec: object, steps: string][] = [
+    [8, 5, { replicas: 15, ...rolling(3) }, 'old=11 new=7'],
+    [1, 1, { replicas: 3 }, 'new=2 old=1'],
+    [2, 2, { replicas: 3 }, 'old=1 new=2'],
+    [6, 3, { replicas: 3 }, 'old=2 new=1'],
+    [3, 6, { replicas: 0, ...rolling(3) }, 'new=0 old=0'],
+    [2, 0, { replicas: 5 }, 'old=5'],
+    [0, 0, { replicas: 5 }, 'new=5'],
+    [0, 5, { replicas: 5 }, ''],
+    [2, 2, { replicas: 5, ...recreate }, ''],
+  ];
+  const stepsOf = (spec: object, old: ReplicaSet, current: ReplicaSet) =>
+    scaleProportionally(deployment({ ...rolling(0), ...spec }), [old, current], current)
+      .map(({ set, replicas }) => `${set.metadata.name}=${replicas}`)
+      .join(' ');
+  for (const [old, current, spec, expected] of cases) {
+    const notes = { 'max-replicas': old + current };
+    t.equal(stepsOf(spec, setOf('old', 1, old, notes), setOf('new', 2, current, notes)), expected);
+  }
+  const [spec, old, full] = [
+    { replicas: 3, ...rolling(2) },
+    setOf('old', 1, 2),
+    setOf('new', 2, 3, { 'desired-replicas': 3 }),
+  ];
+  t.equal(stepsOf(spec, old, full), 'old=0', 'a complete new set ends the rollout');
+  t.equal(stepsOf(spec, old, { ...full, status: { replicas: 3 } }), 'new=3 old=2');
+});
+
+t.test('Progressing is renewed by any progress, and fails only after the deadline', async (t) => {
+  const sets = { current: setOf('new', 2, 1), old: [setOf('old', 1, 2)] };
+  const updated = {
+    type: 'Progressing',
+    status: 'True',
+    reason: 'ReplicaSetUpdated',
+    lastUpdateTime: second(0),
+    lastTransitionTime: second(-9),
+  };
+  const renewed = { ...updated, lastUpdateTime: second(601) };
+  const after = (seconds: number, before: object, spec = {}) => {
+    const status = {
+      replicas: 3,
+      updatedReplicas: 1,
+      availableReplicas: 3,
+      conditions: [updated],
+      ...before,
+    };
+    return rolloutStatus(
+      deployment({ replicas: 3, ...spec }, status),
+      sets,
+      startMs + seconds * 1000,
+    ).conditions?.find(({ type }) => type === 'Progressing');
+  };
+  t.strictSame(after(600, {}), updated);
+  t.hasStrict(after(601, {}), { reason: 'ProgressDeadlineExceeded', lastTransitionTime: second(601) });
+  for (const before of [{ replicas: 4 }, { availableReplicas: 2 }, { replicas: 2, updatedReplicas: 0 }])
+    t.hasStrict(after(601, before), renewed);
+  t.equal(after(601, {}, { progressDeadlineSeconds: 2 ** 31 - 1 }), undefined);
+});
+
+t.test('a complete rollout stays complete when pods fail, and shows the failure of its set', async (t) => {
+  const complete = {
+    type: 'Progressing',
+    status: 'True',
+    reason: 'NewReplicaSetAvailable',
+    lastUpdateTime: second(-999),
+  };
+  const failure = { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate' };
+  for (const [availableReplicas, status] of [
+    [3, 'True'],
+    [2, 'False'],
+  ] as const) {
+    const current = {
+      ...setOf('new', 1, 4),
+      status: { replicas: 3, availableReplicas, conditions: [failure] },
+    };
+    t.hasStrict(
+      rolloutStatus(deployment({ replicas: 4 }, { conditions: [complete] }), { current, old: [] }, startMs),
+      {
+        unavailableReplicas: 4 - availableReplicas,
+        conditions: [complete, { type: 'Available', status }, failure],
+      },
+    );
+  }
+});
+
+t.test('a pause and its end are noted, but do not hide a missed deadline', async (t) => {
+  for (const [spec, reason, expected] of [
+    [{ paused: true }, 'ProgressDeadlineExceeded', 'ProgressDeadlineExceeded'],
+    [{ paused: true }, 'DeploymentResumed', 'DeploymentPaused'],
+    [{}, 'DeploymentPaused', 'DeploymentResumed'],
+    [{}, undefined, 'FoundNewReplicaSet'],
+    [{ progressDeadlineSeconds: 2 ** 31 - 1 }, undefined, undefined],
+  ] as const) {
+    const conditions = reason && [{ type: 'Progressing', status: 'Unknown', reason }];
+    t.equal(
+      withPauseAndStart(deployment(spec, { conditions }), setOf('new', 1, 1), startMs).status?.conditions?.[0]
+        ?.reason,
+      expected,
+    );
+  }
+});
+
+t.test('a reused set keeps a limited history of its revisions, and names stay valid', async (t) => {
+  const annotated = deployment({}, {}, { annotations: { note: 'x', [`${prefix}max-replicas`]: '9' } });
+  const missing = (history: string) =>
+    missingAnnotations(annotated, setOf('new', 30, 1, { 'revision-history': history }), [
+      setOf('b', 31, 0),
+      setOf('a', 2, 0),
+    ]);
+  t.strictSame(missing('1'), {
+    note: 'x',
+    [`${prefix}revision`]: '32',
+    [`${prefix}revision-history`]: '1,30',
+  });
+  const long = `${'2,'.repeat(998)}2`;
+  for (const history of [long, `1,${long}`])
+    t.equal(missing(history)[`${prefix}revision-history`], `${long},30`);
+  t.strictSame(missingAnnotations(deployment(), setOf('new', 9, 1), [setOf('old', 1, 0)]), {});
+  t.strictSame(missingAnnotations(deployment(), undefined, []), { [`${prefix}revision`]: '1' });
+  t.equal(newSet(deployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);
+});
+
+t.test('Recreate waits for old pods that have not ended, and for no others', async (t) => {
+  const old = setOf('old', 1, 0);
+  const last = podIn('Ready', 'last', { ...deleting, ...ownedBy(old) });
+  const scene = new Scene(
+    deploymentController,
+    deployment(recreate),
+    old,
+    setOf('older', 0, 0),
+    last,
+    podIn('Failed', 'ended', ownedBy(old)),
+    podIn('Ready', 'foreign'),
+  );
+  t.strictSame([await scene.run(), await scene.remove(last).run()], [[], ['POST replicasets']]);
+  t.hasStrict(scene.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
+  t.strictSame(
+    await new Scene(deploymentController, deployment(recreate), { ...old, status: { replicas: 1 } }).run(),
+    [],
+  );
+});
+
+t.test('the history loses its lowest revisions, if they are certainly empty', async (t) => {
+  const busy = { ...setOf('busy', 1, 0), status: { replicas: 1, observedGeneration: 1 } };
+  const unobserved = { ...setOf('unobserved', 2, 0), status: { replicas: 0 } };
+  const sets = [setOf('kept', 4, 0), busy, unobserved, setOf('empty', 3, 0), setOf('new', 5, 1)];
+  const spec = { paused: true, revisionHistoryLimit: 1 };
+  t.strictSame(await new Scene(deploymentController, deployment(spec), ...sets).run(), [
+    'DELETE replicasets/empty',
+  ]);
+  t.strictSame(await new Scene(deploymentController, deployment(spec, {}, deleting), ...sets).run(), []);
+});
+
+t.test('a set that cannot be created is reported, and an empty one causes no Event', async (t) => {
+  const scene = new Scene(deploymentController, deployment({ replicas: 0 }));
+  scene.refusals.set('POST', apiError('Forbidden', 'quota'));
+  await scene.run();
+  t.hasStrict(scene.status, { conditions: [{ status: 'False', reason: 'ReplicaSetCreateError' }] });
+  scene.refusals.clear();
+  t.strictSame(await scene.run(10), ['POST replicasets']);
+  t.match(scene.events.join('\n'), /^ReplicaSetCreateError: .*quota$/);
+});

@@ -1,0 +1,118 @@
+import { apiError } from '@kubelab/api';
+import t from 'tap';
+import { endpointSliceController } from '../src/controllers/services/endpointslice.js';
+import { type EndpointGroup, planSlices } from '../src/controllers/services/slices-plan.js';
+import { deleting, head, labels, type Metadata, ownedBy, podIn, Scene } from './scene.js';
+
+const service = { ...head('Service', 'web'), spec: { selector: labels, ports: [{ port: 80 }] } };
+const node = head('Node', 'a', { labels: { 'topology.kubernetes.io/zone': 'east' } });
+const marks = {
+  'kubernetes.io/service-name': 'web',
+  'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
+};
+const groupOf = (addresses: string) => ({
+  addressType: 'IPv4',
+  ports: [],
+  endpoints: [...addresses].map((address) => ({ addresses: [address], targetRef: { name: address } })),
+});
+const slice = (addresses: string, metadata: Metadata = {}) => ({
+  ...head('EndpointSlice', addresses, { labels: marks, ...ownedBy(service), ...metadata }),
+  ...groupOf(addresses),
+});
+
+t.test(
+  'new endpoints go to a changed slice, then to the fullest one with room for all (KEP-752)',
+  async (t) => {
+    const textOf = ({ endpoints }: EndpointGroup) => endpoints.map(({ addresses }) => addresses).join('');
+    for (const [existing, wanted, expected] of [
+      ['a bc', 'abc', ''],
+      ['a bc', 'abcd', 'bc=bcd'],
+      ['a bc', 'abcde', 'a=ade'],
+      ['a bc', 'abcdefg', '+def +g'],
+      ['ab cd', 'acdefg', 'ab=aef cd=cdg'],
+      ['b ab', 'ab', '-b'],
+      ['b a', '', 'a= -b'],
+    ] as const) {
+      const { create, update, remove } = planSlices(
+        existing.split(' ').map((name) => slice(name)),
+        [groupOf(wanted)],
+        3,
+        () => true,
+      );
+      const writes = [
+        ...create.map((group) => `+${textOf(group)}`),
+        ...update.map(({ slice: { metadata }, group }) => `${metadata.name}=${textOf(group)}`),
+        ...remove.map(({ metadata }) => `-${metadata.name}`),
+      ];
+      t.equal(writes.join(' '), expected);
+    }
+  },
+);
+
+t.test('a slice is reused only if the Service owns it and the type of address is the same', async (t) => {
+  for (const [objects, expected] of [
+    [[service, slice('s')], 'PUT'],
+    [[service, { ...slice('s'), addressType: 'IPv6' }], 'POST DELETE'],
+    [[service, slice('s', ownedBy(service, { uid: 'earlier' }))], 'POST DELETE'],
+    [[service, slice('s', deleting)], 'POST'],
+    [[{ ...service, ...head('Service', 'web', deleting) }], ''],
+    [[slice('s')], 'DELETE'],
+    [[slice('s', { ownerReferences: undefined })], ''],
+  ] as const) {
+    const writes = await new Scene(endpointSliceController, node, podIn('Ready', 'x'), ...objects).run();
+    t.equal(writes.map((write) => write.split(' ')[0]).join(' '), expected);
+  }
+});
+
+t.test('a write that the watch has not reported is awaited for two seconds', async (t) => {
+  const scene = new Scene(endpointSliceController, service, node);
+  await scene.run();
+  t.strictSame(
+    [await scene.put(podIn('Ready', 'x')).run(1_900), await scene.run(100)],
+    [[], ['POST endpointslices']],
+  );
+  t.hasStrict(scene.written('POST'), { endpoints: [{ nodeName: 'a', zone: 'east' }] });
+});
+
+t.test('a pod is left out and reported until its Node exists', async (t) => {
+  const scene = new Scene(endpointSliceController, service, podIn('Ready', 'x'), podIn('Failed', 'ended'));
+  await scene.run();
+  t.strictSame(scene.written('POST')?.endpoints, []);
+  t.match(scene.events, [/default\/web: skipping Pod x for Service default\/web: Node a Not Found$/]);
+  await scene.put(node).run(2_100);
+  t.hasStrict(scene.written('POST'), { endpoints: [{ targetRef: { name: 'x' } }] });
+});
+
+t.test('a refused write causes an Event, and a conflict does not', async (t) => {
+  for (const [slices, reason, expected] of [
+    [[], 'Forbidden', /failed to create/],
+    [[slice('s')], 'Forbidden', /failed to update s/],
+    [[], 'Conflict', /^$/],
+  ] as const) {
+    const scene = new Scene(endpointSliceController, service, ...slices);
+    for (const method of ['POST', 'PUT']) scene.refusals.set(method, apiError(reason, 'no'));
+    await scene.run();
+    t.match(scene.events.join(), expected);
+  }
+});
+
+t.test('each change of the ready endpoints is a step with its likely cause', async (t) => {
+  const scene = new Scene(
+    endpointSliceController,
+    service,
+    node,
+    slice('xy'),
+    podIn('Running', 'y'),
+    podIn('Ready', 'z'),
+  );
+  await scene.run();
+  t.match(scene.steps, [
+    {
+      kind: 'endpoint.removed',
+      text: /^removes x from/,
+      causes: [{ kind: 'pod.evicted' }, { kind: 'pod.deleted' }],
+    },
+    { kind: 'endpoint.removed', text: /^removes y from/, causes: [{ kind: 'pod.notReady' }] },
+    { kind: 'endpoint.added', text: /^adds z to/, causes: [{ kind: 'pod.ready' }] },
+  ]);
+});

@@ -1,0 +1,59 @@
+import type { KubeObject } from '@kubelab/api';
+import t from 'tap';
+import { garbageCollector } from '../src/controllers/garbage-collector.js';
+import { deleting, head, type Metadata, ownedBy, Scene } from './scene.js';
+
+const secret = (name: string, metadata: Metadata = {}) => head('Secret', name, metadata);
+const owner = secret('owner');
+const waiting = secret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deleting });
+const blocking = ownedBy(owner, { blockOwnerDeletion: true });
+
+const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string][] = [
+  ['an owner of an unknown kind is assumed to exist', ownedBy(owner, { kind: 'Unknown' }), []],
+  [
+    'an owner with other finalizers keeps its dependents',
+    blocking,
+    [secret('owner', { finalizers: ['x'], ...deleting })],
+  ],
+  [
+    'the finalizer alone starts no deletion',
+    blocking,
+    [secret('owner', { finalizers: ['foregroundDeletion'] })],
+  ],
+  ['a reference with a wrong name has no owner', ownedBy(owner, { name: 'other' }), [owner], 'Background'],
+  ['a reference with a wrong kind has no owner', ownedBy(owner, { kind: 'Pod' }), [owner], 'Background'],
+  ["a dependent's finalizer orphan is respected", { finalizers: ['orphan'], ...blocking }, [], 'Orphan'],
+  [
+    'so is its finalizer foregroundDeletion',
+    { finalizers: ['foregroundDeletion'], ...blocking },
+    [],
+    'Foreground',
+  ],
+  [
+    'a foreground deletion continues down a chain',
+    blocking,
+    [waiting, secret('leaf', ownedBy(secret('x')))],
+    'Foreground',
+  ],
+  ['a background deletion stays one', blocking, [secret('leaf', ownedBy(secret('x')))], 'Background'],
+  ['the end of a chain is deleted at once', blocking, [waiting], 'Background'],
+];
+for (const [title, metadata, others, policy] of cases)
+  t.test(title, async (t) => {
+    const scene = new Scene(garbageCollector, secret('x', metadata), ...others);
+    t.strictSame([...new Set(await scene.run())], policy === undefined ? [] : ['DELETE secrets/x']);
+    t.equal(scene.written('DELETE')?.propagationPolicy, policy);
+  });
+
+t.test('a foreground deletion deletes all dependents, but waits only for blocking ones', async (t) => {
+  const scene = new Scene(
+    garbageCollector,
+    owner,
+    secret('loose', ownedBy(owner)),
+    secret('slow', { ...blocking, ...deleting }),
+  );
+  await scene.run();
+  t.strictSame(await scene.put(waiting).run(), ['DELETE secrets/loose']);
+  t.strictSame(await scene.put(secret('slow', deleting)).run(), ['PATCH secrets/owner']);
+  t.strictSame(scene.written('PATCH')?.metadata.finalizers, ['other']);
+});

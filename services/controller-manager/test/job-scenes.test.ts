@@ -1,0 +1,236 @@
+import type { Job, Pod } from '@kubelab/api';
+import t from 'tap';
+import { jobController } from '../src/controllers/jobs/job.js';
+import { countPods, trackingFinalizer } from '../src/controllers/jobs/job-accounting.js';
+import { Backoff } from '../src/controllers/jobs/job-backoff.js';
+import { verdictOf } from '../src/controllers/jobs/job-conditions.js';
+import { completionIndexKey, indexFailureKey, indexIgnoredKey } from '../src/controllers/jobs/job-indexes.js';
+import { planPods } from '../src/controllers/jobs/job-pods.js';
+import { judgeFailure } from '../src/controllers/jobs/job-policy.js';
+import { deleting, head, type Metadata, ownedBy, podIn, Scene, second, startMs, workload } from './scene.js';
+
+type Spec = Partial<NonNullable<Job['spec']>>;
+const job = (spec: Spec = {}, status: Job['status'] = {}): Job => ({
+  ...head('Job', 'work'),
+  spec: { ...workload, ...spec },
+  status: { startTime: second(-10), ...status },
+});
+const pod = (state: string, name = 'x', metadata: Metadata = {}) =>
+  podIn(state, name, { finalizers: [trackingFinalizer], ...ownedBy(job()), ...metadata });
+const indexed = { completionMode: 'Indexed', completions: 3, parallelism: 3 };
+const at = (index: number, more = {}) => ({ annotations: { [completionIndexKey]: String(index), ...more } });
+const onUnready = (action: string) => ({
+  podFailurePolicy: { rules: [{ action, onPodConditions: [{ type: 'Ready', status: 'False' }] }] },
+});
+
+function withContainers(phase: string, ...statuses: object[]): Pod {
+  const containerStatuses = statuses.map((more) => ({
+    name: 'main',
+    image: '',
+    imageID: '',
+    ready: false,
+    restartCount: 0,
+    ...more,
+  }));
+  return { ...pod(phase), status: { phase, containerStatuses } };
+}
+const exited = (exitCode: number, seconds = 0) => ({
+  state: { terminated: { exitCode, finishedAt: second(seconds) } },
+});
+
+t.test('a job ends exactly at its limits', async (t) => {
+  const onFailure = (backoffLimit: number) =>
+    job({ backoffLimit, template: { spec: { containers: [], restartPolicy: 'OnFailure' } } });
+  const restarted = (phase: string) => withContainers(phase, { restartCount: 1 });
+  const twoOf = { successPolicy: { rules: [{ succeededIndexes: '0,2' }] }, ...indexed };
+  const cases: [Job, Pod[], reason?: string][] = [
+    [job({}, { failed: 6 }), []],
+    [job({}, { failed: 6 }), [pod('Failed')], 'BackoffLimitExceeded'],
+    [onFailure(2), [restarted('Running'), restarted('Failed')]],
+    [onFailure(2), [restarted('Running'), restarted('Pending')], 'BackoffLimitExceeded'],
+    [onFailure(0), [pod('Running')]],
+    [job({ backoffLimit: 1 }), [restarted('Running')]],
+    [job({ activeDeadlineSeconds: 11 }), []],
+    [job({ activeDeadlineSeconds: 10 }), [], 'DeadlineExceeded'],
+    [job({ activeDeadlineSeconds: 10, suspend: true }), []],
+    [job({ activeDeadlineSeconds: 10 }, { conditions: [{ type: 'Suspended', status: 'True' }] }), []],
+    [job({ maxFailedIndexes: 1, ...indexed }, { failedIndexes: '0' }), []],
+    [job({ maxFailedIndexes: 1, ...indexed }, { failedIndexes: '0,1' }), [], 'MaxFailedIndexesExceeded'],
+    [job(twoOf, { completedIndexes: '0,1,3-9' }), []],
+    [job(twoOf, { completedIndexes: '0,2' }), [], 'SuccessPolicy'],
+    [job(), [pod('Succeeded'), pod('Running', 'y')]],
+    [job(onUnready('FailJob')), [pod('Succeeded')], 'CompletionsReached'],
+    [
+      job({}, { failed: 9, conditions: [{ type: 'SuccessCriteriaMet', status: 'True', reason: 'Earlier' }] }),
+      [],
+      'Earlier',
+    ],
+    [job({}, { conditions: [{ type: 'FailureTarget', status: 'False' }] }), []],
+  ];
+  t.strictSame(
+    cases.map(([given, pods]) => verdictOf(given, pods, countPods(given, pods), startMs)?.reason),
+    cases.map(([, , reason]) => reason),
+  );
+});
+
+t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 matches none', async (t) => {
+  const rules = [
+    { action: 'Count', onExitCodes: { operator: 'In', values: [1] } },
+    { action: 'FailIndex', onExitCodes: { containerName: 'side', operator: 'In', values: [2] } },
+    { action: 'FailJob', onExitCodes: { operator: 'NotIn', values: [2] } },
+    { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
+  ];
+  const actionFor = (failed: Pod) => judgeFailure(job({ podFailurePolicy: { rules } }), failed).action;
+  const containers = [{}, exited(0), exited(1), exited(2), { name: 'side', ...exited(2) }, exited(3)];
+  t.equal(
+    containers.map((status) => actionFor(withContainers('Failed', status))).join(),
+    'Count,Count,Count,Count,FailIndex,FailJob',
+  );
+  for (const [type, status, action] of [
+    ['DisruptionTarget', 'True', 'Ignore'],
+    ['DisruptionTarget', 'False', 'Count'],
+    ['Ready', 'True', 'Count'],
+  ] as const)
+    t.equal(actionFor({ ...pod('Failed'), status: { conditions: [{ type, status }] } }), action);
+});
+
+t.test('a terminating pod counts as failed, unless the job waits for its end or has succeeded', async (t) => {
+  const pods = [pod('Running', 'going', deleting), pod('Running', 'busy'), pod('Failed', 'failed')];
+  for (const [spec, ending, failed, released] of [
+    [{}, undefined, 'going,failed', 2],
+    [{ podReplacementPolicy: 'Failed' }, undefined, 'failed', 1],
+    [onUnready('Count'), undefined, 'failed', 1],
+    [{}, 'SuccessCriteriaMet', 'failed', 3],
+    [{}, 'FailureTarget', 'going,busy,failed', 3],
+  ] as const) {
+    const { status, release } = countPods(job(spec), pods, ending);
+    t.strictSame([status.uncountedTerminatedPods?.failed?.join(), release.length], [failed, released]);
+  }
+  t.equal(countPods({ ...job(), ...head('Job', 'work', deleting) }, pods).release.length, 3);
+});
+
+t.test(
+  "the backoff counts from a pod's end, doubles up to ten minutes, and ends with a success",
+  async (t) => {
+    const secondsAfter = (...ended: Pod[]) => {
+      const backoff = new Backoff();
+      backoff.note(ended);
+      return Math.max(0, backoff.endMs - startMs) / 1000;
+    };
+    const failures = (count: number) =>
+      Array.from({ length: count }, (_, number) => pod('Failed', `x${number}`));
+    t.strictSame(
+      [1, 2, 6, 7, 9].map((count) => secondsAfter(...failures(count))),
+      [10, 20, 320, 600, 600],
+    );
+    t.equal(secondsAfter(withContainers('Failed', exited(1, 3), exited(1, 7)), ...failures(1)), 27);
+    t.equal(
+      secondsAfter(pod('Ready', 'x', { deletionTimestamp: second(35), deletionGracePeriodSeconds: 30 })),
+      15,
+    );
+    t.equal(secondsAfter(withContainers('Succeeded', exited(0, 1)), ...failures(3)), 0);
+  },
+);
+
+t.test('each index has its own backoff, and passes its failures on to its next pod', async (t) => {
+  const pods = [
+    pod('Failed', 'x', at(0, { [indexFailureKey]: '1', [indexIgnoredKey]: '1' })),
+    pod('Failed', 'y', at(0)),
+    pod('Failed', 'z', at(1)),
+  ];
+  const plan = (action: string, seconds: number) => {
+    const given = job({ ...indexed, completions: 2, backoffLimitPerIndex: 2, ...onUnready(action) });
+    const times = { nowMs: startMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
+    const { create, againInMs } = planPods(
+      given,
+      { active: [], terminating: [] },
+      countPods(given, pods),
+      times,
+    );
+    return againInMs ?? create?.map(({ metadata }) => Object.values(metadata.annotations ?? {}).join(' '));
+  };
+  // Index, counted failures and ignored failures.
+  t.strictSame(
+    [1, 10, 39, 40].map((seconds) => plan('Count', seconds)),
+    [9_000, ['1 1'], ['1 1'], ['0 2 1', '1 1']],
+  );
+  t.strictSame([plan('Ignore', 40), plan('FailIndex', 40)], [['0 1 2', '1 0 1'], []]);
+});
+
+t.test(
+  'surplus pods lose their finalizer before they are deleted, and none is created meanwhile',
+  async (t) => {
+    for (const [spec, index] of [
+      [{}, 1],
+      [indexed, 0],
+      [indexed, 3],
+    ] as const) {
+      const scene = new Scene(
+        jobController,
+        job(spec),
+        pod('Ready', 'kept', at(0)),
+        pod('Running', 'x', at(index)),
+      );
+      t.strictSame(await scene.run(), ['PATCH pods/x', 'DELETE pods/x']);
+      t.hasStrict(scene.status, { active: 1, ready: 1, terminating: 1, failed: 0 });
+    }
+  },
+);
+
+t.test('a job is Failed only after its last pod has ended', async (t) => {
+  const late = job({ activeDeadlineSeconds: 1 });
+  for (const [state, terminating] of [
+    ['Running', 1],
+    ['Failed', 0],
+  ] as const) {
+    const scene = new Scene(jobController, late, pod(state, 'x', { finalizers: [], ...deleting }));
+    t.strictSame(await scene.run(), []);
+    t.hasStrict(scene.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
+    t.equal(scene.events.length, 1 - terminating);
+  }
+});
+
+t.test('a job is not reconciled with a status older than its own write', async (t) => {
+  const scene = new Scene(jobController, job(), pod('Succeeded'));
+  t.strictSame([await scene.run(), await scene.remove(pod('Succeeded')).run()], [['PATCH pods/x'], []]);
+});
+
+t.test('the finalizer is removed from pods that no running job will count', async (t) => {
+  const finished = job({}, { conditions: [{ type: 'Complete', status: 'True' }] });
+  const owners = {
+    own: ownedBy(finished),
+    orphan: { ownerReferences: [] },
+    earlier: ownedBy(finished, { uid: 'old' }),
+    foreign: ownedBy(head('ReplicaSet', 'r')),
+  };
+  const pods = Object.entries(owners).map(([name, metadata]) => pod('Running', name, metadata));
+  const scene = new Scene(
+    jobController,
+    finished,
+    podIn('Running', 'plain'),
+    pod('Failed', 'counted', { finalizers: [] }),
+    ...pods,
+  );
+  t.strictSame((await scene.run()).sort(), ['PATCH pods/earlier', 'PATCH pods/orphan', 'PATCH pods/own']);
+  t.strictSame(
+    ['orphan', 'own'].map((name) => scene.written(name)?.metadata.resourceVersion !== undefined),
+    [true, false],
+  );
+});
+
+t.test("an indexed pod keeps the template's own finalizer and variable", async (t) => {
+  const [own, other] = [{ name: 'JOB_COMPLETION_INDEX', value: 'x' }, { name: 'OTHER' }];
+  const spec = {
+    containers: [{ name: 'a', env: [own, other] }],
+    initContainers: [{ name: 'b', env: [other] }],
+  };
+  const given = job({ template: { metadata: pod('Pending').metadata, spec }, ...indexed });
+  const [created] =
+    planPods(given, { active: [], terminating: [] }, countPods(given, []), { nowMs: 0, backoffEndMs: 0 })
+      .create ?? [];
+  t.strictSame(
+    [created?.metadata.finalizers, created?.spec?.containers],
+    [[trackingFinalizer], spec.containers],
+  );
+  t.hasStrict(created?.spec?.initContainers, [{ env: [other, { name: own.name }] }]);
+});

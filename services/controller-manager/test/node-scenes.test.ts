@@ -1,0 +1,179 @@
+import { apiError, type Node } from '@kubelab/api';
+import type { WatchProcess } from '@kubelab/client';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { evictionsPerSecond } from '../src/controllers/nodes/eviction-rates.js';
+import { nodeLifecycleController } from '../src/controllers/nodes/node-lifecycle.js';
+import { NodeSilence, nodeLimits } from '../src/controllers/nodes/node-silence.js';
+import { taintsFor } from '../src/controllers/nodes/node-taints.js';
+import { head, podIn, Scene, second } from './scene.js';
+
+const taint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
+function node(name: string, status = 'True', spec: Node['spec'] = {}, heartbeat = 0): Node {
+  const conditions = [
+    { type: 'Custom', status: 'True' },
+    { type: 'Ready', status, lastHeartbeatTime: second(heartbeat) },
+  ];
+  return { ...head('Node', name), spec, status: { conditions } };
+}
+
+t.test('a node is lost after 40 s without a heartbeat, once the watch on Leases shows news', async (t) => {
+  const scene = new Scene(
+    nodeLifecycleController,
+    node('a'),
+    node('b'),
+    podIn('Ready', 'x'),
+    podIn('Running', 'y'),
+  );
+  const foreignLease = head('Lease', 'a');
+  scene.refusals.set('PATCH pods', apiError('NotFound', 'gone'));
+  await scene.run(39_500);
+  t.strictSame(await scene.put(foreignLease, node('a'), node('b', 'True', {}, 39)).run(5_000), []);
+  t.strictSame(await scene.put(foreignLease).run(1_000), ['PATCH nodes/a']);
+  t.hasStrict(scene.status, {
+    conditions: [
+      { status: 'True' },
+      { reason: 'NodeStatusUnknown' },
+      { type: 'MemoryPressure', reason: 'NodeStatusNeverUpdated' },
+    ],
+  });
+  t.strictSame(
+    ['x', 'y'].filter((name) => scene.written(`pods/${name}`)),
+    ['x'],
+  );
+  await scene
+    .put(
+      node(
+        'a',
+        'True',
+        { taints: [taint('unreachable', 'NoExecute'), { key: 'k', effect: 'NoSchedule' }] },
+        46,
+      ),
+    )
+    .run();
+  await scene.remove(node('b')).run();
+  t.equal(
+    scene.events.map((event) => event.split(':')[0]).join(),
+    'RegisteredNode,RegisteredNode,NodeNotReady,NodeNotReady,RemovingNode',
+  );
+  t.equal(
+    scene.steps.map(({ kind }) => kind).join(),
+    'node.lost,node.notReady,node.tainted,node.ready,node.removed',
+  );
+});
+
+t.test('one node in ten seconds is given up, and none if no node is ready', async (t) => {
+  const [noSchedule, noExecute] = [taint('not-ready', 'NoSchedule'), taint('not-ready', 'NoExecute')];
+  const unready = (name: string, taints = [noSchedule]) => node(name, 'False', { taints });
+  const scene = new Scene(nodeLifecycleController, unready('a'), unready('b'), node('c'));
+  t.strictSame(await scene.run(), ['PATCH nodes/a']);
+  scene.put(unready('a', [noSchedule, noExecute]));
+  t.strictSame([await scene.run(9_900), await scene.run(200)], [[], ['PATCH nodes/b']]);
+  await scene.put(unready('c')).run(1_000);
+  t.strictSame(scene.written('nodes/a')?.spec, { taints: [noSchedule] });
+});
+
+t.test('evictions slow down from 55 % and three unhealthy nodes on, and stop in small zones', async (t) => {
+  for (const [unhealthy, all, rate] of [
+    [2, 3, 0.1],
+    [3, 4, 0],
+    [10, 20, 0.1],
+    [11, 20, 0],
+    [40, 50, 0],
+    [40, 51, 0.01],
+    [4, 4, 0.1],
+  ] as const) {
+    const nodes = Array.from({ length: all }, (_, at) => node('n', at < unhealthy ? 'False' : 'True'));
+    const elsewhere = {
+      ...node('e'),
+      ...head('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
+    };
+    t.equal(evictionsPerSecond('/', [elsewhere, ...nodes]), rate, `${unhealthy} of ${all}`);
+  }
+});
+
+t.test("users' taints stay, and beta labels follow the stable ones", async (t) => {
+  const taints = [
+    taint('other', 'NoSchedule'),
+    taint('disk-pressure', 'NoExecute'),
+    taint('not-ready', 'PreferNoSchedule'),
+  ];
+  t.strictSame(taintsFor(node('a', 'True', { taints }), true, ''), taints);
+  const labels = {
+    'kubernetes.io/os': 'linux',
+    'kubernetes.io/arch': 'arm',
+    'beta.kubernetes.io/arch': 'arm',
+  };
+  const scene = new Scene(nodeLifecycleController, head('Node', 'a', { labels }));
+  await scene.run();
+  t.strictSame(scene.written('PATCH')?.metadata.labels, { 'beta.kubernetes.io/os': 'linux' });
+});
+
+function watching() {
+  const state = { nowMs: 1_000, open: new Map<number, () => void>(), reported: new Set<string>() };
+  const world = {
+    ...createSimulation({ seed: 1 }).world('a'),
+    clock: { nowMs: () => 0, monotonicMs: () => state.nowMs },
+  };
+  /** Only the kubelet at port 1 has answered. All of them end at 2 s. */
+  const watchProcess: WatchProcess = ({ address: { port }, ended }) => {
+    state.open.set(port, () => ended?.());
+    return {
+      endedAtMs: 2_000,
+      hasAnswered: port === 1,
+      isConnected: false,
+      confirmEnded: async () => true,
+      close: () => state.open.delete(port),
+    };
+  };
+  const limits = nodeLimits({ nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '' });
+  const silence = new NodeSilence(
+    { world, watchProcess },
+    { limits, lookEveryMs: 1_000, ended: (name) => state.reported.add(name) },
+  );
+  const look = (name: string, Port: number, type = 'InternalIP') =>
+    silence.lossOf({
+      ...head('Node', name),
+      status: { addresses: [{ type, address: '127.0.0.1' }], daemonEndpoints: { kubeletEndpoint: { Port } } },
+    });
+  return { state, silence, look };
+}
+
+t.test('a node is lost 5 s after the end of its kubelet, or 20 s if that never answered', async (t) => {
+  const { state, silence, look } = watching();
+  for (const [nowMs, expected] of [
+    [1_000, ','],
+    [7_000, ','],
+    [7_001, 'ended,'],
+    [22_001, 'ended,ended'],
+  ] as const) {
+    state.nowMs = nowMs;
+    t.equal([look('a', 1), look('b', 2)].join(), expected);
+  }
+  silence.noteHeartbeat('a');
+  silence.forget('b');
+  t.strictSame([look('a', 1), look('b', 2)], [undefined, undefined]);
+  t.strictSame(nodeLimits({ nodeMonitorGraceMs: 8_000, caPem: '', localVolumeDir: '' }), {
+    silenceMs: 20_000,
+    restartMs: 8_000,
+  });
+});
+
+t.test('a kubelet is watched as long as one of its nodes has its address', async (t) => {
+  const { state, silence, look } = watching();
+  const ports = () => [...state.open.keys()];
+  for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) look(name, port);
+  look('f', 9, 'Hostname');
+  for (const end of state.open.values()) end();
+  t.strictSame([...state.reported], ['a', 'b']);
+  silence.forget('a');
+  look('b', 1);
+  t.strictSame(ports(), [1, 2]);
+  look('b', 3);
+  t.strictSame(ports(), [2, 3]);
+  for (let port = 10; port < 300; port += 1) look(`n${port}`, port);
+  t.equal(ports().length, 256);
+  silence.stop();
+  look('a', 1);
+  t.strictSame(ports(), []);
+});

@@ -1,0 +1,122 @@
+// The rules that all controllers of pods share, and the choice of a ReplicaSet's surplus pods.
+import { apiError } from '@kubelab/api';
+import t from 'tap';
+import { jobController } from '../src/controllers/jobs/job.js';
+import { daemonSetController } from '../src/controllers/workloads/daemonset.js';
+import { replicaSetController } from '../src/controllers/workloads/replicaset.js';
+import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
+import {
+  deleting,
+  head,
+  labels,
+  type Metadata,
+  ofRevision,
+  ownedBy,
+  podIn,
+  revisionsOf,
+  Scene,
+  workload,
+} from './scene.js';
+
+for (const [kind, controller, availableField] of [
+  ['ReplicaSet', replicaSetController, 'availableReplicas'],
+  ['StatefulSet', statefulSetController, 'availableReplicas'],
+  ['DaemonSet', daemonSetController, 'numberAvailable'],
+  ['Job', jobController, undefined],
+] as const) {
+  const ownerWith = (metadata: Metadata = {}) => ({
+    ...head(kind, 'web', metadata),
+    spec: { minReadySeconds: 5, ...workload },
+  });
+  const owner = ownerWith();
+  const start = (first = owner) =>
+    new Scene(controller, first, head('Node', 'a'), ...revisionsOf(owner, 'new'));
+  const pod = (name: string, node = 'a') =>
+    podIn('Ready', name, { ...ownedBy(owner), ...ofRevision('new') }, node);
+
+  t.test(`${kind}: a pod that the watch does not report is created again only after 30 s`, async (t) => {
+    const scene = start();
+    t.strictSame(await scene.run(), ['POST pods']);
+    // The Job controller also waits for its own status.
+    t.strictSame(await scene.put({ ...owner, status: scene.status }).run(29_000), []);
+    t.strictSame(await scene.run(1_100), ['POST pods']);
+    await scene.remove(owner).run();
+    t.strictSame(await scene.put(owner).run(), ['POST pods'], 'a new owner with the same name does not wait');
+  });
+
+  t.test(`${kind}: refused creations and deletions are reported and retried`, async (t) => {
+    for (const [pods, write, reason] of [
+      [[], 'POST pods', /^FailedCreate/],
+      [[pod('web-0'), pod('web-1')], 'DELETE pods', /^FailedDelete/],
+    ] as const) {
+      const eager = { ...owner, spec: { ...owner.spec, minReadySeconds: 0 } };
+      const scene = start(eager).put(...pods);
+      scene.refusals.set(write, apiError('Forbidden', 'no'));
+      await scene.run();
+      await scene.put({ ...eager, status: scene.status }).run();
+      t.ok((await scene.run(100)).some((target) => target.startsWith(write)));
+      t.ok(scene.events.some((event) => reason.test(event)));
+    }
+  });
+
+  t.test(`${kind}: no pod is created while it is being deleted`, async (t) => {
+    t.strictSame(await start(ownerWith(deleting)).run(), []);
+  });
+
+  if (availableField !== undefined)
+    t.test(`${kind}: the status is written only if it changes, as after minReadySeconds`, async (t) => {
+      const scene = start().put(pod('web-0'));
+      await scene.run();
+      t.hasStrict(scene.status, { observedGeneration: 1, [availableField]: 0 });
+      await scene.put({ ...owner, status: scene.status }).run(4_900);
+      t.equal(scene.status, undefined);
+      await scene.run(200);
+      t.hasStrict(scene.status, { [availableField]: 1 });
+    });
+}
+
+t.test(
+  "a ReplicaSet deletes the cheapest pod, or else one on the node with most of its Deployment's pods",
+  async (t) => {
+    const setOf = (name: string, owner: string, replicas: number) => ({
+      ...head('ReplicaSet', name, ownedBy(head('Deployment', owner))),
+      spec: { replicas, ...workload },
+    });
+    const [set, sibling, foreign] = [setOf('new', 'web', 1), setOf('old', 'web', 1), setOf('other', 'db', 2)];
+    const others = [
+      podIn('Ready', 'y', ownedBy(set), 'b'),
+      podIn('Ready', 'related', ownedBy(sibling), 'b'),
+      podIn('Failed', 'ended', ownedBy(sibling)),
+      podIn('Ready', 'db-1', ownedBy(foreign)),
+      podIn('Ready', 'db-2', ownedBy(foreign)),
+    ];
+    for (const [cost, deleted] of [
+      ['0', 'y'],
+      ['-1', 'x'],
+    ] as const) {
+      const annotations = { 'controller.kubernetes.io/pod-deletion-cost': cost };
+      const scene = new Scene(
+        replicaSetController,
+        set,
+        sibling,
+        foreign,
+        podIn('Ready', 'x', { annotations, ...ownedBy(set) }),
+        ...others,
+      );
+      t.strictSame([await scene.run(), await scene.put(set).run()], [[`DELETE pods/${deleted}`], []]);
+    }
+  },
+);
+
+t.test("a ReplicaSet's status tells of missing labels and of a failed deletion", async (t) => {
+  const template = { metadata: { labels: { tier: 'front', ...labels } } };
+  const set = { ...head('ReplicaSet', 'web'), spec: { ...workload, template, replicas: 0 } };
+  const scene = new Scene(replicaSetController, set, podIn('Running', 'x', ownedBy(set)));
+  scene.refusals.set('DELETE', apiError('Forbidden', 'no'));
+  await scene.run();
+  t.hasStrict(scene.status, {
+    replicas: 1,
+    fullyLabeledReplicas: 0,
+    conditions: [{ type: 'ReplicaFailure', reason: 'FailedDelete' }],
+  });
+});

@@ -1,0 +1,149 @@
+import {
+  type ApiError,
+  type KubeObject,
+  kinds,
+  type OwnerReference,
+  type Pod,
+  timestamp,
+} from '@kubelab/api';
+import { type ApiRequest, Client, EventRecorder, keyOf } from '@kubelab/client';
+import { MemoryApi } from '@kubelab/client/memory-api';
+import { type Step, silentTelemetry } from '@kubelab/telemetry';
+import { createSimulation } from '@kubelab/world';
+import { type Controller, runControllers } from '../src/controller.js';
+
+export const startMs = Date.UTC(2026, 0, 1);
+/** The time that many seconds after the start of a scene. */
+export const second = (seconds: number): string => timestamp(startMs + seconds * 1000);
+const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === object.kind)?.resource ?? '';
+
+/**
+ * One controller in front of given objects, in virtual time. Its writes are recorded and acknowledged but not
+ * applied, as if its watch were behind. So a test can show it states that a TestCluster passes too quickly.
+ */
+export class Scene {
+  readonly steps: Step[] = [];
+  /** Writes that begin with a key, such as `POST pods`, fail with its error. */
+  readonly refusals = new Map<string, ApiError>();
+  readonly #simulation = createSimulation({ seed: 1, startMs });
+  readonly #world = this.#simulation.world('controller-manager');
+  readonly #api = new MemoryApi();
+  #writes: { readonly target: string; readonly body: KubeObject }[] = [];
+
+  constructor(controller: Controller, ...objects: KubeObject[]) {
+    this.put(...objects);
+    const [world, api] = [this.#world, this.#api];
+    const { log, tracer } = silentTelemetry(world, 'controller-manager', 'test');
+    tracer.step = (step) => void this.steps.push(step);
+    const client = new Client({
+      request: (request) => this.#answer(request),
+      stream: (request) => api.stream(request),
+      close: () => api.close(),
+    });
+    const events = new EventRecorder({ world, log, client: new Client(api), component: 'test' });
+    const options = { nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '/' };
+    const base = { world, log, tracer, client, events, options };
+    // It starts with the first run, so its informers list everything that was put before.
+    world.timers.setTimeout(() => void runControllers([controller], base, new AbortController().signal), 0);
+  }
+
+  put(...objects: KubeObject[]): this {
+    for (const object of objects) this.#api.put(resourceOf(object), object);
+    return this;
+  }
+
+  remove(object: KubeObject): this {
+    this.#api.remove(resourceOf(object), keyOf(object));
+    return this;
+  }
+
+  /** Lets time pass. Returns the writes of that time, such as `DELETE pods/a`, except those of a status. */
+  async run(durationMs = 1): Promise<string[]> {
+    this.#writes = [];
+    await Promise.all([
+      this.#world.timers.sleep(durationMs),
+      this.#simulation.run({ untilMs: this.#simulation.nowMs + durationMs }),
+    ]);
+    return this.#writes.map(({ target }) => target).filter((target) => !target.endsWith('/status'));
+  }
+
+  /** Returns the last body of the last run whose target contains the text. */
+  written(text: string): KubeObject | undefined {
+    return this.#writes.findLast(({ target }) => target.includes(text))?.body;
+  }
+
+  get status(): unknown {
+    return this.written('/status')?.status;
+  }
+
+  get events(): string[] {
+    return this.#api.events.map(({ reason, message }) => `${reason}: ${message}`);
+  }
+
+  async #answer(request: ApiRequest) {
+    const { method, path } = request;
+    if (method === 'GET') return this.#api.request(request);
+    const target = `${method} ${path.replace(/^.*?\/v1\/(namespaces\/[^/]+\/)?/, '')}`;
+    const body: KubeObject = JSON.parse(new TextDecoder().decode(request.body));
+    this.#writes.push({ target, body });
+    for (const [start, error] of this.refusals) if (target.startsWith(start)) throw error;
+    if (method === 'PATCH' || method === 'DELETE') return this.#api.request({ method: 'GET', path });
+    const stored = { ...body, metadata: { ...body.metadata, resourceVersion: '1000' } };
+    return { code: 200, headers: {}, body: Buffer.from(JSON.stringify(stored)) };
+  }
+}
+
+export type Metadata = Partial<KubeObject['metadata']>;
+export const labels = { app: 'web' };
+export const deleting = { deletionTimestamp: second(0) };
+export const templateOf = (image: string) => ({
+  metadata: { name: '', labels },
+  spec: { containers: [{ name: 'main', image }] },
+});
+/** The part of a spec that all workloads have. */
+export const workload = { selector: { matchLabels: labels }, template: templateOf('new') };
+
+/** The start of an object in the namespace default. Its name is also its uid. */
+export function head(kind: string, name: string, more: Metadata = {}) {
+  const { group, namespaced } = kinds.find((known) => known.kind === kind) ?? {};
+  const namespace = namespaced ? 'default' : undefined;
+  const metadata = {
+    name,
+    namespace,
+    uid: name,
+    generation: 1,
+    creationTimestamp: second(-100),
+    labels,
+    ...more,
+  };
+  return { apiVersion: group ? `${group}/v1` : 'v1', kind, metadata };
+}
+
+export function ownedBy(
+  { apiVersion, kind, metadata: { name, uid = '' } }: KubeObject,
+  more: Partial<OwnerReference> = {},
+) {
+  return { ownerReferences: [{ apiVersion, kind, name, uid, controller: true, ...more }] };
+}
+
+/** A pod on a node. `Ready` stands for a running pod that has been ready since the start of the scene. */
+export function podIn(state: string, name: string, metadata: Metadata = {}, nodeName = 'a'): Pod {
+  const isReady = state === 'Ready';
+  const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: second(0) }];
+  return {
+    ...head('Pod', name, metadata),
+    spec: { nodeName, containers: [] },
+    status: { phase: isReady ? 'Running' : state, conditions, podIP: '10.0.0.1' },
+  };
+}
+
+export const ofRevision = (hash: string) => ({ labels: { 'controller-revision-hash': hash, ...labels } });
+
+/** ControllerRevisions from old to new. Each has its image as its name and hash. */
+export function revisionsOf(owner: KubeObject, ...images: string[]): KubeObject[] {
+  return images.map((image, at) => ({
+    ...head('ControllerRevision', image, ownedBy(owner)),
+    revision: at + 1,
+    data: { spec: { template: templateOf(image) } },
+  }));
+}

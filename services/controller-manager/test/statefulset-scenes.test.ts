@@ -1,0 +1,125 @@
+import { apiError, type StatefulSet } from '@kubelab/api';
+import t from 'tap';
+import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
+import { deleting, head, ofRevision, ownedBy, podIn, revisionsOf, Scene, workload } from './scene.js';
+
+type Spec = Partial<NonNullable<StatefulSet['spec']>>;
+const owner = head('StatefulSet', 'web');
+const parallel = { podManagementPolicy: 'Parallel' };
+const rolling = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
+
+/** `states` describes the pods from ordinal 0 on, as STATE or STATE:REVISION. `-` stands for no pod. */
+function sceneOf(spec: Spec, states: string): Scene {
+  const pods = states.split(' ').flatMap((word, ordinal) => {
+    const [state = '', revision = 'new'] = word.split(':');
+    const name = `web-${ordinal}`;
+    const labels = { 'statefulset.kubernetes.io/pod-name': name, ...ofRevision(revision).labels };
+    const metadata = { labels, ...ownedBy(owner) };
+    if (state === 'Terminating') return podIn('Ready', name, { ...deleting, ...metadata });
+    return state === '-' ? [] : podIn(state, name, metadata);
+  });
+  const set = { ...owner, spec: { ...workload, ...spec }, status: { currentRevision: 'old' } };
+  return new Scene(statefulSetController, set, ...revisionsOf(set, 'unused', 'old', 'new'), ...pods);
+}
+
+const deletions: [string, Spec, pods: string, ordinals: number[]][] = [
+  ['scaling down waits for the pods that stay', {}, 'Running Ready', []],
+  ['scaling down waits for a terminating pod', {}, 'Ready Ready Terminating', []],
+  ['the last pod goes if it is the only unhealthy one', {}, 'Ready Ready Running', [2]],
+  ['an unhealthy pod waits for an unhealthy predecessor', {}, 'Ready Running Running', []],
+  ['a healthy surplus pod does not wait for another surplus pod', {}, 'Ready Running Ready', [2]],
+  ['Parallel scales down at once', parallel, 'Running Ready Running Terminating', [2, 1]],
+  ['pods below the start ordinal are surplus', { ordinals: { start: 1 } }, 'Ready Ready', [0]],
+  ['an update waits for a terminating pod', { replicas: 2, ...parallel }, 'Ready:old Terminating:old', []],
+  ['an update waits for an updated pod', { replicas: 2, ...parallel }, 'Ready:old Running', []],
+  [
+    'the partition counts from the start ordinal',
+    { replicas: 2, ordinals: { start: 1 }, ...rolling({ partition: 1 }) },
+    '- Ready:old Ready',
+    [],
+  ],
+];
+for (const [title, spec, pods, ordinals] of deletions)
+  t.test(title, async (t) => {
+    t.strictSame(
+      await sceneOf(spec, pods).run(),
+      ordinals.map((ordinal) => `DELETE pods/web-${ordinal}`),
+    );
+  });
+
+t.test('a pod below the partition returns with the old template', async (t) => {
+  for (const [spec, image] of [
+    [rolling({ partition: 1 }), 'old'],
+    [rolling({ partition: 0 }), 'new'],
+    [{ updateStrategy: { type: 'OnDelete' } }, 'new'],
+  ] as const) {
+    const scene = sceneOf({ replicas: 2, ...spec }, '- Ready:old');
+    await scene.run();
+    t.hasStrict(scene.written('POST pods'), {
+      metadata: ofRevision(image),
+      spec: { containers: [{ image }] },
+    });
+  }
+});
+
+t.test('the update becomes the current revision when all pods have it and are ready', async (t) => {
+  for (const [pods, currentRevision, currentReplicas, updatedReplicas, readyReplicas] of [
+    ['Ready Ready', 'new', 2, 2, 2],
+    ['Ready Running', 'old', 0, 2, 1],
+    ['Ready:old Terminating', 'old', 1, 0, 2],
+  ] as const) {
+    const scene = sceneOf({ replicas: 2, revisionHistoryLimit: 0 }, pods);
+    t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
+    t.hasStrict(scene.status, { currentRevision, currentReplicas, updatedReplicas, readyReplicas });
+  }
+});
+
+t.test('a pod gets the labels of its identity back', async (t) => {
+  const scene = sceneOf({}, 'Ready');
+  await scene.run();
+  await scene.put(podIn('Ready', 'web-0', { ...ownedBy(owner), ...ofRevision('new') })).run();
+  t.strictSame(scene.written('PATCH pods/web-0')?.metadata.labels, {
+    'statefulset.kubernetes.io/pod-name': 'web-0',
+    'apps.kubernetes.io/pod-index': '0',
+  });
+});
+
+t.test('a pod waits for the end of a claim that is about to be deleted', async (t) => {
+  const volumeClaimTemplates = [head('PersistentVolumeClaim', 'data')];
+  const template = {
+    ...workload.template,
+    spec: { containers: [], volumes: [{ name: 'data' }, { name: 'tmp' }] },
+  };
+  for (const [metadata, whenScaled, waits] of [
+    [ownedBy(head('Pod', 'web-0')), 'Delete', true],
+    [deleting, 'Retain', true],
+    [ownedBy(head('Pod', 'web-0')), 'Retain', false],
+    [ownedBy(head('Pod', 'other')), 'Delete', false],
+    [{}, 'Delete', false],
+  ] as const) {
+    const claim = head('PersistentVolumeClaim', 'data-web-0', metadata);
+    const spec = {
+      ...workload,
+      template,
+      volumeClaimTemplates,
+      persistentVolumeClaimRetentionPolicy: { whenScaled },
+    };
+    const scene = new Scene(statefulSetController, { spec, ...owner }, claim);
+    t.equal((await scene.run()).includes('POST pods'), !waits);
+    if (waits) await scene.remove(claim).run();
+    t.hasStrict(scene.written('POST pods'), {
+      spec: { volumes: [{ persistentVolumeClaim: { claimName: 'data-web-0' } }, { name: 'tmp' }] },
+    });
+  }
+});
+
+t.test('an error that only shows a stale cache causes no Event', async (t) => {
+  for (const [pods, write, reason] of [
+    ['-', 'POST', 'AlreadyExists'],
+    ['Failed', 'DELETE', 'NotFound'],
+  ] as const) {
+    const scene = sceneOf({}, pods);
+    scene.refusals.set(write, apiError(reason, 'stale'));
+    t.strictSame([(await scene.run()).length, scene.events], [1, []]);
+  }
+});

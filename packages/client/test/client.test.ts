@@ -64,7 +64,7 @@ t.test('an answer of another shape is an ApiError', async (t) => {
       () => pods.list(),
       () => client.readScale(deploymentKind, 'shop', 'web'),
     ])
-      await t.rejects(call, { code: 500 });
+      await t.rejects(async (): Promise<unknown> => call(), { code: 500 });
   }
   const scale = { ...pod, kind: 'Scale' };
   t.strictSame(await answering(scale).client.readScale(deploymentKind, 'shop', 'web'), scale);
@@ -96,8 +96,8 @@ t.test('watch events may be split anywhere, even inside a character', async (t) 
 
 t.test('a watch throws refusals, ERROR events and lines that are no events', async (t) => {
   const { status } = statusErrors.badRequest('no');
-  await t.rejects(watch(streamOf([line(status)], 400)), { reason: 'BadRequest' });
-  await t.rejects(watch(streamOf([line({ type: 'ERROR', object: status })])), { reason: 'BadRequest' });
+  await t.rejects(watch(streamOf([line(status)], 400)), { code: 400 });
+  await t.rejects(watch(streamOf([line({ type: 'ERROR', object: status })])), { code: 400 });
   for (const value of [null, 5, { type: 'ADDED' }, { object: pod }, { type: 'ERROR', object: {} }])
     await t.rejects(watch(streamOf([line(value)])), { code: 500, message: /not understood/ });
 });

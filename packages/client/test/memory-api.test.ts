@@ -22,13 +22,13 @@ t.test('objects are created, patched, bound and deleted as by an apiserver', asy
   await pods.patch(web, 'strategic', { spec: { containers: [{ name: 'c' }] } });
   const bind = () => pods.post(web, 'binding', { target: { name: 'node-1' } });
   await bind();
-  await t.rejects(bind, { reason: 'Conflict' });
+  await t.rejects(bind, { code: 409 });
   const { spec, status } = await pods.get('shop', 'web');
   t.strictSame(spec, { containers: [{ name: 'c' }, { name: 'b' }], nodeName: 'node-1' });
   t.strictSame(status, { phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'True' }] });
   await pods.delete(web);
   for (const call of [bind, () => pods.get('shop', 'web'), () => client.read('/api/v1/others', {})])
-    await t.rejects(call, { reason: 'NotFound' });
+    await t.rejects(call, { code: 404 });
   t.strictSame([api.writes.length, api.count('POST pods'), api.count('POST pods/binding')], [8, 2, 3]);
 });
 

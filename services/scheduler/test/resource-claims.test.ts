@@ -1,4 +1,4 @@
-import { type Pod, type ResourceClaim, statusErrors } from '@kubelab/api';
+import { type Pod, type ResourceResourceClaim as ResourceClaim, statusErrors } from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { schedulePod } from '../src/framework/schedule-pod.js';

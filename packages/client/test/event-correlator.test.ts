@@ -67,3 +67,11 @@ t.test(
     t.equal(correlator.correlate(event('again'), 600_000, name).known.count, 44);
   },
 );
+
+t.test('of 4,096 remembered events, the one that was unused longest is forgotten', async (t) => {
+  const correlator = new EventCorrelator();
+  const countOf = (subject: number) =>
+    correlator.correlate({ subject: String(subject), reason: '', message: '' }, 0, () => 'name').known.count;
+  for (let subject = 0; subject < 4_096; subject += 1) countOf(subject);
+  t.strictSame([0, 4_096, 0, 1].map(countOf), [2, 1, 3, 1]);
+});

@@ -239,3 +239,23 @@ t.test("a program's term lasts through its renewals, and reads or dry runs begin
   ]);
   t.equal(host.steps.at(-1)?.kind, 'lease.acquired', 'a release is no loss');
 });
+
+t.test('a write follows the latest change, except for one echo of a status and for Leases', async (t) => {
+  const { world, telemetry, pass } = simulatedHost();
+  const traces = new InferredTraces(telemetry.tracer, world.clock, 'mine');
+  const event = line({
+    type: 'MODIFIED',
+    object: { apiVersion: 'v1', kind: 'Any', metadata: { name: 'x' } },
+  });
+  for (const [resource, change, target, cause] of [
+    ['leases', 'a', 'x', undefined],
+    ['nodes', 'b', 'x', 'b'],
+    ['nodes', 'c', 'x/status', 'c'],
+    ['nodes', 'd', 'x', 'c'],
+    ['nodes', 'e', 'x', 'e'],
+  ] as const) {
+    traces.received(`/api/v1/${resource}`, event, `00-${change.repeat(32)}-${'1'.repeat(16)}-01`);
+    await pass(1);
+    t.equal(traces.of({ method: 'PUT', path: `/api/v1/${resource}/${target}` })?.[3], cause);
+  }
+});

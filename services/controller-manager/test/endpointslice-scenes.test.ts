@@ -116,3 +116,10 @@ t.test('each change of the ready endpoints is a step with its likely cause', asy
     { kind: 'endpoint.added', text: /^adds z to/, causes: [{ kind: 'pod.ready' }] },
   ]);
 });
+
+t.test('publishNotReadyAddresses also publishes a pod without a Node', async (t) => {
+  const spec = { publishNotReadyAddresses: true, ...service.spec };
+  const scene = new Scene(endpointSliceController, { ...service, spec }, podIn('Running', 'x'));
+  await scene.run();
+  t.hasStrict(scene.written('POST'), { endpoints: [{ conditions: { ready: true, serving: false } }] });
+});

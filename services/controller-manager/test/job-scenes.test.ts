@@ -234,3 +234,23 @@ t.test("an indexed pod keeps the template's own finalizer and variable", async (
   );
   t.hasStrict(created?.spec?.initContainers, [{ env: [other, { name: own.name }] }]);
 });
+
+t.test('the pods of a job without indexes have neither an index nor a hostname', async (t) => {
+  const scene = new Scene(jobController, job());
+  await scene.run();
+  const created = scene.written('POST pods');
+  t.strictSame(
+    [created?.metadata.generateName, created?.metadata.annotations, created?.spec],
+    ['work-', undefined, workload.template.spec],
+  );
+});
+
+t.test("an index's failed pod keeps its finalizer until its successor exists", async (t) => {
+  const [given, failed] = [job({ backoffLimitPerIndex: 1, ...indexed }), pod('Failed', 'x', at(0))];
+  t.strictSame(countPods(given, [failed]).release, []);
+  t.strictSame(countPods(given, [failed, pod('Running', 'y', at(0))]).release, [failed]);
+});
+
+t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {
+  t.strictSame(await new Scene(jobController, pod('Pending')).run(), ['PATCH pods/x']);
+});

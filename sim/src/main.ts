@@ -137,7 +137,7 @@ async function shortest(result: RunResult, planted: StoreBug | undefined): Promi
   return best;
 }
 
-function tell({ violation, story, schedule }: RunResult): void {
+function printStory({ violation, story, schedule }: RunResult): void {
   for (const line of story) print(line);
   if (violation === undefined) return;
   print(`\n${violation.property}: ${violation.message}`);
@@ -157,7 +157,7 @@ async function runAndReport(seed: number, planted: StoreBug | undefined): Promis
   if (values.page !== undefined && shown.page !== undefined) writeFileSync(values.page, shown.page);
   if (json) print(JSON.stringify(shown));
   else {
-    tell(shown);
+    printStory(shown);
     const { events, operations, virtualMs, hash } = result;
     print(
       `seed ${seed}: ${events} events, ${operations} operations, ${(virtualMs / 1000).toFixed(1)} virtual s, hash ${hash}`,
@@ -209,7 +209,7 @@ async function many(from: number, count: number): Promise<boolean> {
   const [first] = failures;
   if (first !== undefined && !values['no-shrink']) {
     print(`\nthe shortest schedule with which seed ${first.seed} fails:\n`);
-    tell(await shortest(await runSeed({ seed: first.seed }), undefined));
+    printStory(await shortest(await runSeed({ seed: first.seed }), undefined));
   }
   if (undecided > 0) print(`${undecided} parts of histories were too long to decide`);
   print(

@@ -40,7 +40,7 @@ function cpu(amount: string): object {
 async function priorityClass(lab: Lab, value: number): Promise<string> {
   const name = `${lab.id}-${value}`;
   await lab.create('priorityclasses', { metadata: { name }, value });
-  // Admission reads the classes from a cache.
+  // Admission reads PriorityClasses from a cache, so a new class takes effect with a delay.
   const pod = { spec: { priorityClassName: name, containers: [{ name: 'c', image: 'none' }] } };
   await lab.wait(
     () => lab.create('pods', pod, { query: { dryRun: 'All' } }).then(() => undefined),

@@ -46,7 +46,7 @@ export function kindRows(): (KindRow & Partial<KindInfo>)[] {
   const lines = new Map(resources.map((line) => [line.split(' ', 2).join(' ').replace('-/', ''), line]));
   return kindFacts.flatMap(({ apiVersion, ...facts }) => {
     const line = lines.get(`${apiVersion} ${facts.kind}`);
-    // The document has lost the kind. `npm run generate`, which loads this file, removes or reports it.
+    // The kind is missing from the OpenAPI document. `npm run generate`, which loads this file, handles that.
     if (line === undefined) return [];
     const published = parseResource(line);
     return { ...published, ...facts, subresources: published.subresources.map(withRbacVerbs) };

@@ -9,7 +9,7 @@
  * - `delay`: the request waits for `delayMs` before it is applied.
  * - `holdWatch`: the watch reports no changes, and ends with 410 after `delayMs` or when the fault is healed.
  * - `lagWatch`: the watch reports each change `delayMs` later, in order.
- * - `staleList`: lists and initial states of watches that allow it show the objects of `revision`.
+ * - `staleList`: lists and initial states of watches that accept stale data show the objects of `revision`.
  */
 export const apiEffects = ['fail', 'loseAnswer', 'delay', 'holdWatch', 'lagWatch', 'staleList'] as const;
 export type ApiEffect = (typeof apiEffects)[number];
@@ -42,10 +42,12 @@ export interface ApiFault {
    */
   readonly resource?: string;
   readonly namespace?: string;
-  /** The object's name; in a creation the name or generateName of the body. A final `*` matches any rest. */
+  /**
+   * The object's name; in a creation the name or generateName of the body. A final `*` matches any suffix.
+   */
   readonly name?: string;
 
-  /** The first matches that pass unharmed. The apiservers of a cluster count together. */
+  /** The number of matches to let through before the fault applies, counted across all apiservers. */
   readonly skip?: number;
   /** The number of matches that are hit after those. Absent: all. For watches, a match is a whole watch. */
   readonly count?: number;

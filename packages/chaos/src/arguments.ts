@@ -5,7 +5,10 @@ export type FaultOptions = Readonly<Record<string, unknown>>;
 export interface FaultArguments {
   /** Default: the kind, with hyphens. */
   readonly word?: string;
-  /** Its options, unless an earlier type has them. A value is a text, a list with commas or a whole number. */
+  /**
+   * The type's options, without those that an earlier type declares. A value is a text, a list with commas or
+   * a whole number.
+   */
   readonly options?: readonly (readonly [flags: string, help: string, value?: 'list' | 'whole'])[];
   readonly examples?: readonly string[];
   /** Converts the words after the kind, and the options, to fields for the parser. Throws ArgumentError. */

@@ -21,9 +21,9 @@ export type Effect =
       readonly wholeNode: boolean;
       readonly killed: boolean;
     }
-  /** Set once. The fault is over when the component has a valid certificate again. */
+  /** Set once. The fault ends when the component has a valid certificate again. */
   | { readonly kind: 'certificate'; readonly at: string }
-  /** Executed once. The fault is over when the component is back. */
+  /** Executed once. The fault ends when the component is back. */
   | { readonly kind: 'kill' | 'restart'; readonly at: string }
   | { readonly kind: 'pods'; readonly at: string; readonly fault: PodSelection };
 
@@ -68,8 +68,8 @@ export const dnsAnswers = ['none', 'SERVFAIL', 'NXDOMAIN', 'wrong'] as const;
 export interface DnsDisturbance {
   readonly delayMs?: number;
   /**
-   * `none`: questions get no answer. `SERVFAIL`, `NXDOMAIN`: they get this status. `wrong`: an
-   * address at which nobody listens.
+   * `none`: queries get no answer. `SERVFAIL`, `NXDOMAIN`: they get this status. `wrong`: an address at which
+   * nobody listens.
    */
   readonly answer?: (typeof dnsAnswers)[number];
   /** Affects only these names, and those that begin with them: `db` is also `db.shop.svc.cluster.local`. */

@@ -60,7 +60,7 @@ export interface ExerciseProgress {
 export interface ExerciseList extends ExerciseProgress {
   /** By level, then by topic and name. */
   readonly exercises: readonly ExerciseSummary[];
-  /** One message for each file that is no valid exercise. */
+  /** One message for each file that is not a valid exercise. */
   readonly invalid: readonly string[];
 }
 
@@ -136,7 +136,7 @@ async function perform(caller: ExerciseCaller, task: CallerTask): Promise<unknow
     throw new Error("only 'kubelab exercise start' on your own machine can write the backup");
   }
   const { path, body } = task;
-  // The user lends permissions for the exercise's namespaces only.
+  // The user's permissions may be used only within the exercise's namespaces.
   if (!exercisePath.test(path)) throw new Error(`${path} is no object in a namespace of the exercise`);
   const query = { fieldManager: 'kubelab-exercise', force: 'true' };
   return caller.patch({ path, query, contentType: 'application/apply-patch+yaml', body });

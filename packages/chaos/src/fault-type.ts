@@ -11,7 +11,7 @@ export interface Lasting {
 /** Everything about one kind of fault. All functions are pure, and none handles the duration. */
 export interface FaultType<F extends { readonly kind: string }> {
   readonly kind: F['kind'];
-  /** The fault is over once it has happened, and needs no healing. */
+  /** A one-shot fault, which needs no healing. */
   readonly isInstant?: boolean;
   /** Throws FaultError. Fields that it does not read are refused. */
   parse(fields: Fields): F;

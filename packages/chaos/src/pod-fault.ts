@@ -4,7 +4,7 @@
  * the name `db-0` and the selector `app=db` separate db-0 from its peers.
  */
 
-/** Pods of a namespace: those with these labels, the pod with this name, or without both all of them. */
+/** Selects pods of a namespace by labels or by name. With neither, it selects all of them. */
 export interface PodSet {
   readonly namespace: string;
   /** A label selector as for kubectl: `app=db,role!=primary`. */
@@ -19,14 +19,14 @@ interface BetweenPods {
   readonly durationMs?: number;
 }
 
-/** Nothing arrives, and nothing is refused. Connections continue after the fault, unless they timed out. */
+/** Packets are silently dropped. Connections resume after the fault, unless they have timed out. */
 export interface PodPartitionFault extends BetweenPods {
   readonly kind: 'podPartition';
   /** Blocks only the TCP connections that `from` opens or has opened, and the datagrams that it sends. */
   readonly oneWay?: boolean;
 }
 
-/** Data arrives later in each direction, so a round trip takes twice `delayMs` longer. */
+/** Data arrives later in each direction, so a round trip grows by twice `delayMs`. */
 export interface PodDelayFault extends BetweenPods {
   readonly kind: 'podDelay';
   readonly delayMs: number;

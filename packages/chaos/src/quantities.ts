@@ -11,7 +11,7 @@ export function parseDuration(text: string): number | undefined {
 }
 
 /** Formats a measured time for people: `891 ms`, `1.4 s`, `1m15s`. */
-export function tellDuration(ms: number): string {
+export function humanDuration(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   return ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : formatDuration(Math.round(ms / 1_000) * 1_000);
 }

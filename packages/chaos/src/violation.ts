@@ -1,5 +1,5 @@
 import type { VerdictReport } from './contract.js';
-import { tellDuration } from './quantities.js';
+import { humanDuration } from './quantities.js';
 
 /** Describes the first violation in a report. Returns undefined if there is none. */
 export function violationOf({
@@ -13,5 +13,5 @@ export function violationOf({
 export function outageOf({ outageMs }: VerdictReport['services']): string | undefined {
   return outageMs === undefined
     ? undefined
-    : `the Service answered no request for ${tellDuration(outageMs)}, although it had ready endpoints`;
+    : `the Service answered no request for ${humanDuration(outageMs)}, although it had ready endpoints`;
 }

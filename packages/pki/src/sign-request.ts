@@ -46,7 +46,7 @@ const signatureErrors = new Map([
   ['Ed25519', 'x509: Ed25519 verification failure'],
 ]);
 
-/** Says why a text is not a request that its own key has signed. Returns undefined for a sound request. */
+/** Returns why a certificate request is malformed or wrongly signed, or undefined if it is valid. */
 export async function requestDefect(pem: string): Promise<string | undefined> {
   try {
     const request = new Pkcs10CertificateRequest(pem);

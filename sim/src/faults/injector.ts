@@ -112,7 +112,7 @@ export class Injector {
     } else throw new Error(`the effect ${kind} is not simulated`);
   }
 
-  /** Faults do not add up: the end of one also ends others of its kind in the same place. */
+  /** Faults do not stack: reverting one also clears others of its kind on the same host or link. */
   #revert(effect: Effect): void {
     const { simulation, restart } = this.#parts;
     const { kind, at } = effect;

@@ -11,7 +11,7 @@ import {
   type Strike,
 } from './store-schedule.js';
 
-/** Longest duration of a hunt, in case no leader is elected. */
+/** Longest duration of a hunt (a series of leader crashes), in case no leader is elected. */
 const huntMsMax = 6_000;
 const lookEveryMs = 5;
 const rotDownMs = 120;

@@ -89,7 +89,7 @@ export const supervisorMethods = {
   progress: 'supervisor.progress',
   /** { name, action, wholeNode } -> { names, states }: the affected components, and their states before. */
   control: 'supervisor.control',
-  /** Change -> { names }, when the change is stored (reshape/contract.ts). */
+  /** Change -> { names }, when the change is stored (reshape-contract.ts). */
   reshape: 'supervisor.reshape',
   /** { name } -> ChangeProgress */
   changeProgress: 'supervisor.changeProgress',

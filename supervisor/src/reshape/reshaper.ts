@@ -18,7 +18,7 @@ export interface ReshaperOptions {
   readonly machinery: Machinery;
 }
 
-/** Carries out the changes of a cluster's shape (contract.ts). */
+/** Carries out the changes of a cluster's shape (control/reshape-contract.ts). */
 export class Reshaper implements Reshaping {
   readonly #options: ReshaperOptions;
   #cluster: ClusterOptions;

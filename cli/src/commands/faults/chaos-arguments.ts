@@ -31,7 +31,7 @@ export function faultOf(words: readonly string[], options: FaultOptions): Fault 
   }
 }
 
-/** A fault that ignored these options would hit more than was meant. */
+/** Refuses API options for other kinds of faults. Ignoring them would affect more than the user meant. */
 function refuseApiOptions(options: FaultOptions): void {
   const apiFlags = faultTypeOf('api').command.options?.map(([flags]) => flags.split(' ')[0]) ?? [];
   for (const [name, value] of Object.entries(options)) {

@@ -55,7 +55,7 @@ export const addChaos: AddCommands<ActionHost> = (program, host, data, withCode)
 
 function addInject(command: Command, host: ActionHost, data: () => string): void {
   const kinds = faultTypes.map((type) => type.command.word ?? hyphenated(type.kind));
-  // The faults of processes share their arguments.
+  // Deduplicates, because all process faults share one set of arguments.
   const commands = [...new Set(faultTypes.map((type) => type.command))];
   const lines = commands.flatMap((part) => part.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
   const inject = command

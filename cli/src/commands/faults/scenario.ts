@@ -1,4 +1,4 @@
-import { type LabSummary, liveMethods, type ScenarioEvent, tellDuration } from '@kubelab/chaos';
+import { humanDuration, type LabSummary, liveMethods, type ScenarioEvent } from '@kubelab/chaos';
 import { readScenarioFile } from '@kubelab/chaos-engine';
 import { columns, LiveLine, styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
@@ -82,7 +82,7 @@ const interruptedCode = 130;
 
 function showEvent(terminal: Terminal, live: LiveLine, event: ScenarioEvent): void {
   if ('state' in event && event.state === 'running') {
-    live.show(`${tellDuration(event.atMs).padStart(7)}  ...     ${event.text}`);
+    live.show(`${humanDuration(event.atMs).padStart(7)}  ...     ${event.text}`);
     return;
   }
   live.clear();
@@ -146,7 +146,7 @@ function eventLines(terminal: Terminal, event: ScenarioEvent): string[] {
   if (!('done' in event)) {
     const mark =
       event.state === 'passed' ? styled(terminal, 'green', 'ok    ') : styled(terminal, 'red', 'FAILED');
-    return [`${tellDuration(event.atMs).padStart(7)}  ${mark}  ${event.text}`];
+    return [`${humanDuration(event.atMs).padStart(7)}  ${mark}  ${event.text}`];
   }
   const reports = event.faults.flatMap(({ report }) =>
     report === undefined ? [] : ['', ...reportLines(report.text)],

@@ -41,7 +41,7 @@ export function scripted(name: string, steps: string): Scenario {
   return { name, steps, run: (session) => script(session, steps) };
 }
 
-/** The steps that are no plain requests, by their first word. */
+/** The steps that are not plain requests, by their first word. */
 const actions = new Map<string, (session: Session, words: string[]) => Promise<void>>([
   ['kubectl', kubectl],
   ['create', (session, words) => session.create(...[yaml(words.join(' '))].flat().filter(isObject))],

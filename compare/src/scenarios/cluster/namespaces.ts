@@ -194,7 +194,7 @@ export const namespaceScenarios: readonly Scenario[] = [
           spec: { group, versions, scope: 'Namespaced', names: { kind: 'Bolt', plural: 'bolts' } },
         }),
       );
-      // Kubernetes looks for new kinds every 30 s. A quota that is older is counted five minutes later.
+      // Waits for Kubernetes' next discovery (every 30 s). A quota created earlier would take five minutes.
       await sleep(35_000);
       const bolt = (name: string) => manifest(`${group}/v1`, 'Bolt', name);
       const counted = `count/bolts.${group}`;

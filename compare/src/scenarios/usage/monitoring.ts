@@ -29,7 +29,7 @@ const names = [
 ];
 const admission = 'admissionregistration.k8s.io/v1';
 
-/** Many metrics appear with their first value. */
+/** Generates requests first, because many metrics appear only once they have a value. */
 const activity = withWebhook(
   'monitoring',
   () => ({ allowed: true }),

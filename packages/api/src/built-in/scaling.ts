@@ -8,7 +8,7 @@ import type { BuiltInKind } from './contract.js';
 /** Maximum of metrics that are shown for an autoscaler. */
 const metricsShown = 2;
 
-/** Returns the type of value that the target uses. */
+/** Formats a metric's value in the form that its target uses. */
 function amount(value: unknown, target: unknown): string {
   const field =
     ['averageUtilization', 'averageValue', 'value'].find(

@@ -127,7 +127,7 @@ function withoutLines(outline: YamlOutline, { start, end }: Span): string {
   return source.slice(0, outline.lineStart(start)).replace(/\r?\n$/, '') + source.slice(outline.lineEnd(end));
 }
 
-/** Also removes the comma before the item, or that after a first item. */
+/** Also removes the comma before the item, or the comma after it if it is the first item. */
 function withoutFlowItem({ source, syntax }: YamlOutline, { start, end }: Span): string {
   const text = source.slice(0, start) + source.slice(end);
   const previous = syntax.slice(0, start).trimEnd().length - 1;

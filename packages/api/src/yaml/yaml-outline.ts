@@ -1,4 +1,4 @@
-/** Finds the fields and list items in a YAML text. The parser's events lack their ends. */
+/** Finds the fields and list items in a YAML text. The parser's events have no end positions. */
 import { EVENT_MAPPING, EVENT_SCALAR } from 'js-yaml';
 import { checkedEvents, firstDocument } from './yaml-parser.js';
 

@@ -18,7 +18,7 @@ export const certificate: FaultType<CertificateFault> = {
   effects: ({ kind, target }, cluster) => cluster.healable(target).map((at) => ({ kind, at })),
   command: {
     examples: ['certificate apiserver-0'],
-    // The parser refuses --whole-node, which would otherwise seem to work.
+    // Passes --whole-node on, so that the parser refuses it instead of silently ignoring it.
     fields: (words, { wholeNode }) => ({ target: words.join(' '), wholeNode }),
   },
   form: {

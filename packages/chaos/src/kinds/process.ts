@@ -5,7 +5,7 @@ import { FaultError } from '../fields.js';
 import { input } from '../form.js';
 import { flag } from '../schema.js';
 
-/** kill and restart are over when the process is back. stop and pause last until they are healed. */
+/** kill and restart end when the process is back. stop and pause last until they are healed. */
 export interface ProcessFault extends Lasting {
   readonly kind: 'kill' | 'stop' | 'pause' | 'restart';
   readonly target: string;

@@ -86,7 +86,7 @@ export class ProtobufWriter {
     return taken;
   }
 
-  /** Returns false, and writes nothing, if the text has other characters than ASCII. */
+  /** Returns false, and writes nothing, if the text has non-ASCII characters. */
   #ascii(value: string): boolean {
     const start = this.#reserve(value.length);
     const buffer = this.#buffer;

@@ -1,4 +1,4 @@
-import { describeHits, type FailoverReport, type FaultRecord, tellDuration } from '@kubelab/chaos';
+import { describeHits, type FailoverReport, type FaultRecord, humanDuration } from '@kubelab/chaos';
 import type { Incident } from '@kubelab/history/incidents';
 import { endsOf, isSuccession, referenceText, successionText } from '@kubelab/history/story-handover';
 import type { FailureLog } from './failure-log.js';
@@ -56,9 +56,9 @@ export function failoverReport(
   const leaderlessMs =
     (raft.leader === undefined ? undefined : exactMs) ?? raft.leaderlessMs(fromMs, toMs) ?? null;
   const { text: seen, ...figures } = judgedToMs === undefined ? unmeasured : seenByClients(measured, span);
-  const leaderless = leaderlessMs === null ? 'an unknown time' : tellDuration(leaderlessMs);
+  const leaderless = leaderlessMs === null ? 'an unknown time' : humanDuration(leaderlessMs);
   const text = [
-    `${record.text}: observed for ${tellDuration(toMs - fromMs)}`,
+    `${record.text}: observed for ${humanDuration(toMs - fromMs)}`,
     ...(record.hits === undefined ? [] : [`the fault had ${describeHits(record)}`]),
     `without a leader for ${leaderless}${leaderText(raft.leaderAt(fromMs), raft.leaders(fromMs, toMs))}`,
     ...during
@@ -119,7 +119,7 @@ function storeFigures(
   { fromMs, toMs, healedMs, judgedToMs = fromMs }: ReportSpan,
 ): Figures<'lostWrites' | 'ambiguousWrites' | 'longestSilenceMs'> {
   const longestSilenceMs = Math.round(operations.longestSilenceMs(fromMs, toMs));
-  const silence = `longest time in which no client got an answer from the store: ${tellDuration(longestSilenceMs)}`;
+  const silence = `longest time in which no client got an answer from the store: ${humanDuration(longestSilenceMs)}`;
   if (judgedToMs < healedMs) {
     const text = [silence, 'the writes could not be checked up to the end of the fault'];
     return { lostWrites: null, ambiguousWrites: null, longestSilenceMs, text };
@@ -139,7 +139,7 @@ function watchFigures({ watches }: Measurements, { fromMs, toMs }: ReportSpan): 
   const watchResumeGapMs = Math.round(gap.toMs - gap.fromMs);
   return {
     watchResumeGapMs,
-    text: [`a ${gap.who} was interrupted for ${tellDuration(watchResumeGapMs)}`],
+    text: [`a ${gap.who} was interrupted for ${humanDuration(watchResumeGapMs)}`],
   };
 }
 
@@ -152,7 +152,7 @@ function podFigures(
   const short = losses.filter(({ wholeAtMs }) => wholeAtMs === Number.POSITIVE_INFINITY);
   if (short.length === 0) {
     const rescheduleMs = Math.round(Math.max(...losses.map(({ wholeAtMs }) => wholeAtMs)) - fromMs);
-    return { rescheduleMs, text: [`all lost pods were replaced after ${tellDuration(rescheduleMs)}`] };
+    return { rescheduleMs, text: [`all lost pods were replaced after ${humanDuration(rescheduleMs)}`] };
   }
   const text = short.map(
     ({ owner, before, least }) =>

@@ -5,8 +5,13 @@ import type { Scenario } from '../contract.js';
 import { type Operation, randomOperations } from './operations.js';
 
 const sequenceLength = 10;
-/** These count the passes of controllers, which depend on how many changes each pass sees. */
-const random = ['Event.count', 'Event:NoPods'];
+/** The only annotation of endpoints is the time of a change that the last pass saw, in whole seconds. */
+const triggerTimes = ['Endpoints', 'EndpointSlice'].flatMap((kind) => [
+  `${kind}.metadata.annotations`,
+  `${kind}.metadata.managedFields.fieldsV1.f:metadata.f:annotations`,
+]);
+/** These depend on how many changes each pass of a controller sees. */
+const random = ['Event.count', 'Event:NoPods', ...triggerTimes];
 
 export interface Finding {
   readonly outcome: Outcome;

@@ -1,13 +1,10 @@
 // Takes the docs' pictures of the web page: `node scripts/page-pictures.mjs DATA_DIRECTORY [VIEW...]`. The
 // cluster must be running; some workloads are created in it. Each view becomes two files,
-// docs/images/page-VIEW-light.webp and -dark.webp. The view `failover` is README's moving picture,
-// docs/images/failover.webp, which needs img2webp (Debian: webp). `election` and `exercise` show a cluster in
-// a tab, and need no other.
-import { execFile, execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+// docs/images/page-VIEW-light.webp and -dark.webp. `election` and `exercise` show a cluster in a tab, and
+// need no other. page-film.mjs records README's moving picture.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { chromium } from 'playwright-core';
 import { serveSite } from '../e2e/dist/src/site-server.js';
 import { entry, root } from './prepare.mjs';
@@ -16,7 +13,6 @@ const [data = '.kubelab', ...wanted] = process.argv.slice(2);
 const executablePath = process.env.KUBELAB_CHROMIUM ?? '/usr/bin/chromium';
 const folder = join(root, 'docs/images');
 const quality = 0.8;
-const frameMs = 400;
 const kubelab = (args, input = '') =>
   execFileSync(process.execPath, [entry('cli'), '--data', data, ...args], { input })
     .toString()
@@ -169,13 +165,16 @@ const tabViews = {
 const passing = ['topology'];
 
 const isWanted = (name) => wanted.length === 0 || wanted.includes(name);
-const needsCluster = [...Object.keys(views), 'failover'].some(isWanted);
+const needsCluster = Object.keys(views).some(isWanted);
 const site = await serveSite();
 const link = needsCluster ? kubelab(['dashboard']) : site.url;
 const { origin } = new URL(link);
 mkdirSync(folder, { recursive: true });
 if (needsCluster)
-  kubelab(['kubectl', 'apply', '-f', '-'], objects.map((object) => JSON.stringify(object)).join('\n---\n'));
+  kubelab(
+    ['kubectl', 'apply', '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
+  );
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
 const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
 page.setDefaultTimeout(90_000);
@@ -195,38 +194,6 @@ async function asWebp(png) {
   return Buffer.from(await painter.evaluate(encode, [png.toString('base64'), quality]), 'base64');
 }
 
-/** Kills the Raft leader and then a node, and records the topology in real time. */
-async function filmFailover() {
-  const inject = (...args) =>
-    promisify(execFile)(process.execPath, [entry('cli'), '--data', data, 'chaos', 'inject', ...args]);
-  kubelab(['kubectl', 'delete', 'deployment/crashing', 'pod/too-big']);
-  await page.emulateMedia({ colorScheme: 'dark' });
-  // The list of labs closes the guide of an earlier picture.
-  await open('#/labs', '.entry')(page);
-  await showHealthyTopology(page);
-  const frames = [];
-  let isOver = false;
-  const story = (async () => {
-    await page.waitForTimeout(2_000);
-    await inject('kill', 'leader', '--duration', '4s');
-    await page.waitForTimeout(6_000);
-    await inject('kill', 'node-1', '--whole-node');
-    await untilPodsHaveMoved(page);
-    await page.waitForTimeout(3_000);
-  })().finally(() => {
-    isOver = true;
-  });
-  const scratch = mkdtempSync(join(tmpdir(), 'kubelab-film-'));
-  while (!isOver) {
-    const [path, fromMs] = [join(scratch, `${frames.length}.png`), performance.now()];
-    await Promise.all([page.screenshot({ path }), page.waitForTimeout(frameMs)]);
-    frames.push(['-d', String(Math.round(performance.now() - fromMs)), path]);
-  }
-  await story;
-  execFileSync('img2webp', ['-lossy', '-q', '60', ...frames.flat(), '-o', join(folder, 'failover.webp')]);
-  rmSync(scratch, { recursive: true });
-}
-
 for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
   if (!isWanted(name)) continue;
   for (const colorScheme of ['light', 'dark']) {
@@ -239,7 +206,6 @@ for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
     console.log(`${name} ${colorScheme}`);
   }
 }
-if (isWanted('failover')) await filmFailover();
 await browser.close();
 site.close();
 if (needsCluster) kubelab(['chaos', 'heal']);

@@ -73,6 +73,7 @@ t.test('a refused list is repeated with backoff; only a lasting 403 settles the 
     transport.answer = () => reply('refused', code);
     const settledWithin = (durationMs: number) =>
       Promise.race([informer.whenSettled().then(() => true), pass(durationMs).then(() => false)]);
+    await pass(60_000);
     informer.start();
     t.equal(await settledWithin(4_900), false);
     await pass(6_000);

@@ -191,3 +191,12 @@ t.test('in a new cluster, the first attempts follow each other quickly', async (
   await election.pass(300);
   t.equal(calls(), 'GET GET GET GET', 'at 0, 50, 150 and 300 ms');
 });
+
+t.test("a standby that watches no processes waits for the end of a crashed holder's Lease", async (t) => {
+  const election = new Election();
+  await election.join('a');
+  await election.join('b', { watchable: undefined });
+  election.host.simulation.crash('a');
+  await election.pass(20_000);
+  t.strictSame(election.terms, ['+a 0', '+b 15']);
+});

@@ -150,3 +150,10 @@ t.test('a pod is held back while its victims are deleted, and lower nominations 
     t.strictSame([calls, isHeld()], [['default/p99', ...expected], false]);
   }
 });
+
+t.test('the priority of a victim counts before its age', async (t) => {
+  const pods = [1, 2].map((priority) =>
+    pod(`p${priority}`, { on: 'a', priority, started: `2026-01-0${priority}T00:00:00Z`, ...asks('2') }),
+  );
+  t.equal(await victimsOf({ nodes: onlyA, pods }, high(asks('2'))), 'p1');
+});

@@ -1,5 +1,6 @@
 // The nodes and pods that count for a pod's spreading.
 import t from 'tap';
+import { createPodInfo } from '../src/framework/pod-info.js';
 import {
   cluster,
   configOf,
@@ -44,6 +45,7 @@ t.test("default constraints count the pods that match the pod's Services and its
     ['apps/v1', 'ReplicaSet', undefined, 'a'],
     ['apps/v1', 'ReplicaSet', tier, 'b'],
     ['v1', 'ReplicationController', tier, 'b'],
+    ['apps/v1', 'ReplicaSet', { tier: 'back' }, 'a'],
     ['v1', 'Node', tier, 'a'],
     ['other/v1', 'ReplicaSet', { ...tier, app: 'db' }, 'ab'],
     ['other/v1', 'ReplicationController', undefined, 'ab'],
@@ -57,4 +59,12 @@ t.test("default constraints count the pods that match the pod's Services and its
     wanted.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
     t.equal(fitting(cluster({ nodes, pods, config, listers }), wanted), expected, kind);
   }
+});
+
+t.test('a nominated pod in the emptiest zone raises the minimum, too', async (t) => {
+  const world = cluster({ nodes, pods: [pod('x', { on: 'b', ...spreading() })] });
+  world.nominator.set(createPodInfo(pod('first', spreading())), 'a');
+  t.equal(fitting(world, pod('p', spreading())), 'a');
+  world.nominator.set(createPodInfo(pod('second', spreading())), 'a');
+  t.equal(fitting(world, pod('p', spreading())), '');
 });

@@ -110,7 +110,10 @@ export class HollowRuntime implements SimulatedRuntime {
     return [...this.#sandboxes.values()].map(({ sandbox }) => sandbox);
   }
 
-  async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
+  async CreateContainer(
+    podSandboxId: string,
+    config: Pick<ContainerConfig, 'name' | 'attempt' | 'image'>,
+  ): Promise<string> {
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const createdAtMs = this.#options.world.clock.nowMs();
     const { name, attempt, image } = config;

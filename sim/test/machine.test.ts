@@ -1,0 +1,28 @@
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { checkIdentities } from '../src/kubernetes/invariants.js';
+import { Machine } from '../src/kubernetes/machine.js';
+
+t.test('two containers of one pod name violate its identity until a machine fails', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const machines = new Map(
+    [1, 2].map((number) => [`node-${number}`, new Machine(simulation, `node-${number}`, number)]),
+  );
+  const found: (string | undefined)[] = [];
+  for (const [uid, machine] of machines) {
+    machine.onStart = () => found.push(checkIdentities(machines)?.message);
+    const sandbox = machine.RunPodSandbox({
+      uid,
+      namespace: 'default',
+      name: 'db-0',
+      annotations: {},
+      hostNetwork: false,
+    });
+    await simulation.run({ untilMs: simulation.nowMs + 2_000 });
+    const container = { name: 'main', attempt: 0, image: 'node:1' };
+    await machine.StartContainer(await machine.CreateContainer((await sandbox).id, container));
+  }
+  t.strictSame(found, [undefined, 'identity: default/db-0 runs on node-1 and on node-2']);
+  machines.get('node-1')?.powerOff();
+  t.equal(checkIdentities(machines), undefined);
+});

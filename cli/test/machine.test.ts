@@ -73,7 +73,7 @@ t.test('an existing cluster keeps its placement', async (t) => {
 });
 
 t.test('proofs are kept until a program or a script changes', async (t) => {
-  const root = t.testdir({ node: 'a', cli: { assets: {} }, services: { kubelet: { assets: {} } } });
+  const root = t.testdir({ node: 'a', supervisor: { assets: {} }, services: { kubelet: { assets: {} } } });
   const { disk } = createRealWorld({ host: 'machine-test' });
   const path = `${root}/outcomes.json`;
   const now = () => fingerprint({ root, node: `${root}/node`, version: '1' }, root);

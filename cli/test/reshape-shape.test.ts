@@ -1,12 +1,6 @@
 import { type ClusterOptions, components, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
-import {
-  begin,
-  finish,
-  namesIn,
-  scalableKinds,
-  withNumbers,
-  withoutKinds,
-} from '@kubelab/supervisor/reshape';
+import { scalableKinds } from '@kubelab/supervisor/kinds';
+import { begin, finish, namesIn, withNumbers, withoutKinds } from '@kubelab/supervisor/reshape';
 import { reshapeMethods } from '@kubelab/supervisor/service';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';

@@ -3,4 +3,3 @@ export { type ApplyTools, applyAll, hasServiceAccount, kindOf } from './apply.js
 export { apiFaultsOf } from './faults.js';
 export { internalsOf } from './internals.js';
 export { isDefinition } from './manifest-files.js';
-export { logLevels, nodesMax, simulatedNodesMax } from './options.js';

@@ -1,5 +1,4 @@
 import {
-  addressText,
   composeDeployment,
   fixedIp,
   machineIp,
@@ -28,7 +27,6 @@ import type { Service } from './yaml-text.js';
 const settings = {
   ...nodeSettings,
   ...tuningExpressions,
-  containerSupervisor: addressText(supervisorContainer),
   proxyMode: `\${KUBELAB_PROXY_MODE:-userspace}`,
   dnsUpstream: `\${KUBELAB_DNS_UPSTREAM:-}`,
 };

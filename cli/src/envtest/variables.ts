@@ -1,6 +1,6 @@
 import { UsageError } from '@kubelab/terminal';
 import type { StartOptions } from 'kubelab';
-import { simulatedNodesMax } from 'kubelab/for-commands';
+import { simulatedNodesMax } from 'kubelab/options';
 import type { Environment } from './contract.js';
 
 /** The components that run beside the apiserver. Each is false or 0 unless a variable asks for it. */

@@ -5,7 +5,8 @@ import {
   NoSupervisor,
   type SupervisorClient,
 } from '@kubelab/supervisor/control';
-import { begin, scalingOf } from '@kubelab/supervisor/reshape';
+import { scalingOf } from '@kubelab/supervisor/kinds';
+import { begin } from '@kubelab/supervisor/reshape';
 import { UsageError } from '@kubelab/terminal';
 import { instanceNamed } from '@kubelab/topology';
 import { withOwnCommands } from '../cluster/data-directory.js';

@@ -1,5 +1,5 @@
 import type { Change } from '@kubelab/supervisor/control';
-import { addableWords, scalableKinds } from '@kubelab/supervisor/reshape';
+import { addableWords, scalableKinds } from '@kubelab/supervisor/kinds';
 import { Argument } from 'commander';
 import type { AddCommands } from '../command-line/command-host.js';
 import { examples } from '../command-line/help.js';

@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { type YamlMap, type YamlNode, yamlNodes } from '@kubelab/api';
-import { optionalKinds, type Scaling, scalableKinds } from '@kubelab/supervisor/reshape';
+import { optionalKinds, type Scaling, scalableKinds } from '@kubelab/supervisor/kinds';
 import type { OwnSettings } from '@kubelab/topology';
 import { type Disk, parseUserFile, UserFileError } from '@kubelab/world';
 import { nodeSettingsOf } from './node-settings.js';

@@ -1,5 +1,5 @@
 import type { Change } from '@kubelab/supervisor/control';
-import { scalingOf } from '@kubelab/supervisor/reshape';
+import { scalingOf } from '@kubelab/supervisor/kinds';
 import { UsageError } from '@kubelab/terminal';
 import type { CommandHost } from '../command-line/command-host.js';
 import { nodeSettingsOf } from './node-settings.js';

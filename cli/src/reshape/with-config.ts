@@ -1,10 +1,9 @@
 import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
+import { optionalKinds, scalableKinds } from '@kubelab/supervisor/kinds';
 import {
   numbersIn,
-  optionalKinds,
   resized,
   type Shaped,
-  scalableKinds,
   withKind,
   withNumbers,
   withOwn,

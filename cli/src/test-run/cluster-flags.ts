@@ -1,14 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { type Command, Option } from 'commander';
-import {
-  ClusterOptionError,
-  ClusterTimeoutError,
-  type LogLevel,
-  ManifestError,
-  PortInUseError,
-  type StartOptions,
-} from 'kubelab';
-import { logLevels, nodesMax, simulatedNodesMax } from 'kubelab/for-commands';
+import { ClusterOptionError, ClusterTimeoutError, ManifestError, PortInUseError } from 'kubelab/errors';
+import { type LogLevel, logLevels, nodesMax, type StartOptions, simulatedNodesMax } from 'kubelab/options';
 import { duration, numberWithin, repeated } from '../command-line/option-values.js';
 
 /** The values of the flags that addClusterFlags() adds. */

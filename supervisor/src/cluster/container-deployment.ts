@@ -75,12 +75,12 @@ export function containerDeployment(shape: Shape, { ownIp, nodeIp, settings }: O
 /** The first three numbers of the containers' addresses. */
 export const netExpression = `\${KUBELAB_NET:-172.30.64}`;
 
-/** A cluster in docker compose. The addresses of peers do not depend on the settings. */
+/** A cluster in docker compose. `settings` are the user's; the files of peers do not depend on them. */
 export function composeDeployment(shape: Shape, settings: Orchestrator['settings'] = {}): Deployment {
   const inContainers = containerDeployment(shape, {
     ownIp: (instance) => fixedIp(netExpression, instance),
     nodeIp: (node) => machineIp(netExpression, node),
-    settings,
+    settings: { ...settings, containerSupervisor: addressText(supervisorContainer) },
   });
   return { ...inContainers, peersIn: 'file', published: (port) => `127.0.0.1:${portExpression(port)}` };
 }

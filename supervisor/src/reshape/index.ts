@@ -1,5 +1,4 @@
 export { givenLabelsPatch } from './given-labels.js';
-export { addableWords, optionalKinds, type Scaling, scalableKinds, scalingOf } from './kinds.js';
 export { connectMembers, type StoreMembers } from './members.js';
 export { type Reshaper, startReshaper } from './reshaper.js';
 export {

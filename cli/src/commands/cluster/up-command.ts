@@ -6,7 +6,7 @@ import {
   proxyModes,
   runtimeNames,
 } from '@kubelab/supervisor/cluster';
-import { optionalKinds } from '@kubelab/supervisor/reshape';
+import { optionalKinds } from '@kubelab/supervisor/kinds';
 import { UsageError } from '@kubelab/terminal';
 import { type Command, Option } from 'commander';
 import { stateDirectory } from '../../cluster/data-directory.js';

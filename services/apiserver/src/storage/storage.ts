@@ -276,11 +276,12 @@ export class Storage {
     const { kvs } = await guarded(this.store.range({ key: Buffer.from(key) }));
     const [kv] = isStoredAsServed(kind) ? kvs : await convertValues(kind, kvs);
     if (kv === undefined) return undefined;
-    // The cache holds only values that can be decoded.
-    const isIntact = this.#caches.get(kind.schema)?.get(key)?.revision === kv.modRevision;
+    // Decoding rejects a damaged value. The cache has checked the values that it holds.
+    const isCached = this.#caches.get(kind.schema)?.get(key)?.revision === kv.modRevision;
+    const decoded = isCached ? undefined : decodeStored(kind, kv);
     return {
-      object: () => decodeStored(kind, kv),
-      line: () => (isIntact && isStoredAsServed(kind) ? lineOfValue(kv.value, kv.modRevision) : undefined),
+      object: () => decoded ?? decodeStored(kind, kv),
+      line: () => (isStoredAsServed(kind) ? lineOfValue(kv.value, kv.modRevision) : undefined),
     };
   }
 

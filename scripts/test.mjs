@@ -26,7 +26,8 @@ const isLong = (file) => file.endsWith('.long.test.js');
 /** These repeat other tests with further versions of kubectl, other OCI runtimes, etcd, or real processes. */
 const repeats =
   /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd|exercises-level-\d)\.long\.test\.js$/;
-const isLeftOut = (file) => isBrief && repeats.test(file);
+const isLeftOut = (file) =>
+  isBrief && (repeats.test(file) || (file.startsWith('conformance/') && isLong(file)));
 const files = testFiles().filter((file) =>
   words.length === 0 ? isLong(file) === long && !isLeftOut(file) : words.some((word) => file.includes(word)),
 );
@@ -88,13 +89,15 @@ function testFiles() {
     readdirSync(join(root, top)).map((name) => join(top, name)),
   );
   const programs = ['kubectl', 'library', 'supervisor', 'cli'];
-  return [...places, ...programs, 'sim', 'tab', 'compare', 'e2e', 'examples/operator'].flatMap((place) => {
-    const folder = join(root, place, 'test');
-    if (!existsSync(folder)) return [];
-    return readdirSync(folder, { recursive: true })
-      .map(String)
-      .filter((name) => name.endsWith('.test.ts'))
-      .map((name) => join(place, 'dist/test', name.replace(/\.ts$/, '.js')))
-      .sort();
-  });
+  return [...places, ...programs, 'sim', 'tab', 'compare', 'conformance', 'e2e', 'examples/operator'].flatMap(
+    (place) => {
+      const folder = join(root, place, 'test');
+      if (!existsSync(folder)) return [];
+      return readdirSync(folder, { recursive: true })
+        .map(String)
+        .filter((name) => name.endsWith('.test.ts'))
+        .map((name) => join(place, 'dist/test', name.replace(/\.ts$/, '.js')))
+        .sort();
+    },
+  );
 }

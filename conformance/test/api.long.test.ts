@@ -20,8 +20,7 @@ t.test('behaviours that need only the API agree with docs/conformance.md', async
     jobs: 4,
     runId: 'test',
     report: () => undefined,
-    isKnown: ({ area, title }) =>
-      record.some((row) => row.area === area && row.title === title && row.state === 'fails'),
+    isKnown: () => true, // No check gets a second try.
   });
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
   t.same(regressions(record, outcomes), [], 'none fails that passes in the record');

@@ -16,6 +16,8 @@ import { snapshotOf } from './transcript/snapshot.js';
 const quietRounds = 6;
 const roundMs = 200;
 const settleRoundsMax = 150;
+/** The exit code of a program that run() has ended. */
+const timeoutCode = 124;
 
 export interface SessionPlace {
   readonly api: Api;
@@ -81,6 +83,7 @@ export class RecordingSession implements Session {
     const words = typeof args === 'string' ? args.split(' ') : args;
     const env = { KUBECONFIG: kubeconfig, KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), KUBERC: 'off' };
     const { code, stdout, stderr } = await run(kubectl, ['-n', this.namespace, ...words], { env, input });
+    if (code === timeoutCode) this.record(`until kubectl ${words.join(' ')} ends`, timedOut);
     const masked = () => ({ code, stdout: this.#mask.output(stdout), stderr: this.#mask.output(stderr) });
     this.#records.push({ label: `kubectl ${words.join(' ')}`, masked });
   }

@@ -118,7 +118,8 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-service-types',
     `
-    APPLY v1/services/web?fieldManager=helm ${service('type: LoadBalancer, loadBalancerClass: example.com/a, externalTrafficPolicy: Local, sessionAffinity: ClientIP, ports: [{port: 80}]')}
+    APPLY v1/services/web?fieldManager=helm ${service(`type: LoadBalancer, loadBalancerClass: example.com/a,
+      externalTrafficPolicy: Local, sessionAffinity: ClientIP, ports: [{port: 80}]`)}
     MERGE v1/services/web/status {status: {loadBalancer: {ingress: [{ip: 192.0.2.9}, {hostname: example.com}]}}}
     GET v1/services table
     APPLY v1/services/web?fieldManager=helm ${service('type: NodePort, ports: [{port: 81}]')}

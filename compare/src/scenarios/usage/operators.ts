@@ -68,7 +68,10 @@ export const operatorScenarios: readonly Scenario[] = [
     `
     ${define(generated('size: {type: integer}, old: {type: string}'))}
     POST ${things} {${thing()}, spec: {size: 9, old: a}}
-    MERGE ${definitions}/things.$NS.io quiet ${definition(generated('size: {type: integer, maximum: 5}, mode: {type: string, default: fast, x-kubernetes-validations: [{rule: self == oldSelf, message: is immutable}]}'))}
+    MERGE ${definitions}/things.$NS.io quiet ${definition(
+      generated(`size: {type: integer, maximum: 5}, mode:
+      {type: string, default: fast, x-kubernetes-validations: [{rule: self == oldSelf, message: is immutable}]}`),
+    )}
     settle
     GET ${things}/a
     MERGE ${things}/a {metadata: {labels: {a: b}}}
@@ -129,7 +132,10 @@ export const operatorScenarios: readonly Scenario[] = [
   scripted(
     'operator-applied-spec',
     `
-    ${define(generated('size: {type: integer}, name: {type: string}, enabled: {type: boolean}, tags: {type: object, additionalProperties: {type: string}}'))}
+    ${define(
+      generated(`size: {type: integer}, name: {type: string}, enabled: {type: boolean}, tags: {type: object,
+      additionalProperties: {type: string}}`),
+    )}
     APPLY ${things}/a?fieldManager=a {${thing()}, spec: {size: '1'}}
     APPLY ${things}/a?fieldManager=a {${thing()}, spec: {name: 1.5}}
     APPLY ${things}/a?fieldManager=a {${thing()}, spec: {enabled: 'true'}}

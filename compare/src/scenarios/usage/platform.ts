@@ -28,7 +28,12 @@ export const platformScenarios: readonly Scenario[] = [
   scripted(
     'platform-backup',
     `
-    ${applyTwice('batch/v1/cronjobs/backup', `{${head('batch/v1', 'CronJob', 'backup')}, spec: {schedule: '@yearly', suspend: true, timeZone: Etc/UTC, jobTemplate: {metadata: {creationTimestamp: null}, spec: {backoffLimit: 0, ${pods('', 'restartPolicy: Never')}}}}}`)}
+    ${applyTwice(
+      'batch/v1/cronjobs/backup',
+      `{${head('batch/v1', 'CronJob', 'backup')}, spec: {schedule: '@yearly',
+      suspend: true, timeZone: Etc/UTC, jobTemplate: {metadata: {creationTimestamp: null}, spec: {backoffLimit: 0,
+      ${pods('', 'restartPolicy: Never')}}}}}`,
+    )}
     kubectl create job once --image=web -- backup
     exit 0
     condition jobs/once Complete
@@ -39,8 +44,13 @@ export const platformScenarios: readonly Scenario[] = [
   scripted(
     'platform-routes',
     `
-    ${applyTwice(`${network}/networkpolicies/a`, `{${head(network, 'NetworkPolicy', 'a')}, spec: {podSelector: {}, ingress: [{}], egress: [{to: [{namespaceSelector: {}}], ports: [{port: 53}]}]}}`)}
-    APPLY ${network}/networkpolicies/a?fieldManager=helm {${head(network, 'NetworkPolicy', 'a')}, spec: {podSelector: {matchLabels: null}, ingress: []}}
+    ${applyTwice(
+      `${network}/networkpolicies/a`,
+      `{${head(network, 'NetworkPolicy', 'a')}, spec: {podSelector: {},
+      ingress: [{}], egress: [{to: [{namespaceSelector: {}}], ports: [{port: 53}]}]}}`,
+    )}
+    APPLY ${network}/networkpolicies/a?fieldManager=helm {${head(network, 'NetworkPolicy', 'a')}, spec: {podSelector:
+      {matchLabels: null}, ingress: []}}
     ${applyTwice(`${network}/ingresses/a`, `{${head(network, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')}, spec: {tls: null, rules: [{host: '', http: {paths: [{pathType: ImplementationSpecific, backend: {service: {name: a, port: {name: http}}}}]}}]}}`)}
     PUT ${network}/ingresses/a/status {metadata: {name: a}, status: {loadBalancer: {ingress: [{hostname: example.com}]}}}
     kubectl describe ingress,networkpolicy`,
@@ -48,17 +58,27 @@ export const platformScenarios: readonly Scenario[] = [
   scripted(
     'platform-delegation',
     `
-    ${applyTwice(`${rbac}/roles/a`, `{${head(rbac, 'Role', 'a')}, rules: [{apiGroups: [rbac.authorization.k8s.io, ''], resources: [roles, rolebindings, secrets], verbs: [create, patch]}]}`)}
-    ${applyTwice(`${rbac}/rolebindings/a`, `{${head(rbac, 'RoleBinding', 'a')}, roleRef: {kind: Role, name: a}, subjects: [{kind: ServiceAccount, name: default, apiGroup: ''}]}`)}
+    ${applyTwice(
+      `${rbac}/roles/a`,
+      `{${head(rbac, 'Role', 'a')}, rules: [{apiGroups: [rbac.authorization.k8s.io, ''],
+      resources: [roles, rolebindings, secrets], verbs: [create, patch]}]}`,
+    )}
+    ${applyTwice(
+      `${rbac}/rolebindings/a`,
+      `{${head(rbac, 'RoleBinding', 'a')}, roleRef: {kind: Role, name: a},
+      subjects: [{kind: ServiceAccount, name: default, apiGroup: ''}]}`,
+    )}
     ${applyTwice(`${rbac}/roles/empty`, `{${head(rbac, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
-    APPLY ${rbac}/roles/b?fieldManager=a ${operator} {${head(rbac, 'Role', 'b')}, rules: [{apiGroups: [''], resources: [secrets, pods], verbs: [get, create]}]}
+    APPLY ${rbac}/roles/b?fieldManager=a ${operator} {${head(rbac, 'Role', 'b')}, rules: [{apiGroups: [''],
+      resources: [secrets, pods], verbs: [get, create]}]}
     POST ${rbac}/rolebindings ${operator} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
     GET /api/v1/secrets?limit=500&resourceVersion=0 ${operator}`,
   ),
   scripted(
     'platform-restore',
     `
-    POST apps/v1/deployments {${head('apps/v1', 'Deployment', 'web', "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}")},
+    POST apps/v1/deployments
+      {${head('apps/v1', 'Deployment', 'web', "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}")},
       spec: {${selector}, ${pods()}}, status: {replicas: 3}}
     ready
     PUT apps/v1/deployments/web {${head('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${pods()}}}
@@ -72,8 +92,22 @@ export const platformScenarios: readonly Scenario[] = [
   scripted(
     'platform-typed-apply',
     `
-    ${applyTwice('apps/v1/statefulsets/a', `{${head('apps/v1', 'StatefulSet', 'a', 'creationTimestamp: null')}, spec: {replicas: 0, serviceName: '', updateStrategy: {}, ${selector}, ${pods('resources: {}')}, volumeClaimTemplates: [{metadata: {name: a, creationTimestamp: null}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}, status: {}}]}, status: {replicas: 0, availableReplicas: 0}}`)}
-    ${applyTwice('v1/services/a', `{${head('v1', 'Service', 'a', 'creationTimestamp: null')}, spec: {ports: [{port: 80, targetPort: 0}]}, status: {loadBalancer: {}}}`)}
-    ${applyTwice('policy/v1/poddisruptionbudgets/a', `{${head('policy/v1', 'PodDisruptionBudget', 'a')}, spec: {minAvailable: null, maxUnavailable: 25%, ${selector}}, status: {expectedPods: 0}}`)}`,
+    ${applyTwice(
+      'apps/v1/statefulsets/a',
+      `{${head('apps/v1', 'StatefulSet', 'a', 'creationTimestamp: null')}, spec:
+      {replicas: 0, serviceName: '', updateStrategy: {}, ${selector}, ${pods('resources: {}')},
+      volumeClaimTemplates: [{metadata: {name: a, creationTimestamp: null}, spec: {accessModes: [ReadWriteOnce], resources:
+      {requests: {storage: 1Gi}}}, status: {}}]}, status: {replicas: 0, availableReplicas: 0}}`,
+    )}
+    ${applyTwice(
+      'v1/services/a',
+      `{${head('v1', 'Service', 'a', 'creationTimestamp: null')}, spec: {ports: [{port: 80,
+      targetPort: 0}]}, status: {loadBalancer: {}}}`,
+    )}
+    ${applyTwice(
+      'policy/v1/poddisruptionbudgets/a',
+      `{${head('policy/v1', 'PodDisruptionBudget', 'a')}, spec:
+      {minAvailable: null, maxUnavailable: 25%, ${selector}}, status: {expectedPods: 0}}`,
+    )}`,
   ),
 ];

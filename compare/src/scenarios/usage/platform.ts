@@ -7,6 +7,8 @@ const network = 'networking.k8s.io/v1';
 const applyTwice = (path: string, body: string) => `APPLY ${path}?fieldManager=helm ${body}
     settle
     APPLY ${path}?fieldManager=helm ${body}`;
+const exported =
+  "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}";
 const operator = 'impersonate-user:system:serviceaccount:$NS:default';
 
 /** The objects that surround an application: agents, backups, policies, rights and routes. */
@@ -51,7 +53,12 @@ export const platformScenarios: readonly Scenario[] = [
     )}
     APPLY ${network}/networkpolicies/a?fieldManager=helm {${head(network, 'NetworkPolicy', 'a')}, spec: {podSelector:
       {matchLabels: null}, ingress: []}}
-    ${applyTwice(`${network}/ingresses/a`, `{${head(network, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')}, spec: {tls: null, rules: [{host: '', http: {paths: [{pathType: ImplementationSpecific, backend: {service: {name: a, port: {name: http}}}}]}}]}}`)}
+    ${applyTwice(
+      `${network}/ingresses/a`,
+      `{${head(network, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')},
+      spec: {tls: null, rules: [{host: '', http: {paths: [{pathType: ImplementationSpecific,
+      backend: {service: {name: a, port: {name: http}}}}]}}]}}`,
+    )}
     PUT ${network}/ingresses/a/status {metadata: {name: a}, status: {loadBalancer: {ingress: [{hostname: example.com}]}}}
     kubectl describe ingress,networkpolicy`,
   ),
@@ -78,7 +85,7 @@ export const platformScenarios: readonly Scenario[] = [
     'platform-restore',
     `
     POST apps/v1/deployments
-      {${head('apps/v1', 'Deployment', 'web', "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}")},
+      {${head('apps/v1', 'Deployment', 'web', exported)},
       spec: {${selector}, ${pods()}}, status: {replicas: 3}}
     ready
     PUT apps/v1/deployments/web {${head('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${pods()}}}

@@ -7,6 +7,9 @@ t.test('values only get the quotes and escapes that they need', async (t) => {
   for (const [value, written] of [
     ['-c', '-c'],
     ['10.0.0.1', '10.0.0.1'],
+    ['09_2026', '"09_2026"'],
+    ['0X1F', '"0X1F"'],
+    [12, '12'],
     ['no', '"no"'],
     ['22:22', '"22:22"'],
     ['2026-01-01T00:00:00Z', '"2026-01-01T00:00:00Z"'],

@@ -7,7 +7,9 @@ import {
   type Node,
   SCALAR_STYLE,
   type ScalarLayout,
+  strTag,
 } from 'js-yaml';
+import { numberPattern } from './yaml-parser.js';
 
 export interface YamlLayout {
   /** Kubernetes writes a list at the indentation of its key. The default is to indent it further. */
@@ -23,7 +25,7 @@ export interface YamlLayout {
 export function readableYaml(value: unknown, { indentsLists = true, isOneLine }: YamlLayout = {}): string {
   return dump(value, {
     schema,
-    scalarStyleRules: [avoidEscapes, ...Object.values(DEFAULT_SCALAR_STYLE_RULES)],
+    scalarStyleRules: [quoteNumbers, avoidEscapes, ...Object.values(DEFAULT_SCALAR_STYLE_RULES)],
     noRefs: true,
     lineWidth: -1,
     quoteStyle: 'double',
@@ -43,6 +45,12 @@ const schema = DUMP_SCHEMA.withTags(
       identify: (value: unknown) => typeof value === 'bigint' || tag.identify(value),
     })),
 );
+
+/** Kubernetes takes more texts for numbers than YAML does, such as `09_2026`. */
+function quoteNumbers(layout: ScalarLayout): void {
+  const { tag, value } = layout.node;
+  if (tag === strTag.tagName && numberPattern.test(value)) layout.style = SCALAR_STYLE.DOUBLE_QUOTED;
+}
 
 /** Like kubectl, writes JSON in single quotes, and lines with tabs as a block. */
 function avoidEscapes(layout: ScalarLayout): void {

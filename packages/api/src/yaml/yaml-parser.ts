@@ -23,6 +23,8 @@ import {
 import { exactInteger } from '../json/exact-json.js';
 import { deepClone, depthMax, isDeeperThan } from '../json/json.js';
 
+export const numberPattern = /^[-+]?(0b[01][01_]*|0o[0-7][0-7_]*|0x[\da-f][\da-f_]*|\d[\d_]*(\.[\d_]*)?)$/i;
+
 /**
  * Kubernetes reads YAML 1.1 like go-yaml 2: `defaultMode: 0644` is 420, `1_000`
  * is a number and `yes` is true.
@@ -31,8 +33,7 @@ const integerTag = defineScalarTag('tag:yaml.org,2002:int', {
   implicit: true,
   implicitFirstChars: [...'-+0123456789'],
   resolve: (text) => {
-    if (!/^[-+]?(0b[01][01_]*|0o[0-7][0-7_]*|0x[\da-f][\da-f_]*|\d[\d_]*(\.[\d_]*)?)$/i.test(text))
-      return NOT_RESOLVED;
+    if (!numberPattern.test(text)) return NOT_RESOLVED;
     const digits = text.replaceAll(/^[-+]|_/g, '');
     const value = /^0[0-7]+$/.test(digits) ? Number.parseInt(digits, 8) : exactInteger(digits);
     return text.startsWith('-') ? -value : value;

@@ -196,8 +196,23 @@ function unsupportedField(kind: string, field: string, hasOwn: boolean): string 
   return `${JSON.stringify(field)} is not a known field selector: only "metadata.name", "metadata.namespace"`;
 }
 
-export function matchesFields(requirements: readonly FieldRequirement[], object: object): boolean {
-  return requirements.every(({ field, equal, value }) => (fieldText(object, field) === value) === equal);
+/** The fields of a custom resource have no aliases and no defaults. */
+export function matchesFields(
+  requirements: readonly FieldRequirement[],
+  object: object,
+  isCustom = false,
+): boolean {
+  return requirements.every(({ field, equal, value }) => {
+    const text = isCustom ? String(valueAt(object, field) ?? '') : fieldText(object, field);
+    return (text === value) === equal;
+  });
+}
+
+function valueAt(object: object, path: string): unknown {
+  let value: unknown = object;
+  for (const key of path.split('.'))
+    value = typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
+  return value;
 }
 
 /** Selectors whose name differs from that of the field. */
@@ -209,9 +224,7 @@ const aliases: Readonly<Record<string, string>> = {
 
 function fieldText(object: object, field: string): string {
   const path = getField(aliases, field) ?? field;
-  let value: unknown = object;
-  for (const key of path.split('.'))
-    value = typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
+  const value = valueAt(object, path);
   if (field === 'spec.unschedulable' || field === 'spec.hostNetwork') return String(value === true);
   if (field === 'source' && value === undefined) return fieldText(object, 'reportingComponent');
   const isCount = path === 'status.succeeded' || path === 'status.replicas';

@@ -45,7 +45,8 @@ export function selection(
     stored.key.startsWith(prefix) &&
     stored.key.endsWith(suffix) &&
     (!filtered ||
-      (matchesAll(labels, stored.object.metadata.labels) && matchesFields(fields, stored.object)));
+      (matchesAll(labels, stored.object.metadata.labels) &&
+        matchesFields(fields, stored.object, kind.custom !== undefined)));
   return { selects, filtered };
 }
 

@@ -132,15 +132,26 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
       if (!isNotFound(error)) throw error; // Another client has deleted the object already.
     }
   };
-  // Like Kubernetes, delete in order and stop at the first refusal. In a terminating namespace all objects
-  // are to go, so their deletions can share the store's flushes.
   const isTerminating =
     apiObjects.storage.cached(namespaceKind, '', namespace)?.metadata.deletionTimestamp !== undefined;
-  const batchSize = isTerminating ? parallelDeletions : 1;
-  for (let at = 0; at < chosen.length; at += batchSize)
-    await Promise.all(chosen.slice(at, at + batchSize).map(remove));
+  // Like Kubernetes, stop at the first refusal, unless the whole namespace is to go.
+  if (isTerminating) await removeInBatches(chosen, remove);
+  else for (const stored of chosen) await remove(stored);
   const metadata = { resourceVersion: String(cache.revision) };
   return listReply({ call, kind, form, metadata, ...turnsOf(apiObjects.storage) }, chosen);
+}
+
+/** The deletions of a batch share the store's flushes. Tries all objects, then throws the first error. */
+async function removeInBatches(
+  objects: readonly StoredObject[],
+  remove: (stored: StoredObject) => Promise<void>,
+): Promise<void> {
+  let failure: PromiseRejectedResult | undefined;
+  for (let at = 0; at < objects.length; at += parallelDeletions) {
+    const results = await Promise.allSettled(objects.slice(at, at + parallelDeletions).map(remove));
+    failure ??= results.find((result) => result.status === 'rejected');
+  }
+  if (failure !== undefined) throw failure.reason;
 }
 
 function isNotFound(error: unknown): boolean {

@@ -1,0 +1,34 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import t from 'tap';
+import { readyServer } from '../harness.js';
+
+t.test('a refusal ends the deletion of a collection, except in a terminating namespace', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const create = (path: string, name: string, spec?: object) =>
+    call('POST', path, { body: { metadata: { name }, spec } });
+  const maps = '/api/v1/namespaces/team/configmaps';
+  const count = async () => Object((await call('GET', maps)).at('items')).length;
+  await create('/api/v1/namespaces', 'team');
+  for (let number = 100; number < 170; number += 1) await create(maps, `map-${number}`);
+  const admission = '/apis/admissionregistration.k8s.io/v1';
+  const rule = { apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'], operations: ['DELETE'] };
+  await create(`${admission}/validatingadmissionpolicies`, 'keep', {
+    matchConstraints: { resourceRules: [rule] },
+    validations: [{ expression: "oldObject.metadata.name != 'map-102'" }],
+  });
+  await create(`${admission}/validatingadmissionpolicybindings`, 'keep', {
+    policyName: 'keep',
+    validationActions: ['Deny'],
+  });
+  while ((await call('DELETE', `${maps}/map-102`, { query: { dryRun: 'All' } })).code === 200)
+    await sleep(10);
+
+  t.equal((await call('DELETE', maps)).code, 422);
+  t.equal(await count(), 68);
+
+  await call('DELETE', '/api/v1/namespaces/team');
+  t.equal((await call('DELETE', maps)).code, 422);
+  t.equal(await count(), 1);
+});

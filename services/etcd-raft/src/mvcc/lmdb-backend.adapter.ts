@@ -226,7 +226,9 @@ export class LmdbBackend implements Backend {
 
   /** Copies the data in use to a new file, which then replaces the old one. Reads continue meanwhile. */
   async defragment(): Promise<void> {
-    await this.settled();
+    // Another call may have waited for the same write, and begun its copy first.
+    do await this.settled();
+    while (this.#writing !== undefined);
     this.#defragments += 1;
     const path = `${this.#path}.defragment-${this.#defragments}`;
     this.#writing = this.#replaceBy(path).finally(() => {

@@ -205,3 +205,20 @@ for (const kind of kinds)
     t.ok(memories.size < new Set(own.map((chunk) => chunk.buffer)).size);
     await end();
   });
+
+for (const kind of kinds.filter(({ isDurable }) => isDurable))
+  t.test(`${kind.name}: a write between two concurrent defragmentations is kept`, async (t) => {
+    const opened = kind.open();
+    const { store } = opened;
+    store.txn(request(put('before', 'x')), undefined);
+    store.commit(1);
+    const both = [store.defragment(), store.defragment()];
+    await Promise.race(both);
+    store.txn(request(put('between', 'y')), undefined);
+    store.commit(2);
+    await Promise.all(both);
+    const hash = store.hashNow();
+    const reopened = await opened.reopen();
+    t.same(reopened.store.hashNow(), hash);
+    await reopened.end();
+  });

@@ -66,10 +66,8 @@ function pressure(type: Pressure['type'], holds: boolean | undefined, what: stri
     };
   const fine = what === 'Disk' ? 'KubeletHasNoDiskPressure' : `KubeletHasSufficient${what}`;
   if (!holds) return { type, status: 'False', reason: fine, message: `kubelet has ${well}` };
-  return {
-    type,
-    status: 'True',
-    reason: `KubeletHas${what}Pressure`,
-    message: `kubelet has ${what.toLowerCase()} pressure`,
-  };
+  if (what === 'Disk')
+    return { type, status: 'True', reason: 'KubeletHasDiskPressure', message: 'kubelet has disk pressure' };
+  const message = `kubelet has ${well.replace('sufficient', 'insufficient')}`;
+  return { type, status: 'True', reason: `KubeletHasInsufficient${what}`, message };
 }

@@ -67,6 +67,8 @@ export class Forwarder {
 
 /** Queries with the same key have the same answer. The key includes the flags, because answers echo them. */
 function keyOf({ flags, questionBytes, edns }: Query): string {
-  const question = Buffer.from(questionBytes).toString('latin1').toLowerCase();
+  const text = Buffer.from(questionBytes).toString('latin1');
+  // The last four bytes are the type and the class, which are numbers.
+  const question = text.slice(0, -4).toLowerCase() + text.slice(-4);
   return `${flags} ${edns === undefined ? '' : edns.dnssecOk} ${question}`;
 }

@@ -20,8 +20,9 @@ export async function metrics(host: CommandHost, dataDirectory: string, name: st
     const own = spec.kind === 'apiserver' ? [spec.listen] : addresses;
     const transport = connectApiserver(context, { addresses: own, tls });
     const path = spec.kind === 'apiserver' ? '/metrics' : `/api/v1/nodes/${name}/proxy/metrics`;
-    const { body } = await transport.request({ method: 'GET', path });
+    const { code, body } = await transport.request({ method: 'GET', path });
     await transport.close();
+    if (code !== 200) throw new UsageError(`${name}: HTTP ${code}: ${Buffer.from(body).toString().trim()}`);
     host.terminal.write(body);
     return;
   }

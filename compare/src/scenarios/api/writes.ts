@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../../contract.js';
 import { idle, script, template, workload } from './script.js';
 
@@ -199,5 +200,23 @@ export const writeScenarios: readonly Scenario[] = [
         GET v1/pods/a
         STRATEGIC v1/pods/a/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i}]}}`,
       ),
+  },
+  {
+    name: 'api-second-deletion',
+    run: async (session) => {
+      await session.kubelet.holdTermination(true);
+      const spec = { nodeName: 'node-0', containers: [{ name: 'c', image: 'app' }] };
+      await session.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec });
+      const remove = async (gracePeriodSeconds: number) => {
+        await session.delete('pods/a', { gracePeriodSeconds });
+        const metadata = (await session.get('pods/a'))?.metadata;
+        session.record(`the period after ${gracePeriodSeconds}`, metadata?.deletionGracePeriodSeconds);
+        return Date.parse(metadata?.deletionTimestamp ?? '');
+      };
+      const firstEndMs = await remove(300);
+      await sleep(3_000);
+      session.record('milliseconds earlier', firstEndMs - (await remove(200)));
+      await remove(2);
+    },
   },
 ];

@@ -41,12 +41,17 @@ function finalizersFor(
 function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: number): KubeObject {
   const next = deepClone(old);
   const { metadata } = next;
-  const atMs = scope.world.clock.nowMs() + graceSeconds * 1000;
+  const nowMs = scope.world.clock.nowMs();
   const before = metadata.deletionGracePeriodSeconds;
   // A second deletion may shorten the remaining grace period, but not extend it.
   if (metadata.deletionTimestamp === undefined || (before !== undefined && graceSeconds < before)) {
-    metadata.deletionTimestamp = timestamp(atMs);
-    metadata.deletionGracePeriodSeconds = graceSeconds;
+    // The period counts from the first deletion. If it is over, the kubelet still gets a second.
+    const { deletionTimestamp } = metadata;
+    const beganMs =
+      deletionTimestamp === undefined ? nowMs : Date.parse(deletionTimestamp) - (before ?? 0) * 1000;
+    const endMs = beganMs + graceSeconds * 1000;
+    metadata.deletionTimestamp = timestamp(Math.max(endMs, nowMs));
+    metadata.deletionGracePeriodSeconds = endMs < nowMs ? Math.min(graceSeconds, 1) : graceSeconds;
     if (metadata.generation !== undefined && old.metadata.deletionTimestamp === undefined)
       metadata.generation += 1;
   }

@@ -78,7 +78,12 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
   };
 }
 
-function usesSecrets({ imagePullSecrets, volumes = [], containers, initContainers = [] }: PodSpec): boolean {
+function usesSecrets({
+  imagePullSecrets,
+  volumes = [],
+  containers = [],
+  initContainers = [],
+}: PodSpec): boolean {
   return (
     imagePullSecrets !== undefined ||
     volumes.some(({ secret, projected }) => secret || projected?.sources?.some((source) => source.secret)) ||

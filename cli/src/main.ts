@@ -22,7 +22,7 @@ const root = resolve(dirname(entry), '../../..');
 const workingDirectory = process.env.INIT_CWD ?? process.cwd();
 const dataDirectory = defaultDataDirectory({ root, home: homedir(), exists: existsSync });
 const world = createRealWorld({ host: 'kubelab' });
-const passedOn = [
+const inheritedVariables = [
   // For image pulls.
   'HTTP_PROXY',
   'HTTPS_PROXY',
@@ -48,10 +48,10 @@ function versionOf(packageJson: string): string {
   return version;
 }
 
-/** Without a terminal, `docker compose run` passes one Ctrl-C on twice. */
+/** Two signals within this time count as one. Without a terminal, `docker compose run` sends Ctrl-C twice. */
 const sameInterruptMs = 200;
 
-function interruptible(): CommandHost['onInterrupt'] {
+function createOnInterrupt(): CommandHost['onInterrupt'] {
   const handlers: (() => Promise<void>)[] = [];
   let firstMs: number | undefined;
   const interrupt = async () => {
@@ -139,7 +139,7 @@ const host: CommandHost = {
     HOME: process.env.HOME ?? '/',
     LANG: process.env.LANG ?? 'C.UTF-8',
     ...Object.fromEntries(
-      passedOn.flatMap((name) => {
+      inheritedVariables.flatMap((name) => {
         const value = process.env[name];
         return value === undefined ? [] : [[name, value]];
       }),
@@ -153,7 +153,7 @@ const host: CommandHost = {
   },
   readStdin,
   readLine,
-  onInterrupt: interruptible(),
+  onInterrupt: createOnInterrupt(),
   runForeground: (command, args, env) =>
     new Promise((done, failed) => {
       const child = spawn(command, args, { env, stdio: 'inherit' });

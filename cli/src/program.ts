@@ -123,7 +123,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
       try {
         await program.parseAsync(clusterOptionsFirst(args), { from: 'user' });
       } catch (error) {
-        throw await explained(given, program.opts(), error);
+        throw await withRemedies(given, program.opts(), error);
       }
       return exitCode;
     },
@@ -146,7 +146,7 @@ function chosenDirectory(host: CommandHost, { data, name }: ClusterChoice): stri
 }
 
 /** Adds helpful commands to an error, for example if the user may have selected the wrong cluster. */
-async function explained(host: CommandHost, choice: ClusterChoice, cause: unknown): Promise<unknown> {
+async function withRemedies(host: CommandHost, choice: ClusterChoice, cause: unknown): Promise<unknown> {
   const isValid = choice.name === undefined || (choice.data === undefined && isClusterName(choice.name));
   const directory = isValid ? chosenDirectory(host, choice) : host.dataDirectory;
   const hasContainers =

@@ -79,7 +79,7 @@ export class Comparison {
     await work(scenarios.filter(({ alone }) => alone));
   }
 
-  /** run() has already reported a side that could not start. */
+  /** Ignores a side that could not start, because run() has already rejected with that error. */
   async close(): Promise<void> {
     await Promise.allSettled([this.#reference, this.#candidate].map(async (side) => (await side)?.close()));
   }

@@ -12,7 +12,7 @@ const sharedNode = 'node-0';
 const large = { cpu: '1000', memory: '4000Gi', pods: '5000' };
 /** Limits concurrent deletions, because each needs its own connection. */
 const deletionsMax = 8;
-const patience = { timeoutMs: 120_000 };
+const waitOptions = { timeoutMs: 120_000 };
 const namespaceDefaults = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'];
 
 const titleOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
@@ -74,7 +74,7 @@ export class Side {
     await scenario.run(session).catch(fail);
     await stopAllocating?.();
     if (this.#kubelet.failures.has(namespace)) fail(this.#kubelet.failures.get(namespace));
-    await this.#purge((object) => owns(object) && !isHarmless(object)).catch(fail);
+    await this.#purge((object) => owns(object) && !needsNoPurge(object)).catch(fail);
     return session.finish();
   }
 
@@ -111,7 +111,7 @@ export class Side {
         .map(titleOf);
       return namespaceDefaults.every((title) => titles.includes(title));
     };
-    await until(`the namespace ${name} has its service account`, isFilled, patience);
+    await until(`the namespace ${name} has its service account`, isFilled, waitOptions);
   }
 
   /** Deletes the objects one by one, because Kubernetes takes at least 5 s for a namespace. */
@@ -137,7 +137,7 @@ export class Side {
   }
 }
 
-function isHarmless(object: KubeObject): boolean {
+function needsNoPurge(object: KubeObject): boolean {
   return ['Event', 'Namespace'].includes(object.kind) || namespaceDefaults.includes(titleOf(object));
 }
 
@@ -148,11 +148,12 @@ function isBackground({ kind, metadata, reason }: KubeObject): boolean {
   return ['Lease', 'ServiceAccount'].includes(kind) && metadata.namespace?.startsWith('kube-') === true;
 }
 
-/** The garbage collector is the last of Kubernetes' controllers to begin its work. */
+/** Ends when the garbage collector has deleted a pod. It is the last of Kubernetes' controllers to start. */
 const warmUp: Scenario = {
   name: 'warm-up',
   run: async (session) => {
-    // Requests OpenAPI in advance, because kubelab is slow to build it while scenarios run. A List needs v2.
+    // Requests OpenAPI in advance, because kubelab is slow to build it while scenarios run. Validating a List
+    // makes kubectl request v2.
     await session.request({ path: '/openapi/v3' });
     await session.kubectl(
       'create --dry-run=client -f -',
@@ -169,8 +170,8 @@ const warmUp: Scenario = {
       spec: { template },
     });
     const isReady = async () => JSON.stringify(await session.list('pods')).includes('Running');
-    await session.until('a pod runs', isReady, patience.timeoutMs);
+    await session.until('a pod runs', isReady, waitOptions.timeoutMs);
     await session.delete('replicationcontrollers/a', { propagationPolicy: 'Background' });
-    await session.until('it is gone', async () => !(await isReady()), patience.timeoutMs);
+    await session.until('it is gone', async () => !(await isReady()), waitOptions.timeoutMs);
   },
 };

@@ -11,7 +11,7 @@ import {
 
 /**
  * Calls `check` with the kubeconfig of a cluster of Kubernetes' own programs, and returns its exit code.
- * Nodes need a network of their own, so this program starts again in one.
+ * Nodes need a network of their own, so this program runs itself again in a new network namespace.
  */
 export async function withKubernetes(check: (kubeconfig: string) => Promise<number>): Promise<number> {
   const missing = missingForRealCluster();

@@ -16,8 +16,10 @@ export interface RunOptions {
   readonly isKnown?: (outcome: Outcome) => boolean;
 }
 
-/** A shorter timeout for behaviours of newer versions, which are expected to fail. Some start four pods. */
-const laterLimitMs = 30_000;
+/**
+ * Shorter, because behaviours of newer Kubernetes versions are expected to fail. Enough to start four pods.
+ */
+const newerVersionLimitMs = 30_000;
 
 /**
  * Runs behaviours, `jobs` at a time and those that may take longest first, each in a namespace of its own. A
@@ -74,7 +76,7 @@ async function runOne(
   const lab = new Lab(servers, id);
   const stop = new AbortController();
   const isLater = since > facts.minor;
-  const ownLimitMs = isLater ? Math.min(limitMs, laterLimitMs) : limitMs;
+  const ownLimitMs = isLater ? Math.min(limitMs, newerVersionLimitMs) : limitMs;
   const limit = sleep(ownLimitMs, undefined, { signal: stop.signal }).then(() => {
     throw new Error(`no end within ${ownLimitMs / 1000} s`);
   });

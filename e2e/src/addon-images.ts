@@ -28,7 +28,7 @@ export function addonImages(): Promise<string> {
       },
       // The official entrypoint is a script that passes arguments which begin with a dash to this program.
       'docker.io/library/traefik:v3.7.1': {
-        // This build needs the dynamic loader but no library, so ldd does not list the loader.
+        // /bin/sh brings in the dynamic loader. Traefik needs it, but ldd does not list it for this build.
         programs: [traefik, '/bin/sh'],
         links: { 'usr/local/bin/traefik': traefik },
         config: { Entrypoint: ['/usr/local/bin/traefik'] },

@@ -1,2 +1,2 @@
-/** Whether tests leave out their repetitions with further systems and installations. `.ci/run` sets it. */
+/** Whether tests skip their repeats on other systems and installations, to save time. `.ci/run` sets it. */
 export const isBrief: boolean = process.env.KUBELAB_BRIEF === '1';

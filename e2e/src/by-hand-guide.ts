@@ -5,9 +5,9 @@ import type { GuideShell } from './guide-shell.js';
 import { until } from './run.js';
 import { mismatch, parseTranscript, printedLines, type Step } from './transcript.js';
 
-const lookMsMax = 90_000;
+const retryMsMax = 90_000;
 /** The guide tells readers to repeat read-only commands until the output appears. */
-const looking = /^(kubectl (get|logs|exec)|kubelab by-hand (check|log|store (get|keys)))\b/;
+const readOnlyCommand = /^(kubectl (get|logs|exec)|kubelab by-hand (check|log|store (get|keys)))\b/;
 const failure = /^(problem: |command terminated with exit code)/;
 
 /** Returns the commands in the `console` blocks of docs/by-hand.md, with the output that it shows. */
@@ -28,6 +28,7 @@ export async function takeStep(shell: GuideShell, step: Step, command = step.com
     if (wrong === undefined && code === expectedCode) return true;
     throw new Error(`'${command}' ended with ${code}; ${wrong ?? 'its output is right'}:\n${output}`);
   };
-  if (looking.test(step.command)) await until('the guide is right', attempt, { timeoutMs: lookMsMax });
+  if (readOnlyCommand.test(step.command))
+    await until('the guide is right', attempt, { timeoutMs: retryMsMax });
   else await attempt();
 }

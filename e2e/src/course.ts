@@ -10,8 +10,8 @@ export type TypeLine = (line: string) => Promise<Printed>;
 
 const chapterFolder = join(root, 'docs/course');
 /** Readers repeat a read-only command until the cluster has reacted. */
-const onlyLooks = /^(kubectl (get|describe|logs|exec)|kubelab (status|which|why|incidents))\b/;
-const looksMax = 40;
+const readOnlyCommand = /^(kubectl (get|describe|logs|exec)|kubelab (status|which|why|incidents))\b/;
+const attemptsMax = 40;
 
 export const chapterFiles = readdirSync(chapterFolder).filter((file) => /^\d/.test(file));
 
@@ -84,7 +84,11 @@ export async function readChapter(
     const fits = ({ code, output }: Printed) =>
       (code !== 0) === comment.startsWith('fails') && quotes.every((quote) => output.includes(quote));
     let printed = await type(line);
-    for (let looks = 1; !fits(printed) && onlyLooks.test(line) && looks < looksMax; looks += 1) {
+    for (
+      let attempts = 1;
+      !fits(printed) && readOnlyCommand.test(line) && attempts < attemptsMax;
+      attempts += 1
+    ) {
       await type('sleep 1');
       printed = await type(line);
     }

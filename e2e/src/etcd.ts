@@ -14,15 +14,15 @@ export interface Etcdctl {
   (...args: readonly string[]): Promise<string>;
   result(...args: readonly string[]): Promise<Result>;
   withInput(input: string, ...args: readonly string[]): Promise<string>;
-  /** Uses only this endpoint. etcdctl does not accept the flag together with the environment variable. */
+  /** Uses only this endpoint. Needed because etcdctl refuses --endpoints while ETCDCTL_ENDPOINTS is set. */
   at(endpoint: string): Etcdctl;
 }
 
 /** A busy machine can miss etcdctl's timeouts: 5 s for a command, and 2 s for dialling and the login. */
-const patience = '30s';
+const longTimeout = '30s';
 
 export function createEtcdctl(given: Readonly<Record<string, string>>): Etcdctl {
-  const timeouts = { ETCDCTL_COMMAND_TIMEOUT: patience, ETCDCTL_DIAL_TIMEOUT: patience };
+  const timeouts = { ETCDCTL_COMMAND_TIMEOUT: longTimeout, ETCDCTL_DIAL_TIMEOUT: longTimeout };
   const environment = { ETCDCTL_API: '3', ...timeouts, ...given };
   const call = (...args: readonly string[]) => mustRun('etcdctl', args, { env: environment });
   return Object.assign(call, {
@@ -63,7 +63,7 @@ export function pkiFiles(directory: string): PkiFiles {
 
 /** Creates certificates below `directory` for members of kubelab's store without the rest of a cluster. */
 export async function memberPki(directory: string): Promise<PkiFiles> {
-  const none = { apiservers: 0, standbys: 0, nodes: 0, addressesOf: () => [] };
+  const none = { apiservers: 0, electedInstances: 0, nodes: 0, addressesOf: () => [] };
   const requests = componentCertificates({
     ...none,
     etcdMembers: 1,
@@ -218,7 +218,7 @@ async function started(
     ETCDCTL_COMMAND_TIMEOUT: '1s',
     ETCDCTL_DIAL_TIMEOUT: '1s',
   });
-  const store = { etcdctl, stop: () => ended(child) };
+  const store = { etcdctl, stop: () => killAndWait(child) };
   try {
     await until(
       `${command} answers`,
@@ -237,7 +237,7 @@ async function started(
   return store;
 }
 
-async function ended(child: ChildProcess): Promise<void> {
+async function killAndWait(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const exited = new Promise((done) => child.once('exit', done));
   child.kill('SIGKILL');

@@ -4,7 +4,7 @@ import type { UsageAnswer } from '@kubelab/history/usage';
 import { ask, credentialsOf } from './direct.js';
 import { until } from './run.js';
 
-const pageOffset = 55;
+const dashboardPortOffset = 55;
 const patience = { timeoutMs: 90_000, everyMs: 500 };
 
 interface Cluster {
@@ -12,7 +12,7 @@ interface Cluster {
   kubelab(...args: readonly string[]): Promise<string>;
 }
 
-/** The kinds of steps from a killed node to the recovery, without those of whoever killed it. */
+/** The kinds of steps from a killed node to the recovery, without the kill command itself. */
 export const nodeChain = [
   'component.ended',
   'node.missed',
@@ -53,14 +53,17 @@ export async function storyOf(cluster: Cluster, component: string): Promise<Inci
   return JSON.parse(await cluster.kubelab('incidents', String(id), '-o', 'json'));
 }
 
-/** Returns the story of an incident in which a node was lost, a lost pod's log, and the curves before. */
+/**
+ * Returns the story of an incident in which a node was lost, a lost pod's log, and the nodes' usage in the
+ * minute before.
+ */
 export async function tracesOfLoss(cluster: Cluster, id: number) {
   const story: Incident = JSON.parse(await cluster.kubelab('incidents', String(id), '-o', 'json'));
   const [, , pod] = story.steps.find(({ kind }) => kind === 'pod.evicted')?.subject.split('/') ?? [];
   const output = await cluster.kubelab('logs', `pod/${pod}`, '-o', 'json');
   const lines: LogLine[] = output.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]));
   const credentials = credentialsOf(cluster.kubeconfig);
-  const url = `https://127.0.0.1:${Number(new URL(credentials.server).port) + pageOffset}/dashboard/past/usage`;
+  const url = `https://127.0.0.1:${Number(new URL(credentials.server).port) + dashboardPortOffset}/dashboard/past/usage`;
   const json = { scope: 'nodes', sinceMs: story.startMs - 60_000, untilMs: story.startMs };
   const usage: UsageAnswer = JSON.parse((await ask(credentials, url, { method: 'POST', json })).body);
   return { chain: story.steps.filter(({ isMain }) => isMain), lines, nodes: usage.series };

@@ -44,7 +44,7 @@ export async function startRealCluster(
   };
   try {
     const common = ['--leader-elect=false', '--kube-api-qps=1000', '--kube-api-burst=1000'];
-    // Each check deletes its namespace, and some wait for that.
+    // Many namespace workers, because each check deletes its namespace, and some wait for that.
     await plane.startControllers({
       scheduler: common,
       controllerManager: [...common, '--concurrent-namespace-syncs=50'],

@@ -21,15 +21,15 @@ export function run(command: string, args: readonly string[], options: RunOption
   return new Promise((done, failed) => {
     const child = spawn(command, args, { env: { ...process.env, ...options.env }, cwd: options.cwd });
     const output = gather(child);
-    let late = false;
+    let timedOut = false;
     const timer = setTimeout(() => {
-      late = true;
+      timedOut = true;
       child.kill('SIGKILL');
     }, options.timeoutMs ?? 60_000);
     child.on('error', failed);
     child.on('close', (code) => {
       clearTimeout(timer);
-      done({ code: late ? 124 : (code ?? 1), ...output() });
+      done({ code: timedOut ? 124 : (code ?? 1), ...output() });
     });
     // Writing fails if a command exits before it has read its input. Its exit code
     // shows whether that is an error.
@@ -85,8 +85,8 @@ const pauseMaxMs = 1_000;
 
 /**
  * Repeats `probe` until it succeeds. The error after the time limit says what was expected and what happened
- * last. Pauses are twice as long as a probe takes: most probes start a program, and running them back to back
- * would starve the cluster of CPU.
+ * last. A pause is twice as long as the last probe took, up to `pauseMaxMs`: most probes start a program, and
+ * running them back to back would starve the cluster of CPU.
  */
 export async function until<T>(
   what: string,

@@ -9,7 +9,7 @@ const reportEveryMs = 100;
 
 let isOver = false;
 let answered = 0;
-/** Wall time, which the test's process has too. */
+/** Wall time, so that the test's process can compare it with its own clock. */
 const nowMs = () => performance.timeOrigin + performance.now();
 const sendToParent = (message: LoadMessage) => process.send?.(message);
 

@@ -18,7 +18,7 @@ export const startWithNode: readonly Step[] = [
   { command: 'kubectl get nodes', prints: twoNodes },
 ];
 
-/** It stays in the foreground. The output ends with the link and the next commands. */
+/** This command stays in the foreground. Its output ends with the login link and the next commands. */
 export const composeUp: Step = {
   command: 'docker compose up --build',
   prints: /http:\/\/127\.0\.0\.1:6499\/login\?token=[\s\S]*\.\/kubelab /,

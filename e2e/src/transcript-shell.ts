@@ -6,7 +6,7 @@ import { run, until } from './run.js';
 import { mismatch, parseTranscript, printedLines, type Step } from './transcript.js';
 
 const eventuallyMs = 40_000;
-/** Only ends steps that hang: on a busy machine, one step may start kubectl sixty times. */
+/** A step's timeout. It is generous, because on a busy machine, one step may start kubectl sixty times. */
 const stepMs = 180_000;
 
 export interface Outcome {

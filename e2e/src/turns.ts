@@ -4,7 +4,7 @@ import { subnetClaimAddress } from '@kubelab/topology';
 import type { Address } from '@kubelab/world';
 import { until } from './run.js';
 
-/** Test files run side by side. With these functions, they take turns where they would collide. */
+/** How long a test file waits for a port or subnet that another test file is using. */
 const turnMs = 300_000;
 
 function listenWhenFree(what: string, address: Address): Promise<Server> {
@@ -16,13 +16,16 @@ function listenWhenFree(what: string, address: Address): Promise<Server> {
   return until(`${what} is free`, listen, { timeoutMs: turnMs });
 }
 
-/** Waits until no cluster has the pod addresses of this port. Embedded clusters take any free range. */
+/** Waits until the pod subnet that derives from `port` is free. An embedded cluster may have taken it. */
 export async function untilSubnetIsFree(port: number): Promise<void> {
   const server = await listenWhenFree(`the subnet of port ${port}`, subnetClaimAddress(subnetOf(port)));
   await new Promise((closed) => server.close(closed));
 }
 
-/** Waits until no other test file uses the NodePort of examples/echo.yaml. Then reserves it. */
+/**
+ * Waits until no other test file uses the NodePort of examples/echo.yaml. Then reserves it until this process
+ * exits, by listening on another port that serves as the lock.
+ */
 export async function reserveEchoPort(): Promise<void> {
   await listenWhenFree('the NodePort of the example', { host: '127.0.0.1', port: 29_997 });
 }

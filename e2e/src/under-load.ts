@@ -4,8 +4,8 @@ import { curlLoad, namesOf, outageMs, writeLoad } from './load.js';
 import { sleep, until } from './run.js';
 
 /**
- * Calls `harm` during writes and requests, waits until both succeed again, and lists
- * acknowledged writes that were lost.
+ * Calls `harm` during writes and requests, waits until both succeed again, and lists acknowledged writes that
+ * were lost. `harm` returns the time from which the outage is measured.
  */
 export async function underLoad(cluster: TestCluster, prefix: string, harm: () => Promise<number>) {
   const kubectl = cluster.kubectl();

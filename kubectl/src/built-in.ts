@@ -35,7 +35,7 @@ async function run(context: KubectlContext, raw: readonly string[], errors: Kube
     if (words.length === 0 || isGroup) return context.terminal.print(help(context, words[0] ?? ''));
     throw unknownCommand(context, words);
   }
-  const advice = `'${ownName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${realKubectl(context)}`;
+  const advice = `'${ownName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
   const own = words.slice(verb.name.split(' ').length);
   const args = new Arguments([...own, ...rest], [...verb.flags, ...commonFlags], advice);
   if (asksForHelp || args.has('help')) return context.terminal.print(helpFor(context, verb));
@@ -64,7 +64,7 @@ function ownName({ command }: KubectlContext): string {
   return command === undefined ? 'kubectl' : `${command} kubectl`;
 }
 
-function realKubectl({ command }: KubectlContext): string {
+function stockKubectlHint({ command }: KubectlContext): string {
   if (command === undefined) return 'Everything else needs stock kubectl and a real cluster.';
   return `For everything else, install kubectl (https://kubernetes.io/docs/tasks/tools/); '${command} env' prints the KUBECONFIG that it needs.`;
 }
@@ -74,7 +74,7 @@ function unknownCommand(context: KubectlContext, [first, second]: readonly strin
   const known = related.length > 0 ? related : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
   const given = related.length > 0 ? `${first} ${second}` : first;
   return new KubectlError(
-    `unknown command "${given}" for the built-in kubectl, which has: ${[...known].join(', ')}.\n${realKubectl(context)}`,
+    `unknown command "${given}" for the built-in kubectl, which has: ${[...known].join(', ')}.\n${stockKubectlHint(context)}`,
   );
 }
 
@@ -88,7 +88,7 @@ function help(context: KubectlContext, group: string): string {
       : `No kubectl is on PATH, so '${context.command} kubectl' is the built-in one. Its commands:\n`,
     ...columns(rows).map((line) => line.trimEnd()),
     `\n'${ownName(context)} COMMAND --help' lists the flags of a command.`,
-    realKubectl(context),
+    stockKubectlHint(context),
   ].join('\n');
 }
 

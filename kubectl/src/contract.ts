@@ -9,9 +9,12 @@ export interface KubectlContext {
   reach(server: string | undefined): ServerLink;
   /** kubelab's version. */
   readonly version: string;
-  /** How the user calls kubelab, such as `./kubelab`. Undefined in a browser tab, which has `kubectl`. */
+  /**
+   * How the user calls kubelab, such as `./kubelab`. Undefined in a browser tab, where the user types plain
+   * `kubectl`.
+   */
   readonly command: string | undefined;
-  /** The namespace without `-n`. Default: `default`. */
+  /** The namespace to use if `-n` is not given. Default: `default`. */
   readonly namespace?: string;
   readonly terminal: Terminal;
   readonly clock: Clock;

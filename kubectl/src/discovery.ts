@@ -57,7 +57,7 @@ function kindOf(groupVersion: Pick<KindInfo, 'group' | 'version'>, served: Resou
   };
 }
 
-/** Keeps each resource in its preferred version. */
+/** Keeps only the preferred version of each resource, which servedKinds() lists first. */
 export function preferred(kinds: readonly KindInfo[]): KindInfo[] {
   return kinds.filter(
     (kind) =>

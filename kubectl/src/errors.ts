@@ -34,7 +34,7 @@ export function worded(error: unknown, during = ''): KubectlError {
   return new KubectlError(why, { prefix: `The ${kind ? `${kind} "${name}"` : 'request'} is invalid: ` });
 }
 
-/** Returns a handler for `catch` that prints the server's message after `error: ` and the given words. */
+/** Returns a handler for `catch` that rethrows an ApiError as `error: failed to WORDS MESSAGE`. */
 export function failedTo(words: string): (error: unknown) => never {
   return (error) => {
     throw error instanceof ApiError ? new KubectlError(`failed to ${words} ${error.message}`) : error;

@@ -22,7 +22,7 @@ export async function eachManifest(
       manifests.push(...parseFile(file, parseManifests).map((object) => ({ object, file: file.path })));
   await session.each(manifests, async ({ object, file }) => {
     const kind = await kindOf(session, object, file);
-    await work({ kind, object: placed(session, { kind, object }) }, file);
+    await work({ kind, object: withNamespace(session, { kind, object }) }, file);
   });
   return manifests.length;
 }
@@ -63,7 +63,7 @@ async function kindOf(session: Session, { apiVersion, kind, metadata }: KubeObje
   );
 }
 
-function placed(session: Session, { kind, object }: Found): KubeObject {
+function withNamespace(session: Session, { kind, object }: Found): KubeObject {
   if (!kind.namespaced) return object;
   const namespace = object.metadata.namespace || session.namespace;
   if (session.args.text('namespace') && namespace !== session.namespace)

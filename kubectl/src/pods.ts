@@ -81,7 +81,9 @@ export function podPath({ metadata }: Pod, subresource: string): string {
   return `${objectPath(podKind, metadata.namespace, metadata.name)}/${subresource}`;
 }
 
-/** Runs a command in a container, or without one attaches to it. Returns the exit code. */
+/**
+ * Runs a command in a container, or attaches to the container if `command` is empty. Returns the exit code.
+ */
 export async function connectTo(session: Session, pod: Pod, command: readonly string[]): Promise<number> {
   const { args, link } = session;
   const stdin = args.has('stdin');

@@ -20,9 +20,10 @@ export function requireRollouts({ kind, object }: Found, action: string): void {
 /** Returns the revisions of a workload, the oldest first. */
 export async function revisionsOf(session: Session, { kind, object }: Found): Promise<Revision[]> {
   const { namespace, uid } = object.metadata;
-  const kept = kind.kind === 'Deployment' ? replicaSetKind : knownKind('apps', 'v1', 'ControllerRevision');
+  const revisionKind =
+    kind.kind === 'Deployment' ? replicaSetKind : knownKind('apps', 'v1', 'ControllerRevision');
   const labelSelector = labelSelectorText(selectorOf(object) ?? {});
-  const { items } = await session.client.for<ReplicaSet>(kept).list({ namespace, labelSelector });
+  const { items } = await session.client.for<ReplicaSet>(revisionKind).list({ namespace, labelSelector });
   const numberOf = (item: KubeObject) =>
     Number(item.revision ?? item.metadata.annotations?.[revisionAnnotation]);
   return items

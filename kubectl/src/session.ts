@@ -31,7 +31,7 @@ export class Session {
   readonly context: KubectlContext;
   readonly link: ServerLink;
   readonly args: Arguments;
-  /** Prints the server's warnings, and names the verb and a dry run in each write. */
+  /** Prints the server's warnings, and adds `fieldManager` and `dryRun` to the query of each write. */
   readonly client: Client;
   readonly namespace: string;
   readonly dryRun: string;
@@ -102,10 +102,10 @@ export class Session {
 
   /** Like chunks(), but yields whole lines without their line breaks. */
   async *lines(request: ApiRequest): AsyncGenerator<string> {
-    const pieces = new TextDecoder();
+    const streamDecoder = new TextDecoder();
     let rest = '';
     for await (const bytes of this.chunks(request)) {
-      const lines = `${rest}${pieces.decode(bytes, { stream: true })}`.split('\n');
+      const lines = `${rest}${streamDecoder.decode(bytes, { stream: true })}`.split('\n');
       rest = lines.pop() ?? '';
       yield* lines;
     }

@@ -67,7 +67,7 @@ function typesAndNames(words: readonly string[]): (readonly [type: string, name:
   });
 }
 
-/** Reads the objects of the targets. A missing one is an error at the end, unless `missing` is `ignore`. */
+/** Reads the objects of the targets. NotFound goes to `session.errors`, unless `missing` is `ignore`. */
 export async function readObjects(
   session: Session,
   targets: readonly Target[],

@@ -6,7 +6,7 @@ const retryMs = 500;
 /** Timers cannot wait longer than 2^31 ms. */
 const timeoutMsMax = 2 ** 31 - 1;
 
-/** Returns the moment on the monotonic clock at which `--timeout` ends. Without it, or with 0, never. */
+/** Returns the monotonic time at which `--timeout` ends, or Infinity if the flag is missing or 0. */
 export function deadlineOf({ args, context }: Session): number {
   return context.clock.monotonicMs() + (args.durationMs('timeout') || Number.POSITIVE_INFINITY);
 }
@@ -36,14 +36,14 @@ export async function until<T extends KubeObject>(
       if (type !== 'BOOKMARK' && holds(type === 'DELETED' ? undefined : object)) return true;
     return false;
   };
-  const ifPassing = (error: unknown) => {
-    const isPassing =
+  const ignoreTransient = (error: unknown) => {
+    const isTransient =
       error instanceof ApiError ? error.code === 410 || error.code > 500 : error instanceof ConnectionError;
-    if (!isPassing) throw error;
+    if (!isTransient) throw error;
     return false;
   };
   try {
-    while (!(await follow().catch(ifPassing))) {
+    while (!(await follow().catch(ignoreTransient))) {
       if (end.signal.aborted) return false;
       await timers.sleep(retryMs);
     }

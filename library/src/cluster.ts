@@ -162,7 +162,7 @@ async function startControlPlane(starting: Starting): Promise<Internals & { read
   const { apiserver, store } = await startApi(starting, componentOf);
   running.push(apiserver);
   const { port } = apiserver.secureAddress;
-  // Waits for the apiserver. Components that start earlier are refused and wait until their next attempt.
+  // Waits for the apiserver. A component that started earlier would be refused and lose time in backoff.
   await untilReady(starting);
   const common = { apiservers: [apiserver.address] };
   if (options.controllers.length > 0)
@@ -228,8 +228,9 @@ async function startApi(
 }
 
 /**
- * Prepares the cluster for the first test: waits for the service account of `default`, if its
- * controller runs, and applies `objects`. Those may be Fault objects.
+ * Prepares the cluster for the first test: waits for the service account of `default`, if its controller
+ * runs, and applies `objects`. The controller of Fault objects starts first, because `objects` may contain
+ * some.
  */
 async function prepare(
   starting: Starting,
@@ -309,7 +310,7 @@ async function addPage(starting: Starting, server: string): Promise<{ link(): st
   return page;
 }
 
-/** Starts the nodes and a DNS server for their pods. Their code is only loaded if there are any. */
+/** Starts the nodes and a DNS server for their pods. Loads their code only if the cluster has nodes. */
 async function startNodes(starting: Starting, componentOf: ComponentOf, apiserver: Address): Promise<void> {
   const { nodes, simulatedNodes } = starting.options;
   const places = { ...starting, componentOf, apiserver };

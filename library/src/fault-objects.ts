@@ -8,7 +8,7 @@ import { ClusterOptionError } from './errors.js';
 import type { FaultInjector } from './faults.js';
 
 export interface FaultObjects {
-  /** Resolves when the kind is served, and each of its objects is injected, refused or scheduled. */
+  /** Resolves when the kind Fault is served, and each Fault object is injected, refused or scheduled. */
   untilHandled(): Promise<void>;
   /** Ends the active faults. Their objects get the phase Healed. */
   heal(): Promise<unknown>;

@@ -50,7 +50,8 @@ export type RequestEffect =
   /** The watch reports each change later, in order. */
   | { readonly effect: 'lagWatch'; readonly delayMs: number }
   /**
-   * Lists that accept stale data show the objects of this resourceVersion. Default: those at the injection.
+   * Lists that accept stale data show the objects of this resourceVersion. Default: the resourceVersion at
+   * the time of the injection.
    */
   | { readonly effect: 'staleList'; readonly revision?: number };
 

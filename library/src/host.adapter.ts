@@ -58,7 +58,7 @@ const claimSubnet: ClaimSubnet = (address) =>
     const release = () => void server.close();
     server.once('listening', () => resolve(release));
     server.once('error', (error: NodeJS.ErrnoException) => {
-      // macOS has no loopback addresses but 127.0.0.1, so nothing can be claimed there.
+      // After any other error the subnet is used unclaimed: macOS, for one, can only listen on 127.0.0.1.
       resolve(error.code === 'EADDRINUSE' ? undefined : () => undefined);
     });
     server.listen({ ...address, exclusive: true }).unref();

@@ -4,15 +4,15 @@ import type { Kubeconfig, KubeconfigObject } from './contract.js';
 import { ClusterOptionError } from './errors.js';
 
 /**
- * The validity of certificates in days. A test suite may run for a day, and the
- * cluster ends with its process.
+ * The validity of certificates in days. They are not renewed, because a cluster only lives as long as its
+ * test suite.
  */
 const days = 7;
 const kubeconfigsMax = 1_000;
 
 /**
- * Issues the certificates of one cluster. Its certificate authority is created for it, and the key is only in
- * this process's memory. Keys are P-256, which takes 1 ms to generate.
+ * Issues the certificates of one cluster. Each cluster has its own certificate authority, whose key is only
+ * in this process's memory. Keys are P-256, which takes 1 ms to generate.
  */
 export class Credentials {
   readonly caPem: string;

@@ -10,7 +10,7 @@ import type { Subnet } from './subnets.js';
 
 const containerRestartBackoffMs = 1_000;
 
-/** Returns the configuration with which a component starts. It listens on `host`, or on its name. */
+/** Returns the configuration with which a component starts. `host` defaults to the component's name. */
 export type ComponentOf = (
   component: string,
   name: string,

@@ -17,8 +17,9 @@ export interface StartOptions {
    */
   readonly nodes?: number | undefined;
   /**
-   * The number of simulated nodes, 0 to 1,000. Their pods become ready without images and processes. Beside
-   * `nodes`, they only get pods that tolerate the taint `hollow.kubelab.dev/node`. Default: 0.
+   * The number of simulated nodes, 0 to 1,000. Their pods become ready without images and processes. If
+   * `nodes` is set too, simulated nodes only get pods that tolerate the taint `hollow.kubelab.dev/node`.
+   * Default: 0.
    */
   readonly simulatedNodes?: number | undefined;
   /** The behaviour of pods on simulated nodes: at most 200 rules, or the path of a YAML file with them. */
@@ -132,7 +133,7 @@ export function checkOptions(options: StartOptions, controllerNames: readonly st
     faultObjects,
     nodes: whole('nodes', options.nodes ?? 0, 0, nodesMax),
     simulatedNodes: whole('simulatedNodes', options.simulatedNodes ?? 0, 0, simulatedNodesMax),
-    // An empty list creates the ConfigMap, so that tests can always patch it.
+    // An empty list still creates the ConfigMap of the pod rules, so that tests can always patch it.
     podRules: options.podRules ?? ((options.simulatedNodes ?? 0) > 0 ? [] : undefined),
     controllers: checkControllers(options.controllers ?? true, controllerNames),
     port: whole('port', options.port ?? 0, 0, 65_535),

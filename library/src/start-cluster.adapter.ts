@@ -23,7 +23,8 @@ import type { StartOptions } from './options.js';
  *  @example With running pods, and kubectl
  *  ```ts
  *  await using cluster = await startCluster({ nodes: 1 });
- *  execFileSync('kubectl', ['get', 'nodes'], { env: { ...process.env, KUBECONFIG: cluster.kubeconfig.path } });
+ *  // A synchronous call would block the apiserver, which runs in this process.
+ *  await promisify(execFile)('kubectl', ['get', 'nodes', '--kubeconfig', cluster.kubeconfig.path]);
  *  ```
  *
  *  @example With an operator's definitions and manifests

@@ -163,8 +163,8 @@ export class SimulatedStore {
   /** Whether the other voters with undamaged disks are a majority. */
   canSpare(name: string): boolean {
     const voters = [...this.#members.values()].filter((member) => member.votes);
-    const whole = voters.filter((member) => member.name !== name && !member.rotten);
-    return whole.length > voters.length / 2;
+    const undamaged = voters.filter((member) => member.name !== name && !member.rotten);
+    return undamaged.length > voters.length / 2;
   }
 
   /** Marks a member whose log is about to be damaged, so that no other member is removed. */
@@ -334,8 +334,8 @@ export class SimulatedStore {
 
 function newMember(name: string, joined: number): Member {
   const votes = joined === 0;
-  const nothing = { started: false, server: undefined, state: undefined, role: '', rotten: false };
-  return { name, joined, votes, platter: emptyPlatter(), ...nothing };
+  const notStarted = { started: false, server: undefined, state: undefined, role: '', rotten: false };
+  return { name, joined, votes, platter: emptyPlatter(), ...notStarted };
 }
 
 /**

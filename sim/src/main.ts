@@ -86,7 +86,7 @@ function fail(message: string): never {
   process.exit(2);
 }
 
-function whole(name: string, text: string): number {
+function wholeNumber(name: string, text: string): number {
   if (!/^[1-9]\d*$/.test(text)) fail(`--${name} must be a whole number of at least 1, not '${text}'`);
   return Number(text);
 }
@@ -94,7 +94,7 @@ function whole(name: string, text: string): number {
 const values = options();
 if (values.output !== 'text' && values.output !== 'json') fail(`-o is text or json, not '${values.output}'`);
 const json = values.output === 'json';
-const jobs = whole('jobs', values.jobs ?? String(availableParallelism()));
+const jobs = wholeNumber('jobs', values.jobs ?? String(availableParallelism()));
 const print = (line: string) => void process.stdout.write(`${line}\n`);
 
 function progress(text: string): void {
@@ -105,7 +105,7 @@ function replay(seed: number, planted: StoreBug | undefined): string {
   return `npm run sim -- --seed ${seed}${planted === undefined ? '' : ` --planted ${planted}`}`;
 }
 
-/** Records a second run of the same seed and schedule, which is identical. */
+/** Collects the lines of a recording in memory. `save` writes them to the file. */
 function recording(path: string) {
   const lines: string[] = [];
   const save = () => {
@@ -181,7 +181,7 @@ async function worker(
   }
 }
 
-async function many(from: number, count: number): Promise<boolean> {
+async function runManySeeds(from: number, count: number): Promise<boolean> {
   let done = 0;
   let undecided = 0;
   const failures: RunResult[] = [];
@@ -248,7 +248,7 @@ async function cluster(): Promise<boolean> {
   if (planted !== undefined && planted !== 'all' && !isControllerBug(planted))
     fail(`--planted is all, or one of ${Object.keys(controllerBugs).join(', ')}`);
   const optional = (name: string, text: string | undefined) =>
-    text === undefined ? undefined : whole(name, text);
+    text === undefined ? undefined : wholeNumber(name, text);
   const shrinks = !values['no-shrink'];
   const held = await runClusterCommand(
     {
@@ -258,9 +258,9 @@ async function cluster(): Promise<boolean> {
       jobs,
       shrinks,
       isWorker,
-      step: whole('step', values.step),
+      step: wholeNumber('step', values.step),
       seed: optional('seed', seed),
-      from: whole('from', values.from),
+      from: wholeNumber('from', values.from),
       seeds: optional('seeds', seeds),
       minutes: optional('minutes', minutes),
       record: recorded?.record,
@@ -285,23 +285,23 @@ async function main(): Promise<boolean> {
   const planted = named === undefined || named === 'all' ? undefined : named;
   if (values.explore)
     return runExplore({
-      statesMax: whole('states', values.states),
+      statesMax: wholeNumber('states', values.states),
       plantedBug: planted,
       json,
       print,
       progress,
     });
-  const from = whole('from', values.from);
-  const count = values.seeds === undefined ? undefined : whole('seeds', values.seeds);
+  const from = wholeNumber('from', values.from);
+  const count = values.seeds === undefined ? undefined : wholeNumber('seeds', values.seeds);
   if (values.worker) {
-    await worker(from, count ?? 1, whole('step', values.step), planted);
+    await worker(from, count ?? 1, wholeNumber('step', values.step), planted);
     return true;
   }
-  if (values.seed !== undefined) return runAndReport(whole('seed', values.seed), planted);
+  if (values.seed !== undefined) return runAndReport(wholeNumber('seed', values.seed), planted);
   if (planted !== undefined) return plant([planted], from, count ?? plantedSeedsMax);
   if (named === 'all')
     return plant(Object.keys(storeBugs).filter(isStoreBug), from, count ?? plantedSeedsMax);
-  return many(from, count ?? (values.nightly ? nightlySeeds : 100));
+  return runManySeeds(from, count ?? (values.nightly ? nightlySeeds : 100));
 }
 
 if (values.help) process.stdout.write(help);

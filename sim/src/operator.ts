@@ -73,7 +73,7 @@ export class Operator {
     const id = await this.#memberId(name);
     if (id === undefined) return false;
     const removed = await this.#ask((server, caller) => server.memberRemove(id, caller));
-    // The result may be unknown; the list of members then shows it.
+    // A request that failed may still have been applied, so check the list of members.
     const gone = removed !== undefined || (await this.#memberId(name)) === undefined;
     if (!gone) return false;
     this.#store.note(`${name} (${id}) is removed`);
@@ -108,7 +108,7 @@ export class Operator {
     return list?.members.find(({ peerUrls }) => peerUrls.includes(peerUrlOf(name)))?.id;
   }
 
-  /** Asks the leader repeatedly until it succeeds. */
+  /** Asks the leader until a request succeeds. Returns undefined if all attempts fail. */
   async #ask<T>(
     question: (server: EtcdServer, caller: Caller) => Promise<T>,
     attempts = attemptsMax,

@@ -122,11 +122,11 @@ export class SimulationRecorder {
     };
     const before = this.#raft.get(name);
     const nowMs = this.#simulation.nowMs;
-    const turned = before === undefined || isTurn(before.record, record);
-    if (!turned && (nowMs - before.atMs < raftEveryMs || isSame(before.record, record))) return;
+    const isTransition = before === undefined || electionStateChanged(before.record, record);
+    if (!isTransition && (nowMs - before.atMs < raftEveryMs || hasSameIndexes(before.record, record))) return;
     this.#raft.set(name, { record, atMs: nowMs });
     this.#add({ t: nowMs, raft: [record] });
-    if (turned) this.status(name, { up: true, role, ready: true });
+    if (isTransition) this.status(name, { up: true, role, ready: true });
   }
 
   #add(entry: RecordingEntry): void {
@@ -165,12 +165,12 @@ interface Begun {
   readonly injectedAtMs: number;
 }
 
-function isTurn(before: RaftMemberStatus, now: RaftMemberStatus): boolean {
+function electionStateChanged(before: RaftMemberStatus, now: RaftMemberStatus): boolean {
   const { role, term, vote, leader } = now;
   return before.role !== role || before.term !== term || before.vote !== vote || before.leader !== leader;
 }
 
-function isSame(before: RaftMemberStatus, now: RaftMemberStatus): boolean {
+function hasSameIndexes(before: RaftMemberStatus, now: RaftMemberStatus): boolean {
   return before.appliedIndex === now.appliedIndex && before.lastIndex === now.lastIndex;
 }
 

@@ -183,7 +183,7 @@ class Run {
       thinkMsMax: 30,
       mix: { register: 0, read: 5, set: 0, txn: 0, serializable: 1 },
     };
-    const ofOne =
+    const pinnedTo =
       (member: string, workload: Workload): ClientKind =>
       (name) =>
         runClient({
@@ -211,11 +211,11 @@ class Run {
       ['client-1', general],
       ...Array.from({ length: initialMembers }, (_, at): [string, ClientKind] => {
         const member = `etcd-raft-${at}`;
-        return [`client-of-${member}`, ofOne(member, impatient)];
+        return [`client-of-${member}`, pinnedTo(member, impatient)];
       }),
       ...Array.from({ length: initialMembers }, (_, at): [string, ClientKind] => {
         const member = `etcd-raft-${at}`;
-        return [`reader-of-${member}`, ofOne(member, reading)];
+        return [`reader-of-${member}`, pinnedTo(member, reading)];
       }),
       ['lease-client', lease],
       ['compactor', compactor],
@@ -267,7 +267,7 @@ class Run {
       new Violation(property, `${what} in ${settleMs / 1000} s after everything was mended`);
     if (this.#broken()) return undefined;
     if (revision === undefined) return late('liveness', 'no write went through');
-    const leases = await this.#answer(untilMs, () => this.#leaseKeys(store));
+    const leases = await this.#retryUntil(untilMs, () => this.#requireNoLeases(store));
     if (this.#broken()) return undefined;
     if (leases === undefined) return late('leases', 'a lease that nobody renews did not end');
     // Ignores compacted watches, because each of them continued under another name.
@@ -284,7 +284,7 @@ class Run {
     };
     await this.#simulation.run({ untilMs, until: () => level() || this.#broken() });
     if (this.#broken()) return undefined;
-    if (behind().length === 0 && this.#store.areEqual()) return this.#doWithoutOne(store);
+    if (behind().length === 0 && this.#store.areEqual()) return this.#checkAvailability(store);
     const [watch] = behind();
     if (watch !== undefined)
       return late('watch', `${watch.options.name} came to ${watch.complete}, not to ${revision},`);
@@ -292,7 +292,7 @@ class Run {
   }
 
   /** Crashes one member for good. The others must still be a majority. */
-  async #doWithoutOne(store: Store): Promise<Violation | undefined> {
+  async #checkAvailability(store: Store): Promise<Violation | undefined> {
     const members = this.#store.members();
     const name = members[Math.floor(this.#settings.lastCrash * members.length)] ?? '';
     if (members.some((member) => this.#store.isRotten(member)) || !this.#store.canSpare(name))
@@ -308,13 +308,13 @@ class Run {
   #write(store: Store, untilMs: number): Promise<number | undefined> {
     const key = new TextEncoder().encode(`${prefix}register/last`);
     const put = { type: 'put' as const, key, value: key };
-    return this.#answer(untilMs, async () => {
+    return this.#retryUntil(untilMs, async () => {
       const { header } = await store.txn({ compare: [], success: [put], failure: [] });
       return header.revision;
     });
   }
 
-  async #leaseKeys(store: Store): Promise<true> {
+  async #requireNoLeases(store: Store): Promise<true> {
     const key = new TextEncoder().encode(`${prefix}lease/`);
     const rangeEnd = new TextEncoder().encode(`${prefix}lease0`);
     const { count } = await store.range({ key, rangeEnd, countOnly: true });
@@ -322,7 +322,7 @@ class Run {
     return true;
   }
 
-  async #answer<T>(untilMs: number, ask: () => Promise<T>): Promise<T | undefined> {
+  async #retryUntil<T>(untilMs: number, ask: () => Promise<T>): Promise<T | undefined> {
     const { world } = this.#store.client('last');
     let answer: T | undefined;
     const turn = async () => {

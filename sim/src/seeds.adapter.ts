@@ -18,7 +18,10 @@ export interface Tally {
   readonly seconds: number;
 }
 
-/** Real time limit per seed. It is sixty times that of a whole cluster, because the machine may be shared. */
+/**
+ * Real time limit per seed. It is sixty times what a seed of the whole cluster takes, because the machine may
+ * be shared.
+ */
 const seedMsMax = 600_000;
 
 /**

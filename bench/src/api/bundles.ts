@@ -104,7 +104,7 @@ function definition(size: DefinitionSize, group: string): CustomResourceDefiniti
               apiVersion: { type: 'string' },
               kind: { type: 'string' },
               metadata: { type: 'object' },
-              spec: isDescribed ? object(nodes) : undescribed(object(nodes)),
+              spec: isDescribed ? object(nodes) : withoutDescriptions(object(nodes)),
               status: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
             },
           },
@@ -226,7 +226,7 @@ function nodesIn({ properties = {}, items, additionalProperties }: Schema): numb
   return count;
 }
 
-function undescribed(schema: Schema): Schema {
+function withoutDescriptions(schema: Schema): Schema {
   return JSON.parse(JSON.stringify(schema, (key, value) => (key === 'description' ? undefined : value)));
 }
 

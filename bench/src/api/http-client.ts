@@ -104,7 +104,7 @@ class Connection {
   /** Bytes that the next step needs. */
   #needed = 0;
   #code = 0;
-  /** The rest of the body, or undefined if it comes in chunks. */
+  /** The body's Content-Length, or undefined if the body comes in chunks. */
   #length: number | undefined;
   #inBody = false;
   #pieces: Buffer[] = [];
@@ -141,7 +141,7 @@ class Connection {
     this.#restBytes = bytes.byteLength;
   }
 
-  /** Each step returns the number of bytes that it has read, or 0 if it needs more. */
+  /** Like #readBody(), returns the number of bytes that it has read, or 0 if it needs more. */
   #readHead(bytes: Buffer): number {
     const end = bytes.indexOf(headEnd);
     if (end < 0) return 0;

@@ -50,13 +50,13 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
     process.stderr.write(`${startText(started)}\n`);
     const results: Result[] = [];
     const isWanted = ({ name }: ApiRow) => options.only === undefined || name.includes(options.only);
-    // The first two rows create a namespace and pods, which the other rows read.
+    // The first two rows create namespaces and pods, which the other rows read.
     const needsPods = apiRows.some((row) => isWanted(row) && row.name.includes('pod'));
     for (const [at, row] of apiRows.entries()) {
       const wanted = isWanted(row);
-      const makes = at === 0 || (at === 1 && needsPods);
-      if (!wanted && !makes) continue;
-      const result = await measured(row, cluster, options.seconds);
+      const isSetUp = at === 0 || (at === 1 && needsPods);
+      if (!wanted && !isSetUp) continue;
+      const result = await measureRow(row, cluster, options.seconds);
       if (wanted) results.push(result);
       process.stderr.write(`${line(result)}\n`);
     }
@@ -67,7 +67,7 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
   }
 }
 
-async function measured(row: ApiRow, cluster: ApiCluster, seconds: number): Promise<Result> {
+async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Promise<Result> {
   await cluster.vitals();
   let over = false;
   let othersWaitedMs = 0;
@@ -85,8 +85,13 @@ async function measured(row: ApiRow, cluster: ApiCluster, seconds: number): Prom
   over = true;
   await pings;
   const { lagMs, residentMiB } = await cluster.vitals();
-  const each = (process: keyof CpuFigures) => ((after[process] - before[process]) * 1_000) / found.count;
-  const cpuUs = { store: each('store'), apiserver: each('apiserver'), client: each('client') };
+  const usPerOperation = (process: keyof CpuFigures) =>
+    ((after[process] - before[process]) * 1_000) / found.count;
+  const cpuUs = {
+    store: usPerOperation('store'),
+    apiserver: usPerOperation('apiserver'),
+    client: usPerOperation('client'),
+  };
   return { name: row.name, ...found, othersWaitedMs, eventLoopLagMs: lagMs, residentMiB, cpuUs };
 }
 

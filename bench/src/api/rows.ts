@@ -19,8 +19,8 @@ export interface ApiRow {
 
 const namespace = '/api/v1/namespaces/bench';
 const pods = `${namespace}/pods`;
-const few = '/api/v1/namespaces/few/pods';
-const warm = '/api/v1/namespaces/warm/pods';
+const fewPods = '/api/v1/namespaces/few/pods';
+const warmPods = '/api/v1/namespaces/warm/pods';
 const configMaps = `${namespace}/configmaps`;
 const podsMax = 10_000;
 const watchersMax = 1_000;
@@ -82,7 +82,7 @@ export async function load(
   return figure(latencies, performance.now() - startedMs);
 }
 
-const any = (n: number) => `p-${(n * 7919) % podsMax}`;
+const existingPodName = (n: number) => `p-${(n * 7919) % podsMax}`;
 
 /** In the order in which they run: the first rows create what the others read. */
 export const apiRows: readonly ApiRow[] = [
@@ -96,7 +96,7 @@ export const apiRows: readonly ApiRow[] = [
         await cluster.call('POST', `/api/v1/namespaces/${name}/serviceaccounts`, account);
       }
       return load(1, { count: 100 }, (n, latencies) =>
-        timed(cluster.call('POST', few, pod(`p-${n}`)), latencies, 201),
+        timed(cluster.call('POST', fewPods, pod(`p-${n}`)), latencies, 201),
       );
     },
   },
@@ -111,7 +111,7 @@ export const apiRows: readonly ApiRow[] = [
     name: 'create pod after those, 1 client',
     measure: (cluster) =>
       load(1, { count: 1_000 }, (n, latencies) =>
-        timed(cluster.call('POST', warm, pod(`p-${n}`)), latencies, 201),
+        timed(cluster.call('POST', warmPods, pod(`p-${n}`)), latencies, 201),
       ),
   },
   ...[1, 32].map(
@@ -119,7 +119,7 @@ export const apiRows: readonly ApiRow[] = [
       name: `get pod, ${clients} client${clients === 1 ? '' : 's'}`,
       measure: (cluster, seconds) =>
         load(clients, { seconds }, (n, latencies) =>
-          timed(cluster.call('GET', `${pods}/${any(n)}`), latencies),
+          timed(cluster.call('GET', `${pods}/${existingPodName(n)}`), latencies),
         ),
     }),
   ),
@@ -127,13 +127,13 @@ export const apiRows: readonly ApiRow[] = [
     name: 'get pod from the cache (resourceVersion=0), 32 clients',
     measure: (cluster, seconds) =>
       load(32, { seconds }, (n, latencies) =>
-        timed(cluster.call('GET', `${pods}/${any(n)}?resourceVersion=0`), latencies),
+        timed(cluster.call('GET', `${pods}/${existingPodName(n)}?resourceVersion=0`), latencies),
       ),
   },
   {
     name: 'list 100 pods, 8 clients',
     measure: (cluster, seconds) =>
-      load(8, { seconds }, (_n, latencies) => timed(cluster.call('GET', few), latencies)),
+      load(8, { seconds }, (_n, latencies) => timed(cluster.call('GET', fewPods), latencies)),
   },
   {
     name: 'list 10,000 pods, 1 client',
@@ -189,7 +189,7 @@ export const apiRows: readonly ApiRow[] = [
         timed(
           cluster.call(
             'PATCH',
-            `${pods}/${any(n)}`,
+            `${pods}/${existingPodName(n)}`,
             { metadata: { annotations: { n: String(n) } } },
             { 'content-type': merge },
           ),
@@ -222,7 +222,7 @@ function installation(bundle: Bundle, id: string, command: readonly string[]): A
       const startedMs = performance.now();
       await cluster.kubectl(...command, '-f', file);
       const elapsedMs = performance.now() - startedMs;
-      // The apiserver is still loading the definitions' caches after kubectl has exited.
+      // The apiserver loads the definitions' caches after kubectl exits. Waits, to count that processor time.
       await sleep(1_000);
       const size = (JSON.stringify(objects).length / 2 ** 20).toFixed(1);
       return figure([elapsedMs], elapsedMs, `${objects.length} objects, ${size} MiB`);
@@ -256,7 +256,7 @@ async function fanOut(
     sentMs = performance.now();
     const labels = { fan: name };
     // Waits without polling, which would take a processor away from the servers.
-    const everywhere = new Promise<void>((resolve, reject) => {
+    const allArrived = new Promise<void>((resolve, reject) => {
       arrived = resolve;
       setTimeout(() => reject(new Error('an event never came')), 20_000).unref();
     });
@@ -264,7 +264,7 @@ async function fanOut(
       metadata: { name: `${name}-${n}`, labels },
       data: { n: String(n) },
     });
-    await everywhere;
+    await allArrived;
   }
   const elapsedMs = performance.now() - startedMs;
   for (const stop of stops) stop();

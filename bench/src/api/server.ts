@@ -69,7 +69,7 @@ export class ApiCluster {
   }
 
   /**
-   * Starts both. Returns the time from the apiserver's start until it is ready, and
+   * Starts the store and the apiserver. Returns the time from the apiserver's start until it is ready, and
    * the processor time that it used.
    */
   async start(): Promise<{ readonly readyMs: number; readonly cpuMs: number }> {
@@ -215,7 +215,7 @@ export class ApiCluster {
   }
 }
 
-/** Exact to the nanosecond: the first number in /proc/PID/task/TID/schedstat. */
+/** Returns a process's CPU time. Each thread's schedstat begins with its time in nanoseconds. */
 export function processorMsOf(pid: number): number {
   let nanoseconds = 0;
   const tasks = `/proc/${pid}/task`;

@@ -37,7 +37,7 @@ interface ContainersOptions {
  */
 export async function benchContainers({ root, directory = root, json }: ContainersOptions): Promise<void> {
   const [program, first] = composeProgram();
-  const compose = (...args: readonly string[]) => must(program, [...first, ...args], directory);
+  const compose = (...args: readonly string[]) => runOrThrow(program, [...first, ...args], directory);
   const down = () => compose('down', '--volumes', '--remove-orphans');
   try {
     down();
@@ -66,7 +66,7 @@ async function startAsProcesses(directory: string): Promise<number> {
     const args = [...kubelab, 'up', '--detach', '--port', processPort];
     return await secondsUntilLink({ program: process.execPath, args, cwd: directory, env });
   } finally {
-    must(process.execPath, [...kubelab, 'down', '--wipe'], directory);
+    runOrThrow(process.execPath, [...kubelab, 'down', '--wipe'], directory);
   }
 }
 
@@ -93,7 +93,7 @@ function containerIds(): string[] {
 }
 
 function docker(...args: readonly string[]): string {
-  return must('docker', args);
+  return runOrThrow('docker', args);
 }
 
 /** Uses the program docker-compose if the plugin `docker compose` is not installed. */
@@ -102,7 +102,7 @@ function composeProgram(): readonly [program: string, args: readonly string[]] {
   return isPlugin ? ['docker', ['compose']] : ['docker-compose', []];
 }
 
-function must(program: string, args: readonly string[], cwd?: string): string {
+function runOrThrow(program: string, args: readonly string[], cwd?: string): string {
   const done = spawnSync(program, args, { encoding: 'utf8', env, cwd, maxBuffer: 2 ** 28 });
   if (done.status === 0) return done.stdout.trim();
   const why = done.error?.message ?? done.stderr.trim().split('\n').slice(-20).join('\n');

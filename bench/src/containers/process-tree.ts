@@ -55,10 +55,10 @@ export function engineSeconds(containerIds: readonly string[]): EngineSeconds {
     if (isShim) shims.add(pid);
     if (isShim || /^\S*(dockerd|containerd|docker-proxy)( |$)/.test(command)) engine += cpuSeconds;
   }
-  const isWithin = (entry: ProcessEntry | undefined): boolean =>
-    entry !== undefined && (shims.has(entry.parent) || isWithin(all.get(entry.parent)));
+  const isBelowShim = (entry: ProcessEntry | undefined): boolean =>
+    entry !== undefined && (shims.has(entry.parent) || isBelowShim(all.get(entry.parent)));
   const containers = [...all.values()]
-    .filter((entry) => !shims.has(entry.pid) && isWithin(entry))
+    .filter((entry) => !shims.has(entry.pid) && isBelowShim(entry))
     .reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
   return { containers, engine };
 }

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 
 export interface Command {
   readonly program: string;
@@ -28,7 +28,7 @@ export function secondsUntilLink({ program, args, cwd, env }: Command): Promise<
   const end = () => {
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
   };
-  const limit = setTimeout(end, patienceMs);
+  const limit = setTimeout(end, timeoutMs);
   child.stdout.on('data', read);
   child.stderr.on('data', read);
   return new Promise((resolve, reject) => {

@@ -21,7 +21,7 @@ interface Result {
 const objects = 2_000;
 const parallelLists = 200;
 const maps = '/api/v1/namespaces/default/configmaps';
-const group = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas';
+const flowSchemas = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas';
 
 /**
  * Measures how long one client waits for single objects while another runs 200 lists at a time: alone, with
@@ -35,10 +35,10 @@ export async function benchFairness(options: FairnessOptions): Promise<void> {
   try {
     await cluster.start();
     await prepare(cluster);
-    const results = [await measured(cluster, 'alone', 0, options.seconds)];
-    results.push(await measured(cluster, 'with priority and fairness', parallelLists, options.seconds));
+    const results = [await measure(cluster, 'alone', 0, options.seconds)];
+    results.push(await measure(cluster, 'with priority and fairness', parallelLists, options.seconds));
     await exempt(cluster);
-    results.push(await measured(cluster, 'without it', parallelLists, options.seconds));
+    results.push(await measure(cluster, 'without it', parallelLists, options.seconds));
     report(options, results);
   } finally {
     await cluster.stop();
@@ -77,7 +77,7 @@ async function exempt(cluster: ApiCluster): Promise<void> {
     namespaces: ['*'],
   };
   const subjects = ['busy', 'quiet'].map((name) => ({ kind: 'User', user: { name } }));
-  await created(cluster, group, {
+  await created(cluster, flowSchemas, {
     metadata: { name: 'bench' },
     spec: {
       priorityLevelConfiguration: { name: 'exempt' },
@@ -87,7 +87,7 @@ async function exempt(cluster: ApiCluster): Promise<void> {
   });
 }
 
-async function measured(
+async function measure(
   cluster: ApiCluster,
   name: string,
   parallel: number,

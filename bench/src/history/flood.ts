@@ -6,7 +6,7 @@ import { type History, sleep } from './history.js';
 
 const linesPerSecond = 5_000;
 const pollMs = 50;
-/** The measurement ends if the flood has written nothing new for this long. */
+/** Reading back ends if history-0 returns no new line of the flood for this long. */
 const silenceMaxMs = 30_000;
 
 export interface FloodFigures {

@@ -29,9 +29,7 @@ const searches: readonly (readonly [name: string, query: LogQuery])[] = [
   ['histogram of all lines', { buckets: 120 }],
   ['histogram, regular expression', { buckets: 120, grep: 'bytes=\\d*[02468]$' }],
 ];
-/**
- * The history size to allow per line: at most 160 bytes on disk, in a part that gets a tenth of the total.
- */
+/** Sizes --history-mib: a line takes at most 160 bytes on disk, and logs get a tenth of the total. */
 const historyBytesPerLine = 160 / 0.1;
 
 interface SearchFigures {

@@ -1,13 +1,13 @@
 import { apiRows } from '../api/rows.js';
 import { memoryOf, type Suite } from './figure.js';
 
-/** Kubernetes takes a minute for these rows. `npm run bench -- api` has them. */
-const lengthy = /kubectl|as yaml/;
+/** Skipped, because Kubernetes takes a minute for them. `npm run bench -- api` measures them. */
+const skippedRows = /kubectl|as yaml/;
 
 export const apiserverSuite: Suite = async function* (cluster, seconds) {
   const { readyMs } = await cluster.start();
   yield { name: 'apiserver: start to ready', value: readyMs / 1000, unit: ' s' };
-  for (const { name, measure } of apiRows.filter((row) => !lengthy.test(row.name))) {
+  for (const { name, measure } of apiRows.filter((row) => !skippedRows.test(row.name))) {
     yield { name, value: (await measure(cluster, seconds)).perSecond, unit: '/s' };
     if (name.startsWith('create 10,000'))
       yield memoryOf('apiserver: memory with 10,000 pods', cluster.pids.slice(1));

@@ -5,19 +5,19 @@ import { watchBoundPods } from './bound-pods.js';
 import { type Figure, memoryOf, type Suite } from './figure.js';
 
 const nodes = 500;
-/** Each pod asks for one processor, so the pods of the first Deployment fill all nodes. */
+/** Each pod asks for one processor, so the pods of the Deployment `low` fill all nodes. */
 const podsPerNode = 10;
 const namespaceObjects = 5_000;
-const patience = { timeoutMs: 900_000, everyMs: 20 };
+const waitOptions = { timeoutMs: 900_000, everyMs: 20 };
 
 /** Nodes are objects without kubelets, so pods are bound but never start. */
 export const controlPlaneSuite: Suite = async function* (cluster) {
   const startedMs = performance.now();
   await cluster.startControlPlane();
-  yield since(startedMs, 'control plane: start to first answer');
+  yield elapsedFigure(startedMs, 'control plane: start to first answer');
   await addNodes(cluster, 0, 1);
   await deploy(cluster, 'first', 1, { containers: [{ name: 'c', image: 'app' }] });
-  yield since(startedMs, 'control plane: start to first bound pod');
+  yield elapsedFigure(startedMs, 'control plane: start to first bound pod');
   await untilIdle(cluster);
   yield memoryOf('control plane: memory when idle', cluster.pids);
 
@@ -49,12 +49,12 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
     await until(
       'the namespace is gone',
       async () => (await cluster.call('GET', namespace)).code === 404,
-      patience,
+      waitOptions,
     );
   });
 };
 
-function since(startedMs: number, name: string): Figure {
+function elapsedFigure(startedMs: number, name: string): Figure {
   return { name, value: (performance.now() - startedMs) / 1000, unit: ' s' };
 }
 
@@ -62,7 +62,7 @@ async function timed(cluster: ApiCluster, name: string, work: () => Promise<void
   await untilIdle(cluster);
   const startedMs = performance.now();
   await work();
-  return since(startedMs, name);
+  return elapsedFigure(startedMs, name);
 }
 
 /** Waits for the Events and status updates that trail a row, so that they do not slow down the next row. */
@@ -72,7 +72,7 @@ async function untilIdle(cluster: ApiCluster): Promise<void> {
     await sleep(1_000);
     return cluster.processorMs() - beforeMs < 150;
   };
-  await until('the control plane is idle', isIdle, patience);
+  await until('the control plane is idle', isIdle, waitOptions);
 }
 
 async function create(cluster: ApiCluster, path: string, object: object): Promise<void> {
@@ -92,8 +92,9 @@ async function addNodes(cluster: ApiCluster, from: number, to: number): Promise<
       status: { capacity, allocatable: capacity, conditions },
     });
   });
-  const takePods = async () => !(await cluster.call('GET', '/api/v1/nodes')).body.includes('NoSchedule');
-  await until('the nodes take pods', takePods, patience);
+  const areSchedulable = async () =>
+    !(await cluster.call('GET', '/api/v1/nodes')).body.includes('NoSchedule');
+  await until('the nodes take pods', areSchedulable, waitOptions);
 }
 
 /** Creates a Deployment, and resolves when a watch has seen each of its pods on a node. */
@@ -103,6 +104,6 @@ async function deploy(cluster: ApiCluster, app: string, replicas: number, spec: 
     metadata: { name: app },
     spec: { replicas, selector: { matchLabels: { app } }, template: { metadata: { labels: { app } }, spec } },
   });
-  await until(`${replicas} pods are bound`, async () => (await bound.count()) >= replicas, patience);
+  await until(`${replicas} pods are bound`, async () => (await bound.count()) >= replicas, waitOptions);
   bound.stop();
 }

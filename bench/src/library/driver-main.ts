@@ -30,7 +30,7 @@ function answer(cluster: Cluster): Promise<void> {
   });
 }
 
-async function answered(): Promise<{ readonly cluster: Cluster; readonly ms: number }> {
+async function timeToFirstAnswer(): Promise<{ readonly cluster: Cluster; readonly ms: number }> {
   const startedMs = performance.now();
   const cluster = await startCluster();
   await answer(cluster);
@@ -41,7 +41,7 @@ async function warm() {
   const warmMs: number[] = [];
   const stopMs: number[] = [];
   for (let round = 0; round < warmRounds; round += 1) {
-    const { cluster, ms } = await answered();
+    const { cluster, ms } = await timeToFirstAnswer();
     warmMs.push(ms);
     const stoppingMs = performance.now();
     await cluster.stop();
@@ -57,10 +57,10 @@ function heldBytes(): number {
   return heapUsed + external;
 }
 
-async function many() {
+async function measureSideBySide() {
   const before = heldBytes();
   const startedMs = performance.now();
-  const all = await Promise.all(Array.from({ length: sideBySide }, () => answered()));
+  const all = await Promise.all(Array.from({ length: sideBySide }, () => timeToFirstAnswer()));
   const sideBySideMs = performance.now() - startedMs;
   const memoryBytes = (heldBytes() - before) / sideBySide;
   const cpu = process.cpuUsage();
@@ -71,11 +71,11 @@ async function many() {
   return { sideBySideMs, memoryBytes, idleCpuPercent: idleCpuPercent * 100 };
 }
 
-const { cluster, ms: coldMs } = await answered();
+const { cluster, ms: coldMs } = await timeToFirstAnswer();
 await cluster.stop();
 const rest =
   process.argv[2] === 'all'
-    ? { ...(await warm()), ...(await many()) }
+    ? { ...(await warm()), ...(await measureSideBySide()) }
     : { warmMs: [], stopMs: [], sideBySideMs: 0, memoryBytes: 0, idleCpuPercent: 0 };
 const figures: LibraryFigures = { importMs, coldMs, ...rest };
 process.stdout.write(JSON.stringify(figures));

@@ -38,7 +38,7 @@ interface Figures {
   readonly failures: readonly string[];
 }
 
-/** Counts false alarms on an overloaded machine. Nothing is broken, so each of these figures should be 0. */
+/** Counts false alarms on an overloaded machine. Nothing is broken, so each count should be 0. */
 export async function benchLoad(options: LoadOptions): Promise<void> {
   const kinds = [
     { name: 'processes', run: processes },
@@ -191,11 +191,11 @@ async function alarms(api: Api, before: readonly Pod[]) {
       .filter((event) => event.reason === reason && event.involvedObject?.kind === kind)
       .reduce((sum, event) => sum + (event.count ?? 1), 0);
   const left = new Set(after.map(({ metadata }) => metadata.uid));
-  const restarts = after.flatMap(({ status }) => status?.containerStatuses ?? []);
+  const containerStatuses = after.flatMap(({ status }) => status?.containerStatuses ?? []);
   return {
     nodesNotReady: count('NodeNotReady', 'Node'),
     evictions: count('TaintManagerEviction', 'Pod'),
     podsReplaced: before.filter(({ metadata }) => !left.has(metadata.uid)).length,
-    restarts: restarts.reduce((sum, { restartCount }) => sum + (restartCount ?? 0), 0),
+    restarts: containerStatuses.reduce((sum, { restartCount }) => sum + (restartCount ?? 0), 0),
   };
 }

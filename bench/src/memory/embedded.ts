@@ -5,7 +5,9 @@ import { sleep } from '../api/server.js';
 import { machine } from '../machine.js';
 import { churnDefinitions, churnTitle } from './churn.js';
 
-/** An embedded cluster compacts every five minutes, and keeps its history for up to two intervals. */
+/**
+ * Outlasts old revisions, which an embedded cluster keeps for up to two compaction intervals of 5 minutes.
+ */
 const minutesAfter = 11;
 const settleMs = 5_000;
 

@@ -138,20 +138,20 @@ async function startNamespace(children: ChildProcess[]): Promise<number> {
     throw new Error('this machine allows no network namespaces: run this as root');
   });
   await Promise.race([once(child.stdout, 'data'), ended]);
-  ended.catch(() => undefined); // It ends with the benchmark.
+  ended.catch(() => undefined); // The child is killed when the benchmark ends.
   return child.pid ?? 0;
 }
 
 /** Lets kube-proxy write its rules for one Service. */
 async function applyRules(enter: readonly string[]): Promise<void> {
   const real = createRealWorld({ host: 'bench' });
-  const inside: World['processes']['run'] = (options) =>
+  const runOnNode: World['processes']['run'] = (options) =>
     real.processes.run({
       ...options,
       command: 'nsenter',
       args: [...enter, options.command, ...options.args],
     });
-  const world = { ...real, processes: { ...real.processes, run: inside } };
+  const world = { ...real, processes: { ...real.processes, run: runOnNode } };
   const telemetry = silentTelemetry(real, 'kube-proxy', 'bench');
   const services = new NodeServices({
     world,

@@ -25,25 +25,33 @@ export interface Servers {
 
 /** Starts nginx, and in front of it HAProxy (one thread, TCP mode) and the data plane of kube-proxy. */
 export async function startServers(root: string, directory: string): Promise<Servers> {
-  const [web, first, second, debug] = await Promise.all([freePort(), freePort(), freePort(), freePort()]);
+  const [nginxPort, haproxyPort, kubeProxyPort, debug] = await Promise.all([
+    freePort(),
+    freePort(),
+    freePort(),
+    freePort(),
+  ]);
   const children = [
     start('nginx', [
       '-c',
-      write(directory, 'nginx.conf', nginxConfig(directory, `127.0.0.1:${web}`)),
+      write(directory, 'nginx.conf', nginxConfig(directory, `127.0.0.1:${nginxPort}`)),
       '-p',
       directory,
     ]),
     start('haproxy', [
       '-f',
-      write(directory, 'haproxy.cfg', haproxyConfig(`127.0.0.1:${first}`, `127.0.0.1:${web}`)),
+      write(directory, 'haproxy.cfg', haproxyConfig(`127.0.0.1:${haproxyPort}`, `127.0.0.1:${nginxPort}`)),
     ]),
-    start(process.execPath, await endpointArgs({ root, directory, debug, from: second, to: web })),
+    start(
+      process.execPath,
+      await endpointArgs({ root, directory, debug, from: kubeProxyPort, to: nginxPort }),
+    ),
   ] as const;
   const stop = () => {
     for (const child of children) child.kill();
   };
   try {
-    await Promise.all([web, first, second].map(untilListening));
+    await Promise.all([nginxPort, haproxyPort, kubeProxyPort].map(untilListening));
   } catch (error) {
     stop();
     throw error;
@@ -51,8 +59,8 @@ export async function startServers(root: string, directory: string): Promise<Ser
   const [, haproxy, kubeProxy] = children;
   return {
     proxies: [
-      { name: 'HAProxy', port: first, cpuSeconds: () => cpuSeconds(haproxy) },
-      { name: 'kube-proxy', port: second, cpuSeconds: () => cpuSeconds(kubeProxy) },
+      { name: 'HAProxy', port: haproxyPort, cpuSeconds: () => cpuSeconds(haproxy) },
+      { name: 'kube-proxy', port: kubeProxyPort, cpuSeconds: () => cpuSeconds(kubeProxy) },
     ],
     stop,
   };
@@ -73,7 +81,7 @@ function write(directory: string, name: string, text: string): string {
   return path;
 }
 
-/** `listen` and the addresses below have the form HOST:PORT. */
+/** `listen` has the form HOST:PORT. Also writes the file that nginx serves at /large. */
 export function nginxConfig(directory: string, listen: string): string {
   writeFileSync(join(directory, 'large'), Buffer.alloc(largeBytes));
   return `

@@ -7,7 +7,7 @@ import { machine } from '../machine.js';
 import { hollowNode, type Workload, workloads } from './workloads.js';
 
 /** A workload that takes longer is stopped, and its figures up to then are reported. */
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 const pollMs = 5;
 
 export interface SchedulerBenchOptions {
@@ -63,7 +63,7 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
   const startedCpu = process.cpuUsage();
   for (const pod of pods) api.put('pods', pod);
   const bound = () => api.count('POST pods/binding');
-  while (bound() < pods.length && performance.now() - startedMs < patienceMs) await wait();
+  while (bound() < pods.length && performance.now() - startedMs < timeoutMs) await wait();
   const seconds = (performance.now() - startedMs) / 1_000;
   const cpu = process.cpuUsage(startedCpu);
   stop.abort();

@@ -50,14 +50,14 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
     const results: RowResult[] = [];
     const rows = [...rateRows, failoverRow].filter(({ name }) => wanted(options, name));
     if (rows.length > 0) {
-      await fresh(clusters);
+      await restartEmpty(clusters);
       for (const cluster of clusters) await warmUpRow.measure(cluster, { seconds: warmUpSeconds });
     }
     for (const row of rows) results.push(await compare(row, kubelab, etcd, options));
     for (const size of options.sizes) {
       const rows = sizeRows(size).filter(({ name }) => wanted(options, name));
       if (rows.length === 0) continue;
-      await fresh(clusters);
+      await restartEmpty(clusters);
       for (const cluster of clusters) await fill(cluster, size);
       for (const row of rows) results.push(await compare(row, kubelab, etcd, options));
     }
@@ -92,7 +92,7 @@ async function certificates(directory: string): Promise<(name: string) => Tls> {
   });
 }
 
-async function fresh(clusters: readonly BenchCluster[]): Promise<void> {
+async function restartEmpty(clusters: readonly BenchCluster[]): Promise<void> {
   for (const cluster of clusters) {
     await cluster.stop('SIGKILL');
     cluster.wipe();
@@ -127,7 +127,7 @@ function median(figures: readonly Figure[]): Figure {
   return middle;
 }
 
-function shown({ value, p50Ms, p99Ms }: Figure, unit: Row['unit']): string {
+function figureText({ value, p50Ms, p99Ms }: Figure, unit: Row['unit']): string {
   const number = Math.round(value).toLocaleString('en-US');
   const latency =
     p50Ms === undefined || p50Ms === 0 ? '' : `, p50 ${p50Ms.toFixed(1)} p99 ${p99Ms?.toFixed(1)} ms`;
@@ -136,7 +136,7 @@ function shown({ value, p50Ms, p99Ms }: Figure, unit: Row['unit']): string {
 
 function line({ name, unit, goal, kubelab, etcd, ratio }: RowResult): string {
   const met = ratio >= goal ? ' ' : '!';
-  return `${met} ${name.padEnd(36)} ${ratio.toFixed(2).padStart(7)} (goal ${goal})  ${shown(kubelab, unit)}  |  ${shown(etcd, unit)}`;
+  return `${met} ${name.padEnd(36)} ${ratio.toFixed(2).padStart(7)} (goal ${goal})  ${figureText(kubelab, unit)}  |  ${figureText(etcd, unit)}`;
 }
 
 function report(

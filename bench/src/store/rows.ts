@@ -26,10 +26,7 @@ export interface RowOptions {
 
 const valueBytes = 256;
 const keys = 10_000;
-/**
- * V8 compiles code only after it has run for a while, and one client makes only
- * a few hundred puts per second.
- */
+/** Long enough for V8 to optimize the code even with one client, which makes a few hundred puts a second. */
 const warmUpSeconds = 1.5;
 /**
  * Clients reconnect to the leader when they learn its address. Each TLS handshake takes
@@ -41,12 +38,12 @@ const driverStartMs = 2_000;
  * For rows that vary a lot: elections have random timeouts, and the first snapshot
  * takes twice as long as later ones.
  */
-const drawnRounds = 5;
+const noisyRounds = 5;
 /**
  * Long enough for members to write snapshots of their state, which is what makes puts
  * slower when there are many keys.
  */
-const imageSeconds = 20;
+const longPutSeconds = 20;
 
 function rate(
   name: string,
@@ -165,7 +162,7 @@ export function sizeRows(count: number): readonly Row[] {
     name: `restart with ${text} keys`,
     unit: 'ms',
     goal: 1,
-    rounds: drawnRounds,
+    rounds: noisyRounds,
     measure: async (cluster) => ({ value: await restartMs(cluster) }),
   };
   const memory: Row = {
@@ -179,14 +176,14 @@ export function sizeRows(count: number): readonly Row[] {
     name: `snapshot saved by etcdctl, ${text} keys`,
     unit: 'ms',
     goal: 1,
-    rounds: drawnRounds,
+    rounds: noisyRounds,
     measure: async (cluster) => ({ value: await cluster.saveSnapshot() }),
   };
   const puts = rate(`put with ${text} keys, 100 on 10`, 4, 'put', 100, 10);
   const put: Row = {
     ...puts,
     rounds: 1,
-    measure: (cluster) => puts.measure(cluster, { seconds: imageSeconds }),
+    measure: (cluster) => puts.measure(cluster, { seconds: longPutSeconds }),
   };
   return [restart, memory, snapshot, put];
 }

@@ -24,10 +24,10 @@ const clients = 8;
  * the difference between both shows the noise of the measurement, and should be about 0.
  */
 const variants = [
-  { name: 'off', traceparent: () => contextOf('00') },
-  { name: 'off, again', traceparent: () => contextOf('00') },
+  { name: 'off', traceparent: () => traceparentOf('00') },
+  { name: 'off, again', traceparent: () => traceparentOf('00') },
   { name: 'default', traceparent: () => undefined },
-  { name: 'every trace', traceparent: () => contextOf('01') },
+  { name: 'every trace', traceparent: () => traceparentOf('01') },
 ] as const;
 
 /**
@@ -109,7 +109,7 @@ async function measureRow(
     rounds: cpuUs.length,
     perSecond: median(perSecond),
     cpuUs: median(cpuUs),
-    morePercent: interval(cpuUs.map((us, round) => 100 * (us / (off?.cpuUs[round] ?? us) - 1))),
+    morePercent: medianWithInterval(cpuUs.map((us, round) => 100 * (us / (off?.cpuUs[round] ?? us) - 1))),
   }));
 }
 
@@ -130,7 +130,7 @@ async function slice(cluster: ApiCluster, side: Side, { call, calls }: Row): Pro
 }
 
 /** Creates a `traceparent` header: https://www.w3.org/TR/trace-context/ */
-function contextOf(flags: '00' | '01'): string {
+function traceparentOf(flags: '00' | '01'): string {
   return `00-${randomBytes(16).toString('hex')}-${randomBytes(8).toString('hex')}-${flags}`;
 }
 
@@ -159,7 +159,7 @@ function expectCode(code: number, wanted: number): void {
  * (binomial distribution, in its normal approximation). This works for any distribution of the values,
  * and outliers do not affect it.
  */
-function interval(values: readonly number[]) {
+function medianWithInterval(values: readonly number[]) {
   const sorted = [...values].sort((a, b) => a - b);
   const rank = Math.max(0, Math.floor(sorted.length / 2 - 0.98 * Math.sqrt(sorted.length)));
   return { median: median(values), from: sorted[rank] ?? 0, to: sorted[sorted.length - 1 - rank] ?? 0 };

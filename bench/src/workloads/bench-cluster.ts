@@ -20,7 +20,7 @@ export interface ComponentFigures {
   readonly address: string;
 }
 
-/** A cluster of processes for one benchmark, which removes it afterwards. */
+/** A cluster of processes for one benchmark. The caller ends it with remove(). */
 export class BenchCluster {
   readonly #root: string;
   readonly data = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));

@@ -13,7 +13,7 @@ type Runtime = (typeof runtimes)[number];
 
 const manyPods = 50;
 const repository = 'docker.io/bench/echo';
-/** With the tag `latest`, each pod would ask the registry. */
+/** Not `latest`: with that tag, each pod would ask the registry. */
 const image = `${repository}:1`;
 const containerdPodCidr = '10.94.0.0/24';
 

@@ -8,7 +8,7 @@ import { requireCluster, requireRunning } from '../cluster/running-cluster.js';
 import type { CommandHost } from '../command-line/command-host.js';
 import { type AddonName, addonLabel, addonNamespace } from './contract.js';
 
-const lookEveryMs = 500;
+const pollMs = 500;
 
 /** Runs `work` with a client of the cluster. The API's errors become UsageError. */
 export async function withApi(
@@ -46,8 +46,8 @@ export async function podsOf(client: Client, name: AddonName): Promise<Pod[]> {
 }
 
 /**
- * Polls until the condition holds, and returns false on timeout. Errors are retried, so it survives the loss
- * of an apiserver, but it rejects if the last attempt fails.
+ * Polls until the condition holds, and returns false on timeout. Retries after 5xx errors, to survive the
+ * loss of an apiserver. Rejects on other errors, and if the last attempt fails.
  */
 export async function holdsWithin(
   { world: { clock, timers } }: Pick<CommandHost, 'world'>,
@@ -63,6 +63,6 @@ export async function holdsWithin(
       if (isLast || !(error instanceof ApiError) || error.code < 500) throw error;
     }
     if (isLast) return false;
-    await timers.sleep(lookEveryMs);
+    await timers.sleep(pollMs);
   }
 }

@@ -31,7 +31,7 @@ export async function disable(
     const { items: definitions } = await client
       .for(definitionKind)
       .list({ labelSelector: `${addonLabel}=${name}` });
-    // Deleting a CustomResourceDefinition also deletes all its objects.
+    // Keeps definitions that are in use, because deleting one also deletes all its objects.
     const inUse = deleteRoutes ? [] : await objectsDefinedBy(client, definitions);
     if (inUse.length === 0) await remove('the definitions', definitions);
     host.terminal.print(present.length > 0 ? `${name} is disabled.` : `${name} is disabled already.`);

@@ -50,7 +50,7 @@ export async function enable(
     if (!options.wait)
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);
     await untilReady(host, client, { name, wanted, timeoutMs: options.timeout });
-    host.terminal.print(`${name} is ready: ${await wayTo(host, client, name, inContainers)}`);
+    host.terminal.print(`${name} is ready: ${await urlOrHint(host, client, name, inContainers)}`);
     host.terminal.print(firstStep);
   });
 }
@@ -118,7 +118,7 @@ async function untilReady(
 }
 
 /** Returns the URL of the add-on's Service, or else the command that explains why it has none. */
-async function wayTo(
+async function urlOrHint(
   host: CommandHost,
   client: Client,
   name: AddonName,

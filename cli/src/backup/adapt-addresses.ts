@@ -14,7 +14,7 @@ import { counted } from '../command-line/words.js';
 import { editObjects, type Keys, objectsIn } from './stored-objects.js';
 import type { Target } from './target.js';
 
-const allocations = '/kubelab/clusterips/';
+const allocationPrefix = '/kubelab/clusterips/';
 
 const cidrsIn = (text: string): Cidr[] => text.split(',').flatMap((cidr) => parseCidr(cidr) ?? []);
 
@@ -24,7 +24,7 @@ function isIn(ranges: readonly Cidr[], text: string): boolean {
 }
 
 /** Returns the address with the same host bits in the range of its family, or undefined if there is none. */
-function moved(ranges: readonly Cidr[], text: string): string | undefined {
+function addressIn(ranges: readonly Cidr[], text: string): string | undefined {
   const address = parseIp(text);
   const range = ranges.find((known) => known.address.version === address?.version);
   return address && range && addressInCidr(range, Number(address.bits % BigInt(sizeOfCidr(range))));
@@ -53,7 +53,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
     const name = `${metadata.namespace}/${metadata.name}`;
     const before = spec.clusterIPs ?? [spec.clusterIP ?? ''];
     const after = before.map((address) => {
-      const next = stays(address) ? address : moved(ranges, address);
+      const next = stays(address) ? address : addressIn(ranges, address);
       if (next === undefined)
         throw new UsageError(
           `the Service ${name} has the address ${address}, but this cluster lacks that IP family. Restore into a cluster of 'kubelab up --runtime namespace --ip-families ipv4,ipv6'`,
@@ -65,8 +65,8 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
     });
     if (before.every(stays)) return undefined;
     count += 1;
-    for (const address of before) keys.delete(`${allocations}${address}`);
-    for (const address of after) keys.put(`${allocations}${address}`, name);
+    for (const address of before) keys.delete(`${allocationPrefix}${address}`);
+    for (const address of after) keys.put(`${allocationPrefix}${address}`, name);
     Object.assign(spec, { clusterIP: after[0], clusterIPs: after });
     moveLoadBalancer(service, balancers);
     return undefined;
@@ -80,7 +80,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
 
 function moveLoadBalancer({ spec, status }: Service, ranges: readonly Cidr[]): void {
   for (const ingress of status?.loadBalancer?.ingress ?? []) {
-    const next = moved(ranges, ingress.ip ?? '');
+    const next = addressIn(ranges, ingress.ip ?? '');
     if (next === undefined) continue;
     if (spec !== undefined && spec.loadBalancerIP === ingress.ip) spec.loadBalancerIP = next;
     ingress.ip = next;

@@ -14,10 +14,10 @@ function numberOf(name: string): number | undefined {
 }
 
 /**
- * Fits Nodes, their pods and their volumes to the target's nodes. `isElsewhere`: the backup comes from
- * another cluster.
+ * Fits Nodes, their pods and their volumes to the target's nodes. `hasOtherCa` means that the backup comes
+ * from another cluster. Returns the differences that the user should know.
  */
-export function adaptNodes(keys: Keys, target: Target, isElsewhere: boolean): string[] {
+export function adaptNodes(keys: Keys, target: Target, hasOtherCa: boolean): string[] {
   const isMissing = (name: string) => numberOf(name) !== undefined && !target.nodes.includes(name);
   const missing = new Set<string>();
   const changed = new Set<string>();
@@ -35,7 +35,7 @@ export function adaptNodes(keys: Keys, target: Target, isElsewhere: boolean): st
     if (own?.labels !== undefined || own?.taints !== undefined)
       Object.assign(node, mergePatch(node, givenLabelsPatch(node, own) ?? {}));
     const podCIDRs = target.network.podCidr(number).split(',');
-    if (!isElsewhere && node.spec?.podCIDRs?.join() === podCIDRs.join()) return undefined;
+    if (!hasOtherCa && node.spec?.podCIDRs?.join() === podCIDRs.join()) return undefined;
     changed.add(name);
     node.spec = { ...node.spec, podCIDR: podCIDRs[0] ?? '', podCIDRs };
     // Clearing the conditions makes the kubelet report its status at once.
@@ -47,7 +47,7 @@ export function adaptNodes(keys: Keys, target: Target, isElsewhere: boolean): st
     if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return undefined;
     if (isMissing(node) && isTiedToNode(pod)) return 'delete';
     if (isMissing(node)) delete pod.spec?.nodeName;
-    if (isMissing(node) || changed.has(node)) startAgain(pod);
+    if (isMissing(node) || changed.has(node)) resetStatus(pod);
     return undefined;
   });
   const moves = adaptVolumes(keys, target, isMissing);
@@ -64,7 +64,7 @@ function isTiedToNode({ metadata }: Pod): boolean {
 }
 
 /** Resets a pod's status. Its old IPs may belong to a running cluster, so no Service may route to them. */
-function startAgain(pod: Pod): void {
+function resetStatus(pod: Pod): void {
   const { qosClass, conditions = [] } = pod.status ?? {};
   const kept =
     pod.spec?.nodeName === undefined ? [] : conditions.filter(({ type }) => type === 'PodScheduled');

@@ -35,26 +35,27 @@ export function adapt(keys: Keys, target: Target): string[] {
   deleteKeys(keys, '/kubelab/apiservers/');
   // Deletes the leader Leases, so that restarted components need not wait for them to expire.
   for (const name of leaderLeases) keys.delete(`/registry/coordination.k8s.io/leases/kube-system/${name}`);
-  const isElsewhere = adaptAuthority(keys, target);
+  const hasOtherCa = adaptAuthority(keys, target);
   return [
-    ...(isElsewhere
-      ? ['another CA, so certificates and tokens of the saved cluster are not valid here']
-      : []),
+    ...(hasOtherCa ? ['another CA, so certificates and tokens of the saved cluster are not valid here'] : []),
     ...adaptServices(keys, target),
-    ...adaptNodes(keys, target, isElsewhere),
+    ...adaptNodes(keys, target, hasOtherCa),
   ];
 }
 
-/** Returns whether the backup is from a cluster with another CA, and so with another key for tokens. */
+/**
+ * Returns whether the backup is from a cluster with another CA. If so, puts the target's CA into the
+ * ConfigMaps, and deletes the service account tokens, which another key has signed.
+ */
 function adaptAuthority(keys: Keys, { caPem }: Target): boolean {
-  let isElsewhere = false;
+  let hasOtherCa = false;
   editObjects<ConfigMap>(keys, 'core/configmaps/', (map) => {
     if (map.metadata.name !== rootCaName || map.data?.['ca.crt'] === caPem) return undefined;
-    isElsewhere = true;
+    hasOtherCa = true;
     map.data = { 'ca.crt': caPem };
     return undefined;
   });
-  if (!isElsewhere) return false;
+  if (!hasOtherCa) return false;
   editObjects<Secret>(keys, 'core/secrets/', ({ type, data }) => {
     // The token controller issues a new token.
     if (type === 'kubernetes.io/service-account-token') delete data?.token;

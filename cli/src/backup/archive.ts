@@ -81,7 +81,7 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
     if (!head.toString('latin1').startsWith(`${names.manifest}\0`))
       throw new UsageError(`${path} is not a backup of kubelab, and not a snapshot of etcdctl`);
     const manifest = await readManifest(file);
-    await checkSum(file);
+    await verifyChecksum(file);
     return { manifest, ...(await readContent(file)) };
   } catch (error) {
     if (error instanceof NewerFormatError) throw new UsageError(error.message);
@@ -124,7 +124,7 @@ async function readManifest(file: OpenFile): Promise<Manifest> {
   return { version, created: new Date(created).toISOString(), withVolumes: withVolumes === true };
 }
 
-async function checkSum(file: OpenFile): Promise<void> {
+async function verifyChecksum(file: OpenFile): Promise<void> {
   const to = Math.max(0, file.bytes - trailerBytes);
   const trailer = Buffer.from(await file.read(to, trailerBytes));
   if (!trailer.toString('latin1').startsWith(`${names.checksum}\0`))

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { isatty } from 'node:tty';
 import { UsageError } from '@kubelab/terminal';
 
-/** A file that stays open, so that all passes read the same one. */
+/** Stays open, so that checking and restoring read the same file even if its path is replaced. */
 export interface OpenFile {
   readonly path: string;
   readonly bytes: number;

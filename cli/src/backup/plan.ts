@@ -44,8 +44,8 @@ export interface PlanOptions {
 }
 
 /**
- * Adapts the backup's keys to a cluster. `notes` are for the user. Throws UsageError if they cannot work
- * there.
+ * Adapts the backup's keys to a cluster. `notes` are for the user. Throws UsageError if the backup's objects
+ * cannot work in that cluster.
  */
 export function planRestore(
   { archive, keys }: Backup,

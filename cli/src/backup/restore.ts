@@ -94,7 +94,10 @@ async function confirm(host: CommandHost, { yes }: RestoreOptions, question: str
   if (!/^y(es)?$/i.test((await host.readLine())?.trim() ?? '')) throw new UsageError('nothing was restored');
 }
 
-/** Only `kubelab up` knows the port, the runtime and the components of a new cluster. */
+/**
+ * Copies the backup into the folder for `kubelab up` to restore, because only that command knows the port,
+ * the runtime and the components of a new cluster.
+ */
 async function leaveForFirstStart(
   host: CommandHost,
   { dataDirectory, file, backup }: { dataDirectory: string; file: OpenFile; backup: Backup },

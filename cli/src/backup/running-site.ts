@@ -13,7 +13,10 @@ import { localMember } from './stopped-site.js';
 import { storeMembers } from './target.js';
 
 const waitMs = 120_000;
-/** The restore has succeeded when the store works. After that, other components get this long. */
+/**
+ * The restore has succeeded when the store works. After that, resume() waits this long for the other
+ * components, and then only warns.
+ */
 const readyMs = 45_000;
 const admitMs = 15_000;
 const pollMs = 150;
@@ -116,7 +119,7 @@ export class RunningSite implements Site {
         state !== 'stopped' && state !== 'paused' && needsDocker === undefined && certificateExpired === null,
     );
     const apiservers = working.filter(({ kind }) => kind === 'apiserver').map(({ name }) => name);
-    // Elected components cache expectations of the old state, such as pods that a ReplicaSet has created.
+    // Restarts leader-elected components, which cache old state, such as a ReplicaSet's expected pods.
     const elected = working.filter(({ kind }) => descriptionOf(kind).elected).map(({ name }) => name);
     // A backup of another version also restarts the apiservers, which create their built-in objects at start.
     const restarted = this.#backup.isOfThisVersion ? elected : [...apiservers, ...elected];
@@ -156,7 +159,7 @@ export class RunningSite implements Site {
     await Promise.all([this.#calls.close(), this.#supervisor.close()]);
   }
 
-  /** The container of a member that is being added or replaced may be waiting for its turn. */
+  /** Lets members that are being added or replaced start: their containers may be waiting for permission. */
   async #admit(names: readonly string[]): Promise<void> {
     if (!this.#hasContainers) return;
     await this.#control('admit', names, { text: `admits ${names.join(', ')} for a restore` });

@@ -8,11 +8,12 @@ import { onEach } from './calls.js';
 /** The parts of a restore that differ between a stopped cluster, running processes and containers. */
 export interface Site {
   /**
-   * Makes the members reachable, and with `needsNodes` the kubelets. Returns all members that may have data.
+   * Makes the members reachable, and the kubelets too if `needsNodes` is set. Returns all members that may
+   * have data.
    */
   prepare(needsNodes: boolean): Promise<readonly string[]>;
   member(name: string): RestorableMember;
-  /** Returns the volumes of a node; of any node for undefined. */
+  /** Returns the volumes of that node, or of any node if `node` is undefined. */
   volumes(node: string | undefined): Omit<VolumeFolders, 'read'>;
   /** Returns the highest revision that a member reports, or 0. */
   revision(): Promise<number>;

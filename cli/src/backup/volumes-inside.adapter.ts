@@ -46,7 +46,7 @@ export function volumesInside(host: CommandHost, dataDirectory: string): Omit<Vo
   };
 }
 
-/** The child's side. */
+/** Runs one step in the child process that volumesInside() starts. */
 export async function stepInside(dataDirectory: string, step: string, volume: string): Promise<void> {
   if (process.send === undefined) throw new UsageError("'kubelab restore' starts this command", 2);
   const send = (message: object) =>

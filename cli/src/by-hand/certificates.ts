@@ -18,7 +18,10 @@ import { changeCluster, clusterByHand } from './folder.js';
 import { takenPort } from './observe.js';
 import { completeCluster, emptyCluster, possibleInstances, shortPath } from './plan.js';
 
-/** Creates the cluster's folder and its certificates. Later it replaces those that are missing or wrong. */
+/**
+ * Creates the cluster's folder and its certificates. A later call replaces the certificates that are missing
+ * or wrong.
+ */
 export async function certificates(host: CommandHost, directory: string, port?: number): Promise<void> {
   const known = await clusterByHand(host, directory);
   if (known !== undefined && port !== undefined && port !== known.port)

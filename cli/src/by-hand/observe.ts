@@ -54,7 +54,7 @@ export async function observeMachine(host: CommandHost, cluster: ClusterOptions)
   return { components: await Promise.all(components), operatorDefect: defects.get(adminName) };
 }
 
-/** Adds the answers of the running components and of the API. */
+/** Like observeMachine(), but also asks the running components and the API. */
 export async function observe(host: CommandHost, cluster: ClusterOptions): Promise<Facts> {
   const facts = await observeMachine(host, cluster);
   if (facts.operatorDefect !== undefined) return facts;

@@ -17,13 +17,13 @@ export function factsOf({ components }: Facts, name: string): ComponentFacts {
 export function problemsOf(facts: Facts): string[] {
   if (facts.operatorDefect !== undefined) return [certificateProblem(facts.operatorDefect)];
   const { next, skipped } = progressOf(facts);
-  const isDue = ({ name }: ComponentFacts) => next?.command.split(' ').includes(name) === true;
+  const isInNextStep = ({ name }: ComponentFacts) => next?.command.split(' ').includes(name) === true;
   const added = facts.components.filter(({ isAdded }) => isAdded);
   const problems = [
     ...facts.components.map(
       ({ certificateDefect }) => certificateDefect && certificateProblem(certificateDefect),
     ),
-    ...[...added, ...facts.components.filter(isDue)].map(portProblem),
+    ...[...added, ...facts.components.filter(isInNextStep)].map(portProblem),
     quorumProblem(facts),
     ...added.map((component) => processProblem(facts, component)),
     ...skipped.map(
@@ -65,13 +65,16 @@ export function staticObstacleOf(facts: Facts, chosen: readonly ComponentFacts[]
   return obstacles.find((obstacle) => obstacle !== undefined) ?? quorumProblem({ components });
 }
 
-/** Returns the reason why `user` cannot work with these kinds, or with the store behind them. */
-export function missingKind(facts: Facts, user: string, kinds: readonly string[]): string | undefined {
+/**
+ * Returns the reason why `dependent` (a component or command) cannot work with these kinds, or with the store
+ * behind them.
+ */
+export function missingKind(facts: Facts, dependent: string, kinds: readonly string[]): string | undefined {
   for (const kind of kinds) {
     const all = facts.components.filter((component) => component.kind === kind);
     const [first] = all;
     if (first !== undefined && !all.some(runs))
-      return `${user} needs ${kind === 'etcd-raft' ? 'the store' : `an ${kind}`}, which does not run: '${revival(first)}'`;
+      return `${dependent} needs ${kind === 'etcd-raft' ? 'the store' : `an ${kind}`}, which does not run: '${restartCommand(first)}'`;
   }
   return kinds.length === 0 ? undefined : quorumProblem(facts);
 }
@@ -84,10 +87,10 @@ export function quorumProblem({ components }: Facts): string | undefined {
   const running = voters.filter(runs).length;
   const down = voters.find((voter) => !runs(voter));
   if (down === undefined || running >= needed) return undefined;
-  return `the store has no quorum: it needs ${needed} of ${voters.length} members and has ${running}, so nothing can be written: '${revival(down)}'`;
+  return `the store has no quorum: it needs ${needed} of ${voters.length} members and has ${running}, so nothing can be written: '${restartCommand(down)}'`;
 }
 
-const revival = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNode : name);
+const restartCommand = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNode : name);
 
 function certificateProblem(defect: string): string {
   return `${defect}: 'kubelab by-hand certificates' replaces missing and wrong files`;

@@ -10,10 +10,10 @@ export interface ComponentProcess {
 }
 
 /** The process has ended meanwhile, or belongs to another user. */
-const invisible = ['ENOENT', 'ESRCH', 'EACCES', 'EPERM', 'ENOTDIR'];
+const invisibleCodes = ['ENOENT', 'ESRCH', 'EACCES', 'EPERM', 'ENOTDIR'];
 
-function orNothing(error: NodeJS.ErrnoException): undefined {
-  if (invisible.includes(error.code ?? '')) return undefined;
+function ignoreInvisible(error: NodeJS.ErrnoException): undefined {
+  if (invisibleCodes.includes(error.code ?? '')) return undefined;
   throw error;
 }
 
@@ -22,12 +22,12 @@ function orNothing(error: NodeJS.ErrnoException): undefined {
  * directory. This includes paused ones, and those that the user has started in a terminal.
  */
 export async function componentProcesses(dataDirectory: string): Promise<ComponentProcess[]> {
-  const directory = await realpath(dataDirectory).catch(orNothing);
-  const pids = ((await readdir('/proc').catch(orNothing)) ?? []).filter((name) => /^\d+$/.test(name));
+  const directory = await realpath(dataDirectory).catch(ignoreInvisible);
+  const pids = ((await readdir('/proc').catch(ignoreInvisible)) ?? []).filter((name) => /^\d+$/.test(name));
   const found: ComponentProcess[] = [];
-  // One after the other, because a machine may have more processes than this one may open files.
+  // One after the other, because a machine may have more processes than the limit of open files.
   for (const pid of pids) {
-    const component = await componentOf(Number(pid), directory).catch(orNothing);
+    const component = await componentOf(Number(pid), directory).catch(ignoreInvisible);
     if (component !== undefined) found.push(component);
   }
   return found;

@@ -44,7 +44,7 @@ export async function printLine(host: CommandHost, directory: string, name: stri
 async function admit(host: CommandHost, before: ClusterOptions, instance: Instance, facts: Facts) {
   const obstacle = obstacleOf(facts, factsOf(facts, instance.name));
   if (obstacle !== undefined) throw new UsageError(obstacle);
-  const cluster = await changeCluster(host, before.dataDirectory, (now) => withInstance(now, instance));
+  const cluster = await changeCluster(host, before.dataDirectory, (latest) => withInstance(latest, instance));
   const flags = flagsByHand(cluster, instance, { root: host.root, pageHost: host.env.KUBELAB_PAGE_HOST });
   return { cluster, flags };
 }
@@ -59,7 +59,7 @@ async function startComponent(host: CommandHost, before: ClusterOptions, instanc
       `${name} is a static pod, which only its kubelet starts: '${startCommand(firstNode)}'`,
     );
   if (pid !== undefined) {
-    await changeCluster(host, before.dataDirectory, (now) => withInstance(now, instance));
+    await changeCluster(host, before.dataDirectory, (latest) => withInstance(latest, instance));
     return terminal.print(`${name} runs already (pid ${pid})`);
   }
   const { cluster, flags: common } = await admit(host, before, instance, facts);
@@ -84,13 +84,14 @@ async function startComponent(host: CommandHost, before: ClusterOptions, instanc
     for (const line of explainedLines(terminal, instance, flags, await flagMeanings(host, instance)))
       terminal.print(line);
   }
-  const lost =
+  const quorumLoss =
     description.kind === 'etcd-raft' ? quorumProblem(await observeMachine(host, cluster)) : undefined;
   const role = await untilReady(host, cluster, instance, {
     hasEnded: () => hasEnded,
-    answerIsEnough: lost !== undefined,
+    answerIsEnough: quorumLoss !== undefined,
   });
-  if (lost !== undefined) return printHint(host, cluster, `${name} runs (pid ${child.pid}), but ${lost}`);
+  if (quorumLoss !== undefined)
+    return printHint(host, cluster, `${name} runs (pid ${child.pid}), but ${quorumLoss}`);
   terminal.print(`${name} is ${styled(terminal, 'green', 'ready')} (${role}, pid ${child.pid})`);
   const address = addressText(kubectlAddress(cluster));
   if (address !== addressText(kubectlAddress(before)))

@@ -21,7 +21,7 @@ import {
 import { factsOf, staticObstacleOf } from './problems.js';
 import { untilReady } from './start.js';
 
-/** The value of the PriorityClass. Without an API, the kubelet cannot look it up. */
+/** The value of system-node-critical. Set in the pod, because a kubelet without an API cannot look it up. */
 const systemNodeCritical = 2_000_001_000;
 
 /** Returns the pod of a component, with the same flags, ports and folders as its process. */

@@ -13,7 +13,7 @@ export interface Step {
 export const startCommand = (...names: readonly string[]): string =>
   `kubelab by-hand start ${names.join(' ')}`;
 
-const starts =
+const startDue =
   (...names: readonly string[]): Step['due'] =>
   ({ components }) => {
     const missing = components.filter(({ name, isAdded }) => names.includes(name) && !isAdded);
@@ -45,9 +45,9 @@ function staticPodsDue({ components }: Facts): string | undefined {
 export const steps: readonly Step[] = [
   // Always done: the facts can only be collected once the certificates exist.
   { title: 'Certificates', due: () => undefined },
-  { title: 'The store', due: starts('etcd-raft-0'), without: 'no object can be stored' },
-  { title: 'An apiserver', due: starts('apiserver-0'), without: 'there is no API' },
-  { title: 'The web page', due: starts('dashboard-0') },
+  { title: 'The store', due: startDue('etcd-raft-0'), without: 'no object can be stored' },
+  { title: 'An apiserver', due: startDue('apiserver-0'), without: 'there is no API' },
+  { title: 'The web page', due: startDue('dashboard-0') },
   {
     title: 'A Deployment',
     due: ({ objects }) =>
@@ -55,27 +55,27 @@ export const steps: readonly Step[] = [
   },
   {
     title: 'The controller-manager',
-    due: starts('controller-manager-0'),
+    due: startDue('controller-manager-0'),
     without: 'Deployments get no pods',
   },
   { title: 'A Binding', due: bindingDue },
-  { title: 'The scheduler', due: starts('scheduler-0'), without: 'pods get no node' },
-  { title: 'A kubelet', due: starts('node-1'), without: 'no pod runs' },
+  { title: 'The scheduler', due: startDue('scheduler-0'), without: 'pods get no node' },
+  { title: 'A kubelet', due: startDue('node-1'), without: 'no pod runs' },
   {
     title: 'kube-proxy',
-    due: starts('kube-proxy-1'),
+    due: startDue('kube-proxy-1'),
     without: 'the addresses of Services refuse connections',
   },
-  { title: 'DNS', due: starts('dns-0'), without: 'pods do not find Services by name' },
+  { title: 'DNS', due: startDue('dns-0'), without: 'pods do not find Services by name' },
   { title: 'Three members', due: membersDue, without: 'the store fails with a single member' },
   {
     title: 'Two apiservers',
-    due: starts('apiserver-1', 'endpoint-0'),
+    due: startDue('apiserver-1', 'endpoint-0'),
     without: 'kubectl fails with apiserver-0',
   },
   {
     title: 'Standbys',
-    due: starts('controller-manager-1', 'scheduler-1'),
+    due: startDue('controller-manager-1', 'scheduler-1'),
     without: 'nobody takes over from the controller-manager or the scheduler',
   },
   { title: 'Static pods', due: staticPodsDue },

@@ -136,11 +136,11 @@ class Check {
     report(`seed ${seed}, ${request.clients} clients, faults: ${request.faults.join(', ') || 'none'}`);
     const work = new AbortController();
     const watching = new AbortController();
-    const clients = this.#clients(work.signal);
+    const clients = this.#startClients(work.signal);
     const watchers = await this.#watchers(watching.signal);
     let notMended: string[] = [];
     try {
-      await this.#breakThings(injector, now);
+      await this.#injectFaults(injector, now);
     } finally {
       notMended = await injector.mend();
       await injector.close();
@@ -160,7 +160,7 @@ class Check {
     ]);
     const bounds = { lateMs: leaseLateMs, earlyMs: leaseEarlyMs, disturbedAtMs };
     const judgement = judge(this.#recorder, bounds);
-    const picture = await this.#picture(judgement.finding?.page);
+    const picture = await this.#writePicture(judgement.finding?.page);
     const faults = injector.injected;
     return reportOf({
       recorder: this.#recorder,
@@ -174,7 +174,7 @@ class Check {
     });
   }
 
-  async #breakThings(injector: Injector, now: () => number): Promise<void> {
+  async #injectFaults(injector: Injector, now: () => number): Promise<void> {
     const { request, members, seed, stop } = this.#parts;
     const faults = planFaults(createSimulation({ seed }).random, {
       durationMs: request.durationMs,
@@ -192,7 +192,7 @@ class Check {
     await until(request.durationMs);
   }
 
-  #clients(stop: AbortSignal): Promise<void>[] {
+  #startClients(stop: AbortSignal): Promise<void>[] {
     const { request, members } = this.#parts;
     const recorder = this.#recorder;
     const workload: Workload = { ...workloadDefault, prefix: this.#prefix, thinkMsMax: 6, registers: 4 };
@@ -262,8 +262,7 @@ class Check {
         `no write was acknowledged within ${settleMs / 1000} s after all faults were healed`,
       );
     const behind = () => this.#recorder.watches.filter((watch) => watch.complete < (revision ?? 0));
-    // A watch that ended because of a compaction continues under another name. Only
-    // the latest name of each counts.
+    // A watch that a compaction ended is not late: its watcher continues with a new watch.
     while (behind().length > 0 && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
     const late = behind().filter((watch) => watch.compactRevision === undefined);
     if (late.length > 0)
@@ -288,7 +287,7 @@ class Check {
     await Promise.all(this.#stores.map((client) => client.close()));
   }
 
-  async #picture(page: ((notes: readonly string[]) => string) | undefined): Promise<string | undefined> {
+  async #writePicture(page: ((notes: readonly string[]) => string) | undefined): Promise<string | undefined> {
     if (page === undefined) return undefined;
     const { request, seed } = this.#parts;
     const faults = request.faults.length === 0 ? '' : ` --faults ${request.faults.join(',')}`;

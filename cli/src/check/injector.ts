@@ -62,8 +62,8 @@ export class Injector {
       await this.#break(fault, name);
       await world.timers.sleep(fault.forMs, signal);
     } catch (error) {
-      // The member may be starting or ending. A fault that was injected only in
-      // part is repaired like the others.
+      // Injecting can fail while the member starts or exits. A fault that was injected only in part is
+      // repaired like the others.
       if (!(error instanceof WireError || error instanceof UsageError || signal.aborted)) throw error;
     }
     await this.mend();
@@ -102,20 +102,18 @@ export class Injector {
     await this.#ask(from, 'debug.links.set', { to, fault: { blocked: true } });
   }
 
-  /**
-   * Repairs all active faults, and retries until it succeeds. Returns the faults that it could not repair.
-   */
+  /** Repairs all active faults, in at most `mendTries` rounds. Returns commands that repair the rest. */
   async mend(): Promise<string[]> {
     const { supervisor, world } = this.#parts;
     for (let attempt = 0; attempt < mendTries; attempt += 1) {
       for (const name of [...this.#paused])
-        await this.#tried(
+        await this.#runIgnoringFailure(
           () => supervisor.control({ name, action: 'resume', wholeNode: false }),
           () => this.#paused.delete(name),
         );
       for (const pair of [...this.#blocked]) {
         const [from = '', to = ''] = pair.split('>');
-        await this.#tried(
+        await this.#runIgnoringFailure(
           () => this.#ask(from, 'debug.links.clear', { to }),
           () => this.#blocked.delete(pair),
         );
@@ -129,7 +127,7 @@ export class Injector {
     ];
   }
 
-  async #tried(work: () => Promise<unknown>, done: () => void): Promise<void> {
+  async #runIgnoringFailure(work: () => Promise<unknown>, done: () => void): Promise<void> {
     try {
       await work();
       done();

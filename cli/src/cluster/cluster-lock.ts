@@ -6,10 +6,10 @@ import type { CommandHost } from '../command-line/command-host.js';
 const endingMs = 1_000;
 
 /**
- * Locks a cluster's data directory. A running cluster holds the lock, and so does every command that
- * changes the directory. Members, kubelets and chaos-0 lock their own directories below it. When the lock
- * is taken, the error says "is in use by" and `holder`, then `advice`. If the file system has no locks,
- * this warns the user and resolves.
+ * Locks a cluster's data directory. A running cluster holds the lock, and so does every command that changes
+ * the directory. Members, kubelets and chaos-0 lock their own directories below it. `holder` names this
+ * process to others that find the lock taken. `advice` ends the error if another process holds the lock. If
+ * the file system has no locks, this warns the user and resolves.
  */
 export async function lockCluster(
   { world, terminal }: Pick<CommandHost, 'world' | 'terminal'>,

@@ -58,8 +58,8 @@ export function clusterFlag(defaultDirectory: string, dataDirectory: string): st
 }
 
 /**
- * Adds the option to each command that a message quotes: `'kubelab status'` becomes `'kubelab --name a
- * status'`. `command` replaces the word `kubelab`, for users who run it in another way.
+ * Adds `flag`, the result of clusterFlag(), to each command that a message quotes: `'kubelab status'` becomes
+ * `'kubelab --name a status'`. `command` replaces the word `kubelab`, for users who run it in another way.
  */
 export function withClusterFlag(message: string, flag: string, command?: string): string {
   return message.replaceAll(

@@ -63,7 +63,7 @@ export class CheckoutFiles {
     const files = this.#filesOfShell();
     if (files === '') return undefined;
     const separator = await this.#separator();
-    // The first file is in the checkout, because its paths are relative to that.
+    // Takes the checkout's path from the first compose file, which must be there for its relative paths.
     const folder = /^.*[/\\]/.exec(files.split(separator)[0] ?? '')?.[0] ?? '';
     const needed = withShapeFile(files, separator, `${folder}${this.#shapeFile}`);
     return needed === files ? undefined : needed;

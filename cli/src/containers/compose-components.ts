@@ -108,7 +108,8 @@ function ownNetwork(shape: Shape, name: string, ip: string, components: readonly
 /**
  * Components wait for each other by themselves, and no service depends on one: `docker compose start NAME`
  * also starts the dependencies of NAME, which would undo other faults. Compose starts containers one by one,
- * so components that nothing waits for depend on the supervisor, which lets the others start first.
+ * so components that nothing waits for depend on the supervisor, which delays them until the others have
+ * started.
  */
 function dependencies(instance: Instance): Record<string, string> {
   const machine = machineOf(instance);

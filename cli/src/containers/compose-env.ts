@@ -47,7 +47,7 @@ export function envAddition(text: string, separator: string, present: readonly s
   const setting = settingIn(text, 'COMPOSE_FILE');
   const found = defaultFiles.flatMap((names) => names.find((name) => present.includes(name)) ?? []);
   const extended = (files: string) => withShapeFile(files, separator, shapeFileExpression);
-  // The user may have added an override file after the COMPOSE_FILE line was written.
+  // Recomputes a line that kubelab wrote for the main file alone: the user may have added an override file.
   const isDefault = setting === undefined || ['', extended(found[0] ?? '')].includes(setting.value);
   const value = extended(isDefault ? found.join(separator) : setting.value);
   // A line in .env can only refer to variables that are defined above it.

@@ -21,7 +21,7 @@ import type { Service } from './yaml-text.js';
 export const outExpression = `\${KUBELAB_DATA:-./.kubelab}`;
 
 /** Root needs these to read and write files of the machine's user, and to give new ones to that user. */
-const forFilesOfUser = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
+const userFileCapabilities = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
 
 /** Returns the services that run the command line instead of a component. */
 export function toolServices(file: FileShape): Service[] {
@@ -43,7 +43,7 @@ function setUp(shape: Shape, variables: Variables): Service {
       '<<': '*component',
       build: '*build',
       restart: 'no',
-      cap_add: forFilesOfUser,
+      cap_add: userFileCapabilities,
       environment: { '<<': '*environment', ...tuningEnvironment, ...variables },
       command: [
         programOf('kubelab'),
@@ -132,7 +132,7 @@ function commandLine(variables: Variables): Service {
       build: '*build',
       profiles: ['tools'],
       restart: 'no',
-      cap_add: forFilesOfUser,
+      cap_add: userFileCapabilities,
       entrypoint: ['node', `/kubelab/${programOf('kubelab')}`, '--data', '/state'],
       command: ['status'],
       environment: {

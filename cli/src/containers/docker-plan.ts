@@ -53,7 +53,10 @@ export function dockerCommands({ start, remove }: DockerNote, project: string | 
   );
 }
 
-/** Returns the name of Compose's project from the text of /proc/self/mountinfo in one of its tools. */
+/**
+ * Returns the name of Compose's project from the text of /proc/self/mountinfo in a container that mounts
+ * /state.
+ */
 export function projectIn(mountInfo: string): string | undefined {
   return /\/volumes\/([\w-]+)_state\/_data \/state /.exec(mountInfo)?.[1];
 }

@@ -68,7 +68,10 @@ services:
 ${servicesText(services)}${volumesText(['state', ...volumeNames(services)])}`;
 }
 
-/** An instance that is added again can have another size or program. Nothing else depends on the shape. */
+/**
+ * Returns what the shape file must add to the compose file's service, `given`. Only the command and the
+ * volumes can differ, when an instance was added again with another size or program.
+ */
 function differenceOf(wanted: Service, given: Service | undefined): Service[] {
   if (given === undefined) return [wanted];
   const { command, volumes } = wanted.fields;

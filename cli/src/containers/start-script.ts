@@ -2,22 +2,22 @@ import { allocatorSettings, memoryFlags, ownAllocatorSettings } from '@kubelab/s
 import { componentKinds } from '@kubelab/topology';
 
 /**
- * Returns the entry point of the containers' image, a shell script: `start dist/NAME.mjs FLAG...`
- * runs the program with the memory settings that `kubelab up` gives it. Variables that the
- * container sets itself take precedence.
+ * Returns the entry point of the containers' image, a shell script: `start dist/NAME.mjs FLAG...` runs the
+ * program with the memory settings that `kubelab up` gives it. Variables that the container sets itself take
+ * precedence.
  */
 export function containerStart(): string {
   const programs = componentKinds.flatMap((kind) => {
     const flags = memoryFlags(kind);
-    const commands = exported(ownAllocatorSettings(kind));
+    const commands = exportCommands(ownAllocatorSettings(kind));
     if (flags.length > 0) commands.push(`set -- ${flags.join(' ')} "$@"`);
     return commands.length === 0 ? [] : [`  dist/${kind}.mjs) ${commands.join('; ')} ;;`];
   });
   // The first default of a variable applies, so those of a kind come before the general ones.
-  const variables = exported(allocatorSettings);
+  const variables = exportCommands(allocatorSettings);
   return ['#!/bin/sh', 'case $1 in', ...programs, 'esac', ...variables, 'exec node "$@"', ''].join('\n');
 }
 
-function exported(defaults: Readonly<Record<string, string>>): string[] {
+function exportCommands(defaults: Readonly<Record<string, string>>): string[] {
   return Object.entries(defaults).map(([name, value]) => `export ${name}="\${${name}-${value}}"`);
 }

@@ -81,8 +81,8 @@ function commandOf(deployment: Deployment, instance: Instance): string[] {
 }
 
 /**
- * Swarm publishes on all networks, so the stack has only the ports that are meant for others. Each instance
- * has a machine of its own, so all instances of a kind use the same port.
+ * Swarm publishes on all networks, so the stack has only the ports that are meant for other machines. Each
+ * instance has a machine of its own, so all instances of a kind use the same port.
  */
 function publishedPorts(instance: Instance): object[] {
   return Object.entries(instance.description.ports)

@@ -10,8 +10,8 @@ const outputBytesMax = 2 ** 20;
 type Variables = Readonly<Record<string, string>>;
 
 /**
- * Runs a command that needs Docker with the wrapper of the cluster's checkout, and returns its exit code. The
- * variables of the project come from one of its containers, so the terminal's own cannot select another one.
+ * Runs a command that needs Docker through ./kubelab in the cluster's checkout, and returns its exit code.
+ * Takes the Compose variables from a running container, so that the shell's cannot select another project.
  */
 export async function throughWrapper(
   host: CommandHost,

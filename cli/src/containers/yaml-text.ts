@@ -22,7 +22,7 @@ export function servicesText(services: readonly Service[]): string {
     .join('');
 }
 
-/** Removes the quotes of merge keys and aliases. */
+/** Formats YAML with merge keys (`<<`) and aliases (`*name`) unquoted, so that they take effect. */
 function yamlText(value: unknown): string {
   return readableYaml(value, { isOneLine: (_key, collection) => isShort(collection) })
     .replaceAll(/^( *)"<<":/gm, '$1<<:')

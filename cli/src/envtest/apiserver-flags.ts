@@ -82,7 +82,7 @@ function readServiceCidr(flags: Flags): string {
   return parseFlags({ [name]: { kind: 'cidrs', description: '' } }, [given])[name];
 }
 
-/** Other modes are refused, because a suite that tests its rights would get wrong answers. */
+/** Refuses modes that kubelab lacks. Ignoring one would give wrong answers to a suite that tests rights. */
 function readModes(flags: Flags): AuthorizationMode[] {
   const modes = flags.list('authorization-mode').map((name) => {
     const mode = authorizationModes.find((known) => known === name);

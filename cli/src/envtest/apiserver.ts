@@ -7,7 +7,7 @@ import { type ApiserverParts, startLoneApiserver } from './lone-apiserver.js';
 import { openSuiteStore } from './store.adapter.js';
 import { type Components, readVariables } from './variables.js';
 
-/** envtest has its own time limit, which users can raise. */
+/** Long, so that envtest's own start timeout, which users can raise, expires first. */
 const readyTimeoutMs = 600_000;
 
 interface Invocation {

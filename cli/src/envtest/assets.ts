@@ -48,7 +48,9 @@ export async function writeAssets(host: CommandHost, chosenDirectory: string | u
   return directory;
 }
 
-/** Each installation and version has its own folder. Its path is part of the key of `go test`'s cache. */
+/**
+ * Each installation and version gets its own folder, so an upgrade invalidates `go test`'s cached results.
+ */
 function cacheDirectory({ env, version }: CommandHost, content: string): string {
   const cache = [env.XDG_CACHE_HOME ?? '', join(env.HOME ?? '', '.cache')].find(isAbsolute);
   if (cache === undefined) throw new UsageError('HOME is not set: choose a folder with --directory');

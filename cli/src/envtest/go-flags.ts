@@ -31,7 +31,7 @@ export class GoFlags<Name extends string> {
     return (this.#values.get(name) ?? []).filter((value) => value !== '');
   }
 
-  /** Joins the comma-separated values of a repeated flag. */
+  /** The values of a repeated flag, each split at its commas. */
   list(name: Name): string[] {
     return this.all(name).flatMap((value) => value.split(','));
   }

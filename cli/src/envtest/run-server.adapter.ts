@@ -2,7 +2,7 @@ import { terminalLine, UsageError } from '@kubelab/terminal';
 import type { Server, Warn } from './contract.js';
 
 const parentPollMs = 500;
-/** Ends a server that never becomes ready, for example without its store. */
+/** Forces the exit this long after a stop request, in case the server hangs while it starts or stops. */
 const stopTimeoutMs = 30_000;
 
 /**

@@ -17,7 +17,7 @@ export async function nextIncident(host: Host, history: HistoryClient): Promise<
   host.terminal.progress('waiting for the next failure; Ctrl-C ends it');
   const latest = before.at(-1);
   for (;;) {
-    const { incidents } = await askSoon<IncidentList>(host, history, 'incidents', {
+    const { incidents } = await askAfterPause<IncidentList>(host, history, 'incidents', {
       sinceMs: latest?.lastMs,
     });
     const next = incidents.find(({ id, state }) => id > (latest?.id ?? 0) || state === 'ongoing');
@@ -37,8 +37,8 @@ export async function followIncident(
 ): Promise<Incident> {
   const shown: IncidentStep[] = [];
   // The main chain is not known while the incident is ongoing, because each step can change it.
-  const isKnown = first.state !== 'ongoing';
-  for (let incident = first; ; incident = await askSoon(host, history, 'incident', { id: first.id })) {
+  const isMainChainKnown = first.state !== 'ongoing';
+  for (let incident = first; ; incident = await askAfterPause(host, history, 'incident', { id: first.id })) {
     const numbers = new Map<number, number>();
     const unmatched = new Set(shown);
     for (const row of storyRows(incident, { all: true })) {
@@ -54,7 +54,7 @@ export async function followIncident(
         ...cause,
         step: numbers.get(cause.step) ?? cause.step,
       }));
-      show({ ...row, step: { ...row.step, number, causes, isMain: isKnown && row.step.isMain } });
+      show({ ...row, step: { ...row.step, number, causes, isMain: isMainChainKnown && row.step.isMain } });
     }
     if (incident.state !== 'ongoing') return incident;
   }
@@ -66,7 +66,12 @@ function isSame(a: IncidentStep, b: IncidentStep): boolean {
 }
 
 /** Asks after a pause, and again until history-0 answers: it may be a victim of the incident. */
-async function askSoon<T>(host: Host, history: HistoryClient, method: string, request: object): Promise<T> {
+async function askAfterPause<T>(
+  host: Host,
+  history: HistoryClient,
+  method: string,
+  request: object,
+): Promise<T> {
   for (let attempt = 0; ; attempt += 1) {
     await host.world.timers.sleep(pollMs);
     try {

@@ -10,7 +10,7 @@ import {
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { NoHistoryError } from '../cluster/history-client.js';
 
-/** If history-0 has no incident this long after a kill, it has missed it. */
+/** If history-0 has no incident this long after a kill, it has missed the kill. */
 const noticeMaxMs = 5_000;
 
 /** The lines of a kill's report. Each is absent until its event has happened. */
@@ -24,7 +24,8 @@ export interface Recovery {
 export type Look = () => Promise<Recovery>;
 
 /**
- * Returns the time of the component's latest exit, or 0. The cluster's clock may differ from this machine's.
+ * Returns the time of the component's latest exit, or 0. Callers recognize a later exit by this time instead
+ * of their own clock, which may differ from the cluster's.
  */
 export async function lastEndMs(ask: AskHistory, victim: string): Promise<number> {
   const incident = await incidentAbout(ask, `component/${victim}`);

@@ -60,7 +60,7 @@ export function derivedObjects(site: JoinSite, caPem: string): KubeObject[] {
   ];
 }
 
-/** Users may edit these, so they are only created. */
+/** Users may edit these, so they are created once and never overwritten. */
 export function editableObjects(site: JoinSite): KubeObject[] {
   const kubelet = {
     apiVersion: 'kubelet.config.k8s.io/v1beta1',

@@ -8,8 +8,8 @@ export interface JoinSite {
   /** The pod CIDR of the whole cluster: a /16. */
   readonly podRange: string;
   /**
-   * The upper half of `podRange`, from which joined nodes get their pod CIDRs. kubelab's nodes have low
-   * numbers.
+   * The upper half of `podRange`, from which joined nodes get their pod CIDRs. kubelab's own nodes use the
+   * lower half.
    */
   readonly joinedRange: string;
   readonly serviceCidr: string;

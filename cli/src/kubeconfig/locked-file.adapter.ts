@@ -24,7 +24,7 @@ export async function changeKubeconfig(
   await takeLock(lock, timers);
   try {
     const before = await readText(target);
-    const after = changed(path, before ?? '', change);
+    const after = applyChange(path, before ?? '', change);
     const old = before === undefined ? undefined : await stat(target);
     const mode = old === undefined ? privateMode : old.mode & 0o777;
     const isPublic = (mode & readableByOthers) !== 0;
@@ -41,7 +41,7 @@ export async function changeKubeconfig(
   }
 }
 
-function changed(
+function applyChange(
   path: string,
   text: string,
   change: (text: string) => string | undefined,

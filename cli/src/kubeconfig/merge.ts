@@ -2,7 +2,7 @@ import { isObject, YamlEditor } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 
-/** The name of the cluster, the user and the context in the user's kubeconfig, as kind does it. */
+/** A cluster, a user and a context in the user's kubeconfig. All three have the same name, as with kind. */
 export interface Entry {
   readonly name: string;
   /** Fields of the cluster and of the user, from the kubeconfig that kubelab wrote. */
@@ -14,9 +14,9 @@ const authorityField = 'certificate-authority-data';
 const lists = ['clusters', 'users', 'contexts'] as const;
 
 /**
- * Returns the entry with a name that no other cluster has in this kubeconfig: `kubelab`,
- * `kubelab-2` and so on. An entry with the same address is left over from a cluster that has ended,
- * because two clusters cannot listen there.
+ * Returns the entry with a name that no other cluster has in this kubeconfig: `kubelab`, `kubelab-2` and so
+ * on. A name also counts as free if its entry has the same CA (this cluster) or the same address (a cluster
+ * that has ended).
  */
 export function withFreeName(text: string, entry: Entry): Entry {
   const document = read(text);

@@ -53,7 +53,7 @@ function sourcesOf({ target, namespace, allNamespaces, container, selector }: Se
     throw new UsageError(`the pods of ${target} belong to its Jobs: name one as job/NAME, or use -l`, 2);
   if (kind !== undefined && !controllers.includes(kind))
     throw new UsageError(`${target} controls no pods; select them by their labels, as in -l app=${name}`, 2);
-  // An unknown word may be a custom kind. No apiserver is asked, because logs are read while it is down.
+  // An unknown word may be a custom kind. No apiserver is asked, so that logs work while the API is down.
   return { ...inNamespace, owner: `${(kind ?? word).toLowerCase()}/${name}` };
 }
 

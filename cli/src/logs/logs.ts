@@ -48,8 +48,8 @@ export async function printLogs(
 ): Promise<void> {
   const { follow = false } = request;
   const filter = { ...request.filter, traceId: await wholeTraceId(ask, request.filter.traceId) };
-  const isShort = follow && filter.sinceMs === undefined;
-  const count = request.tail ?? (isShort ? tailBeforeFollowing : Number.POSITIVE_INFINITY);
+  const usesDefaultTail = follow && filter.sinceMs === undefined;
+  const count = request.tail ?? (usesDefaultTail ? tailBeforeFollowing : Number.POSITIVE_INFINITY);
   const printer = new LogPrinter(terminal, request.output, world.clock.nowMs());
   const seen = new SeenGaps();
   let position = '';
@@ -83,7 +83,7 @@ export async function printLogs(
     await printer.print(withGaps(lines, seen.add(gaps)));
 }
 
-/** Commands print only the beginning of a trace's id. */
+/** Expands the prefix of a trace's id, as other commands print it, to the whole id. */
 async function wholeTraceId(ask: AskLogs, given: string | undefined): Promise<string | undefined> {
   if (given === undefined || given.length === traceIdLength) return given;
   const { lines } = await ask({ grep: given });

@@ -35,10 +35,10 @@ export async function explainNoLines(
     return { message, isUnknown };
   }
   const isUnknown = [pod, owner, node, container].some((name) => name !== undefined);
-  return { message: `no lines${described(sources)} are stored${await advice(ask, sources)}`, isUnknown };
+  return { message: `no lines${sourcesText(sources)} are stored${await advice(ask, sources)}`, isUnknown };
 }
 
-function described({ pod, owner, node, container, selector, namespace }: LogFilter): string {
+function sourcesText({ pod, owner, node, container, selector, namespace }: LogFilter): string {
   const parts = [
     container && `of container ${container}`,
     pod && `of pod/${pod}`,

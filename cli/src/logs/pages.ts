@@ -58,7 +58,7 @@ export async function* newPages(
     isWaiting = true;
   };
   for (;;) {
-    // A request waits for a connection, so it fails only after a long time.
+    // A timer reports an outage early, because a request waits long for a connection before it fails.
     const silence = timers.setTimeout(() => startWaiting('history-0 does not answer'), silenceMs);
     const answer = await ask({ ...filter, after, limit: pageLinesMax })
       .finally(() => silence.cancel())

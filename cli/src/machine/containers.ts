@@ -36,8 +36,11 @@ export async function findContainers(
     missingRights: (placement) => missingFor(world, [placement === 'user-namespace' ? placement : 'rights']),
     prove,
   };
-  const isFree = host.uid === 0 && before === undefined;
-  return searchContainers(checks, isFree ? undefined : placementOf(host, before ?? { runtime: 'namespace' }));
+  const mayChoosePlacement = host.uid === 0 && before === undefined;
+  return searchContainers(
+    checks,
+    mayChoosePlacement ? undefined : placementOf(host, before ?? { runtime: 'namespace' }),
+  );
 }
 
 function adviceFor(wanted: OciRuntimeName | undefined, installed: readonly OciRuntimeName[]): string {
@@ -47,8 +50,9 @@ function adviceFor(wanted: OciRuntimeName | undefined, installed: readonly OciRu
 }
 
 /**
- * Chooses how `kubelab up` runs containers, and tells the user if that is not the usual way. The proofs that
- * led to a success are kept in the data directory until this machine changes.
+ * Chooses how `kubelab up` runs containers, and tells the user if that is not the usual way. If a way is
+ * found, the results of all attempts are cached in the data directory until the machine's fingerprint
+ * changes.
  */
 export async function chooseContainers(
   host: CommandHost,

@@ -27,7 +27,7 @@ export interface ContainerFacts extends Found, NodeAbilities {
   readonly working: readonly OciRuntimeName[];
   /** Set if containers have only one user id: instructions for getting more. */
   readonly singleId: string | undefined;
-  /** The requirement for CPU limits to work, phrased to complete a sentence. */
+  /** The requirement for CPU limits. It completes the sentence "CPU is limited when ...". */
   readonly limitsUntil: string;
   /** Why the cluster's own network cannot be connected to others; '' if no program for that is installed. */
   readonly noWayOut: string | undefined;

@@ -129,7 +129,7 @@ function networkFindings(facts: ContainerFacts): Finding[] {
   const { conditions, noWayOut, translatesAddresses, missingForIpv6, missingForMachine, placement } = facts;
   const policies = conditions.find(({ type }) => type === packetFilterCondition);
   const installWayOut = 'install slirp4netns or pasta (Debian, Ubuntu: sudo apt install slirp4netns)';
-  const forOthers = [
+  const outboundAdvice = [
     ...(noWayOut === undefined ? [] : [noWayOut || installWayOut]),
     ...(translatesAddresses ? [] : [installNft]),
   ];
@@ -144,12 +144,12 @@ function networkFindings(facts: ContainerFacts): Finding[] {
             ...missingForMachine,
           ),
         ]),
-    forOthers.length === 0
+    outboundAdvice.length === 0
       ? yes('other networks', 'pods can connect to them')
       : no(
           'other networks',
           'pods reach only each other and Services; images are pulled nevertheless',
-          ...forOthers,
+          ...outboundAdvice,
         ),
     policies?.status === 'True'
       ? yes('NetworkPolicies', 'apply to all connections')

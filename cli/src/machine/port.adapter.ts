@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import { type Address, NetworkError } from '@kubelab/world';
 
-/** Listens at the address for a moment. Rejects with NetworkError if that fails for another reason. */
+/** Tries to listen at the address. Rejects with NetworkError for any failure other than EADDRINUSE. */
 export function isPortInUse({ host, port }: Address): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());

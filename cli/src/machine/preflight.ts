@@ -128,7 +128,8 @@ export async function requireFreePorts(
 
 /**
  * Claims the addresses of the cluster's pods and Services until the listener is closed. Returns undefined if
- * another cluster on this machine uses the same ones, which happens to one in 31 pairs of ports.
+ * another cluster on this machine uses the same ones. That can happen because --port selects one of only 31
+ * subnets.
  */
 export async function claimAddresses(
   world: World,
@@ -152,8 +153,8 @@ export async function claimAddresses(
 
 /**
  * Throws if nodes of another cluster have addresses in the range of this cluster's pods. The kubelets could
- * not start, and the kube-proxies would replace rules of the other cluster. For pods with a network of their
- * own, unless the cluster has a network apart from that of this machine.
+ * not start, and the kube-proxies would replace rules of the other cluster. Only needed for the namespace
+ * runtime with the placement `machine`.
  */
 export async function requireOwnPodRange(world: World, cluster: ClusterOptions): Promise<void> {
   const { podRange } = networkOf(cluster);

@@ -35,8 +35,8 @@ export interface Missing {
 }
 
 /**
- * Returns the first placement and runtime with which a container starts. `fixed` is the placement of an
- * ordinary user's cluster, or of an existing one. For a new cluster, root tries all.
+ * Returns the first placement and runtime with which a container starts. `fixed` is the only placement to
+ * try. It is undefined when root makes a new cluster, which may use any placement.
  */
 export async function searchContainers(
   machine: MachineChecks,

@@ -6,7 +6,7 @@ import { isPortInUse } from './port.adapter.js';
 
 const address = addressesInSubnet(0).node(1);
 
-/** The supervisor needs the signals and process groups of POSIX, and Unix sockets as locks. */
+/** The refusal on Windows: the supervisor needs POSIX signals, process groups, and Unix sockets as locks. */
 export const onWindows =
   "clusters of processes do not run on Windows. Run kubelab in WSL 2 (wsl --install), or 'docker compose up --build' in its checkout. For tests, startCluster() without nodes works here";
 

@@ -48,11 +48,11 @@ function plain(file: DiskFile): RecordingFile {
 
 function compressed(file: DiskFile): RecordingFile {
   const gzip = createGzip();
-  const inner: Uint8Array[] = [];
+  const compressedParts: Uint8Array[] = [];
   let position = 0;
-  gzip.on('data', (bytes: Uint8Array) => void inner.push(bytes));
+  gzip.on('data', (bytes: Uint8Array) => void compressedParts.push(bytes));
   const save = async () => {
-    const parts = inner.splice(0);
+    const parts = compressedParts.splice(0);
     await file.write(position, parts);
     position += parts.reduce((sum, part) => sum + part.byteLength, 0);
   };

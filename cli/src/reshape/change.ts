@@ -18,7 +18,7 @@ import { checkProgram } from './program.js';
 
 const pollMs = 100;
 /** A step's reason for waiting is printed when it has lasted this long. */
-const patienceMs = 3_000;
+const reportAfterMs = 3_000;
 /** A new component that has ended this often cannot start. */
 const exitsMax = 3;
 
@@ -29,7 +29,7 @@ interface Job {
   /** `finish` stands for all changes that are under way. */
   readonly action: Change['action'] | 'finish';
   readonly names: readonly string[];
-  /** `leave`: the command does not wait. */
+  /** `follow`: wait for the change. `leave`: do not wait. `followed`: the waiting is over. */
   readonly stage: 'follow' | 'leave' | 'followed';
 }
 
@@ -157,7 +157,7 @@ async function follow(following: Following, name: string): Promise<void> {
     for (const step of steps.slice(shown)) host.terminal.progress(step);
     if (steps.length !== shown) [shown, sinceMs] = [steps.length, clock.monotonicMs()];
     if (done) return;
-    if (waitsFor !== undefined && clock.monotonicMs() - sinceMs >= patienceMs) {
+    if (waitsFor !== undefined && clock.monotonicMs() - sinceMs >= reportAfterMs) {
       if (waitsFor !== shownReason)
         host.terminal.progress(
           withOwnCommands(
@@ -168,20 +168,20 @@ async function follow(following: Following, name: string): Promise<void> {
         );
       [shownReason, sinceMs] = [waitsFor, clock.monotonicMs()];
       const isRemovable = scalingOf(instanceNamed(name)?.description.kind ?? '') !== undefined;
-      if (action === 'add' && isRemovable) await takeBackIfBroken(following, name);
+      if (action === 'add' && isRemovable) await removeIfBroken(following, name);
     }
     await timers.sleep(pollMs);
   }
 }
 
-/** The supervisor of containers cannot read why a component has ended. */
+/** Points to Docker's logs, because the supervisor of containers cannot read why a component has ended. */
 function logsAdvice(waitsFor: string): string {
   const name = /^(\S+) is not ready$/.exec(waitsFor)?.[1];
   return name === undefined ? '' : `; if that lasts, read 'docker compose logs ${name}'`;
 }
 
 /** Removes a new component that cannot start. It would keep the cluster unready, even after a restart. */
-async function takeBackIfBroken(following: Following, name: string): Promise<void> {
+async function removeIfBroken(following: Following, name: string): Promise<void> {
   // A timeout is ignored: the next poll retries, and `follow` notices if the supervisor has exited.
   const { components = [] } = (await following.client.status().catch(() => undefined)) ?? {};
   const status = components.find((component) => component.name === name);

@@ -107,7 +107,7 @@ function labelValueOf(node: YamlNode, key: string): string {
   return isEmpty(node) ? '' : exactTextOf(node, `the value of the label ${key}`);
 }
 
-/** The number 1.10 would silently become the text 1.1, and 010 the text 8. */
+/** Refuses unquoted numbers, because YAML would silently turn 1.10 into 1.1, and 010 into 8. */
 function exactTextOf(node: YamlNode, what: string): string {
   if (node.is === 'scalar' && typeof node.value === 'number')
     throw mistake(node, `${what} must be in quotes`);

@@ -2,7 +2,7 @@
  * The part of a change that needs Docker (docs/decisions/0005-shapes-in-compose.md).
  *
  * The command line runs in a container without Docker's socket. It writes steps to the file that the wrapper
- * names in KUBELAB_STEPS, and ends. The wrapper takes them, and runs `kubelab finish`. Each line is a step:
+ * names in KUBELAB_STEPS, and ends. The wrapper runs them, and then `kubelab finish`. Each line is a step:
  *
  *   files VALUE          sets COMPOSE_FILE for the following steps
  *   compose ARGUMENTS    runs `docker compose`
@@ -151,22 +151,23 @@ export class DockerSteps {
       try {
         return await call();
       } catch (error) {
-        const mayPass = error instanceof NoSupervisor && attempt < attemptsMax;
-        if (!mayPass || !(await this.#isSupervisorBack(silenceMsMax))) throw error;
+        const mayRetry = error instanceof NoSupervisor && attempt < attemptsMax;
+        if (!mayRetry || !(await this.#isSupervisorBack(silenceMsMax))) throw error;
       }
     }
   }
 
   /** Has Docker start the instances that join, also those of an earlier command. */
   async accepted(resume: string): Promise<boolean> {
-    // A member must not start with an empty disk while the store still counts its vote.
+    // Waits until a replaced member has left the store: it must not start empty while its vote counts.
     const isReplacing = async () => phasesOf(await this.#stored()).includes('replacing');
     await this.#waitFor(async () => !(await isReplacing()), leavingMsMax);
     return this.#handOver(await this.#update(joiningServices), resume);
   }
 
   /**
-   * Like accepted(), after an interruption. Compose may since have run without the shape file, or not at all.
+   * Like accepted(), after an interruption. Meanwhile Compose may have been stopped, or started without the
+   * shape file.
    */
   async interrupted(resume: string): Promise<boolean> {
     const { start } = await this.#update(joiningServices);

@@ -69,5 +69,5 @@ export function chooseRuntime(asked: Choice, before: Choice | undefined): Choice
     : { runtime: chosen, containerRuntimeEndpoint: endpoint };
 }
 
-/** The address of the same runtime may change. */
+/** A cluster that was made with a CRI endpoint may get another address for it. No other may get one. */
 const hasEndpoint = (before: Choice | undefined) => before?.containerRuntimeEndpoint !== undefined;

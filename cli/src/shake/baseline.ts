@@ -32,13 +32,14 @@ export class Baseline {
           !isCount(difference) || this.state(plan.step)?.counts(difference.object).existence !== 0,
       );
     if (plan.kind !== 'miss' || plan.until === plan.step || step < plan.until) return all;
-    // The operator has skipped a state, so it may have skipped the work for it.
-    const timeless = ({ now }: Checkpoint) => ({ now, before: now });
-    const since = (earlier: number) => compare(this.checkpoints(earlier).map(timeless), timeless(actual));
-    const lasting = since(step).filter((difference) => !isCount(difference));
-    if (!this.isRestored(plan.trigger.object, plan)) return lasting;
-    const fromBefore = since(plan.step - 1);
-    return lasting.filter(({ object, path }) =>
+    // The operator has missed a state, and may have skipped its work. So only the end state is compared.
+    const withoutPreviousStage = ({ now }: Checkpoint) => ({ now, before: now });
+    const differencesFrom = (earlier: number) =>
+      compare(this.checkpoints(earlier).map(withoutPreviousStage), withoutPreviousStage(actual));
+    const endDifferences = differencesFrom(step).filter((difference) => !isCount(difference));
+    if (!this.isRestored(plan.trigger.object, plan)) return endDifferences;
+    const fromBefore = differencesFrom(plan.step - 1);
+    return endDifferences.filter(({ object, path }) =>
       fromBefore.some((other) => other.object === object && other.path === path),
     );
   }

@@ -10,7 +10,9 @@ export interface Checkpoint {
 
 const countNames = ['existence', 'creations', 'deletions'] as const;
 const shownLengthMax = 100;
-/** Shorter values, and numbers such as Unix times, are too often equal by chance. */
+/**
+ * Strings of at least six characters. Shorter ones, and numbers such as Unix times, often match by chance.
+ */
 const distinctive = /^"(?![\d.]+")[^"]{6}/;
 
 function isConstant(values: readonly unknown[]): boolean {
@@ -76,13 +78,13 @@ function compareFields(expected: readonly State[], actual: State, object: string
     const text =
       isSecret || !isConstant(values)
         ? `${found === undefined ? 'is absent' : 'has another value'}`
-        : `is ${shown(found, values[0])} instead of ${shown(values[0], found)}`;
+        : `is ${excerpt(found, values[0])} instead of ${excerpt(values[0], found)}`;
     return [{ in: 'field', object, path, text: `${object} ${path} ${text}` }];
   });
 }
 
 /** Shortens a long value to the part where it begins to differ from the other. */
-function shown(value: string | undefined, other = ''): string {
+function excerpt(value: string | undefined, other = ''): string {
   if (value === undefined) return 'absent';
   if (value.length <= shownLengthMax) return value;
   let shared = 0;
@@ -99,7 +101,8 @@ interface Place {
 }
 
 /**
- * A random value, such as a password, must appear in the same fields as without faults, and change no sooner.
+ * A random value, such as a password, must appear in the same fields as without faults, and must not change
+ * in a stage in which it stays the same without faults.
  */
 function compareMatches(
   references: readonly Checkpoint[],

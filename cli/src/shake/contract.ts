@@ -87,7 +87,9 @@ export type Plan = { readonly step: number } & (
 );
 
 export interface Difference {
-  /** `match`: two varying values are equal without faults, and not here. */
+  /**
+   * `rest`: the operator does not settle. `match`: two random values differ that are equal without faults.
+   */
   readonly in: 'rest' | 'existence' | 'creations' | 'deletions' | 'field' | 'match' | 'step';
   readonly object: string;
   /** The field, or empty. */

@@ -8,7 +8,7 @@ export interface Failure {
   readonly steps: readonly number[];
 }
 
-const byWeight: readonly Difference['in'][] = [
+const bySeverity: readonly Difference['in'][] = [
   'rest',
   'existence',
   'creations',
@@ -23,7 +23,7 @@ const byWeight: readonly Difference['in'][] = [
  * because less severe ones tend to follow from it: a missing object also changes its owner's status.
  */
 export function symptomOf(differences: readonly Difference[]): string {
-  const sort = byWeight.find((name) => differences.some((difference) => difference.in === name));
+  const sort = bySeverity.find((name) => differences.some((difference) => difference.in === name));
   const places = differences
     .filter((difference) => difference.in === sort)
     // Masks words with digits, so that replicas and revisions of one object share a symptom.

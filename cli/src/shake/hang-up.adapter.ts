@@ -1,4 +1,4 @@
-/** The operator has a session of its own, so it would outlive a terminal that closes. */
+/** Calls `handler` when the terminal closes. The operator has its own session, so it gets no SIGHUP. */
 export function onHangUp(handler: () => void): void {
   process.on('SIGHUP', handler);
   // Progress can no longer be written, as after `kubelab shake ... 2>&1 | head`.

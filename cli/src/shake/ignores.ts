@@ -26,7 +26,10 @@ export function parseIgnore(text: string): Ignore | undefined {
   };
 }
 
-/** Bookkeeping, and choices of the cluster that two runs can share by chance. */
+/**
+ * Bookkeeping, and values that the cluster picks, which would look constant if the baseline runs agreed by
+ * chance.
+ */
 export const builtInIgnores: readonly Ignore[] = [
   'events',
   'ipaddresses.networking.k8s.io',

@@ -20,10 +20,13 @@ export interface InjectorParts {
   readonly awaited: Set<string>;
 }
 
-/** Carries out one plan with the apiserver's faults, and by killing the operator. The run restarts it. */
+/**
+ * Carries out one plan with the apiserver's faults, and by killing the operator. run.ts restarts the
+ * operator.
+ */
 export class Injector {
   readonly plan: Plan;
-  /** The fault is one that lasts until release(). */
+  /** True from the start of a lasting fault until release(). */
   isActive = false;
   readonly #parts: InjectorParts;
   readonly #handles: ApiFaultHandle[] = [];

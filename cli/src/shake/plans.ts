@@ -12,16 +12,16 @@ export function derivePlans(baseline: Baseline): Plan[] {
   const plans = [...new Map(all.map((plan) => [planText(plan), plan])).values()].sort(
     (a, b) => occurrenceOf(a) - occurrenceOf(b),
   );
-  return inTurns(
+  return interleave(
     planKinds.map((kind) =>
-      inTurns(
+      interleave(
         baseline.stages.map(({ step }) => plans.filter((plan) => plan.kind === kind && plan.step === step)),
       ),
     ),
   );
 }
 
-function inTurns(queues: readonly (readonly Plan[])[]): Plan[] {
+function interleave(queues: readonly (readonly Plan[])[]): Plan[] {
   const length = Math.max(0, ...queues.map((queue) => queue.length));
   return Array.from({ length }, (_, turn) => queues.flatMap((queue) => queue[turn] ?? [])).flat();
 }
@@ -90,8 +90,8 @@ function plansForUndoneChanges(
           (isDeleted || baseline.isRestored(label, { step, until: later.step })),
       )?.step;
       if (trigger === undefined || until === undefined) return [];
-      // A deletion in between may wait for a finalizer, and the next step would then still find the old
-      // object.
+      // No watch is held across a stage that deletes: the operator would not remove its finalizer, so the
+      // next step would still find the old object.
       const between = baseline.stages.filter((stage) => stage.step > step && stage.step < until);
       const canBeHeld = between.every(({ steps }) => steps[0]?.do !== 'delete');
       if (!isDeleted || trigger.action === 'DELETED')

@@ -214,7 +214,10 @@ class ScenarioRun {
       this.#recorder.add({ is: 'input', target });
   }
 
-  /** `expect` must hold once the operator has settled. Under a fault, silence also ends a `wait`. */
+  /**
+   * Runs an `expect` or `wait` step. It fails once the operator is idle and the step's time limit has passed.
+   * A run with a fault does not wait for that limit.
+   */
   async #expect(step: Step & { do: 'expect' }): Promise<void> {
     const { withinMs, forMs } = step.expectation;
     const startMs = this.#nowMs();

@@ -70,13 +70,13 @@ class Search {
     await this.#explore().catch((error: unknown) => {
       if (error !== signal.reason) throw error;
     });
-    const restless = failedRun(this.#baseline);
+    const unsettledRun = failedRun(this.#baseline);
     const reason = signal.aborted ? 'the search was interrupted' : 'the time budget was used up';
     return {
       title: this.#options.title,
       seconds: this.#secondsSince(this.#startMs),
       interrupted: signal.aborted,
-      varying: restless === undefined ? this.#baseline.varying() : [],
+      varying: unsettledRun === undefined ? this.#baseline.varying() : [],
       plans: this.#plans.map(
         (plan) =>
           this.#results.get(plan) ?? {
@@ -88,21 +88,21 @@ class Search {
           },
       ),
       findings:
-        restless === undefined
+        unsettledRun === undefined
           ? [...this.#failures.values()].flatMap((group) =>
               group
                 .toSorted(byLength)
                 .slice(0, 1)
                 .map((shortest) => this.#finding(shortest, group)),
             )
-          : [this.#finding({ run: restless, steps: stepsOf(this.#baseline, restless) }, [])],
+          : [this.#finding({ run: unsettledRun, steps: stepsOf(this.#baseline, unsettledRun) }, [])],
     };
   }
 
   async #explore(): Promise<void> {
     const { stages, plans, kinds, jobs, shrinks } = this.#options;
     this.#tools.progress('Running the scenario twice without faults');
-    this.#baseline = await this.#learn(stages);
+    this.#baseline = await this.#recordBaseline(stages);
     const failed = failedRun(this.#baseline);
     const [difference] = failed?.differences ?? [];
     if (difference?.in === 'step')
@@ -129,7 +129,7 @@ class Search {
     if (shrinks) for (const [symptom, group] of this.#failures) await this.#shrink(symptom, group);
   }
 
-  async #learn(stages: readonly Stage[]): Promise<Baseline> {
+  async #recordBaseline(stages: readonly Stage[]): Promise<Baseline> {
     const first = await this.#withRun(new Baseline(stages, [], this.#options.ignores));
     return failedRun(first) === undefined ? this.#withRun(first) : first;
   }
@@ -199,7 +199,7 @@ class Search {
         return;
       }
       this.#tools.progress(`Trying '${planText(plan)}' without step ${omitted}`);
-      const baseline = await this.#learn(
+      const baseline = await this.#recordBaseline(
         this.#options.stages.filter(({ step }) => step !== omitted && steps.includes(step)),
       );
       if (failedRun(baseline) !== undefined) continue;

@@ -22,9 +22,9 @@ const tokenVolume = /kube-api-access-[a-z0-9]{5}/g;
 const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)$/;
 
 /**
- * The objects at the end of a stage, in a form that can be compared between runs. Objects with one label are
- * a group. Uids, generated names and addresses are replaced by the object that they stand for, so a reference
- * to the wrong object, or to a deleted one, still differs.
+ * The objects at the end of a stage, in a form that can be compared between runs. Objects with the same label
+ * (see names.ts; not a Kubernetes label) form a group. Uids, generated names and addresses are replaced by
+ * the object that they stand for, so a reference to the wrong object, or to a deleted one, still differs.
  */
 export class State {
   /** Labels of the groups that have changed after the cluster's start. Only those need to be compared. */
@@ -89,7 +89,10 @@ export class State {
   #leaves(target: Identity, object: KubeObject): Leaf[] {
     const ignored = ignoredOf(this.#ignores, target);
     if (ignored === 'all') return [];
-    return leavesOf(object, ignored).map((leaf) => [this.#text(leaf[0]), this.#value(target, object, leaf)]);
+    return leavesOf(object, ignored).map((leaf) => [
+      this.#withPlaceholders(leaf[0]),
+      this.#value(target, object, leaf),
+    ]);
   }
 
   #value({ resource }: Identity, object: KubeObject, [path, value]: Leaf): unknown {
@@ -100,10 +103,10 @@ export class State {
       return '<a node>';
     // Decodes a Secret's values, so that they can be recognised in other objects.
     const isEncoded = resource === 'secrets' && path.startsWith('.data.');
-    return this.#text(isEncoded ? Buffer.from(value, 'base64').toString('latin1') : value);
+    return this.#withPlaceholders(isEncoded ? Buffer.from(value, 'base64').toString('latin1') : value);
   }
 
-  #text(text: string): string {
+  #withPlaceholders(text: string): string {
     const placeholder = (found: string) => this.#placeholders.get(found) ?? found;
     return (this.#generatedNames === undefined ? text : text.replace(this.#generatedNames, placeholder))
       .replace(uid, placeholder)

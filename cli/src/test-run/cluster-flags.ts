@@ -75,7 +75,7 @@ export function startOptionsOf(flags: ClusterFlags, resolvePath: (path: string) 
   };
 }
 
-/** The message of a ClusterOptionError begins with the name of the option. */
+/** Replaces the names of startCluster()'s options in a ClusterOptionError's message with their flags. */
 function withFlagNames(message: string): string {
   const flagOf = (option: string) => `--${option.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)}`;
   return message

@@ -38,10 +38,10 @@ const killWaitMsMax = 5_000;
 /** The wait for output is limited, because an undetected process may hold the pipes open. */
 const outputWaitMsMax = 1_000;
 
-const unended = new Set<ProcessTree>();
+const liveTrees = new Set<ProcessTree>();
 
-function killUnended(): void {
-  for (const tree of unended) tree.signal('SIGKILL');
+function killLiveTrees(): void {
+  for (const tree of liveTrees) tree.signal('SIGKILL');
 }
 
 /** The exit code that a shell reports for a process that the signal has ended. */
@@ -96,12 +96,12 @@ class SpawnedTree implements ProcessTree {
       child.once('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : exitCodeOfSignal(signal)));
     });
     this.#closed = new Promise((resolve) => child.once('close', resolve));
-    if (unended.size === 0) process.on('exit', killUnended);
-    unended.add(this);
+    if (liveTrees.size === 0) process.on('exit', killLiveTrees);
+    liveTrees.add(this);
   }
 
   signal(signal: NodeJS.Signals): void {
-    if (unended.has(this)) send(this.#living([]), signal);
+    if (liveTrees.has(this)) send(this.#living([]), signal);
   }
 
   end(graceMs: number): Promise<void> {
@@ -120,8 +120,8 @@ class SpawnedTree implements ProcessTree {
       }
       await sleep(pollMs);
     }
-    unended.delete(this);
-    if (unended.size === 0) process.off('exit', killUnended);
+    liveTrees.delete(this);
+    if (liveTrees.size === 0) process.off('exit', killLiveTrees);
     await Promise.race([this.#closed, sleep(outputWaitMsMax, undefined, { ref: false })]);
     this.#child.stdout?.destroy();
     this.#child.stderr?.destroy();

@@ -39,7 +39,7 @@ export async function runTest(
   // A closed pipe or terminal must neither prevent the clean-up nor change the exit code.
   for (const stream of [process.stdout, process.stderr])
     stream.removeAllListeners('error').on('error', () => undefined);
-  // Paths mean the same as in the command, also in an npm script that is started from a subfolder.
+  // Resolves paths from the working directory, as the command does. host.resolvePath would use INIT_CWD.
   const options = startOptionsOf(flags, (path) => resolve(path));
   const cluster = await startCluster({ ...options, name: flags.name }).catch(rethrowStartError);
   try {

@@ -12,7 +12,7 @@ const leaseEveryMs = 5_000;
 const headers = { 'user-agent': 'kubelet' };
 const asPatch = { method: 'PATCH', headers: { ...headers, 'content-type': patchTypes.strategic } };
 /** The object is gone, or another one has its name. */
-const outdated = [404, 409];
+const staleCodes = [404, 409];
 
 const isPod = (object: KubeObject): object is Pod => object.kind === 'Pod';
 const podPath = ({ namespace, name }: Pod['metadata']) => `/api/v1/namespaces/${namespace}/pods/${name}`;
@@ -58,7 +58,7 @@ export class ScriptedKubelet {
         await this.#serve(name);
       },
       setPod: (name, state, details) =>
-        this.#inTurn({ namespace, name }, (pod) => this.#report(pod, { state, ...details })),
+        this.#enqueueForPod({ namespace, name }, (pod) => this.#report(pod, { state, ...details })),
       holdTermination: async (hold) => {
         if (hold) this.#holdingNamespaces.add(namespace);
         else this.#holdingNamespaces.delete(namespace);
@@ -83,10 +83,10 @@ export class ScriptedKubelet {
     await this.#api.must({ ...asPatch, path: `/api/v1/nodes/${name}/status`, body });
   }
 
-  /** After a stall of the machine, a node counts as lost. Without a new status, later scenarios fail. */
+  /** Renews the Lease. If a stall of this machine got the node marked as lost, reports it ready again. */
   async #keepAlive(name: string): Promise<void> {
     await this.#renew(name);
-    const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` }, outdated);
+    const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` }, staleCodes);
     if (node?.status?.conditions?.some(({ reason }) => reason === 'NodeStatusUnknown'))
       await this.#reportNode(name, true);
   }
@@ -114,7 +114,7 @@ export class ScriptedKubelet {
   #notice(object: KubeObject): void {
     if (!isPod(object) || !this.#needsWork(object)) return;
     void sleep(reactionMs).then(() =>
-      this.#inTurn(object.metadata, async (pod) => {
+      this.#enqueueForPod(object.metadata, async (pod) => {
         if (pod.metadata.uid !== object.metadata.uid || !this.#needsWork(pod)) return;
         await (pod.metadata.deletionTimestamp === undefined ? this.#start(pod) : this.#remove(pod));
       }),
@@ -129,10 +129,10 @@ export class ScriptedKubelet {
     return !this.#holdingNamespaces.has(namespace) && (deletionGracePeriodSeconds !== 0 || !hasEnded(pod));
   }
 
-  #inTurn(metadata: Pod['metadata'], task: (pod: Pod) => Promise<void>): Promise<void> {
+  #enqueueForPod(metadata: Pod['metadata'], task: (pod: Pod) => Promise<void>): Promise<void> {
     const path = podPath(metadata);
     const done = (this.#tasks.get(path) ?? Promise.resolve())
-      .then(() => this.#api.must<Pod>({ path }, outdated))
+      .then(() => this.#api.must<Pod>({ path }, staleCodes))
       .then((pod) => pod && task(pod))
       .catch((error: Error) => void this.failures.set(metadata.namespace ?? '', error.message));
     this.#tasks.set(path, done);
@@ -153,7 +153,7 @@ export class ScriptedKubelet {
     // Reports a final phase first. The Job controller keeps its finalizer until it sees one.
     if (finalizers.length > 0 && !hasEnded(pod)) await this.#report(pod, { state: 'failed', exitCode: 137 });
     const body = { gracePeriodSeconds: 0, preconditions: { uid } };
-    await this.#api.must({ method: 'DELETE', path: podPath(pod.metadata), headers, body }, outdated);
+    await this.#api.must({ method: 'DELETE', path: podPath(pod.metadata), headers, body }, staleCodes);
   }
 
   async #report(pod: Pod, report: PodReport): Promise<void> {
@@ -161,6 +161,6 @@ export class ScriptedKubelet {
     const address =
       pod.status?.podIP ?? `10.244.${(this.#addresses >> 7) % 256}.${(this.#addresses % 128) + 1}`;
     const body = { status: podStatus(pod, report, address) };
-    await this.#api.must({ ...asPatch, path: `${podPath(pod.metadata)}/status`, body }, outdated);
+    await this.#api.must({ ...asPatch, path: `${podPath(pod.metadata)}/status`, body }, staleCodes);
   }
 }

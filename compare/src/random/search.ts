@@ -5,12 +5,12 @@ import type { Scenario } from '../contract.js';
 import { type Operation, randomOperations } from './operations.js';
 
 const sequenceLength = 10;
-/** The only annotation of endpoints is the time of a change that the last pass saw, in whole seconds. */
+/** Endpoints have one annotation, last-change-trigger-time, which depends on the controller's timing. */
 const triggerTimes = ['Endpoints', 'EndpointSlice'].flatMap((kind) => [
   `${kind}.metadata.annotations`,
   `${kind}.metadata.managedFields.fieldsV1.f:metadata.f:annotations`,
 ]);
-/** These depend on how many changes each pass of a controller sees. */
+/** Not compared, because these depend on how many changes each pass of a controller sees. */
 const random = ['Event.count', 'Event:NoPods', ...triggerTimes];
 
 export interface Finding {

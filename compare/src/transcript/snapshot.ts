@@ -6,7 +6,7 @@ const alwaysRandom = ['EndpointSlice.metadata.generation'];
 /** The number of repetitions of a warning depends on time. */
 const repetitions = ['count', 'series', 'metadata.managedFields.fieldsV1.f:series'];
 /** Warnings about a write that lost a race, and about a retry that the recorder has combined with others. */
-const passingWarning = /the object has been modified|^\(combined from similar events\)/;
+const transientWarning = /the object has been modified|^\(combined from similar events\)/;
 
 /** Returns masked objects by their titles. Objects with the same title are numbered by their content. */
 export function snapshotOf(
@@ -19,7 +19,7 @@ export function snapshotOf(
     const { kind } = object;
     const isWarning = kind === 'Event' && object.type === 'Warning';
     if (random.includes(kind) || random.includes(`${kind}:${object.reason}`)) continue;
-    if (isWarning && passingWarning.test(String(object.message))) continue;
+    if (isWarning && transientWarning.test(String(object.message))) continue;
     const paths = [...alwaysRandom, ...random]
       .filter((path) => path.startsWith(`${kind}.`))
       .map((path) => path.slice(kind.length + 1));

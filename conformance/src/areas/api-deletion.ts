@@ -42,7 +42,7 @@ function owner({ apiVersion = 'v1', kind, metadata: { name, uid } }: Thing, more
 }
 
 /** Deletes a namespace with an object in it, recreates the namespace, and checks that the object is gone. */
-async function emptied(lab: Lab, plural: string, draft: object): Promise<void> {
+async function checkNamespaceEmptied(lab: Lab, plural: string, draft: object): Promise<void> {
   const name = `${lab.id}-again`;
   const place = { namespace: name };
   await lab.create('namespaces', { metadata: { name } });
@@ -149,12 +149,12 @@ export const namespaces: readonly Behaviour[] = [
     expect(await lab.replace('namespaces', lab.id, put, place), { status });
   }),
   check('a namespace that is made again has no pods', (lab) =>
-    emptied(lab, 'pods', {
+    checkNamespaceEmptied(lab, 'pods', {
       spec: { ...unplaced, terminationGracePeriodSeconds: 0, containers: [idleContainer] },
     }),
   ),
   check('a namespace that is made again has no Services', (lab) =>
-    emptied(lab, 'services', { spec: { ports: [{ port: 80 }] } }),
+    checkNamespaceEmptied(lab, 'services', { spec: { ports: [{ port: 80 }] } }),
   ),
   check(
     'a namespace loses its pods first',

@@ -7,8 +7,12 @@ import { expect, shown } from '../match.js';
 const check = areaOf('api-machinery');
 const withKubectl = { needs: ['kubectl'] as const };
 
-/** Waits until /openapi/v2 has these definitions of the lab's group (`v1.Lab`), and none of the others. */
-async function published(lab: Lab, names: readonly string[], gone: readonly string[] = []): Promise<void> {
+/** Waits until /openapi/v2 has these definitions of the lab's group (`v1.Lab`), and none of `gone`. */
+async function untilPublished(
+  lab: Lab,
+  names: readonly string[],
+  gone: readonly string[] = [],
+): Promise<void> {
   const key = (name: string) => `"com.example.${lab.id}.${name}"`;
   await lab.wait(async () => {
     const { text } = await lab.call('GET', '/openapi/v2');
@@ -24,20 +28,20 @@ function manifest(lab: Lab, fields: object, name = 'one'): object {
 }
 
 /** Checks that kubectl creates, applies and deletes an object with these fields. */
-async function accepted(lab: Lab, fields: object): Promise<void> {
+async function expectAccepted(lab: Lab, fields: object): Promise<void> {
   await kubectlOutput(lab, ['create', '-f', '-'], manifest(lab, fields));
   await kubectlOutput(lab, ['delete', '-f', '-'], manifest(lab, fields));
   await kubectlOutput(lab, ['apply', '-f', '-'], manifest(lab, fields));
 }
 
-async function refused(lab: Lab, fields: object, words: RegExp): Promise<void> {
+async function expectRefused(lab: Lab, fields: object, words: RegExp): Promise<void> {
   const { code, error } = await kubectl(lab, ['create', '-f', '-'], manifest(lab, fields));
   if (code === 0 || !words.test(error)) throw new Error(`kubectl takes ${shown(fields)}: ${error}`);
 }
 
 const explainLimitMs = 6_000;
 
-async function explained(lab: Lab, path: string, words: readonly RegExp[]): Promise<void> {
+async function untilExplained(lab: Lab, path: string, words: readonly RegExp[]): Promise<void> {
   await lab.wait(
     async () => {
       const { out, error } = await kubectl(lab, ['explain', path]);
@@ -52,24 +56,24 @@ async function explained(lab: Lab, path: string, words: readonly RegExp[]): Prom
 export const openapi: readonly Behaviour[] = [
   check('OpenAPI loses a version that is no longer served', async (lab) => {
     const made = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
-    await published(lab, ['v1.Lab', 'v2.Lab']);
+    await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
     const patch = [{ op: 'replace', path: '/spec/versions/1/served', value: false }];
     await lab.patch('customresourcedefinitions', made.metadata.name, patch, { type: 'json' });
-    await published(lab, ['v1.Lab'], ['v2.Lab']);
+    await untilPublished(lab, ['v1.Lab'], ['v2.Lab']);
   }),
   check('OpenAPI follows the new name of a version', async (lab) => {
     const made = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
-    await published(lab, ['v1.Lab', 'v2.Lab']);
+    await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
     const patch = [{ op: 'replace', path: '/spec/versions/1/name', value: 'v3' }];
     await lab.patch('customresourcedefinitions', made.metadata.name, patch, { type: 'json' });
-    await published(lab, ['v1.Lab', 'v3.Lab'], ['v2.Lab']);
+    await untilPublished(lab, ['v1.Lab', 'v3.Lab'], ['v2.Lab']);
   }),
   check(
     'kubectl takes any field where the root preserves them',
     async (lab) => {
       await define(lab, [{ name: 'v1', schema: { ...anything, properties: { spec: { type: 'object' } } } }]);
-      await accepted(lab, { any: { thing: 1 } });
-      await explained(lab, `labs.${groupOf(lab)}`, [/KIND:\s+Lab/]);
+      await expectAccepted(lab, { any: { thing: 1 } });
+      await untilExplained(lab, `labs.${groupOf(lab)}`, [/KIND:\s+Lab/]);
     },
     withKubectl,
   ),
@@ -78,8 +82,8 @@ export const openapi: readonly Behaviour[] = [
     async (lab) => {
       const schema = object({ spec: { ...anything, description: 'Holds a recipe' } });
       await define(lab, [{ name: 'v1', schema }]);
-      await accepted(lab, { spec: { any: { thing: 1 } } });
-      await explained(lab, `labs.${groupOf(lab)}.spec`, [/Holds a recipe/]);
+      await expectAccepted(lab, { spec: { any: { thing: 1 } } });
+      await untilExplained(lab, `labs.${groupOf(lab)}.spec`, [/Holds a recipe/]);
     },
     withKubectl,
   ),
@@ -93,14 +97,14 @@ export const openapi: readonly Behaviour[] = [
       const level = { type: 'string', enum: ['low', 'high'] };
       const spec = object({ bars: { ...bars, description: 'Bars of the lab' }, level });
       await define(lab, [{ name: 'v1', schema: object({ spec }) }]);
-      await accepted(lab, { spec: { bars: [{ name: 'a' }], level: 'low' } });
-      await refused(lab, { spec: { unknown: 1 } }, /unknown field "spec\.unknown"/);
-      await refused(lab, { spec: { bars: [{ age: '1' }] } }, /[Rr]equired|missing/);
-      await refused(lab, { spec: { level: 'none' } }, /Unsupported value: "none"/);
+      await expectAccepted(lab, { spec: { bars: [{ name: 'a' }], level: 'low' } });
+      await expectRefused(lab, { spec: { unknown: 1 } }, /unknown field "spec\.unknown"/);
+      await expectRefused(lab, { spec: { bars: [{ age: '1' }] } }, /[Rr]equired|missing/);
+      await expectRefused(lab, { spec: { level: 'none' } }, /Unsupported value: "none"/);
       const name = `labs.${groupOf(lab)}`;
-      await explained(lab, name, [/APIVersion defines/, /Standard object's metadata/]);
-      await explained(lab, `${name}.metadata`, [/CreationTimestamp is a timestamp/]);
-      await explained(lab, `${name}.spec.bars`, [/Bars of the lab/, /age\s+<string>/]);
+      await untilExplained(lab, name, [/APIVersion defines/, /Standard object's metadata/]);
+      await untilExplained(lab, `${name}.metadata`, [/CreationTimestamp is a timestamp/]);
+      await untilExplained(lab, `${name}.spec.bars`, [/Bars of the lab/, /age\s+<string>/]);
     },
     withKubectl,
   ),
@@ -108,8 +112,8 @@ export const openapi: readonly Behaviour[] = [
     'kubectl takes anything without a schema',
     async (lab) => {
       await define(lab, [{ name: 'v1' }]);
-      await accepted(lab, { any: 'thing' });
-      await explained(lab, `labs.${groupOf(lab)}`, [/DESCRIPTION:\s+<empty>/]);
+      await expectAccepted(lab, { any: 'thing' });
+      await untilExplained(lab, `labs.${groupOf(lab)}`, [/DESCRIPTION:\s+<empty>/]);
     },
     withKubectl,
   ),
@@ -122,7 +126,7 @@ export const openapi: readonly Behaviour[] = [
       metadata: { name: `cups.${group}` },
       spec: { group, scope: 'Namespaced', names, versions },
     });
-    await published(lab, ['v1.Lab']);
+    await untilPublished(lab, ['v1.Lab']);
     await lab.wait(async () => {
       const { text } = await lab.call('GET', '/openapi/v2');
       return text.includes(`"com.example.${lab.id}-two.v1.Cup":`) ? undefined : 'v1.Cup is missing';
@@ -131,11 +135,11 @@ export const openapi: readonly Behaviour[] = [
   check('OpenAPI has two kinds of one group', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     await define(lab, [{ name: 'v1' }], { plural: 'cups' });
-    await published(lab, ['v1.Lab', 'v1.Cup']);
+    await untilPublished(lab, ['v1.Lab', 'v1.Cup']);
   }),
   check('OpenAPI has two versions of one kind', async (lab) => {
     await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
-    await published(lab, ['v1.Lab', 'v2.Lab']);
+    await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
     expect((await lab.call('GET', `/apis/${groupOf(lab)}`)).code, 200);
   }),
 ];

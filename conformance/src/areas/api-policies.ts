@@ -30,7 +30,7 @@ async function bind(lab: Lab, kind: 'mutating' | 'validating', spec: object): Pr
 }
 
 /** Retries until the request is denied, because policies take effect with a delay. */
-async function refusedSoon(lab: Lab, draft: Draft, words: RegExp): Promise<void> {
+async function untilRefused(lab: Lab, draft: Draft, words: RegExp): Promise<void> {
   await lab.wait(async () => {
     const answer = await lab
       .create('deployments', draft, { query: { dryRun: 'All' } })
@@ -39,7 +39,7 @@ async function refusedSoon(lab: Lab, draft: Draft, words: RegExp): Promise<void>
   }, 'the policy');
 }
 
-async function mutated(lab: Lab, expression: string, pattern: object): Promise<void> {
+async function checkMutation(lab: Lab, expression: string, pattern: object): Promise<void> {
   const mutation = { patchType: 'ApplyConfiguration', applyConfiguration: { expression } };
   await bind(lab, 'mutating', { reinvocationPolicy: 'Never', mutations: [mutation] });
   await lab.wait(
@@ -105,7 +105,7 @@ export const policies: readonly Behaviour[] = [
       ],
       validations: [{ expression: 'variables.replicas > 1' }, { expression: 'variables.isOdd' }],
     });
-    await refusedSoon(lab, deployment('even', 2), /variables\.isOdd/);
+    await untilRefused(lab, deployment('even', 2), /variables\.isOdd/);
     await lab.refused(422, /variables\.replicas > 1/, lab.create('deployments', deployment('one', 1)));
     await lab.create('deployments', deployment('three', 3));
   }),
@@ -114,18 +114,18 @@ export const policies: readonly Behaviour[] = [
     await bind(lab, 'validating', {
       validations: [{ expression: 'object.spec.replicas > 1', messageExpression }],
     });
-    await refusedSoon(lab, deployment('one', 1), /wanted more than 1/);
+    await untilRefused(lab, deployment('one', 1), /wanted more than 1/);
     await lab.create('deployments', deployment('two', 2));
   }),
   check(
     'a mutating policy changes the spec',
-    (lab) => mutated(lab, 'Object{spec: Object.spec{replicas: 3}}', { spec: { replicas: 3 } }),
+    (lab) => checkMutation(lab, 'Object{spec: Object.spec{replicas: 3}}', { spec: { replicas: 3 } }),
     { since: 36 },
   ),
   check(
     'a mutating policy adds annotations',
     (lab) =>
-      mutated(lab, "Object{metadata: Object.metadata{annotations: {'lab': 'mutated'}}}", {
+      checkMutation(lab, "Object{metadata: Object.metadata{annotations: {'lab': 'mutated'}}}", {
         metadata: { annotations: { lab: 'mutated' } },
       }),
     { since: 36 },

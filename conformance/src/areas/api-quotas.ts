@@ -28,34 +28,34 @@ function quota(
   return lab.create('resourcequotas', { metadata: { name }, spec: { hard, ...spec } });
 }
 
-function used(lab: Lab, amounts: Record<string, string>, name = 'quota') {
+function untilUsed(lab: Lab, amounts: Record<string, string>, name = 'quota') {
   return lab.until('resourcequotas', name, { status: { used: amounts } });
 }
 
 /** Checks that a quota's usage tracks the creation and deletion of an object. */
-async function counts(lab: Lab, resource: string, plural: string, hard = '5'): Promise<void> {
+async function checkCounted(lab: Lab, resource: string, plural: string, hard = '5'): Promise<void> {
   await quota(lab, { [resource]: hard });
   const before = await lab.until('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
   const base = Number(Reflect.get(Object(Reflect.get(Object(before.status), 'used')), resource));
   const draft = sample(plural).draft;
   await lab.create(plural, typeof draft === 'function' ? await draft(lab) : draft);
-  await used(lab, { [resource]: String(base + 1) });
+  await untilUsed(lab, { [resource]: String(base + 1) });
   await lab.remove(plural);
-  await used(lab, { [resource]: String(base) });
+  await untilUsed(lab, { [resource]: String(base) });
 }
 
 /** Checks that a pod is charged to only one of two quotas with opposite scopes. */
 async function scopes(lab: Lab, [first, second]: [string, string], pods: [Draft, Draft]): Promise<void> {
   await quota(lab, { pods: '5' }, { name: 'first', scopes: [first] });
   await quota(lab, { pods: '5' }, { name: 'second', scopes: [second] });
-  await Promise.all([used(lab, { pods: '0' }, 'first'), used(lab, { pods: '0' }, 'second')]);
+  await Promise.all([untilUsed(lab, { pods: '0' }, 'first'), untilUsed(lab, { pods: '0' }, 'second')]);
   const names = ['first', 'second'];
   for (const [index, pod] of pods.entries()) {
     const made = await lab.create('pods', pod);
-    await used(lab, { pods: '1' }, names[index]);
-    await used(lab, { pods: '0' }, names[1 - index]);
+    await untilUsed(lab, { pods: '1' }, names[index]);
+    await untilUsed(lab, { pods: '0' }, names[1 - index]);
     await lab.remove('pods', made.metadata.name);
-    await used(lab, { pods: '0' }, names[index]);
+    await untilUsed(lab, { pods: '0' }, names[index]);
   }
 }
 
@@ -64,25 +64,25 @@ const requests = { resources: { requests: { cpu: '100m', memory: '10Mi' } } };
 export const quotas: readonly Behaviour[] = [
   check('a quota counts ConfigMaps', async (lab) => {
     await lab.until('configmaps', 'kube-root-ca.crt', {});
-    await counts(lab, 'configmaps', 'configmaps');
+    await checkCounted(lab, 'configmaps', 'configmaps');
   }),
-  check('a quota counts Secrets', (lab) => counts(lab, 'secrets', 'secrets', '20')),
-  check('a quota counts ReplicaSets', (lab) => counts(lab, 'count/replicasets.apps', 'replicasets')),
+  check('a quota counts Secrets', (lab) => checkCounted(lab, 'secrets', 'secrets', '20')),
+  check('a quota counts ReplicaSets', (lab) => checkCounted(lab, 'count/replicasets.apps', 'replicasets')),
   check('a quota counts ReplicationControllers', (lab) =>
-    counts(lab, 'replicationcontrollers', 'replicationcontrollers'),
+    checkCounted(lab, 'replicationcontrollers', 'replicationcontrollers'),
   ),
   check('a quota counts Services by type', async (lab) => {
     const hard = { services: '10', 'services.nodeports': '1', 'services.loadbalancers': '1' };
     await quota(lab, hard);
     const service = (name: string, type: string) =>
       lab.create('services', { metadata: { name }, spec: { type, ports: [{ port: 80 }] } });
-    await used(lab, { services: '0' });
+    await untilUsed(lab, { services: '0' });
     await service('cluster', 'ClusterIP');
     await service('node', 'NodePort');
-    await used(lab, { services: '2', 'services.nodeports': '1', 'services.loadbalancers': '0' });
+    await untilUsed(lab, { services: '2', 'services.nodeports': '1', 'services.loadbalancers': '0' });
     await lab.refused(403, /exceeded quota/, service('balanced', 'LoadBalancer'));
     await Promise.all([lab.remove('services', 'cluster'), lab.remove('services', 'node')]);
-    await used(lab, { services: '0', 'services.nodeports': '0', 'services.loadbalancers': '0' });
+    await untilUsed(lab, { services: '0', 'services.nodeports': '0', 'services.loadbalancers': '0' });
   }),
   check('a quota counts pods and their requests, and refuses one too many', async (lab) => {
     const dongle = 'example.com/dongle';
@@ -92,12 +92,12 @@ export const quotas: readonly Behaviour[] = [
       'requests.memory': '100Mi',
       [`requests.${dongle}`]: '3',
     });
-    await used(lab, { pods: '0' });
+    await untilUsed(lab, { pods: '0' });
     const resources = (cpu: string) => ({
       resources: { requests: { cpu, memory: '60Mi', [dongle]: '2' }, limits: { [dongle]: '2' } },
     });
     await lab.create('pods', storedPod('fits', resources('300m')));
-    await used(lab, {
+    await untilUsed(lab, {
       pods: '1',
       'requests.cpu': '300m',
       'requests.memory': '60Mi',
@@ -107,7 +107,12 @@ export const quotas: readonly Behaviour[] = [
     const change = (pod: object) => ({ ...pod, spec: storedPod('fits', resources('400m')).spec });
     await lab.refused(422, /./, lab.replace('pods', 'fits', change));
     await lab.remove('pods', 'fits');
-    await used(lab, { pods: '0', 'requests.cpu': '0', 'requests.memory': '0', [`requests.${dongle}`]: '0' });
+    await untilUsed(lab, {
+      pods: '0',
+      'requests.cpu': '0',
+      'requests.memory': '0',
+      [`requests.${dongle}`]: '0',
+    });
   }),
   check('quota scopes BestEffort and NotBestEffort', (lab) =>
     scopes(lab, ['BestEffort', 'NotBestEffort'], [storedPod('best'), storedPod('burst', requests)]),
@@ -151,7 +156,7 @@ export const quotas: readonly Behaviour[] = [
   }),
   check("a quota's status at /status is corrected by the controller", async (lab) => {
     await quota(lab, { pods: '5' });
-    await used(lab, { pods: '0' });
+    await untilUsed(lab, { pods: '0' });
     const status = { hard: { pods: '7' } };
     const place = { sub: 'status' };
     expect(await lab.patch('resourcequotas', 'quota', { status }, place), {
@@ -169,7 +174,7 @@ export const quotas: readonly Behaviour[] = [
   }),
   check('a ReplicationController tells that a quota stops it', async (lab) => {
     await quota(lab, { pods: '2' });
-    await used(lab, { pods: '0' });
+    await untilUsed(lab, { pods: '0' });
     const { spec } = workload('few', {}, { schedulerName: 'none' });
     const { template } = Object(spec);
     await lab.create('replicationcontrollers', {

@@ -20,7 +20,7 @@ const needs = ['webhooks'] as const;
 const area = areaOf('api-machinery');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs });
 
-const spoil = { mutating: () => add('/data/hooked', 'yes'), validating: () => refuse() } as const;
+const answerByKind = { mutating: () => add('/data/hooked', 'yes'), validating: () => refuse() } as const;
 
 /** Waits until the webhook starts or stops (`isOn`) mutating or denying new ConfigMaps. */
 async function takesEffect(lab: Lab, kind: HookKind, isOn: boolean): Promise<void> {
@@ -42,7 +42,9 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
     check(`ten ${kind} configurations are listed and deleted by label`, async (lab) => {
       const labels = { lab: lab.id };
       const names = Array.from({ length: 10 }, (_, index) => `${lab.id}-${index}`);
-      await Promise.all(names.map((name) => install(lab, kind, [{ answer: spoil[kind] }], { name, labels })));
+      await Promise.all(
+        names.map((name) => install(lab, kind, [{ answer: answerByKind[kind] }], { name, labels })),
+      );
       const labelSelector = `lab=${lab.id}`;
       expect((await lab.list(plural, { labelSelector })).items.length, 10);
       await takesEffect(lab, kind, true);
@@ -50,7 +52,7 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
       await takesEffect(lab, kind, false);
     }),
     check(`${kind} webhooks follow PUT and PATCH of their operations`, async (lab) => {
-      await install(lab, kind, [{ answer: spoil[kind] }]);
+      await install(lab, kind, [{ answer: answerByKind[kind] }]);
       await takesEffect(lab, kind, true);
       await lab.replace(plural, lab.id, (current) => {
         const changed = JSON.parse(JSON.stringify(current));
@@ -244,7 +246,7 @@ const changes: readonly Behaviour[] = [
   }),
   check('matchConditions exempt a ConfigMap by its name', async (lab) => {
     const matchConditions = [{ name: 'skip', expression: "object.metadata.name != 'skip-me'" }];
-    await install(lab, 'mutating', [{ answer: spoil.mutating, more: { matchConditions } }]);
+    await install(lab, 'mutating', [{ answer: answerByKind.mutating, more: { matchConditions } }]);
     expect(await configMap(lab, 'one'), { data: { hooked: 'yes' } });
     expect(await configMap(lab, 'skip-me'), { data: { hooked: absent } });
   }),

@@ -128,7 +128,7 @@ export const replicas: readonly Behaviour[] = [
 ];
 
 /** Waits until the Deployment's ReplicaSets have these desired replica counts, in ascending order. */
-async function shares(lab: Lab, wanted: readonly number[]): Promise<void> {
+async function untilReplicaCounts(lab: Lab, wanted: readonly number[]): Promise<void> {
   await lab.untilList('replicasets', 'app=web', (items: unknown) => {
     const found = (items as Thing[]).map((set) => Number(at(set, 'spec.replicas'))).sort((a, b) => a - b);
     return found.join() === wanted.join();
@@ -199,9 +199,9 @@ export const deployments: readonly Behaviour[] = [
       await create(lab, 'deployments', { replicas: 10, strategy });
       await lab.until('deployments', 'web', complete(10));
       await setTemplate(lab, 'deployments', missingImage);
-      await shares(lab, [5, 8]);
+      await untilReplicaCounts(lab, [5, 8]);
       await lab.patch('deployments', 'web', { spec: { replicas: 30 } });
-      await shares(lab, [13, 20]);
+      await untilReplicaCounts(lab, [13, 20]);
     },
     withNodes,
   ),
@@ -220,7 +220,7 @@ export const deployments: readonly Behaviour[] = [
         'web',
         complete(1, { observedGeneration: 3, unavailableReplicas: absent }),
       );
-      await shares(lab, [0, 0, 1]);
+      await untilReplicaCounts(lab, [0, 0, 1]);
     },
     withNodes,
   ),
@@ -242,11 +242,11 @@ export const deployments: readonly Behaviour[] = [
   ),
 ];
 
-function daemons(lab: Lab, podSpec: object = {}): Promise<Thing> {
+function createDaemonSet(lab: Lab, podSpec: object = {}): Promise<Thing> {
   return create(lab, 'daemonsets', {}, podSpec);
 }
 
-async function everyNode(lab: Lab, more: object = {}): Promise<Thing> {
+async function untilOnEveryNode(lab: Lab, more: object = {}): Promise<Thing> {
   const set = await lab.until('daemonsets', 'web', {
     status: { desiredNumberScheduled: (nodes: number) => nodes > 0, numberUnavailable: absent, ...more },
   });
@@ -258,8 +258,8 @@ export const daemonSets: readonly Behaviour[] = [
   check(
     'a DaemonSet has a pod on each node',
     async (lab) => {
-      await daemons(lab);
-      const nodes = Number(at(await everyNode(lab), 'status.desiredNumberScheduled'));
+      await createDaemonSet(lab);
+      const nodes = Number(at(await untilOnEveryNode(lab), 'status.desiredNumberScheduled'));
       const pods = await lab.untilList('pods', 'app=web', count(nodes));
       expect(new Set(pods.map((pod) => at(pod, 'spec.nodeName'))).size, nodes, 'nodes with a pod');
       const { name, uid } = pods[0]?.metadata ?? { name: '', uid: '' };
@@ -272,8 +272,8 @@ export const daemonSets: readonly Behaviour[] = [
   check(
     'a DaemonSet replaces a pod that failed',
     async (lab) => {
-      await daemons(lab);
-      await everyNode(lab);
+      await createDaemonSet(lab);
+      await untilOnEveryNode(lab);
       const [pod] = (await lab.list('pods')).items;
       const { name = '', uid } = pod?.metadata ?? {};
       await lab.patch(
@@ -283,7 +283,7 @@ export const daemonSets: readonly Behaviour[] = [
         { sub: 'status' },
       );
       await lab.untilList('pods', 'app=web', (items: unknown) => !including({ metadata: { uid } })(items));
-      await everyNode(lab);
+      await untilOnEveryNode(lab);
     },
     withNodes,
   ),
@@ -295,7 +295,7 @@ export const daemonSets: readonly Behaviour[] = [
       const label = (value: string | null) =>
         lab.patch('nodes', name, { metadata: { labels: { [lab.id]: value } } });
       lab.later(() => label(null));
-      await daemons(lab, { nodeSelector: { [lab.id]: 'blue' } });
+      await createDaemonSet(lab, { nodeSelector: { [lab.id]: 'blue' } });
       await lab.until('daemonsets', 'web', { status: { observedGeneration: 1, desiredNumberScheduled: 0 } });
       await label('blue');
       await lab.untilList('pods', 'app=web', [{ spec: { nodeName: name }, status: { phase: 'Running' } }]);
@@ -309,12 +309,12 @@ export const daemonSets: readonly Behaviour[] = [
   check(
     'a DaemonSet rolls out a change and keeps a revision of each',
     async (lab) => {
-      await daemons(lab);
-      await everyNode(lab);
+      await createDaemonSet(lab);
+      await untilOnEveryNode(lab);
       await setTemplate(lab, 'daemonsets', variable('two'));
-      await everyNode(lab, { observedGeneration: 2 });
+      await untilOnEveryNode(lab, { observedGeneration: 2 });
       const env = [{ name: 'STEP', value: 'two' }];
-      const isNew = (pod: unknown) => expectsEnv(pod, env);
+      const isNew = (pod: unknown) => hasEnv(pod, env);
       await lab.untilList('pods', 'app=web', (items: unknown) => Array.isArray(items) && items.every(isNew));
       await lab.untilList('controllerrevisions', 'app=web', count(2));
     },
@@ -323,13 +323,13 @@ export const daemonSets: readonly Behaviour[] = [
   check(
     'a DaemonSet that goes back leaves untouched pods alone',
     async (lab) => {
-      await daemons(lab);
-      await everyNode(lab);
+      await createDaemonSet(lab);
+      await untilOnEveryNode(lab);
       const before = (await lab.list('pods')).items;
       await setTemplate(lab, 'daemonsets', missingImage);
       await lab.untilList('pods', 'app=web', including({ spec: missingImage }));
       await setTemplate(lab, 'daemonsets', { containers: [idleContainer] });
-      await everyNode(lab, { observedGeneration: 3 });
+      await untilOnEveryNode(lab, { observedGeneration: 3 });
       const after = (await lab.list('pods')).items.filter(
         (pod) => at(pod, 'metadata.deletionTimestamp') === undefined,
       );
@@ -342,7 +342,7 @@ export const daemonSets: readonly Behaviour[] = [
     { needs: ['two nodes'] },
   ),
   check("a DaemonSet's revisions are objects of their own", async (lab) => {
-    const { metadata } = await daemons(lab, { nodeSelector: { lab: 'none' } });
+    const { metadata } = await createDaemonSet(lab, { nodeSelector: { lab: 'none' } });
     const [first] = await lab.untilList('controllerrevisions', 'app=web', [{ revision: 1 }]);
     const { name = '' } = first?.metadata ?? {};
     const change = { metadata: { labels: { [lab.id]: 'patched' } } };
@@ -361,6 +361,6 @@ export const daemonSets: readonly Behaviour[] = [
   }),
 ];
 
-function expectsEnv(pod: unknown, env: readonly object[]): boolean {
+function hasEnv(pod: unknown, env: readonly object[]): boolean {
   return JSON.stringify(at(pod, 'spec.containers.0.env')) === JSON.stringify(env);
 }

@@ -133,7 +133,7 @@ export const jobs: readonly Behaviour[] = [
   check('a container is restarted in its pod until it succeeds', async (lab) => {
     const script = 'if test -e /lab/tried; then exit 0; fi; touch /lab/tried; exit 1';
     const volumes = { volumes: [{ name: 'lab', emptyDir: {} }], restartPolicy: 'OnFailure' };
-    // The path is a separate argument, because the process runtime maps only those to volumes.
+    // The path is a separate argument, because the process runtime maps only whole arguments to volumes.
     const command = ['sh', '-c', script.replaceAll('/lab/tried', '"$0"'), '/lab/tried'];
     const containers = [
       { name: 'main', image: busybox, command, volumeMounts: [{ name: 'lab', mountPath: '/lab' }] },

@@ -44,7 +44,7 @@ async function signingRequest(lab: Lab): Promise<void> {
   await watch.until({ type: 'ADDED' });
   const annotated = (value: string) => ({ metadata: { annotations: { lab: value } } });
   expect(await lab.patch(plural, lab.id, annotated('patched')), annotated('patched'));
-  // The patches replace all conditions, which is forbidden once the request is approved.
+  // Approves last: the patches replace all conditions, which is forbidden once the request is approved.
   for (const sub of ['status', 'approval']) {
     expect(await lab.read(plural, lab.id, { sub }), { metadata: { name: lab.id } }, `GET of /${sub}`);
     const type = sub === 'approval' ? 'ApprovalPatch' : 'StatusPatch';

@@ -50,7 +50,7 @@ function addressOf(node: Thing | undefined): string {
 }
 
 /** Checks that a client pod on the first node reaches a pod on every node. */
-async function everyNode(lab: Lab, protocol: 'HTTP' | 'UDP', client: object): Promise<void> {
+async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', client: object): Promise<void> {
   const nodes = (await readyNodes(lab)).slice(0, 3);
   const from = { nodeName: nodes[0]?.metadata.name, ...client };
   const reaches = async ({ metadata }: Thing, index: number) => {
@@ -171,10 +171,10 @@ export const traffic: readonly Behaviour[] = [
     },
     { needs: ['nodes'] },
   ),
-  onNodes('pods reach those of every node by HTTP', (lab) => everyNode(lab, 'HTTP', {})),
-  onNodes('pods reach those of every node by UDP', (lab) => everyNode(lab, 'UDP', {})),
-  onNodes('nodes reach the pods of every node by HTTP', (lab) => everyNode(lab, 'HTTP', hostNetwork)),
-  onNodes('nodes reach the pods of every node by UDP', (lab) => everyNode(lab, 'UDP', hostNetwork)),
+  onNodes('pods reach those of every node by HTTP', (lab) => reachesEveryNode(lab, 'HTTP', {})),
+  onNodes('pods reach those of every node by UDP', (lab) => reachesEveryNode(lab, 'UDP', {})),
+  onNodes('nodes reach the pods of every node by HTTP', (lab) => reachesEveryNode(lab, 'HTTP', hostNetwork)),
+  onNodes('nodes reach the pods of every node by UDP', (lab) => reachesEveryNode(lab, 'UDP', hostNetwork)),
   onNodes('one hostPort serves a pod for each address and protocol', sharedHostPort),
   onNodes('a port of a Service takes connections and datagrams', twoProtocols),
   onNodes('named ports of a Service lead to the pods that have them', namedPorts),

@@ -171,7 +171,7 @@ const endpoints: readonly Behaviour[] = [
   }),
 ];
 
-const forwarded = (name: string, ip: unknown, port: number) => ({
+const manualSlice = (name: string, ip: unknown, port: number) => ({
   ports: [{ name, port }],
   metadata: { name, labels: { [sliceLabel]: 'web' } },
   addressType: 'IPv4',
@@ -188,8 +188,8 @@ async function slicesByHand(lab: Lab, names: readonly [string, string]): Promise
   ];
   const made = await service(lab, { ports: servicePorts });
   const [first, second = first] = addresses;
-  await lab.create('endpointslices', forwarded('one', first, 8_080));
-  await lab.create('endpointslices', forwarded('two', second, 8_081));
+  await lab.create('endpointslices', manualSlice('one', first, 8_080));
+  await lab.create('endpointslices', manualSlice('two', second, 8_081));
   const ip = at(made, 'spec.clusterIP');
   await Promise.all([
     answers(lab, `http://${ip}:80/`, new RegExp(`^${names[0]} 8080`), 'first-client'),

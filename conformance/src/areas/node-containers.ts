@@ -11,7 +11,7 @@ function shell(script: string, more: object = {}): object {
   return { name: 'main', image: busybox, command: ['sh', '-c', script], ...more };
 }
 
-/** Runs a shell that prints its environment, and checks lines of it. */
+/** Runs `env` in a container, and checks that its output has these lines. */
 async function environment(lab: Lab, container: object, lines: readonly (string | RegExp)[]): Promise<void> {
   const text = await output(lab, ['env'], { container });
   const all = text.split('\n');
@@ -155,7 +155,13 @@ function terminated(state: object): object {
 }
 
 /** Runs a container to completion, and checks its termination message. */
-async function message(lab: Lab, script: string, wanted: string, more: object = {}, args: string[] = []) {
+async function expectMessage(
+  lab: Lab,
+  script: string,
+  wanted: string,
+  more: object = {},
+  args: string[] = [],
+) {
   const container = { ...shell(script), ...more, ...(args.length > 0 ? { args } : {}) };
   await startPod(lab, { container, spec: { restartPolicy: 'Never' } });
   const pod = await lab.until('pods', 'pod', terminated({ reason: /./ }));
@@ -166,20 +172,22 @@ const orLog = { terminationMessagePolicy: 'FallbackToLogsOnError' };
 
 const ends: readonly Behaviour[] = [
   check('a container that succeeds has no message from its log', (lab) =>
-    message(lab, 'echo done', '', orLog),
+    expectMessage(lab, 'echo done', '', orLog),
   ),
   check('a file has the termination message', (lab) =>
-    message(lab, 'printf done > "$0"', 'done', { terminationMessagePath: '/dev/end-log' }, ['/dev/end-log']),
+    expectMessage(lab, 'printf done > "$0"', 'done', { terminationMessagePath: '/dev/end-log' }, [
+      '/dev/end-log',
+    ]),
   ),
   check('the log has the termination message of a failure', (lab) =>
-    message(lab, 'printf done; exit 1', 'done', orLog),
+    expectMessage(lab, 'printf done; exit 1', 'done', orLog),
   ),
   area(
     'another user than root writes a termination message',
     (lab) => {
       const securityContext = { runAsUser: 1000 };
       const script = 'printf $(id -u) > "$0"';
-      return message(lab, script, '1000', { terminationMessagePath: '/dev/end-log', securityContext }, [
+      return expectMessage(lab, script, '1000', { terminationMessagePath: '/dev/end-log', securityContext }, [
         '/dev/end-log',
       ]);
     },

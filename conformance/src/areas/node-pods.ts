@@ -130,7 +130,7 @@ const runtimeClasses: readonly Behaviour[] = [
 const keepsDaemonsAway = { key: 'no-kubelet', effect: 'NoSchedule' };
 
 /** Creates a Node without a kubelet, and pods on it that tolerate its taint for the given seconds. */
-async function taints(lab: Lab, pods: Readonly<Record<string, number>>): Promise<void> {
+async function createTaintedNode(lab: Lab, pods: Readonly<Record<string, number>>): Promise<void> {
   await lab.create('nodes', { metadata: { labels: { lab: lab.id } }, spec: { taints: [keepsDaemonsAway] } });
   for (const [name, tolerationSeconds] of Object.entries(pods)) {
     const own = { key: 'lab', operator: 'Exists', effect: 'NoExecute', tolerationSeconds };
@@ -154,7 +154,7 @@ async function taint(lab: Lab, isOn: boolean): Promise<void> {
 
 const evictions: readonly Behaviour[] = [
   check('pods leave a tainted node each in their time', async (lab) => {
-    await taints(lab, { soon: 2, later: 7 });
+    await createTaintedNode(lab, { soon: 2, later: 7 });
     const startedMs = performance.now();
     await lab.gone('pods', 'soon');
     expect(performance.now() - startedMs, (ms: number) => ms > 1_500, 'the time of the first');
@@ -163,7 +163,7 @@ const evictions: readonly Behaviour[] = [
     expect(performance.now() - startedMs, (ms: number) => ms > 6_500, 'the time of the second');
   }),
   check('a pod stays when the taint goes in time', async (lab) => {
-    await taints(lab, { stays: 3 });
+    await createTaintedNode(lab, { stays: 3 });
     await lab.sleep(1_000);
     await taint(lab, false);
     await lab.sleep(4_000);
@@ -205,8 +205,8 @@ const web = (probe: object, script: string) => ({
   args: ['-e', `${script};process.on('SIGTERM', () => process.exit(0))`],
   livenessProbe: { ...quick, initialDelaySeconds: 1, ...probe },
 });
-/** The probe starts when the server is up, however long that takes. */
-const goodWeb = (probe: object, script: string) => ({
+/** Adds a startup probe, so that the liveness probe begins only when the server is up. */
+const webWithStartupProbe = (probe: object, script: string) => ({
   ...web(probe, script),
   startupProbe: { ...probe, periodSeconds: 1, failureThreshold: 60 },
 });
@@ -222,18 +222,18 @@ const grpcServer = `require('http2').createServer().on('stream', (stream) => {
 
 const probes: readonly Behaviour[] = [
   onNodes('a good HTTP probe restarts nothing', async (lab) => {
-    await startPod(lab, { container: goodWeb({ httpGet: { port: 8_080 } }, answersWith(200)) });
+    await startPod(lab, { container: webWithStartupProbe({ httpGet: { port: 8_080 } }, answersWith(200)) });
     await staysUp(lab);
   }),
   onNodes('a bad HTTP probe restarts the container', async (lab) => {
     await restarted(lab, web({ httpGet: { port: 8_080 } }, answersWith(500)));
   }),
   onNodes('a good TCP probe restarts nothing, whatever HTTP says', async (lab) => {
-    await startPod(lab, { container: goodWeb({ tcpSocket: { port: 8_080 } }, answersWith(500)) });
+    await startPod(lab, { container: webWithStartupProbe({ tcpSocket: { port: 8_080 } }, answersWith(500)) });
     await staysUp(lab);
   }),
   onNodes('a good gRPC probe restarts nothing', async (lab) => {
-    await startPod(lab, { container: goodWeb({ grpc: { port: 8_080 } }, grpcServer) });
+    await startPod(lab, { container: webWithStartupProbe({ grpc: { port: 8_080 } }, grpcServer) });
     await staysUp(lab);
   }),
   onNodes('a gRPC probe without a server restarts the container', async (lab) => {
@@ -294,7 +294,7 @@ async function listener(lab: Lab): Promise<unknown> {
   return at(await untilRunning(lab, 'listener'), 'status.podIP');
 }
 
-async function heard(lab: Lab, path: string): Promise<void> {
+async function untilRequested(lab: Lab, path: string): Promise<void> {
   await lab.wait(async () => {
     const text = await logOf(lab, 'listener');
     return text.includes(path) ? undefined : `heard ${shown(text)}`;
@@ -312,7 +312,7 @@ const hooks: readonly Behaviour[] = [
     const host = await listener(lab);
     const lifecycle = { postStart: { httpGet: { host, port: 8_080, path: '/started' } } };
     await startPod(lab, { container: { lifecycle } });
-    await heard(lab, '/started');
+    await untilRequested(lab, '/started');
   }),
   onNodes('a command runs before the end', async (lab) => {
     const host = await listener(lab);
@@ -322,7 +322,7 @@ const hooks: readonly Behaviour[] = [
     await startPod(lab, { container: { lifecycle }, spec: { terminationGracePeriodSeconds: 5 } });
     await untilRunning(lab);
     await lab.remove('pods', 'pod');
-    await heard(lab, '/ends');
+    await untilRequested(lab, '/ends');
     await lab.gone('pods', 'pod');
   }),
   onNodes('a request is sent before the end', async (lab) => {
@@ -331,7 +331,7 @@ const hooks: readonly Behaviour[] = [
     await startPod(lab, { container: { lifecycle }, spec: { terminationGracePeriodSeconds: 5 } });
     await untilRunning(lab);
     await lab.remove('pods', 'pod');
-    await heard(lab, '/ends');
+    await untilRequested(lab, '/ends');
     await lab.gone('pods', 'pod');
   }),
 ];

@@ -61,8 +61,8 @@ export const storageObjects: readonly Behaviour[] = [
   check('a VolumeAttachment is attached at /status', async (lab) => {
     const { draft } = sample('volumeattachments');
     if (typeof draft === 'function') throw new Error('the sample is an object');
-    const isAttached = (attached: unknown) => attached !== true;
-    expect(await lab.create('volumeattachments', draft), { status: { attached: isAttached } });
+    const isNotAttached = (attached: unknown) => attached !== true;
+    expect(await lab.create('volumeattachments', draft), { status: { attached: isNotAttached } });
     const place = { sub: 'status' };
     const attached = (value: boolean) => ({ status: { attached: value } });
     expect(await lab.patch('volumeattachments', lab.id, attached(true), place), attached(true));

@@ -114,7 +114,7 @@ export class SiteOperator {
   #follow<T extends V1ConfigMap | V1Deployment>(informer: Informer<T>): void {
     for (const event of ['add', 'update', 'delete'] as const)
       informer.on(event, (object) => this.#look(object));
-    informer.on('error', () => this.#later(() => void informer.start()));
+    informer.on('error', () => this.#retryLater(() => void informer.start()));
   }
 
   /** Queues a site for a check. A Deployment has the same name as its site. */
@@ -133,7 +133,7 @@ export class SiteOperator {
         await this.#reconcile(name);
       } catch (error) {
         if (!(error instanceof ApiException)) throw error;
-        this.#later(() => this.#look({ metadata: { name } }));
+        this.#retryLater(() => this.#look({ metadata: { name } }));
       }
     }
   }
@@ -181,7 +181,7 @@ export class SiteOperator {
     }
   }
 
-  #later(work: () => void): void {
+  #retryLater(work: () => void): void {
     if (this.#stopped) return;
     const timer = setTimeout(() => {
       this.#retries.delete(timer);

@@ -5,8 +5,8 @@ import { aligned, type Lines, lastApplied, none, section } from './layout.js';
 /** Fields that are not useful to read. */
 const hidden = new Set(['managedFields', 'uid', 'resourceVersion', 'generation']);
 
-/** Fields whose keys are user data. They are printed unchanged. */
-const keyed = new Set([
+/** Fields whose keys are user data. Such keys are not capitalized. */
+const userKeyedFields = new Set([
   'labels',
   'annotations',
   'data',
@@ -42,8 +42,8 @@ function sizesOf(data: Record<string, unknown>): Record<string, string> {
 function append(lines: string[], depth: number, fields: Record<string, unknown>, parent = ''): void {
   const indent = '  '.repeat(depth);
   for (const [name, value] of Object.entries(fields)) {
-    if (name === lastApplied || (hidden.has(name) && !keyed.has(parent))) continue;
-    const shown = keyed.has(parent) ? name : title(name);
+    if (name === lastApplied || (hidden.has(name) && !userKeyedFields.has(parent))) continue;
+    const shown = userKeyedFields.has(parent) ? name : title(name);
     if (isObject(value)) {
       lines.push(`${indent}${shown}:`);
       append(lines, depth + 1, value, name);

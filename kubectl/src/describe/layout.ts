@@ -12,7 +12,7 @@ export function flat(lines: Lines): string[] {
 
 export const indented = (lines: Lines): string[] => flat(lines).map((line) => `  ${line}`);
 
-/** Like Go's tabwriter: a column reaches over the adjacent lines that have a tab after it. */
+/** Like Go's tabwriter: consecutive lines share a column's width if a tab ends their cell in it. */
 export function aligned(lines: Lines, padding = 2): string[] {
   const rows = flat(lines)
     .flatMap((line) => line.split('\n'))

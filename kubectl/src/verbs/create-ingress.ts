@@ -30,15 +30,15 @@ export const createIngress: Verb = {
     const secured = rules.filter(({ hasTls }) => hasTls);
     const tls = distinct(secured.map(({ secret }) => secret)).map((secretName) => ({
       secretName,
-      hosts: someOf(
+      hosts: undefinedIfEmpty(
         distinct(secured.flatMap(({ secret, host }) => (secret === secretName ? (host ?? []) : []))),
       ),
     }));
     const spec = {
       ingressClassName: args.text('class'),
       defaultBackend: fallback === undefined ? undefined : backendOf(fallback),
-      rules: someOf(byHost),
-      tls: someOf(tls),
+      rules: undefinedIfEmpty(byHost),
+      tls: undefinedIfEmpty(tls),
     };
     const pairs = args.all('annotation').map((pair) => keyAndValue(pair, 'annotation'));
     const metadata = pairs.length === 0 ? { name } : { name, annotations: Object.fromEntries(pairs) };
@@ -57,7 +57,7 @@ function distinct<T>(values: readonly T[]): T[] {
   return [...new Set(values)];
 }
 
-function someOf<T>(values: readonly T[]): readonly T[] | undefined {
+function undefinedIfEmpty<T>(values: readonly T[]): readonly T[] | undefined {
   return values.length === 0 ? undefined : values;
 }
 

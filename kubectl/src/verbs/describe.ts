@@ -10,7 +10,7 @@ export const describe: Verb = {
     const targets = await targetsOf(session);
     const found = await readObjects(
       session,
-      (await Promise.all(targets.map((target) => completed(session, target)))).flat(),
+      (await Promise.all(targets.map((target) => expandPrefix(session, target)))).flat(),
     );
     if (found.length === 0) reportNothing(session, targets);
     for (const [at, described] of found.entries()) {
@@ -21,7 +21,7 @@ export const describe: Verb = {
 };
 
 /** If no object has exactly this name, the name is treated as a prefix. */
-async function completed(session: Session, target: Target): Promise<Target[]> {
+async function expandPrefix(session: Session, target: Target): Promise<Target[]> {
   const { name } = target;
   if (name === undefined || (await readObjects(session, [target], 'ignore')).length > 0) return [target];
   const names = (await readObjects(session, [{ ...target, name: undefined }])).map(

@@ -64,7 +64,7 @@ async function read(session: Session, targets: readonly Target[], asTables: bool
 
 async function printTables(session: Session, targets: readonly Target[]): Promise<void> {
   const kinds = new Set(targets.map(({ kind }) => kind));
-  let isFirst = true;
+  let nothingPrinted = true;
   for (const kind of kinds) {
     const tables = (
       await read(
@@ -79,12 +79,12 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
       (row) => row.object,
     );
     if (tables[0] === undefined || rows.length === 0) continue;
-    if (!isFirst && !session.args.has('no-headers')) session.print('');
-    isFirst = false;
+    if (!nothingPrinted && !session.args.has('no-headers')) session.print('');
+    nothingPrinted = false;
     for (const line of tableFormat(kind, session.args, kinds.size > 1)({ ...tables[0], rows }))
       session.print(line);
   }
-  if (isFirst) reportNothing(session, targets);
+  if (nothingPrinted) reportNothing(session, targets);
 }
 
 async function printObjects(session: Session, targets: readonly Target[], printer: Printer): Promise<void> {
@@ -105,7 +105,7 @@ function inOrder<T>(session: Session, items: readonly T[], objectOf: (item: T) =
   const path = session.args.text('sort-by');
   if (path === undefined) return items;
   const find = fieldPath(path);
-  // With leading zeros, numbers sort by their value. A locale's order would differ between browsers.
+  // Pads numbers so that they sort by value. localeCompare() could do that, but differs between browsers.
   const keyOf = (item: T) =>
     String(find(objectOf(item))[0] ?? '').replace(/\d+/g, (digits) => digits.padStart(20, '0'));
   return items.toSorted((a, b) => Number(keyOf(a) > keyOf(b)) - Number(keyOf(a) < keyOf(b)));

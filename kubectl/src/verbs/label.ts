@@ -15,7 +15,7 @@ export const label: Verb = {
   usage,
   flags,
   async run(session) {
-    const { words, changes } = parsed(session, 'label');
+    const { words, changes } = parseChanges(session, 'label');
     for (const [key, value] of changes) {
       const details = labelValueDetails(value ?? '');
       if (details.length > 0)
@@ -23,7 +23,7 @@ export const label: Verb = {
     }
     await session.each(await chosenObjects(session, words), async (found) => {
       const old = new Map(Object.entries(found.object.metadata.labels ?? {}));
-      const taken = overwritten(session, old, changes);
+      const taken = conflictingKey(session, old, changes);
       if (taken !== undefined)
         throw new KubectlError(
           `'${taken}' already has a value (${old.get(taken)}), and --overwrite is false`,
@@ -33,7 +33,7 @@ export const label: Verb = {
       const effective = changes.filter(([key, value]) => value !== (old.get(key) ?? null));
       if (effective.length === 0) return session.report(found, 'not labeled');
       const outcome = effective.every(([, value]) => value === null) ? 'unlabeled' : 'labeled';
-      session.report(await patched(session, found, 'labels', effective), outcome);
+      session.report(await patchMetadata(session, found, 'labels', effective), outcome);
     });
   },
 };
@@ -43,11 +43,11 @@ export const annotate: Verb = {
   usage,
   flags,
   async run(session) {
-    const { words, changes } = parsed(session, 'annotation');
+    const { words, changes } = parseChanges(session, 'annotation');
     await session.each(await chosenObjects(session, words), async (found) => {
       const old = new Map(Object.entries(found.object.metadata.annotations ?? {}));
       // change-cause may be replaced without --overwrite, because each rollout sets it anew.
-      const taken = overwritten(
+      const taken = conflictingKey(
         session,
         old,
         changes.filter(([key]) => key !== 'kubernetes.io/change-cause'),
@@ -56,12 +56,12 @@ export const annotate: Verb = {
         throw new KubectlError(
           `--overwrite is false but found the following declared annotation(s): '${taken}' already has a value (${old.get(taken)})`,
         );
-      session.report(await patched(session, found, 'annotations', changes), 'annotated');
+      session.report(await patchMetadata(session, found, 'annotations', changes), 'annotated');
     });
   },
 };
 
-function parsed({ args }: Session, what: string): { words: string[]; changes: Change[] } {
+function parseChanges({ args }: Session, what: string): { words: string[]; changes: Change[] } {
   const [words, texts] = objectsAndChanges(args.words);
   if (texts.length === 0) throw new KubectlError(`at least one ${what} update is required`);
   return {
@@ -70,12 +70,17 @@ function parsed({ args }: Session, what: string): { words: string[]; changes: Ch
   };
 }
 
-/** Returns a key whose value would be replaced without `--overwrite`. */
-function overwritten({ args }: Session, old: ReadonlyMap<string, string>, changes: readonly Change[]) {
+/** Returns a key that already has another value, unless `--overwrite` allows replacing it. */
+function conflictingKey({ args }: Session, old: ReadonlyMap<string, string>, changes: readonly Change[]) {
   if (args.has('overwrite')) return undefined;
   return changes.find(([key, value]) => value !== null && (old.get(key) ?? value) !== value)?.[0];
 }
 
-function patched(session: Session, found: Found, field: string, changes: readonly Change[]): Promise<Found> {
+function patchMetadata(
+  session: Session,
+  found: Found,
+  field: string,
+  changes: readonly Change[],
+): Promise<Found> {
   return session.patch(found, 'merge', { metadata: { [field]: Object.fromEntries(changes) } });
 }

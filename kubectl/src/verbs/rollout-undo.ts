@@ -32,7 +32,7 @@ export const rolloutUndo: Verb = {
           found,
           `skipped rollback (current template already matches revision ${wanted})`,
         );
-      // The data of a ControllerRevision is a patch that restores it.
+      // The data of a ControllerRevision is a patch that restores that revision.
       const patch = found.kind.kind === 'Deployment' ? restoring(revision) : revision.object.data;
       session.report(await session.patch(found, 'strategic', patch), 'rolled back');
     }),

@@ -44,7 +44,7 @@ export const run: Verb = {
       metadata: { ...pod.metadata, namespace: session.namespace },
     });
     try {
-      await attend(session, created);
+      await followPod(session, created);
     } finally {
       if (args.has('rm')) await pods.delete(created.metadata);
       if (args.has('rm') && !args.has('quiet')) session.print(`pod "${created.metadata.name}" deleted`);
@@ -82,8 +82,11 @@ function podOf({ args }: Session) {
   };
 }
 
-/** Attaches to the pod, or prints its log if it has ended. With `Never`, waits for its exit code. */
-async function attend(session: Session, pod: Pod): Promise<void> {
+/**
+ * Attaches to the pod, or prints its log if it has ended or gets no input. With `--restart=Never`, waits for
+ * its exit code.
+ */
+async function followPod(session: Session, pod: Pod): Promise<void> {
   const { args, context } = session;
   let state = pod.status?.containerStatuses?.[0];
   const waitFor = async (timeoutMs: number, holds: () => unknown) => {

@@ -57,13 +57,17 @@ const autoscalerV1: Conversion = {
     const metrics = Array.isArray(spec.metrics) ? spec.metrics : [];
     const cpu = metrics.find(isCpuUtilization);
     const others = metrics.filter((metric) => metric !== cpu);
-    keep(annotations, annotationOf.metrics, others.length === 0 ? undefined : others);
-    keep(annotations, annotationOf.behavior, spec.behavior);
+    saveInAnnotation(annotations, annotationOf.metrics, others.length === 0 ? undefined : others);
+    saveInAnnotation(annotations, annotationOf.behavior, spec.behavior);
     const current = Array.isArray(status.currentMetrics) ? status.currentMetrics : [];
     const currentCpu = current.find(isCpuUtilization);
     const currentOthers = current.filter((metric) => metric !== currentCpu);
-    keep(annotations, annotationOf.currentMetrics, currentOthers.length === 0 ? undefined : currentOthers);
-    keep(annotations, annotationOf.conditions, status.conditions);
+    saveInAnnotation(
+      annotations,
+      annotationOf.currentMetrics,
+      currentOthers.length === 0 ? undefined : currentOthers,
+    );
+    saveInAnnotation(annotations, annotationOf.conditions, status.conditions);
     delete spec.metrics;
     delete spec.behavior;
     delete status.currentMetrics;
@@ -82,10 +86,10 @@ const autoscalerV1: Conversion = {
     const { targetCPUUtilizationPercentage: target, ...spec } = isObject(object.spec) ? object.spec : {};
     const { currentCPUUtilizationPercentage: now, ...status } = isObject(object.status) ? object.status : {};
     const annotations: Record<string, string> = { ...object.metadata.annotations };
-    const others = take(annotations, annotationOf.metrics);
-    const behavior = take(annotations, annotationOf.behavior);
-    const currentOthers = take(annotations, annotationOf.currentMetrics);
-    const conditions = take(annotations, annotationOf.conditions);
+    const others = takeFromAnnotation(annotations, annotationOf.metrics);
+    const behavior = takeFromAnnotation(annotations, annotationOf.behavior);
+    const currentOthers = takeFromAnnotation(annotations, annotationOf.currentMetrics);
+    const conditions = takeFromAnnotation(annotations, annotationOf.conditions);
     const currentCpu = { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: now } } };
     const cpu = typeof target === 'number' ? [cpuMetric(target)] : [];
     const given = [...cpu, ...(Array.isArray(others) ? others : [])];
@@ -119,7 +123,7 @@ interface CpuMetric {
   };
 }
 
-/** Whether this is the only metric that autoscaling/v1 supports. */
+/** Whether the metric is CPU utilization, the only one that autoscaling/v1 supports. */
 function isCpuUtilization(metric: unknown): metric is CpuMetric {
   if (!isObject(metric) || metric.type !== 'Resource' || !isObject(metric.resource)) return false;
   const { name, target, current } = metric.resource;
@@ -127,7 +131,7 @@ function isCpuUtilization(metric: unknown): metric is CpuMetric {
   return name === 'cpu' && isObject(value) && typeof value.averageUtilization === 'number';
 }
 
-function keep(annotations: Record<string, string>, key: string, value: unknown): void {
+function saveInAnnotation(annotations: Record<string, string>, key: string, value: unknown): void {
   if (value === undefined) delete annotations[key];
   else annotations[key] = JSON.stringify(value);
 }
@@ -136,7 +140,7 @@ function keep(annotations: Record<string, string>, key: string, value: unknown):
  * Removes and returns a value from the annotations. A value that is not valid JSON did not come from a
  * conversion, so it stays.
  */
-function take(annotations: Record<string, string>, key: string): unknown {
+function takeFromAnnotation(annotations: Record<string, string>, key: string): unknown {
   const text = annotations[key];
   if (text === undefined) return undefined;
   const value = parsed(text);

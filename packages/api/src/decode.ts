@@ -129,9 +129,9 @@ class Walk {
   }
 
   /**
-   * Decodes a part of a custom resource's schema that may have several JSON types. Like Kubernetes'
-   * decoders, it decides by the first character. Other types are rejected where a boolean is allowed, and
-   * count as absent (undefined) elsewhere.
+   * Decodes a part of a custom resource's schema that may have several JSON types. As in Kubernetes, an
+   * unexpected type is rejected in fields that take a schema or a boolean, and counts as absent (undefined)
+   * elsewhere.
    */
   #union({ name, type }: Field, value: unknown, path: string): unknown {
     if (name === 'dependencies') {
@@ -240,7 +240,7 @@ function mismatch(scalar: ScalarType, value: unknown): MismatchError {
 }
 
 /**
- * Returns base64 in its canonical form, or undefined if Go's decoder rejects it. It requires
+ * Returns base64 in its canonical form, or undefined if Go's decoder rejects it. That decoder requires
  * padding and ignores line breaks.
  */
 function canonicalBase64(text: string): string | undefined {

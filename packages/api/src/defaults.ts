@@ -37,7 +37,7 @@ export function applyDefaults(kind: KindInfo, object: KubeObject, options?: Defa
     own(object);
     return;
   }
-  before[key]?.(object);
+  kindDefaults[key]?.(object);
   fill(kind.schema, object);
 }
 
@@ -114,25 +114,25 @@ function innerType(type: FieldType): string | undefined {
 }
 
 /** Defaults of a kind that are applied before those of its types. */
-const before: Readonly<Record<string, Defaulter>> = {
+const kindDefaults: Readonly<Record<string, Defaulter>> = {
   '/PersistentVolume': (object) => {
-    pending(object);
+    defaultToPending(object);
     // These defaults belong to the kind, because a PersistentVolumeSpec in a VolumeAttachment gets none.
     object.spec = Object.assign(
       { persistentVolumeReclaimPolicy: 'Retain', volumeMode: 'Filesystem' },
       object.spec,
     );
   },
-  '/PersistentVolumeClaim': pending,
-  '/ReplicationController': (object) => copyTemplateLabels(object),
+  '/PersistentVolumeClaim': defaultToPending,
+  '/ReplicationController': (object) => shareTemplateLabels(object),
   'batch/Job': (object) => {
-    copyTemplateLabels(object);
+    shareTemplateLabels(object);
     object.spec ??= {};
     if (isObject(object.spec)) job(object.spec);
   },
 };
 
-function pending(object: KubeObject): void {
+function defaultToPending(object: KubeObject): void {
   object.status = { phase: 'Pending', ...(isObject(object.status) ? object.status : {}) };
 }
 
@@ -140,7 +140,7 @@ function pending(object: KubeObject): void {
  * Defaults an object's labels to its template's labels. They share one map, so the labels that are generated
  * later for a Job's template also appear on the Job.
  */
-function copyTemplateLabels({ metadata, spec }: KubeObject): void {
+function shareTemplateLabels({ metadata, spec }: KubeObject): void {
   const labels = isObject(spec) ? templateLabels(spec) : undefined;
   if (labels !== undefined && Object.keys(metadata.labels ?? {}).length === 0)
     Object.assign(metadata, { labels });

@@ -51,7 +51,7 @@ export type ObjectType = ReadonlyMap<string, Field>;
 
 const parsed = new Map<string, ObjectType>();
 /** Types that are made when they are first used. */
-const unmade = new Map<string, () => ObjectType>();
+const lazyTypes = new Map<string, () => ObjectType>();
 const nothing: ObjectType = new Map();
 
 /**
@@ -61,7 +61,7 @@ const nothing: ObjectType = new Map();
 export function objectType(name: string): ObjectType {
   const known = parsed.get(name);
   if (known !== undefined) return known;
-  const make = unmade.get(name);
+  const make = lazyTypes.get(name);
   if (make !== undefined) {
     const made = make();
     parsed.set(name, made);
@@ -87,12 +87,12 @@ export function hasType(name: string): boolean {
 
 /** Adds a type of a custom resource. Its name must be unique. */
 export function defineType(name: string, make: () => ObjectType): void {
-  unmade.set(name, make);
+  lazyTypes.set(name, make);
 }
 
 export function forgetTypes(names: readonly string[]): void {
   for (const name of names) {
-    unmade.delete(name);
+    lazyTypes.delete(name);
     parsed.delete(name);
   }
 }

@@ -49,7 +49,10 @@ export interface ApiFault {
 
   /** The number of matches to let through before the fault applies, counted across all apiservers. */
   readonly skip?: number;
-  /** The number of matches that are hit after those. Absent: all. For watches, a match is a whole watch. */
+  /**
+   * The number of matches that are hit after the skipped ones. Absent: all. For watches, a match is a whole
+   * watch.
+   */
   readonly count?: number;
 
   /** Required for `fail`, and only for it. */
@@ -71,7 +74,9 @@ export function possibleVerbs({ effect, code }: Pick<ApiFault, 'effect' | 'code'
   return code === 409 ? writeVerbs : apiVerbs;
 }
 
-/** Faults never hit these, nor paths without a resource (health, discovery), so they can always be healed. */
+/**
+ * Faults never hit these, nor paths without a resource (health, discovery), so a fault can always be healed.
+ */
 export const apiFaultExemptions: { readonly users: readonly string[]; readonly apiGroup: string } = {
   users: ['kubelab:chaos-0', 'dashboard-0', 'kubelab:history', 'system:apiserver'],
   apiGroup: 'chaos.kubelab.dev',

@@ -168,8 +168,8 @@ export type ScenarioEvent =
       readonly text: string;
     }
   /**
-   * The scenario waits for `proceed` before this step. The answer belongs after
-   * the steps up to the next lesson.
+   * The scenario waits for `proceed` before this step. The lesson's `answer` is meant to be shown once all
+   * steps up to the next lesson have run.
    */
   | {
       readonly atMs: number;

@@ -78,10 +78,10 @@ function parseSchedule(schedule: unknown): FaultSchedule {
     !(typeof times === 'number' && Number.isInteger(times) && times > 0)
   )
     throw new FaultError('spec.schedule.times', 'must be a whole number above 0');
-  const always = everyMs === undefined ? 1 : Number.POSITIVE_INFINITY;
+  const defaultTimes = everyMs === undefined ? 1 : Number.POSITIVE_INFINITY;
   return {
     startAfterMs: time(startAfter, 'startAfter') ?? 0,
     everyMs,
-    times: typeof times === 'number' ? (everyMs === undefined ? 1 : times) : always,
+    times: typeof times === 'number' ? (everyMs === undefined ? 1 : times) : defaultTimes,
   };
 }

@@ -16,7 +16,7 @@ export function humanDuration(ms: number): string {
   return ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : formatDuration(Math.round(ms / 1_000) * 1_000);
 }
 
-/** Formats milliseconds as the shortest text that parseDuration accepts: 90,000 -> `1m30s`. */
+/** Formats milliseconds as a text that parseDuration accepts: 90,000 -> `1m30s`. */
 export function formatDuration(ms: number): string {
   if (ms < 0) return `-${formatDuration(-ms)}`;
   if (ms === 0) return '0s';

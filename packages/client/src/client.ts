@@ -201,10 +201,10 @@ export class KindClient<T extends KubeObject> {
       signal,
     });
     // A chunk may end inside a character, so each watch has a decoder of its own.
-    const chunks = new TextDecoder();
+    const streamDecoder = new TextDecoder();
     let rest = '';
     for await (const { bytes, trace } of stream) {
-      rest += chunks.decode(bytes, { stream: true });
+      rest += streamDecoder.decode(bytes, { stream: true });
       if (stream.code >= 400) continue;
       const lines = rest.split('\n');
       rest = lines.pop() ?? '';
@@ -233,7 +233,7 @@ export class KindClient<T extends KubeObject> {
 
   async #object(request: ApiRequest): Promise<T> {
     const value = await this.#call(request);
-    if (!this.#isMine(value))
+    if (!this.#hasOwnKind(value))
       throw statusErrors.internal(`${request.method} ${request.path} did not return a ${this.kind.kind}`);
     return withoutNulls(this.kind, value);
   }
@@ -243,7 +243,7 @@ export class KindClient<T extends KubeObject> {
   }
 
   /** Checks only the name of the kind, which determines the type. */
-  #isMine(value: unknown): value is T {
+  #hasOwnKind(value: unknown): value is T {
     return isKubeObject(value) && value.kind === this.kind.kind;
   }
 
@@ -258,7 +258,7 @@ export class KindClient<T extends KubeObject> {
     const apiVersion: unknown = Reflect.get(Object(value), 'apiVersion');
     const typed = items.map((item): unknown => ({ kind: this.kind.kind, apiVersion, ...item }));
     return {
-      items: typed.filter((item) => this.#isMine(item)).map((item) => withoutNulls(this.kind, item)),
+      items: typed.filter((item) => this.#hasOwnKind(item)).map((item) => withoutNulls(this.kind, item)),
       resourceVersion: String(Reflect.get(metadata, 'resourceVersion')),
     };
   }

@@ -1,7 +1,7 @@
 import { type CustomResourceDefinition, definitionKind, type KindInfo } from '@kubelab/api';
 import type { Client } from './client.js';
 
-/** Finds the kind of a CustomResourceDefinition by name. Prefers the version in which objects are stored. */
+/** Finds a custom kind for which `fits` is true. Prefers the version in which objects are stored. */
 export async function findCustomKind(
   client: Client,
   fits: (kind: KindInfo) => boolean,

@@ -72,9 +72,9 @@ export class EventCorrelator {
 
   #allows(subject: string, nowMs: number): boolean {
     const { tokens, atMs } = this.#allowance.get(subject) ?? { tokens: burst, atMs: nowMs };
-    const now = Math.min(burst, tokens + (nowMs - atMs) / refillMs);
-    const allowed = now >= 1;
-    this.#allowance.put(subject, { tokens: allowed ? now - 1 : now, atMs: nowMs });
+    const available = Math.min(burst, tokens + (nowMs - atMs) / refillMs);
+    const allowed = available >= 1;
+    this.#allowance.put(subject, { tokens: allowed ? available - 1 : available, atMs: nowMs });
     return allowed;
   }
 }

@@ -131,7 +131,8 @@ export class EventRecorder {
 
   /**
    * Names contain the time in nanoseconds, as in client-go, so that lists of events are in the order of their
-   * creation. An object with a name such as `system:node`, or a very long one, gets a random name.
+   * creation. If the result is invalid, as for the object `system:node` or a very long name, the Event gets a
+   * random name.
    */
   #newName(of: string): string {
     const now = BigInt(Math.floor(this.#world.clock.nowMs())) * 1_000_000n;

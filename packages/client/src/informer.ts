@@ -164,7 +164,7 @@ export class Informer<T extends KubeObject> {
     let delayMs = retryDelayMinMs;
     let version: string | undefined;
     while (!signal.aborted) {
-      let askedMs = 0;
+      let retryAfterMs = 0;
       try {
         version ??= await this.#list();
         for await (const event of this.#client.watch(
@@ -183,7 +183,7 @@ export class Informer<T extends KubeObject> {
         if (!this.#synced) this.#noteRefusal(error);
         // Retry quickly while no server is reachable: it causes no load, and the watch resumes sooner.
         if (version !== undefined && error.code === 503) delayMs = retryDelayMinMs;
-        askedMs = Math.min(retryAfterMaxMs, (error.status.details?.retryAfterSeconds ?? 0) * 1000);
+        retryAfterMs = Math.min(retryAfterMaxMs, (error.status.details?.retryAfterSeconds ?? 0) * 1000);
         // 410: the changes since this version are no longer available, so list again.
         if (error.code === 410) version = undefined;
         log.debug(
@@ -193,7 +193,9 @@ export class Informer<T extends KubeObject> {
       }
       if (signal.aborted) return;
       // The sleep rejects only when the informer stops, which ends the loop.
-      await world.timers.sleep(askedMs + delayMs * (0.5 + world.random.next() / 2), signal).catch(() => {});
+      await world.timers
+        .sleep(retryAfterMs + delayMs * (0.5 + world.random.next() / 2), signal)
+        .catch(() => {});
       delayMs = Math.min(retryDelayMaxMs, delayMs * 2);
     }
   }

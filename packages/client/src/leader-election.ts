@@ -46,7 +46,10 @@ export function holderAnnotations(
   return { [holderAddress]: `${host}:${port}`, [addressOwner]: identity, ...named };
 }
 
-/** Returns the name of the instance that holds the Lease, or else its identity. Undefined: it is free. */
+/**
+ * Returns the name of the instance that holds the Lease, or else its identity. Returns undefined if the Lease
+ * is free.
+ */
 export function holderNameOf(lease: Lease): string | undefined {
   return annotationOfHolder(lease, holderName) ?? (lease.spec?.holderIdentity || undefined);
 }
@@ -181,7 +184,7 @@ export class LeaderElector {
       return this.#firstPauseMs;
     }
     const leftMs = this.#heldByAnother() ? this.#leftMs() : 0;
-    const isShort = this.#lastsMs() <= urgentTimes.leaseDurationMs;
+    const isShort = this.#leaseDurationMs() <= urgentTimes.leaseDurationMs;
     const lookMs = isShort ? urgentTimes.leaseDurationMs / 4 : timingsOf(this.#options.world).leaseLookMs;
     return leftMs > 0 ? Math.min(lookMs, leftMs + 1) : retryPeriodMs;
   }
@@ -198,10 +201,10 @@ export class LeaderElector {
       if (lease === undefined) return await this.#create();
       this.#observe(lease);
       if (this.#heldByAnother() && this.#leftMs() > 0 && !(await this.#holderEnded())) return false;
-      const expiredAfterMs = this.#leftMs() > 0 ? undefined : this.#lastsMs();
+      const expiredAfterMs = this.#leftMs() > 0 ? undefined : this.#leaseDurationMs();
       const takeover = { before: this.#lastHolder, isReleased: !this.#heldByAnother(), expiredAfterMs };
       const timeMs = this.#options.tracer?.nowMs();
-      this.#observe(await this.#leases.update(this.#claimed(lease), this.#call()));
+      this.#observe(await this.#leases.update(this.#claimed(lease), this.#callOptions()));
       if (this.#leading === undefined)
         recordTakeover(this.#options, { ...takeover, timeMs, hasLed: this.#hasLed });
       return true;
@@ -222,7 +225,7 @@ export class LeaderElector {
   async #renewKnown(): Promise<boolean> {
     if (this.#lease === undefined || this.#heldByAnother()) return false;
     try {
-      this.#observe(await this.#leases.update(this.#claimed(this.#lease), this.#call()));
+      this.#observe(await this.#leases.update(this.#claimed(this.#lease), this.#callOptions()));
       return true;
     } catch (error) {
       if (isConflict(error) || isNotFound(error)) return false;
@@ -240,7 +243,7 @@ export class LeaderElector {
   }
 
   /** Limits the call, so that a holder knows before its deadline that it could not renew. */
-  #call(): { readonly deadlineMs: number } {
+  #callOptions(): { readonly deadlineMs: number } {
     const { renewDeadlineMs } = electionTimes;
     const sinceMs =
       this.#leading === undefined ? 0 : this.#options.world.clock.monotonicMs() - this.#renewedMs;
@@ -255,7 +258,7 @@ export class LeaderElector {
       const mayBeOld = this.#leading === undefined && this.#heldByAnother();
       const resourceVersion = mayBeOld ? '0' : undefined;
       return await this.#leases.get(namespace, this.#options.name, {
-        ...this.#call(),
+        ...this.#callOptions(),
         signal,
         resourceVersion,
       });
@@ -273,7 +276,7 @@ export class LeaderElector {
       // As in client-go, the first holder does not count as a transition.
       spec: { holderIdentity: this.#options.identity },
     };
-    this.#observe(await this.#leases.create(this.#claimed(lease), this.#call()));
+    this.#observe(await this.#leases.create(this.#claimed(lease), this.#callOptions()));
     return true;
   }
 
@@ -327,10 +330,10 @@ export class LeaderElector {
 
   /** Time until the lease expires; 0 or less if it has expired. */
   #leftMs(): number {
-    return this.#lastsMs() - (this.#time.look() - (this.#observed?.atMs ?? 0));
+    return this.#leaseDurationMs() - (this.#time.look() - (this.#observed?.atMs ?? 0));
   }
 
-  #lastsMs(): number {
+  #leaseDurationMs(): number {
     const { leaseDurationSeconds = 0 } = this.#lease?.spec ?? {};
     return leaseDurationSeconds > 0 ? leaseDurationSeconds * 1000 : electionTimes.leaseDurationMs;
   }

@@ -15,7 +15,7 @@ interface Takeover {
   readonly before: string | undefined;
   /** The Lease named no other instance. */
   readonly isReleased: boolean;
-  /** The duration of the Lease, if it had run out. Otherwise its holder's process had ended. */
+  /** The Lease's duration if it had expired. Undefined if it was taken before it expired. */
   readonly expiredAfterMs: number | undefined;
   readonly timeMs: number | undefined;
   /** This instance has held the Lease since it started. */

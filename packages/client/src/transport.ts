@@ -3,7 +3,7 @@ import type { Traceparent } from '@kubelab/telemetry';
 /**
  * Connects a client to an apiserver. All transports carry the same requests: HTTP's method, path, query,
  * headers and body. Implementations are wire (`connectApiserver`: WebSocket and msgpack, with failover
- * between instances) and in-process calls of the apiserver's handler.
+ * between instances), HTTPS, and in-process calls of the apiserver's handler.
  */
 export interface ApiTransport {
   /**

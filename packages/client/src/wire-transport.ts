@@ -57,7 +57,7 @@ function withoutAbsent(query: ApiRequest['query']): Record<string, string> {
   return Object.fromEntries(entries);
 }
 
-/** Retries reads until the deadline, and writes only if they were certainly not executed. */
+/** Retries until the deadline. A write is retried only if it was certainly not executed. */
 async function send({ world }: WireContext, client: WireClient, request: ApiRequest): Promise<ApiResponse> {
   const untilMs = world.clock.monotonicMs() + (request.deadlineMs ?? deadlineMsDefault);
   const isRead = request.method === 'GET';
@@ -166,11 +166,11 @@ function describeApiMessage(method: string, { head }: Message): { kind: string; 
   const path: unknown = Reflect.get(head, 'path');
   if (typeof path !== 'string') return { kind: method, key: '' };
   const query: unknown = Reflect.get(head, 'query');
-  const since: unknown =
+  const resourceVersion: unknown =
     typeof query === 'object' && query !== null ? Reflect.get(query, 'resourceVersion') : undefined;
   const isWatch = method === 'api.stream';
   return {
     kind: `${String(Reflect.get(head, 'method'))}${isWatch ? ' watch' : ''}`,
-    key: isWatch && since !== undefined ? `${path} from ${String(since)}` : path,
+    key: isWatch && resourceVersion !== undefined ? `${path} from ${String(resourceVersion)}` : path,
   };
 }

@@ -86,7 +86,7 @@ export class WorkQueue {
   }
 
   /**
-   * The traces of the events that added this key: the latest one (sampled ones are
+   * Returns and forgets the traces of the events that added this key: the latest one (sampled ones are
    * preferred), and earlier sampled ones.
    */
   causeOf(key: string): Cause | undefined {

@@ -5,9 +5,10 @@ const chunkBytes = 16 * 1024;
 const garbageBytesMax = 2 ** 20;
 
 /**
- * Large messages leave many buffers but few objects, so V8 would let 32 MiB of them pile up. glibc's heap
- * grows with them, and cannot shrink again because of a few blocks in between that stay in use. The returned
- * function follows a component's messages, and calls `collect` before that happens.
+ * Large messages leave many buffers but few objects, so V8 would let 32 MiB of dead buffers pile up. glibc's
+ * heap grows with them, and cannot shrink again because of a few blocks in between that stay in use. The
+ * returned function follows a component's messages, and calls `collect` after each `garbageBytesMax` of large
+ * ones received.
  */
 export function chunkCollector(
   collect: () => void,

@@ -86,7 +86,7 @@ export interface ComponentFaults {
  */
 export const operatorsGroup = 'kubelab:operators';
 
-/** Members of this group may read every component's /metrics, and nothing else. */
+/** Members of this group may read every component's /metrics, but not use the operators' methods. */
 export const monitoringGroup = 'kubelab:monitoring';
 
 /** The `authorize` function of services for operators. Throws WireError for all others. */

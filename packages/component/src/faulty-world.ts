@@ -53,7 +53,7 @@ function faultyDisk(below: World, faults: WorldFaults): Disk {
     read: (position, length) => file.read(position, length),
     write: (position, data) => {
       if (faults.disk === undefined) return file.write(position, data);
-      return refused(() => requireSpace(file.path)) ?? file.write(position, data);
+      return rejectionOf(() => requireSpace(file.path)) ?? file.write(position, data);
     },
     truncate: (size) => file.truncate(size),
     sync: () => (faults.disk === undefined ? file.sync() : wait().then(() => file.sync())),
@@ -88,7 +88,7 @@ function faultyDisk(below: World, faults: WorldFaults): Disk {
 }
 
 /** Returns the error of a check as a rejection; undefined if the check passes. */
-function refused(check: () => void): Promise<never> | undefined {
+function rejectionOf(check: () => void): Promise<never> | undefined {
   try {
     check();
     return undefined;

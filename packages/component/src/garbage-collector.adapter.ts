@@ -7,7 +7,7 @@ let gc: Collect | undefined;
 
 /** Collects the young generation (minor) or the whole heap (major). */
 export function collectGarbage(type: 'minor' | 'major'): void {
-  gc ??= exposed();
+  gc ??= exposeGc();
   if (type === 'minor') gc({ type });
   else gc();
 }
@@ -17,8 +17,8 @@ export function compactHeap(): void {
   withFlag('compact-on-every-full-gc', () => collectGarbage('major'));
 }
 
-/** Node.js has no other way to request a collection. */
-function exposed(): Collect {
+/** Obtains V8's gc(), because Node.js has no other way to request a collection. */
+function exposeGc(): Collect {
   return withFlag('expose-gc', () => runInNewContext('gc'));
 }
 

@@ -31,10 +31,10 @@ export function keepHealthFiles({ directory, name, running, log }: HealthOptions
   mkdirSync(directory, { recursive: true });
   let timer: NodeJS.Timeout | undefined;
   let wasReady = false;
-  const look = () => {
+  const updateFiles = () => {
     const ready = running.ready();
     wasReady ||= ready;
-    timer = setTimeout(look, wasReady ? everyMs : startingEveryMs).unref();
+    timer = setTimeout(updateFiles, wasReady ? everyMs : startingEveryMs).unref();
     try {
       writeFileSync(files.running, '');
       if (ready) writeFileSync(files.ready, '');
@@ -44,7 +44,7 @@ export function keepHealthFiles({ directory, name, running, log }: HealthOptions
       log.error({ error, directory }, 'the files for health checks cannot be written');
     }
   };
-  look();
+  updateFiles();
   return {
     stop: () => {
       clearTimeout(timer);

@@ -17,7 +17,7 @@ const quietBytes = 4 * 2 ** 20;
 const firstPause = 2;
 const lastPause = 32;
 /** These extra collections stop once memory use is within this factor of its lowest value. */
-const enough = 1.2;
+const settledFactor = 1.2;
 /** Only heaps up to this size are compacted: small heaps gain the most, and large ones take too long. */
 const compactedHeapMax = 48 * 2 ** 20;
 
@@ -71,7 +71,7 @@ export function idleCollector(collect: () => void, used: () => UsedMemory): () =
     const total = kept.heap + kept.buffers;
     lowest = Math.min(lowest, total);
     pause = hasGrown ? firstPause : pause * 2;
-    checksLeft = total <= lowest * enough || pause > lastPause ? Number.POSITIVE_INFINITY : pause;
+    checksLeft = total <= lowest * settledFactor || pause > lastPause ? Number.POSITIVE_INFINITY : pause;
   };
 }
 

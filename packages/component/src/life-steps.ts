@@ -10,7 +10,7 @@ const readyCheckMaxMs = 1_000;
 
 /**
  * Starts a component, and records its start, its readiness and its stop for the stories of incidents.
- * history-0 records its end.
+ * history-0 records the exit of its process.
  */
 export async function withLifeSteps(
   { timers }: Pick<World, 'timers'>,
@@ -31,15 +31,15 @@ export async function withLifeSteps(
   const running = await start();
   const startedMs = tracer.nowMs();
   let timer: Timer | undefined;
-  const look = () => {
+  const pollReadiness = () => {
     const pauseMs = Math.min(readyCheckMaxMs, readyCheckMs + (tracer.nowMs() - startedMs) / 20);
-    if (!running.ready()) timer = timers.setTimeout(look, pauseMs);
+    if (!running.ready()) timer = timers.setTimeout(pollReadiness, pauseMs);
     else {
       const causes = [{ kind: 'component.started', subject } as const];
       tracer.step({ kind: 'component.ready', subject, text: 'is ready', causes });
     }
   };
-  look();
+  pollReadiness();
   let isStopping = false;
   return {
     ...running,

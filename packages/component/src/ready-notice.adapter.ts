@@ -11,13 +11,13 @@ const standardErrorFd = 2;
 const everyMs = 50;
 
 /**
- * Writes the component's role to an open file descriptor as soon as the component is ready, and closes it.
- * The parent process can thus wait for readiness without connecting to the component.
+ * Writes the component's role to an open file descriptor as soon as the component is ready, and closes the
+ * descriptor. The parent process can thus wait for readiness without connecting to the component.
  */
 export function announceReady(fd: number, running: Pick<RunningComponent, 'role' | 'ready'>): void {
   if (!isPipe(fd)) return;
-  const look = () => {
-    if (!running.ready()) return void setTimeout(look, everyMs).unref();
+  const pollReadiness = () => {
+    if (!running.ready()) return void setTimeout(pollReadiness, everyMs).unref();
     try {
       writeSync(fd, `${running.role()}\n`);
     } catch {
@@ -25,7 +25,7 @@ export function announceReady(fd: number, running: Pick<RunningComponent, 'role'
     }
     if (fd > standardErrorFd) closeSync(fd);
   };
-  look();
+  pollReadiness();
 }
 
 function isPipe(fd: number): boolean {

@@ -333,13 +333,13 @@ function stopOnSignals(
  */
 function stopWithParent(): void {
   const parent = process.ppid;
-  const look = () => {
+  const pollParent = () => {
     setInterval(() => {
       if (process.ppid !== parent) process.kill(process.pid, 'SIGTERM');
     }, parentCheckMs).unref();
   };
   const input = fstatSync(0);
   if (input.isFIFO() || input.isSocket())
-    process.stdin.once('end', look).once('error', look).resume().unref();
-  else look();
+    process.stdin.once('end', pollParent).once('error', pollParent).resume().unref();
+  else pollParent();
 }

@@ -42,8 +42,8 @@ export interface SelfControlOptions {
  * - pause: a helper process (sleep-main.ts) stops it with SIGSTOP, and waits at the same
  *   address for { action: 'resume' }.
  * - expire: ends the component's work, and runs it in a second process with the expired certificate beside
- *   its own (`NAME.expired.crt`). Nobody can connect to that one, so this process waits at the same address
- *   for { action: 'renew' }. Then both end, to be restarted.
+ *   its own (`NAME.expired.crt`). Nobody can connect to the second process, so this process waits at the same
+ *   address for { action: 'renew' }. Then both end, to be restarted.
  */
 export function selfControlService(options: SelfControlOptions): WireService {
   return {
@@ -222,11 +222,11 @@ function startHelper(options: SelfControlOptions): Promise<void> {
       child.kill('SIGKILL');
       reject(new WireError('internal', `${name} could not be paused: ${why}`));
     };
-    const patience = setTimeout(() => fail('its helper does not start'), helperStartMs);
+    const startTimer = setTimeout(() => fail('its helper does not start'), helperStartMs);
     child.once('error', (error) => fail(error.message));
     child.once('exit', () => fail('its helper ended'));
     child.stdout.once('data', () => {
-      clearTimeout(patience);
+      clearTimeout(startTimer);
       child.removeAllListeners('exit');
       child.stdout.destroy();
       child.unref();

@@ -1,7 +1,7 @@
 import type { Logger } from '@kubelab/telemetry';
 import type { ChildProcess, Timer, World } from '@kubelab/world';
 
-/** A program that replaces its own table removes it for a moment. */
+/** Delays the check, because a program that replaces its own table removes it for a moment. */
 const settleMs = 100;
 /** Time for `nft monitor` to start listening. One check afterwards finds tables that were removed earlier. */
 const listeningMs = 1_000;
@@ -29,7 +29,7 @@ export interface TableWatchOptions {
  */
 export class TableWatch {
   readonly #options: TableWatchOptions;
-  /** The tables that must exist, with their owners. */
+  /** The tables that must exist, each with the callback for its loss. */
   readonly #tables = new Map<string, () => void>();
   #monitor: Promise<ChildProcess | undefined> | undefined;
   #timer: Timer | undefined;

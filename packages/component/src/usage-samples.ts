@@ -2,7 +2,7 @@ import { atSampleTimes, type FigureValues, sampleOf } from '@kubelab/history/usa
 import type { Distribution, MetricValues, Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
-/** A sample is skipped if the component has run for less than this. */
+/** A sample is skipped if less than this has passed since the previous one, or since the start. */
 const windowMinMs = 1_000;
 
 /** Reads the cumulative counters and histograms. A sample reports their change since the previous sample. */

@@ -17,7 +17,7 @@ const directory = mkdtempSync(join(tmpdir(), 'kubelab-connect-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
 async function credentials(name: string): Promise<TlsMaterial> {
-  const counts = { etcdMembers: 1, apiservers: 1, standbys: 1, nodes: 1 };
+  const counts = { etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 1 };
   const requests = componentCertificates({
     ...counts,
     addressesOf: () => [],

@@ -78,9 +78,9 @@ function bars(rows: readonly StoryRow[], scale: TimeScale, links: StoryLinks): M
         title: `${waitText(wait)} ${wait.setting} ${settingText(wait)}`,
       };
       const label = isNarrow && isCrowded(wait) ? undefined : element('b', {}, duration);
-      const usual =
+      const kubernetesDefault =
         to - from < barWidthMin.both ? undefined : ` · Kubernetes: ${withoutRemarks(wait.kubernetes)}`;
-      return [element('a', attributes, label, usual)];
+      return [element('a', attributes, label, kubernetesDefault)];
     });
 }
 

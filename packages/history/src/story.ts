@@ -117,7 +117,7 @@ export function familyOf(instance: string): string {
   return family === 'node' ? 'kubelet' : family;
 }
 
-/** Returns whole seconds around a period, for its logs and curves. */
+/** Widens a period by `marginMs` and to whole seconds, for showing its logs and curves. */
 export function around(period: { readonly startMs: number; readonly lastMs: number }): {
   readonly sinceMs: number;
   readonly untilMs: number;

@@ -22,7 +22,7 @@ const figure = (title: string, unit: Unit, merge: Figure['merge'] = 'mean'): Fig
   merge,
 });
 
-/** In the order of the page. The names are stored on the disk, so they must not change. */
+/** In display order. The names are stored on the disk, so they must not change. */
 export const figures = {
   cpu: figure('CPU', 'cores'),
   memory: figure('Memory', 'bytes'),
@@ -31,7 +31,7 @@ export const figures = {
   sent: figure('Network, sent', 'bytesPerSecond'),
   restarts: figure('Restarts of containers', 'count', 'sum'),
   pods: figure('Running pods', 'count'),
-  // Nodes: allocatable minus the requests of the pods, and minus the use.
+  // Nodes: "unrequested" is allocatable minus the pods' requests, "unused" is allocatable minus the usage.
   cpuUnrequested: figure('CPU that is not requested', 'cores'),
   memoryUnrequested: figure('Memory that is not requested', 'bytes'),
   cpuUnused: figure('CPU that is not used', 'cores'),

@@ -23,7 +23,7 @@ export function create(plan: Plan, path: string, type: 'folder' | 'file'): void 
   plan.check(`${type === 'file' ? 'create' : 'mkdir'} ${path}`, made);
 }
 
-/** Runs `folder` if the path leads to one, and `otherwise` if not. */
+/** Runs the steps of `folder` if the path is a folder, and those of `otherwise` if not. */
 export function whenFolder(plan: Plan, path: Value, folder: () => void, otherwise: () => void): void {
   const opened = plan.attempt('openat', AT.FDCWD, path, O.PATH | openFlags[plan.architecture].DIRECTORY);
   plan.attempt('close', opened);
@@ -64,7 +64,7 @@ export const closeFrom = (plan: Plan, first: number) => plan.attempt('close_rang
 export function restrictMount(plan: Plan, path: string, flags: number): void {
   const statfs = plan.memory(new Uint8Array(120));
   plan.call(`statfs ${path}`, 'statfs', path, statfs);
-  // The lowest bits of `f_flags` have the values of these flags of mount(2).
+  // `f_flags` is at offset 80. Its ST_* bits for these four flags equal the MS_* bits of mount(2).
   const kept = plan.compute(
     'and',
     { address: statfs + 80 },

@@ -32,19 +32,20 @@ const mountFlags: Readonly<Record<string, number>> = {
   strictatime: MS.STRICTATIME,
 };
 const bindOptions = ['rbind', 'rprivate', 'rslave', 'rro'];
-/** The sources of bind mounts are opened as the descriptors from this one on. */
+/** The sources of bind mounts get consecutive descriptor numbers, starting with this one. */
 const firstSource = 100;
 
 /**
- * Makes the mounts of a bundle, and its root filesystem the root of this process. The mount namespace must be
- * new. `ownFiles` runs after the machine's files were opened, and before the first file is created.
+ * Sets up a bundle's mounts, and makes its root filesystem the root of this process. The mount namespace must
+ * be new. `setFileOwner` runs after the machine's files were opened, and before the first file is created.
  *
- * Other containers of the pod may replace folders in its volumes by links at any time. So the kernel
- * resolves each destination with the container as the root directory, and /proc, whose links could lead out
- * of it, is mounted when nothing is left to create. Sources are descriptors, named by their numbers in the
- * working directory, which is the machine's /proc/self/fd.
+ * Other containers of the pod may replace folders in its volumes by links at any time. So the kernel resolves
+ * each destination with the container as the root directory, and /proc, whose links could lead out of it, is
+ * mounted when nothing is left to create. The sources of bind mounts lie outside that root, so they are
+ * opened first. The working directory is the machine's /proc/self/fd, which makes a descriptor's number a
+ * relative path to the source.
  */
-export function enterRootfs(plan: Plan, spec: Spec, ownFiles: () => void): void {
+export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): void {
   const { root, linux } = spec;
   const { terminal, cwd } = spec.process;
   const hasOwnDev = !spec.mounts.some(({ type, destination }) => type === 'bind' && destination === '/dev');
@@ -69,7 +70,7 @@ export function enterRootfs(plan: Plan, spec: Spec, ownFiles: () => void): void 
   const descriptors = open(plan, '/proc/self/fd', O.PATH);
   plan.call('chroot', 'chroot', root.path);
   plan.call('chdir', 'fchdir', descriptors);
-  ownFiles();
+  setFileOwner();
 
   for (const entry of mounts) {
     const { type, source, destination } = entry;

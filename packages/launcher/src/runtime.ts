@@ -40,8 +40,7 @@ export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
     enterRootfs(plan, spec, () => {
       const [uid, gid] = [machineId(uidMappings, 0), machineId(gidMappings, 0)];
       if (uid === 0) return;
-      // The container's root owns the files that are created. The flag keeps the capabilities of this
-      // process.
+      // Creates files as the container's root. Without this secure bit, setfsuid would drop capabilities.
       const noSetuidFixup = 4;
       plan.call('keep capabilities', 'prctl', PR.SET_SECUREBITS, noSetuidFixup);
       plan.attempt('setfsgid', gid);
@@ -93,7 +92,7 @@ function startProcess(
     plan.call('setsid', 'setsid');
     makeContainer?.(plan);
     const owner = machineId(linux.uidMappings, user.uid);
-    if (monitor === undefined) givePipes(plan, owner);
+    if (monitor === undefined) chownPipes(plan, owner);
     else openTerminal(plan, monitor, owner);
     // The mount may fail: if /dev is a volume, /dev/console need not exist.
     if (monitor !== undefined && makeContainer !== undefined)
@@ -119,7 +118,7 @@ function machineId(mappings: readonly IdMapping[] | undefined, id: number): numb
 }
 
 /** Lets the process open its standard streams again by their names, such as /dev/stderr. */
-function givePipes(plan: Plan, owner: number): void {
+function chownPipes(plan: Plan, owner: number): void {
   const getPipeSize = 1032;
   for (const stream of [0, 1, 2])
     plan.when(plan.attempt('fcntl', stream, getPipeSize), 'succeeded', () =>

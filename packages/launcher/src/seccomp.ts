@@ -37,13 +37,13 @@ function resultOf(action: string, errno = errnoNotPermitted): number {
   return action === 'SCMP_ACT_ERRNO' || action === 'SCMP_ACT_TRACE' ? result + (errno & 0xffff) : result;
 }
 
-const give = (result: number): Instruction[] => [[code.return, 0, 0, result]];
+const returnWith = (result: number): Instruction[] => [[code.return, 0, 0, result]];
 
 /**
- * Compares an argument, of which BPF sees one half at a time. Jumps count from the next instruction:
- * `fail` is the end of the returned ones plus `beyond`.
+ * Compares an argument, of which BPF sees one half at a time. On a match, execution continues after the
+ * returned instructions. On a mismatch, it also jumps over the next `skipped` ones.
  */
-function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, beyond: number): Instruction[] {
+function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: number): Instruction[] {
   const [low, high] = [at.arguments + 8 * index, at.arguments + 8 * index + 4];
   const halves = (whole: number) => [Math.floor(whole / 2 ** 32) >>> 0, (whole % 2 ** 32) >>> 0] as const;
   const [high1, low1] = halves(value);
@@ -53,11 +53,11 @@ function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, beyond: numbe
       return [
         ...([
           [code.load, 0, 0, high],
-          [code.equal, 0, beyond + 2, high1],
+          [code.equal, 0, skipped + 2, high1],
         ] as const),
         ...([
           [code.load, 0, 0, low],
-          [code.equal, 0, beyond, low1],
+          [code.equal, 0, skipped, low1],
         ] as const),
       ];
     case 'SCMP_CMP_NE':
@@ -68,7 +68,7 @@ function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, beyond: numbe
         ] as const),
         ...([
           [code.load, 0, 0, low],
-          [code.equal, beyond, 0, low1],
+          [code.equal, skipped, 0, low1],
         ] as const),
       ];
     case 'SCMP_CMP_MASKED_EQ':
@@ -76,12 +76,12 @@ function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, beyond: numbe
         ...([
           [code.load, 0, 0, high],
           [code.and, 0, 0, high1],
-          [code.equal, 0, beyond + 3, high2],
+          [code.equal, 0, skipped + 3, high2],
         ] as const),
         ...([
           [code.load, 0, 0, low],
           [code.and, 0, 0, low1],
-          [code.equal, 0, beyond, low2],
+          [code.equal, 0, skipped, low2],
         ] as const),
       ];
     case 'SCMP_CMP_GE':
@@ -90,11 +90,11 @@ function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, beyond: numbe
         ...([
           [code.load, 0, 0, high],
           [code.greater, 3, 0, high1],
-          [code.equal, 0, beyond + 2, high1],
+          [code.equal, 0, skipped + 2, high1],
         ] as const),
         ...([
           [code.load, 0, 0, low],
-          [op.endsWith('E') ? code.atLeast : code.greater, 0, beyond, low1],
+          [op.endsWith('E') ? code.atLeast : code.greater, 0, skipped, low1],
         ] as const),
       ];
     case 'SCMP_CMP_LT':
@@ -102,12 +102,12 @@ function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, beyond: numbe
       return [
         ...([
           [code.load, 0, 0, high],
-          [code.greater, beyond + 3, 0, high1],
+          [code.greater, skipped + 3, 0, high1],
           [code.equal, 0, 2, high1],
         ] as const),
         ...([
           [code.load, 0, 0, low],
-          [op.endsWith('E') ? code.greater : code.atLeast, beyond, 0, low1],
+          [op.endsWith('E') ? code.greater : code.atLeast, skipped, 0, low1],
         ] as const),
       ];
     default:
@@ -115,9 +115,9 @@ function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, beyond: numbe
   }
 }
 
-/** Returns `result` if all arguments match, and continues after these instructions otherwise. */
+/** Emits instructions that return `result` if all arguments match, and fall through otherwise. */
 function conditional(args: readonly ArgumentRule[], result: number): Instruction[] {
-  let program = give(result);
+  let program = returnWith(result);
   for (const argument of [...args].reverse()) program = [...compare(argument, program.length), ...program];
   return program;
 }
@@ -128,7 +128,7 @@ function alternatives(args: readonly ArgumentRule[]): (readonly ArgumentRule[])[
   return isRepeated ? args.map((argument) => [argument]) : [args];
 }
 
-/** Conditions are checked in their order, before a rule without conditions. */
+/** Compiles the rules of one system call. Rules with conditions are checked first, in their order. */
 function decide(rules: readonly SyscallRule[], otherwise: number): Instruction[] {
   const plain = rules.find(({ args = [] }) => args.length === 0);
   return [
@@ -137,7 +137,7 @@ function decide(rules: readonly SyscallRule[], otherwise: number): Instruction[]
         ? []
         : alternatives(args).flatMap((comparisons) => conditional(comparisons, resultOf(action, errnoRet))),
     ),
-    ...give(plain === undefined ? otherwise : resultOf(plain.action, plain.errnoRet)),
+    ...returnWith(plain === undefined ? otherwise : resultOf(plain.action, plain.errnoRet)),
   ];
 }
 
@@ -158,7 +158,7 @@ function search(runs: readonly Run[]): Instruction[] {
   return [[code.atLeast, 0, 1, runs[middle]?.from ?? 0], [code.jump, 0, 0, left.length], ...left, ...right];
 }
 
-function ofArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile): Instruction[] {
+function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile): Instruction[] {
   const rules = new Map<number, SyscallRule[]>();
   for (const rule of profile.syscalls ?? [])
     for (const name of rule.names) {
@@ -175,8 +175,8 @@ function ofArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile): In
   for (let number = 0; number <= last; number += 1) add(number, decide(rules.get(number) ?? [], otherwise));
   // Programs probe for newer calls. They fall back on ENOSYS, but treat EPERM as a failure.
   const isStrict = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
-  add(last + 1, give(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : otherwise));
-  add(x32Bit, give(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
+  add(last + 1, returnWith(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : otherwise));
+  add(x32Bit, returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   return [[code.load, 0, 0, at.number], ...search(runs)];
 }
 
@@ -190,10 +190,10 @@ export function compileProfile(profile: SeccompProfile, known: readonly SyscallT
   const used = known.filter(({ name }, index) => index === 0 || named.length === 0 || named.includes(name));
   const program: Instruction[] = [[code.load, 0, 0, at.architecture]];
   for (const architecture of used) {
-    const own = ofArchitecture(architecture, profile);
+    const own = compileArchitecture(architecture, profile);
     program.push([code.equal, 1, 0, architecture.audit], [code.jump, 0, 0, own.length], ...own);
   }
-  program.push(...give(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
+  program.push(...returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   if (program.length > instructionsMax)
     throw new InvalidBundleError(`the seccomp profile is too long: ${program.length} instructions of BPF`);
   const bytes = new DataView(new ArrayBuffer(8 * program.length));

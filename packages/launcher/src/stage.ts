@@ -70,7 +70,7 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
   if (steps.length === 0) return;
   plan.call('make a mount namespace', 'unshare', NEW.mount);
   detachMounts(plan);
-  const own = (at: string) =>
+  const chown = (at: string) =>
     users &&
     plan.call(`chown ${at}`, 'fchownat', AT.FDCWD, at, users.firstId, users.firstId, AT.SYMLINK_NOFOLLOW);
   for (const step of steps) {
@@ -78,13 +78,13 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
     switch (step.type) {
       case 'folder': {
         create(plan, at, 'folder');
-        own(at);
+        chown(at);
         if (step.mode !== undefined) plan.call(`chmod ${at}`, 'fchmodat', AT.FDCWD, at, step.mode);
         break;
       }
       case 'link':
         plan.call(`symlink ${at}`, 'symlinkat', step.target, AT.FDCWD, at);
-        own(at);
+        chown(at);
         break;
       case 'bind':
         bind(plan, step, step.mapsIds === true ? users?.namespace : undefined);

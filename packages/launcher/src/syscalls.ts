@@ -154,7 +154,7 @@ const x86_64 = { name: 'SCMP_ARCH_X86_64', audit: 0xc000003e, syscalls: parse(x6
 const i386 = { name: 'SCMP_ARCH_X86', audit: 0x40000003, syscalls: parse(x86) };
 const aarch64 = { name: 'SCMP_ARCH_AARCH64', audit: 0xc00000b7, syscalls: parse(arm64) };
 
-/** By the machine's architecture in OCI's words: its own system calls, then those of 32-bit programs. */
+/** The tables of each machine architecture: the native one first, then the one for 32-bit programs. */
 export const architectures: Readonly<Record<Architecture, readonly [SyscallTable, ...SyscallTable[]]>> = {
   amd64: [x86_64, i386],
   arm64: [aarch64],

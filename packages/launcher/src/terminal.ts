@@ -15,7 +15,10 @@ const addressBytes = 2 + monitorFiles.console.length;
 const unixSocket = (plan: Plan) => plan.call('socket', 'socket', 1, 1 | O.CLOEXEC);
 const socketAddress = (plan: Plan) => plan.memory(Buffer.from(`\x01\0${monitorFiles.console}`));
 
-/** Returns a `struct msghdr` with a name and one descriptor (SCM_RIGHTS), and that descriptor's place. */
+/**
+ * Returns a `struct msghdr` that carries the terminal's path and one descriptor (SCM_RIGHTS), and the
+ * variable that holds the descriptor.
+ */
 function descriptorMessage(plan: Plan): { readonly header: number; readonly descriptor: Variable } {
   const name = plan.words('/dev/ptmx', 9);
   const control = plan.words(20, 1 + 2 ** 32, 0);

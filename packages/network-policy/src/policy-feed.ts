@@ -78,18 +78,18 @@ export class PolicyFeed {
     for (const informer of [this.#policies, ...this.#onDemand]) informer.stop();
   }
 
-  /** Resolves when everything has been read that current() needs at first. */
+  /** Resolves when the policies, and the objects that they need, have been listed. */
   async whenSynced(): Promise<void> {
     await this.#policies.whenSynced();
-    if (this.#isNeeded) await Promise.all(this.#onDemand.map((informer) => informer.whenSynced()));
+    if (this.#hasPolicies) await Promise.all(this.#onDemand.map((informer) => informer.whenSynced()));
   }
 
   /** False until the policies, and the objects that they need, have been listed. */
   get known(): boolean {
-    return this.#policies.synced && (!this.#isNeeded || this.#onDemand.every(({ synced }) => synced));
+    return this.#policies.synced && (!this.#hasPolicies || this.#onDemand.every(({ synced }) => synced));
   }
 
-  /** All nodes. Empty while there is no policy. */
+  /** All nodes. Empty until the first policy appears, and without `followsNodes`. */
   nodes(): readonly Node[] {
     return this.#nodes?.list() ?? [];
   }
@@ -99,11 +99,9 @@ export class PolicyFeed {
     this.#listeners.push(listener);
   }
 
-  /**
-   * Returns the present policies with their pods. Undefined: there is no policy, so everything is allowed.
-   */
+  /** Returns the policies with their pods. Undefined if there is no policy, or while `known` is false. */
   current(): PolicyIndex | undefined {
-    if (!this.#isNeeded || !this.known) return undefined;
+    if (!this.#hasPolicies || !this.known) return undefined;
     this.#index ??= new PolicyIndex({
       policies: this.#policies.list(),
       pods: this.#pods.list(),
@@ -118,7 +116,7 @@ export class PolicyFeed {
     return [this.#pods, this.#namespaces, ...nodes];
   }
 
-  get #isNeeded(): boolean {
+  get #hasPolicies(): boolean {
     return this.#policies.size > 0;
   }
 

@@ -9,7 +9,7 @@ interface Role {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   /** The port number that policies use, regardless of the port that the component listens on. */
-  readonly port: (title: string) => number;
+  readonly port: (portName: string) => number;
 }
 
 const namespace = 'kube-system';
@@ -21,7 +21,7 @@ const dns: Role = { name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' }, port: (
 const ingress: Role = {
   name: 'kubelab-ingress',
   labels: { 'app.kubernetes.io/name': 'kubelab-ingress' },
-  port: (title) => (title.startsWith('https') ? 443 : 80),
+  port: (portName) => (portName.startsWith('https') ? 443 : 80),
 };
 
 /** A component that policies treat as a pod. */

@@ -31,11 +31,11 @@ export async function readRequest(pem: string): Promise<RequestedCertificate | u
   const request = await parse(pem);
   if (request === undefined) return undefined;
   const names = namesOf(request)?.names.items ?? [];
-  const of = (type: string) => names.filter((name) => name.type === type).map((name) => name.value);
+  const namesOfType = (type: string) => names.filter((name) => name.type === type).map((name) => name.value);
   return {
     ...subjectNames(new Uint8Array(request.subjectName.toArrayBuffer())),
-    dnsNames: of('dns'),
-    ipAddresses: of('ip'),
+    dnsNames: namesOfType('dns'),
+    ipAddresses: namesOfType('ip'),
     otherNames: names.filter((name) => name.type !== 'dns' && name.type !== 'ip').map((name) => name.value),
   };
 }

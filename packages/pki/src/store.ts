@@ -71,7 +71,7 @@ export async function reissueCertificate(
   { expired = false }: { readonly expired?: boolean } = {},
 ): Promise<void> {
   const authority = await ensureAuthority(world, directory, clusterAuthority);
-  const validity = options(world, certificateDays);
+  const validity = issueOptions(world, certificateDays);
   const nowMs = expired ? validity.nowMs - certificateDays * dayMs - minuteMs : validity.nowMs;
   await writePair(
     world,
@@ -101,7 +101,7 @@ async function ensureAuthority(
     throw new Error(
       `${directory} holds only half of a certificate authority: restore ${file}.key, or remove the folder`,
     );
-  const authority = await createAuthority(commonName, options(world, authorityDays));
+  const authority = await createAuthority(commonName, issueOptions(world, authorityDays));
   await writePair(world, directory, file, authority);
   return authority;
 }
@@ -121,7 +121,7 @@ async function ensureCertificate(
     world,
     directory,
     request.name,
-    await issueCertificate(authority, request, options(world, certificateDays)),
+    await issueCertificate(authority, request, issueOptions(world, certificateDays)),
   );
 }
 
@@ -138,7 +138,7 @@ async function ensureServiceAccountKeys(world: PkiWorld, directory: string): Pro
   if (wanted !== accepted) await world.disk.writeFileAtomic(`${directory}/sa.pub`, wanted, { mode: 0o644 });
 }
 
-function options(world: PkiWorld, days: number) {
+function issueOptions(world: PkiWorld, days: number) {
   return { nowMs: world.clock.nowMs(), days, serialNumber: world.random.bytes(16) };
 }
 

@@ -112,7 +112,7 @@ t.test('every component has its Kubernetes identity', async (t) => {
   const requests = componentCertificates({
     etcdMembers: 1,
     apiservers: 1,
-    standbys: 1,
+    electedInstances: 1,
     nodes: 1,
     addressesOf: () => [],
     kubernetesServiceAddress: '127.96.0.1',

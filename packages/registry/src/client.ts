@@ -51,7 +51,7 @@ export class RegistryClient {
   readonly #options: RegistryClientOptions;
   /** The header `Authorization` for each host, once a host has asked for it. Tokens are cached per client. */
   readonly #authorizations = new Map<RegistryHost, string>();
-  readonly #storage = new Map<RegistryHost, TlsSettings>();
+  readonly #storageTlsByHost = new Map<RegistryHost, TlsSettings>();
   /** Mirrors that could not be reached, and why. A failure may take minutes, so they are not tried again. */
   readonly #unreachable = new Map<RegistryHost, string>();
   /** Hosts on this machine that turned out to have no TLS. */
@@ -92,7 +92,7 @@ export class RegistryClient {
     try {
       return await bytesOf(response, manifestBytesMax);
     } catch (error) {
-      throw connectionFailure(error, this.#own.url);
+      throw connectionFailure(error, this.#lastHost.url);
     }
   }
 
@@ -114,7 +114,7 @@ export class RegistryClient {
     return { start, chunks: response.body, close: () => response.discard() };
   }
 
-  get #own(): RegistryHost {
+  get #lastHost(): RegistryHost {
     const own = this.#options.hosts.at(-1);
     if (own === undefined) throw new Error('a registry has at least one host');
     return own;
@@ -125,29 +125,29 @@ export class RegistryClient {
    * is usually the registry itself.
    */
   async #ask(path: string, ask: Ask, suits = (_: RegistryHost) => true): Promise<HttpResponse> {
-    const before: string[] = [];
+    const mirrorFailures: string[] = [];
     for (const host of this.#options.hosts.filter((candidate) => suits(candidate))) {
       const known = this.#unreachable.get(host);
       if (known !== undefined) {
-        before.push(known);
+        mirrorFailures.push(known);
         continue;
       }
       try {
         return await this.#askHost(host, path, ask);
       } catch (error) {
         if (!(error instanceof RegistryError)) throw error;
-        if (host !== this.#own) {
+        if (host !== this.#lastHost) {
           const why = `${host.url.host}: ${error.message}`;
-          before.push(why);
+          mirrorFailures.push(why);
           // A cause marks a connection error, as opposed to an error response.
           if (error.cause !== undefined) this.#unreachable.set(host, why);
-        } else if (before.length === 0) throw error;
-        else throw new RegistryError(error.code, `${error.message} (mirrors: ${before.join('; ')})`);
+        } else if (mirrorFailures.length === 0) throw error;
+        else throw new RegistryError(error.code, `${error.message} (mirrors: ${mirrorFailures.join('; ')})`);
       }
     }
     throw new RegistryError(
       'unavailable',
-      before.join('; ') || 'no host may resolve tags (capabilities in hosts.toml)',
+      mirrorFailures.join('; ') || 'no host may resolve tags (capabilities in hosts.toml)',
     );
   }
 
@@ -212,8 +212,8 @@ export class RegistryClient {
     if (host.tls === undefined) return undefined;
     const { ca, skipVerify } = host.tls;
     // Cached, because requests share a connection only if they pass the same settings object.
-    const settings = this.#storage.get(host) ?? { ca, skipVerify };
-    this.#storage.set(host, settings);
+    const settings = this.#storageTlsByHost.get(host) ?? { ca, skipVerify };
+    this.#storageTlsByHost.set(host, settings);
     return settings;
   }
 
@@ -257,7 +257,7 @@ export class RegistryClient {
 
 const agentHeader = { 'user-agent': 'kubelab' };
 
-/** A rate limit without Retry-After, such as Docker Hub's, lasts for hours, so retrying is pointless. */
+/** A 429 with `ratelimit-limit` and no Retry-After is not retried: Docker Hub's limit lasts for hours. */
 function mayRetry({ status, headers }: HttpResponse): boolean {
   if (status === 429) return headers['retry-after'] !== undefined || headers['ratelimit-limit'] === undefined;
   return [408, 500, 502, 503, 504].includes(status);

@@ -33,7 +33,7 @@ async function* through(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip): Asy
   await done;
 }
 
-/** Node.js has zstd from 22.15 on. Its decoder ends after one frame. */
+/** Node.js has zstd from 22.15 on. Its decoder stops after one frame, so each frame gets a new one. */
 function unzstd(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const native: unknown = Reflect.get(zlib, 'createZstdDecompress');
   if (typeof native === 'function') return through(frame, native({ chunkSize: pieceBytes }));

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 
-/** Also stands for standard input where it cannot be opened by a path: for sockets, and on Windows. */
+/** Read from `process.stdin`, because opening this path fails for sockets and on Windows. */
 export const standardInput = '/dev/stdin';
 
 /**

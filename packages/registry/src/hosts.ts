@@ -95,21 +95,21 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
     throw new RegistryError('invalid', `${path}, line ${error.line}: ${error.message.split('\n')[0]}`);
   }
   const top = tableOf({ ...file, path }, content, 0);
-  const of = (server: string, table: Table) => hostOf(world, { ...file, path }, server, table);
+  const hostFor = (server: string, table: Table) => hostOf(world, { ...file, path }, server, table);
   const mirrors = Object.entries(Object(top.field('host')))
     .map(([server, settings]) => {
       const header = file.text.search(new RegExp(`\\[\\s*host\\.["']?${escaped(server)}["']?\\s*]`, 'i'));
       return { server, table: tableOf({ ...file, path }, Object(settings), Math.max(header, 0)) };
     })
     .filter(({ table }) => capabilitiesOf(table).some((name) => name === 'pull' || name === 'resolve'));
-  const hosts = await Promise.all(mirrors.map(({ server, table }) => of(server, table)));
+  const hosts = await Promise.all(mirrors.map(({ server, table }) => hostFor(server, table)));
   // Top-level settings apply to `server`, the host that is tried last. It defaults to the registry itself.
   const server = top.field('server');
   if (server !== undefined && typeof server !== 'string') throw top.error('server', 'must be a text');
   const last =
     server === undefined || server === ''
-      ? { ...(await of(serverOf(file.registry).url.origin, top)), namespace: undefined }
-      : await of(server, top);
+      ? { ...(await hostFor(serverOf(file.registry).url.origin, top)), namespace: undefined }
+      : await hostFor(server, top);
   return [...hosts, last];
 }
 

@@ -170,7 +170,7 @@ class PlainAgent extends HttpAgent {
 class TunnelAgent extends HttpsAgent {
   readonly #options: HttpOptions;
   readonly #tls: TlsSettings | undefined;
-  /** Takes several milliseconds to create. */
+  /** Cached, because it takes several milliseconds to create. */
   #context: SecureContext | undefined;
 
   constructor(options: HttpOptions, tls: TlsSettings | undefined) {
@@ -222,15 +222,15 @@ class TunnelAgent extends HttpsAgent {
     const { handshakeMs = idleMsMax } = this.#options;
     return new Promise((resolve, reject) => {
       const secure = connectTls({ ...options, socket });
-      const late = () => {
+      const onTimeout = () => {
         const error = new Error(`no TLS handshake after ${handshakeMs / 1000} s`);
         secure.destroy(Object.assign(error, { code: 'ETIMEDOUT' }));
       };
-      secure.setTimeout(handshakeMs, late);
+      secure.setTimeout(handshakeMs, onTimeout);
       secure.once('error', reject);
       secure.once('secureConnect', () => {
         secure.off('error', reject);
-        secure.setTimeout(0, late);
+        secure.setTimeout(0, onTimeout);
         resolve(secure);
       });
     });
@@ -261,16 +261,16 @@ async function dial({ egressSocket }: HttpOptions, target: Target): Promise<Dupl
 
 function connected(socket: Socket): Promise<Duplex> {
   return new Promise((resolve, reject) => {
-    const late = () => {
+    const onTimeout = () => {
       const error = new Error(`no connection after ${idleMsMax / 1000} s`);
       socket.destroy(Object.assign(error, { code: 'ETIMEDOUT' }));
     };
-    socket.setTimeout(idleMsMax, late);
+    socket.setTimeout(idleMsMax, onTimeout);
     socket.once('error', reject);
     socket.once('connect', () => {
       socket.off('error', reject);
       socket.setTimeout(0);
-      socket.off('timeout', late);
+      socket.off('timeout', onTimeout);
       resolve(socket);
     });
   });

@@ -22,7 +22,7 @@ export interface LoadOptions {
   readonly architecture: string;
   /** A file, a folder, or `/dev/stdin`. */
   readonly path: string;
-  /** The name for an image that has none in the file. */
+  /** Replaces the image names in the file. Required if the file has none. */
   readonly name: string | undefined;
 }
 
@@ -66,12 +66,12 @@ export async function loadImageFile(
   const { store, path } = options;
   const images = await store.during(basename(path), async () => {
     try {
-      const source = file.isFolder ? folder(store, file) : await archive(store, file);
+      const source = file.isFolder ? folder(store, file) : await archiveSource(store, file);
       const docker = await source.text('manifest.json');
       const found =
         docker === undefined
-          ? await ofLayout(options, source)
-          : await ofDocker(options, source, JSON.parse(docker));
+          ? await loadOciLayout(options, source)
+          : await loadDockerSave(options, source, JSON.parse(docker));
       for (const image of found) await store.put(image);
       return found;
     } catch (error) {
@@ -87,7 +87,7 @@ export async function loadImageFile(
   return images;
 }
 
-async function ofDocker(
+async function loadDockerSave(
   options: LoadOptions,
   source: Source,
   images: readonly DockerImage[],
@@ -112,7 +112,7 @@ async function ofDocker(
   return found;
 }
 
-/** Expands the image names in the file to fully qualified names. */
+/** Returns the fully qualified form of the option `name` if it is set, or else of the names in the file. */
 function namesOf({ name, path }: LoadOptions, found: readonly string[]): string[] {
   const names = name === undefined ? found : [name];
   if (names.length === 0)
@@ -123,7 +123,7 @@ function namesOf({ name, path }: LoadOptions, found: readonly string[]): string[
   return names.map((given) => formatReference(parseReference(given)));
 }
 
-async function ofLayout(options: LoadOptions, source: Source): Promise<StoredImage[]> {
+async function loadOciLayout(options: LoadOptions, source: Source): Promise<StoredImage[]> {
   const { store, world, path, architecture } = options;
   const text = await source.text('index.json');
   if (text === undefined || (await source.text('oci-layout')) === undefined)
@@ -201,7 +201,7 @@ async function textOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
 }
 
 /** Reads an archive once, from beginning to end, because it may be a pipe. */
-async function archive(store: ImageStore, file: ImageFile): Promise<Source> {
+async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source> {
   const blobs = new Map<string, Descriptor>();
   const links = new Map<string, string>();
   const entries = readTar(decompressed(file.read('')));

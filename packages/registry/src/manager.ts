@@ -21,7 +21,7 @@ export interface ImageListing {
  */
 export interface ImageManager {
   list(): Promise<ImageListing>;
-  /** `name` is for an image that has none in the file. */
+  /** `name` replaces the image names in the file. It is required if the file has none. */
   load(file: ImageFile, name: string | undefined): Promise<string[]>;
   pull(name: string, credentials: Credentials | undefined): Promise<string>;
   /** Removes all the images, or none if a name is unknown. Running containers keep their files. */

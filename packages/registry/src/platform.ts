@@ -1,11 +1,11 @@
 import { type Descriptor, type ImageIndex, type Platform, RegistryError } from './contract.js';
 import { isDigest } from './reference.js';
 
-/** An index within an index describes one image for several platforms. */
+/** Whether the descriptor refers to an index (one image for several platforms) instead of a manifest. */
 export const isIndex = ({ mediaType = '' }: Pick<Descriptor, 'mediaType'>): boolean =>
   mediaType.endsWith('index.v1+json') || mediaType.endsWith('manifest.list.v2+json');
 
-/** Further platforms that a machine can run, best first: `ARCHITECTURE/VARIANT`. */
+/** The platforms that a machine of each architecture can run, best first: `ARCHITECTURE/VARIANT`. */
 const accepted: Readonly<Record<string, readonly string[]>> = {
   amd64: ['amd64', 'amd64/v1', '386'],
   arm64: ['arm64', 'arm64/v8', 'arm/v8', 'arm/v7', 'arm/v6', 'arm/v5'],

@@ -1,4 +1,4 @@
-/** The usual environment variables. Names in lower case win, as in curl and Go. */
+/** The usual environment variables. Names in lower case win, as in curl. */
 export interface ProxySettings {
   readonly httpProxy: string;
   readonly httpsProxy: string;

@@ -6,7 +6,10 @@ import type { Http } from './http.adapter.js';
 import type { PullOptions } from './pull.js';
 import type { ImageReference } from './reference.js';
 
-/** A firewall that drops packets gives no error. Resolvers ask their next server after 5 s. */
+/**
+ * A timeout is needed because a firewall may drop packets silently. It is longer than the 5 s after which a
+ * DNS resolver tries its next server.
+ */
 const answerMsMax = 6_000;
 
 export interface ReachOptions extends RegistryFolders, Pick<PullOptions, 'world' | 'http' | 'credentials'> {
@@ -57,7 +60,7 @@ async function ask(
     },
   };
   const { signal } = over;
-  // `resolves` only restricts which mirrors may answer for tags.
+  // The client skips hosts without `resolves`. Here only a mirror that is asked for a tag may be skipped.
   const hosts = [{ ...host, resolves: host.resolves || !isMirror || reference.digest !== undefined }];
   const client = new RegistryClient({ world, http: observed, hosts, reference, credentials, signal });
   // A timeout after a first response is not a failure: a mirror may still be fetching the image.

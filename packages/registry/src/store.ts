@@ -108,7 +108,7 @@ export class ImageStore {
   async add(descriptor: Descriptor, open: OpenBlob, signal?: AbortSignal): Promise<void> {
     while (!(await this.has(descriptor.digest))) {
       signal?.throwIfAborted();
-      const lock = await this.#lock(descriptor.digest.split(':')[1]?.slice(0, 2) ?? '');
+      const lock = await this.#tryLock(descriptor.digest.split(':')[1]?.slice(0, 2) ?? '');
       if (lock === undefined) continue;
       try {
         if (!(await this.has(descriptor.digest))) await this.#fetch(descriptor, open, signal);
@@ -194,13 +194,13 @@ export class ImageStore {
   ): Promise<T> {
     const id = this.#world.random.id(12);
     try {
-      return await this.exclusively(pullLock(id), () => this.#recorded({ name, id }, work));
+      return await this.exclusively(pullLock(id), () => this.#withProgressRecord({ name, id }, work));
     } finally {
       await this.#world.disk.remove(`${this.directory}/locks/${pullLock(id)}`);
     }
   }
 
-  async #recorded<T>(
+  async #withProgressRecord<T>(
     { name, id }: { readonly name: string; readonly id: string },
     work: (blobs: (wanted: readonly Descriptor[]) => void) => Promise<T>,
   ): Promise<T> {
@@ -358,12 +358,9 @@ export class ImageStore {
     await this.#world.disk.makeDirectory(`${this.directory}/${name}`);
   }
 
-  /**
-   * Runs work that no other process of the store may do at the same time under this
-   * name: letters, digits and `-`.
-   */
+  /** Runs `work` under a lock that all processes of the store share. `name` has letters, digits and `-`. */
   async exclusively<T>(name: string, work: () => Promise<T>): Promise<T> {
-    const lock = await this.#lockAlways(name);
+    const lock = await this.#waitForLock(name);
     try {
       return await work();
     } finally {
@@ -372,7 +369,7 @@ export class ImageStore {
   }
 
   /** Returns undefined if another holder has the lock for longer than a second. */
-  async #lock(name: string): Promise<FolderLock | undefined> {
+  async #tryLock(name: string): Promise<FolderLock | undefined> {
     await this.#makeFolder(`locks/${name}`);
     try {
       const options = { holder: 'a pull of an image', waitMs: lockWaitMs };
@@ -383,9 +380,9 @@ export class ImageStore {
     }
   }
 
-  async #lockAlways(name: string): Promise<FolderLock> {
+  async #waitForLock(name: string): Promise<FolderLock> {
     for (;;) {
-      const lock = await this.#lock(name);
+      const lock = await this.#tryLock(name);
       if (lock !== undefined) return lock;
     }
   }

@@ -98,13 +98,14 @@ function entryOf(header: Buffer, flag: string, sizeInHeader: number, extensions:
   const type = typesByFlag[flag];
   if (type === undefined) throw new TarError(`${shown(name)} has the unknown type ${JSON.stringify(flag)}`);
   // Old archives mark directories by a slash at the end of a file's name.
-  const sort = type === 'file' && name.endsWith('/') ? 'directory' : type;
-  const sizeBytes = sort === 'link' ? 0 : (extensions.sizeBytes ?? sizeInHeader);
-  if (sort !== 'file' && sizeBytes !== 0) throw new TarError(`${shown(name)} is a ${sort} with data`);
+  const entryType = type === 'file' && name.endsWith('/') ? 'directory' : type;
+  const sizeBytes = entryType === 'link' ? 0 : (extensions.sizeBytes ?? sizeInHeader);
+  if (entryType !== 'file' && sizeBytes !== 0)
+    throw new TarError(`${shown(name)} is a ${entryType} with data`);
   const linkName = extensions.linkPath ?? textAt(header, 157, 100);
-  const target = sort === 'link' ? pathOf(linkName) : sort === 'symlink' ? linkName : '';
+  const target = entryType === 'link' ? pathOf(linkName) : entryType === 'symlink' ? linkName : '';
   const headers = Buffer.concat([...extensions.raw, header]);
-  return { path: pathOf(name), type: sort, target, sizeBytes, header: headers };
+  return { path: pathOf(name), type: entryType, target, sizeBytes, header: headers };
 }
 
 function pathOf(name: string): string {
@@ -135,10 +136,7 @@ class Extensions {
     else this.linkPath ??= textAt(content, 0, sizeBytes);
   }
 
-  /**
-   * Parses records of the form `LENGTH KEY=VALUE
-   * `.
-   */
+  /** Parses records of the form `LENGTH KEY=VALUE`, each ending with a line feed. */
   #addPax(content: Buffer): void {
     for (let at = 0; at < content.length; ) {
       const space = content.indexOf(0x20, at);

@@ -52,8 +52,8 @@ export interface StoreClientOptions {
 }
 
 /**
- * Connects to kubelab's Raft store. The client uses one connection, and opens another if that one fails or
- * names the leader (members.ts).
+ * Connects to kubelab's Raft store. The client uses one connection, and opens another if its member fails or
+ * names another member as the leader (members.ts).
  */
 export function connectStore(context: WireContext, options: StoreClientOptions): Store {
   return new StoreClient(context, options);

@@ -374,8 +374,8 @@ export function decodeWatchResponse(bytes: Uint8Array): WatchResponse {
 
 /** Approximate size of an event on the wire, for limits. */
 export function eventBytes({ kv, prevKv }: StoreEvent): number {
-  const of = (kv: KeyValue) => kv.key.byteLength + kv.value.byteLength + 90;
-  return of(kv) + (prevKv === undefined ? 0 : of(prevKv));
+  const bytesOf = (kv: KeyValue) => kv.key.byteLength + kv.value.byteLength + 90;
+  return bytesOf(kv) + (prevKv === undefined ? 0 : bytesOf(prevKv));
 }
 
 export function whole<T>(reader: ByteReader, value: T): T {

@@ -111,8 +111,8 @@ export class Members {
   /** The leader's name, as another member reported it. */
   #leader: string | undefined;
   /**
-   * The member that named the leader forwards requests itself, so it is used while
-   * the leader is being connected.
+   * Whether the member that named the leader forwards requests to it. If so, the home member is used until
+   * the leader is connected.
    */
   #forwarded = false;
   /** A leader that could not be reached. It is not followed again before `untilMs`. */
@@ -139,8 +139,8 @@ export class Members {
       before.find(({ address }) => address.host === host && address.port === port);
     this.#members = addresses.map((address) => known(address) ?? new Member(address, this.#dial));
     for (const member of before) if (!this.#members.includes(member)) member.retire();
-    const stays = this.#members.indexOf(home);
-    this.#home = stays >= 0 ? stays : this.#world.random.int(addresses.length);
+    const homeIndex = this.#members.indexOf(home);
+    this.#home = homeIndex >= 0 ? homeIndex : this.#world.random.int(addresses.length);
     // The leader that could not be found may be among the new members.
     this.#unreachable = undefined;
   }
@@ -155,11 +155,14 @@ export class Members {
     const found = this.#members.find((member) => member.is(leader) === true);
     if (found !== undefined && usable(found)) return found;
     if (!this.#forwarded) return undefined;
-    const nearer = this.#chooseLeader(nowMs);
-    return nearer === 'wait' || nearer === undefined ? this.#usableHome() : nearer;
+    const chosen = this.#chooseLeader(nowMs);
+    return chosen === 'wait' || chosen === undefined ? this.#usableHome() : chosen;
   }
 
-  /** The member for a watch. Any member will do, and the leader is the busiest. */
+  /**
+   * The member for a watch. It is the home member: any member can serve watches, and the leader is the
+   * busiest.
+   */
   readyForWatch(): Member | undefined {
     return this.#usableHome();
   }
@@ -202,8 +205,8 @@ export class Members {
     const answers = store !== undefined;
     // During an election no member knows a leader, so stay with a responsive member for a while.
     if (answers && failingMs < patienceMs) return;
-    const there = answers ? undefined : this.#members.find((other) => other !== member && usable(other));
-    this.#home = there === undefined ? this.#home + 1 : this.#members.indexOf(there);
+    const fallback = answers ? undefined : this.#members.find((other) => other !== member && usable(other));
+    this.#home = fallback === undefined ? this.#home + 1 : this.#members.indexOf(fallback);
   }
 
   /** Learns the leader's name from a response: the member forwarded the request to it. */
@@ -245,20 +248,20 @@ export class Members {
     if (leader !== undefined) return leader;
     const inTurn = this.#members.map((_, offset) => this.#at(this.#home + offset));
     const [home] = inTurn;
-    if (home !== undefined && (usable(home) || this.#awaits(home, nowMs)))
+    if (home !== undefined && (usable(home) || this.#keepConnecting(home, nowMs)))
       return usable(home) ? this.#settle(home, nowMs) : undefined;
     // The home member fails. Use another connected member; if there is none, try the others one at a time.
-    const there = inTurn.find((member) => usable(member));
-    if (there !== undefined) return this.#settle(there, nowMs);
-    if (inTurn.some((member) => member.dialed && this.#awaits(member, nowMs))) return undefined;
+    const fallback = inTurn.find((member) => usable(member));
+    if (fallback !== undefined) return this.#settle(fallback, nowMs);
+    if (inTurn.some((member) => member.dialed && this.#keepConnecting(member, nowMs))) return undefined;
     const next = inTurn.find((member) => !member.dialed);
     if (next === undefined) return inTurn.find((member) => member.connected);
-    this.#awaits(next, nowMs);
+    this.#keepConnecting(next, nowMs);
     return undefined;
   }
 
-  /** Starts to connect if necessary. Returns false once the attempt has failed or timed out. */
-  #awaits(member: Member, nowMs: number): boolean {
+  /** Starts to connect if necessary. Returns true only while the attempt is still in progress. */
+  #keepConnecting(member: Member, nowMs: number): boolean {
     if (member.connected) return false;
     member.dial();
     return member.isConnecting(nowMs);
@@ -273,7 +276,7 @@ export class Members {
       found === undefined ? this.#members.filter((member) => member.is(leader) === undefined) : [found];
     for (const member of candidates) {
       if (usable(member)) return member;
-      if (this.#awaits(member, nowMs)) return 'wait';
+      if (this.#keepConnecting(member, nowMs)) return 'wait';
     }
     // The leader is gone, or no configured member has its name. The other members will name the new one.
     this.#unreachable = { leader, untilMs: nowMs + avoidLeaderMs };

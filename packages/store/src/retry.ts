@@ -12,7 +12,7 @@ export function mayRetry(error: StoreError, write: boolean): boolean {
   return (error.code === 'unavailable' || error.code === 'timeout') && !(write && error.mayHaveExecuted);
 }
 
-/** The deadline leaves no time for another attempt. */
+/** Returns the error for a call whose deadline leaves no time for another attempt. */
 export function lateError(cause: StoreError): StoreError {
   return storeError('timeout', { detail: cause.message, mayHaveExecuted: cause.mayHaveExecuted, cause });
 }

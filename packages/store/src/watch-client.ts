@@ -74,7 +74,7 @@ export class ResumingWatch implements StoreWatch {
           if (this.#closed) return;
           if (!(error instanceof WireError)) throw error;
           const failure = fromWireError(error);
-          if (lasting.has(failure.code)) throw failure;
+          if (fatalCodes.has(failure.code)) throw failure;
           this.#source.failed(error);
         }
         if (this.#closed) return;
@@ -94,17 +94,17 @@ export class ResumingWatch implements StoreWatch {
       return;
     }
     this.#stream = stream;
-    let again = this.#delivered;
+    let eventsToSkip = this.#delivered;
     try {
       for await (const message of stream) {
         const response = decodeOnce(message.payload);
-        const events = response.events.slice(again);
-        again -= response.events.length - events.length;
+        const events = response.events.slice(eventsToSkip);
+        eventsToSkip -= response.events.length - events.length;
         if (response.fragment === true) this.#delivered += events.length;
         else {
           this.#nextRevision = Math.max(this.#nextRevision, response.header.revision + 1);
           this.#delivered = 0;
-          again = 0;
+          eventsToSkip = 0;
         }
         if (events.length > 0 || response.events.length === 0) yield { ...response, events };
       }
@@ -130,7 +130,7 @@ function closedError(): WireError {
 }
 
 /** Errors that end a watch. It survives all others. */
-const lasting: ReadonlySet<StoreErrorCode> = new Set([
+const fatalCodes: ReadonlySet<StoreErrorCode> = new Set([
   'compacted',
   'permissionDenied',
   'invalidArgument',

@@ -1,6 +1,6 @@
 import { printable } from './printable.js';
 
-const own = new Set(['level', 'time', 'component', 'instance', 'traceId', 'msg', 'error']);
+const standardFields = new Set(['level', 'time', 'component', 'instance', 'traceId', 'msg', 'error']);
 const marks: Readonly<Record<string, { readonly mark: string; readonly colour: number }>> = {
   debug: { mark: 'D', colour: 90 },
   info: { mark: 'I', colour: 32 },
@@ -21,7 +21,7 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
   const { mark, colour } = marks[String(fields.level)] ?? { mark: '?', colour: 0 };
   const time = String(fields.time).slice(11, 23);
   const rest = Object.entries(fields)
-    .filter(([name]) => !own.has(name))
+    .filter(([name]) => !standardFields.has(name))
     .map(([name, value]) => `${paint(90, `${printable(name)}=`)}${shown(value)}`);
   const trace =
     fields.traceId === undefined ? [] : [paint(90, `trace=${printable(String(fields.traceId).slice(0, 8))}`)];

@@ -120,14 +120,14 @@ export class Histogram implements Collected {
 export class Metrics {
   readonly #all: Collected[] = [];
   readonly #byName = new Map<string, Collected>();
-  readonly #before: ((isScrape: boolean) => void)[] = [];
+  readonly #updaters: ((isScrape: boolean) => void)[] = [];
 
   counter(name: string, help: string, labelNames: readonly string[] = []): Counter {
-    return this.#kept(name, new Counter(name, help, labelNames, 'counter'));
+    return this.#register(name, new Counter(name, help, labelNames, 'counter'));
   }
 
   gauge(name: string, help: string, labelNames: readonly string[] = []): Counter {
-    return this.#kept(name, new Counter(name, help, labelNames, 'gauge'));
+    return this.#register(name, new Counter(name, help, labelNames, 'gauge'));
   }
 
   histogram(
@@ -136,7 +136,7 @@ export class Metrics {
     labelNames: readonly string[],
     buckets: readonly number[],
   ): Histogram {
-    return this.#kept(name, new Histogram(name, help, labelNames, buckets));
+    return this.#register(name, new Histogram(name, help, labelNames, buckets));
   }
 
   /**
@@ -144,17 +144,17 @@ export class Metrics {
    * scrape, and before each read().
    */
   collect(update: (isScrape: boolean) => void): void {
-    this.#before.push(update);
+    this.#updaters.push(update);
   }
 
   text(): string {
-    for (const update of this.#before) update(true);
+    for (const update of this.#updaters) update(true);
     return this.#all.map((metric) => metric.text()).join('');
   }
 
   /** Gives access to the current values without formatting them. */
   read(): MetricValues {
-    for (const update of this.#before) update(false);
+    for (const update of this.#updaters) update(false);
     return {
       sum: (name, labels) => {
         const metric = this.#byName.get(name);
@@ -167,7 +167,7 @@ export class Metrics {
     };
   }
 
-  #kept<T extends Collected>(name: string, metric: T): T {
+  #register<T extends Collected>(name: string, metric: T): T {
     this.#all.push(metric);
     this.#byName.set(name, metric);
     return metric;

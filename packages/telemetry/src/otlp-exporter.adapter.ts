@@ -53,7 +53,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
     dropped += count;
     exported.add({ error_type: reason }, count);
   };
-  const leave = tracer.onEnd((span) => {
+  const unsubscribe = tracer.onEnd((span) => {
     if (queue.length >= queueMax) drop(1, 'queue_full');
     else queue.push(span);
   });
@@ -79,7 +79,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
     },
     stop: async () => {
       clearInterval(timer);
-      leave();
+      unsubscribe();
       sending = sending.then(flush);
       await sending;
     },

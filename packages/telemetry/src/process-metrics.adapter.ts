@@ -55,7 +55,7 @@ function linuxMetrics(metrics: Metrics): void {
       .filter((line) => line.startsWith(start))
       .map((line) => line.slice(start.length).trim().split(/\s+/));
   };
-  // The value `unlimited` becomes NaN.
+  // The value `unlimited` parses as NaN, and is reported as 2^64.
   const limit = (name: string) => Number(rows('limits', name)[0]?.[0]) || 2 ** 64;
   metrics.collect((isScrape) => {
     if (!isScrape) return;

@@ -385,8 +385,8 @@ const faultFields: Fields = {
 };
 
 /**
- * Returns the error in a value, to be appended to the name of its field, such as '.from: must
- * be a string'; '' if it is valid.
+ * For each kind of entry, `wrong` returns the error in a value, to be appended to the name of its field, such
+ * as '.from: must be a string'; '' if it is valid.
  */
 const shapes: Readonly<Record<Kind, { readonly wrong: (value: unknown) => string }>> = {
   message: { wrong: (value) => wrongFields(value, messageFields) },

@@ -55,7 +55,7 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
   return { component, instance, log, messages, tracer, journal, metrics: new Metrics() };
 }
 
-/** Keeps the fields that every line has, and the beginning of the rest as text. */
+/** Shortens a log line to its standard fields, plus the beginning of the whole line as text. */
 function shortened(line: string): string {
   const { level, time, component, instance, msg, traceId } = JSON.parse(line);
   const shortenedLine = line.slice(0, journalLineMax / 2);

@@ -68,6 +68,6 @@ export function traceIdOf(trace: Traceparent | undefined): string | undefined {
 }
 
 function hex(bytes: Uint8Array): string {
-  // Reading `bytes.buffer` would move the bytes out of V8's heap, which takes longer.
+  // Copies the bytes. A view on `bytes.buffer` is slower, because V8 first moves them out of its heap.
   return Buffer.from(bytes).toString('hex');
 }

@@ -65,7 +65,7 @@ export const peerFlagNames: readonly string[] = [
 /** Returns the name of an instance's file in the folder `pki` that has the current values of these flags. */
 export const peersFileOf = (name: string): string => `${name}.peers.json`;
 
-/** Returns the content of that file, without its format. */
+/** Returns the content of that file, without the number of its format. */
 export function peerFlagsOf(deployment: Deployment, instance: Instance): Record<string, string | true> {
   return Object.fromEntries(
     allFlagsOf(deployment, instance).filter(([flag]) => peerFlagNames.includes(flag)),

@@ -43,7 +43,7 @@ export interface Shape {
   readonly etcdMembers: number;
   readonly apiservers: number;
   /** The number of scheduler instances, which is also the number of controller-manager instances. */
-  readonly standbys: number;
+  readonly electedInstances: number;
   readonly nodes: number;
   /** Default: 0. */
   readonly dnsServers?: number;
@@ -51,7 +51,7 @@ export interface Shape {
   readonly hollowKubelets?: number;
   /** Whether the components run in containers, where each node has a network of its own. */
   readonly containers?: boolean;
-  /** The NodePorts that are published on the user's machine, which does not reach the nodes themselves. */
+  /** The NodePorts that are published on the user's machine, because it cannot reach the nodes directly. */
   readonly nodePorts?: PortRange | undefined;
   /** A compose file that version 0.7 wrote has no container for history-0. */
   readonly withoutHistory?: boolean;
@@ -240,7 +240,7 @@ export interface ProcessSettings {
    * the default.
    */
   readonly semiSpaceMiB?: number;
-  /** Variables for glibc's malloc, which replace those of all components. */
+  /** Variables for glibc's malloc, which override the defaults that all components get. */
   readonly allocator?: Readonly<Record<string, string>>;
   /** It connects to servers outside of the cluster, so it needs the public certificate authorities. */
   readonly callsOutside?: true;

@@ -11,8 +11,8 @@ export function programFlags({ own: { program }, shape, dataDirectory }: Site): 
     // Escapes dollar signs, which docker compose would expand as variables.
     'program-args': JSON.stringify(program.args).replaceAll('$', '\\u0024'),
     'program-dir': shape.containers === true ? '/run/kubelab/program' : dataDirectory,
-    // The supervisor cannot read an exited container's output, so a failed host stays up long enough to
-    // report it.
+    // After the program fails, the process that runs it stays up this long to report why. The supervisor
+    // cannot read the output of a container that has exited.
     'program-failure-ms': shape.containers === true ? '5000' : undefined,
   };
 }

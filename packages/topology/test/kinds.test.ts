@@ -14,7 +14,7 @@ import {
 const largest: Shape = {
   etcdMembers: 9,
   apiservers: 2,
-  standbys: 2,
+  electedInstances: 2,
   nodes: 20,
   dnsServers: 2,
   hollowKubelets: 1,

@@ -53,12 +53,12 @@ class Client implements WireClient {
   constructor(context: WireContext, options: DialOptions) {
     this.#context = context;
     this.#options = options;
-    this.#nextAddress = context.world.random.int(this.#count);
+    this.#nextAddress = context.world.random.int(this.#attemptsPerRound);
     this.#stopFollowing = onChange(options.addresses, () => this.#addressesChanged());
   }
 
-  /** The number of attempts in a round. */
-  get #count(): number {
+  /** A round tries each address once. */
+  get #attemptsPerRound(): number {
     return Math.max(1, currentOf(this.#options.addresses).length);
   }
 
@@ -149,9 +149,9 @@ class Client implements WireClient {
   #refusal(signal: AbortSignal | undefined): WireError | undefined {
     if (this.#closed) return new WireError('canceled', 'the client was closed');
     if (signal?.aborted === true) return canceled();
-    const under = this.#waiting.size + (this.#session?.running ?? 0);
-    if (under < limits.waitingMax) return undefined;
-    const text = `${under} requests wait for ${this.#options.to}`;
+    const pendingCount = this.#waiting.size + (this.#session?.running ?? 0);
+    if (pendingCount < limits.waitingMax) return undefined;
+    const text = `${pendingCount} requests wait for ${this.#options.to}`;
     return new WireError('resourceExhausted', text, { retryable: true });
   }
 
@@ -231,11 +231,11 @@ class Client implements WireClient {
     this.#lastFailure = why;
     this.#failures += 1;
     this.#dialFailures += 1;
-    this.#dialSoon(this.#failures % this.#count === 0 ? this.#backoffMs(refused) : 0);
+    this.#dialSoon(this.#failures % this.#attemptsPerRound === 0 ? this.#backoffMs(refused) : 0);
   }
 
   #backoffMs(refused: boolean): number {
-    const round = Math.floor(this.#failures / this.#count);
+    const round = Math.floor(this.#failures / this.#attemptsPerRound);
     const mayBeStarting = refused && round <= limits.refusedRoundsMax;
     const longestMs = mayBeStarting ? limits.refusedDelayMaxMs : limits.redialDelayMaxMs;
     const ceilingMs = Math.min(longestMs, limits.redialDelayMinMs * 2 ** Math.min(round, 10));
@@ -268,7 +268,7 @@ class Client implements WireClient {
 
   #opened(session: ClientSession): void {
     if (!this.#isListed()) {
-      this.#moveOn(session);
+      this.#leaveUnlisted(session);
       return;
     }
     this.#session = session;
@@ -288,19 +288,19 @@ class Client implements WireClient {
     return currentOf(this.#options.addresses).some((other) => other.host === host && other.port === port);
   }
 
-  /** A connection that is being opened is checked in #opened(). */
+  /** Leaves a server that is no longer listed. For a connection that is being opened, #opened() does that. */
   #addressesChanged(): void {
     const isWaiting = this.#redialTimer !== undefined || this.#address === undefined;
-    if (this.#session !== undefined && !this.#isListed()) this.#moveOn(this.#session);
+    if (this.#session !== undefined && !this.#isListed()) this.#leaveUnlisted(this.#session);
     else if (isWaiting) this.#dialSoon(0);
   }
 
   /** Leaves a server that was taken off the list. This is planned, so it does not count as a loss. */
-  #moveOn(session: ClientSession): void {
+  #leaveUnlisted(session: ClientSession): void {
     const text = `${session.peerName} is being removed from the cluster`;
     this.#session = undefined;
     this.#lastFailure = text;
-    this.#nextAddress = this.#context.world.random.int(this.#count);
+    this.#nextAddress = this.#context.world.random.int(this.#attemptsPerRound);
     this.#dialSoon(0);
     session.retire();
     session.failStreams(new WireError('unavailable', text, { retryable: true }));
@@ -317,14 +317,14 @@ class Client implements WireClient {
 
   #disconnected(session: ClientSession, reason: string, openedAtMs: number): void {
     this.#open.delete(session);
-    const left = this.#session !== session && session.retiring;
+    const wasRetired = this.#session !== session && session.retiring;
     if (this.#session === session) {
       this.#session = undefined;
       const isSilent = session.silentMs >= limits.silenceMaxMs;
       if (!this.#closed) this.#options.lost?.(session.peerName, isSilent ? 'silent' : 'cut');
     }
     this.#options.closed?.();
-    if (left) return;
+    if (wasRetired) return;
     const livedMs = this.#context.world.clock.monotonicMs() - openedAtMs;
     if (livedMs < limits.stableAfterMs) {
       this.#failed(reason);

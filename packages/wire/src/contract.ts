@@ -149,8 +149,8 @@ export interface DialOptions {
   readonly describe?: WireService['describe'];
   /**
    * Called after each failed attempt to connect that shows that the process has ended: its machine refuses
-   * the connection, or the last connection was closed without a close message and the host is not found any
-   * more, as with a killed container. Silence alone never triggers it.
+   * the connection, or the last connection was closed without a close message, as with a killed container.
+   * Silence alone never triggers it.
    */
   readonly refused?: (() => void) | undefined;
   /** Called after each connection, once the server has introduced itself. */

@@ -137,11 +137,11 @@ export class FrameBatch {
     const payload = message?.payload ?? noBytes;
     const head = headOf(frame);
     const texts = textsOf(frame);
-    const around = 64 + head.byteLength + 3 * (texts.first.length + texts.second.length);
-    if (around + payload.byteLength > limits.messageBytesMax)
+    const overheadBytes = 64 + head.byteLength + 3 * (texts.first.length + texts.second.length);
+    if (overheadBytes + payload.byteLength > limits.messageBytesMax)
       throw tooLarge(payload.byteLength + head.byteLength);
     const copied = payload.byteLength < referencedBytesMin ? payload.byteLength : 0;
-    this.#reserve(around + copied);
+    this.#reserve(overheadBytes + copied);
     const from = this.#at;
     this.#at += 4;
     this.#u8(codeOf.get(frame.type) ?? 0);
@@ -152,7 +152,7 @@ export class FrameBatch {
       this.#uint(Number.isFinite(frame.deadlineMs) ? Math.max(0, Math.ceil(frame.deadlineMs)) : endless);
     if (texts.count > 0) this.#text(texts.first);
     if (texts.count > 1) this.#text(texts.second);
-    if (carriesHead(frame)) this.#bytesOf(head);
+    if (carriesHead(frame)) this.#writeBytes(head);
     if (copied > 0) {
       this.#block.set(payload, this.#at);
       this.#at += copied;
@@ -205,7 +205,7 @@ export class FrameBatch {
     this.#at += this.#block.write(text, this.#at, length, 'utf8');
   }
 
-  #bytesOf(bytes: Uint8Array): void {
+  #writeBytes(bytes: Uint8Array): void {
     this.#uint(bytes.byteLength);
     this.#block.set(bytes, this.#at);
     this.#at += bytes.byteLength;
@@ -323,7 +323,7 @@ class FrameReader extends ByteReader {
         return { type, method, message: this.#message(), trace };
       }
       default:
-        return this.#whole(this.#plain(type));
+        return this.#requireEnd(this.#plain(type));
     }
   }
 
@@ -331,7 +331,7 @@ class FrameReader extends ByteReader {
   #repeated(before: Frame | undefined): Frame {
     if (before?.type !== 'streamMessage') throw new ProtocolError('nothing to repeat');
     const { type, message, trace } = before;
-    return this.#whole({ type, id: this.uint(), message, trace });
+    return this.#requireEnd({ type, id: this.uint(), message, trace });
   }
 
   #plain(type: 'hello' | 'window' | 'cancel' | 'streamEnd' | 'ping' | 'pong' | 'goAway' | undefined): Frame {
@@ -352,7 +352,7 @@ class FrameReader extends ByteReader {
     }
   }
 
-  #whole(frame: Frame): Frame {
+  #requireEnd(frame: Frame): Frame {
     if (this.at !== this.end) throw new ProtocolError(`${frame.type} with something behind it`);
     return frame;
   }

@@ -1,9 +1,8 @@
 /** All limits of a connection, and what happens at each. */
 export const limits = {
   /**
-   * A larger message is refused by its sender (`resourceExhausted`), or closes the
-   * receiver's connection with code
-   * 1009. An API body of 3 MiB with its head fits.
+   * A larger message is refused by its sender (`resourceExhausted`), or closes the receiver's connection with
+   * code 1009. An API body of 3 MiB with its head fits.
    */
   messageBytesMax: 8 * 2 ** 20,
   /** Approximate size of a message that combines the frames of one turn. */
@@ -11,7 +10,10 @@ export const limits = {
   /** Requests in progress per connection; further ones are refused with `resourceExhausted` (retryable). */
   requestsMax: 4_096,
   streamsMax: 4_096,
-  /** Requests and streams that wait for a connection; further ones are refused in the same way. */
+  /**
+   * A client's requests and streams, running or waiting for a connection; further ones are refused in the
+   * same way.
+   */
   waitingMax: 4_096,
   /** Unread bytes that the receiver of a stream accepts. */
   streamWindowBytes: 2 ** 20,
@@ -23,7 +25,7 @@ export const limits = {
   connectionBufferBytesMax: 64 * 2 ** 20,
   /**
    * Idle times after which a client sends a ping. The three values apply while it awaits a response, after it
-   * has sent datagrams, and while the connection is unused. An unused connection need not be tested, because
+   * has sent datagrams, and while the connection is unused. An unused connection is rarely tested, because
    * the next request notices that nobody answers.
    */
   quietMs: 1_500,

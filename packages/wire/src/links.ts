@@ -5,7 +5,8 @@ const everyOther = '*';
 /** Faults of a component's outgoing links. Initially there are none. */
 export function createLinks(): Links {
   const faults = new Map<string, readonly LinkFault[]>();
-  const of = (to: string) => (faults.size === 0 ? undefined : (faults.get(to) ?? faults.get(everyOther)));
+  const faultsTo = (to: string) =>
+    faults.size === 0 ? undefined : (faults.get(to) ?? faults.get(everyOther));
   return {
     set: (to, fault) => {
       const all = isList(fault) ? fault : [fault];
@@ -17,9 +18,9 @@ export function createLinks(): Links {
       else faults.delete(to);
     },
     list: () => Object.fromEntries(faults),
-    isFaulty: (to) => of(to) !== undefined,
+    isFaulty: (to) => faultsTo(to) !== undefined,
     fault: (to, kind) => {
-      const all = of(to);
+      const all = faultsTo(to);
       return all === undefined ? undefined : combined(all, kind);
     },
   };
@@ -30,7 +31,7 @@ function isList(fault: LinkFault | readonly LinkFault[]): fault is readonly Link
 }
 
 /** `watch pods ADDED` belongs to the kinds `watch pods` and `watch`. */
-function isOf(kind: string, words: string): boolean {
+function matchesKind(kind: string, words: string): boolean {
   return kind === words || (kind.startsWith(words) && kind[words.length] === ' ');
 }
 
@@ -41,7 +42,7 @@ function isOf(kind: string, words: string): boolean {
  */
 function combined(all: readonly LinkFault[], kind: string): LinkFault | undefined {
   const concerned = all.filter(
-    ({ kinds }) => kinds === undefined || kinds.some((wanted) => isOf(kind, wanted)),
+    ({ kinds }) => kinds === undefined || kinds.some((wanted) => matchesKind(kind, wanted)),
   );
   const [first, ...rest] = concerned;
   if (first === undefined || rest.length === 0) return first;

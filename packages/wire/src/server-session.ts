@@ -154,7 +154,7 @@ export class ServerSession {
       this.#checkLimit(this.#requests.size, limits.requestsMax, 'requests');
       entry.service.authorize?.(call.peer, method);
     } catch (failure) {
-      // The content of refused messages is not examined.
+      // Labels the message by its method alone, so that the content of a refused message is never decoded.
       const label = { kind: method, key: '', trace };
       this.#session.received(label);
       this.#answerError(id, this.#wireError(failure, call), label);
@@ -283,8 +283,9 @@ export class ServerSession {
       if (deadlineAtMs > nowMs) nextMs = Math.min(nextMs, deadlineAtMs);
       return deadlineAtMs <= nowMs;
     };
-    for (const call of this.#requests.values()) if (isLate(call)) call.abort(late());
-    for (const stream of [...this.#streams.values()]) if (isLate(stream.call)) stream.end.fail(late());
+    for (const call of this.#requests.values()) if (isLate(call)) call.abort(deadlineError());
+    for (const stream of [...this.#streams.values()])
+      if (isLate(stream.call)) stream.end.fail(deadlineError());
     return nextMs;
   }
 
@@ -296,7 +297,7 @@ export class ServerSession {
   }
 }
 
-function late(): WireError {
+function deadlineError(): WireError {
   return new WireError('deadlineExceeded', 'the deadline passed', { mayHaveExecuted: true });
 }
 

@@ -20,7 +20,7 @@ export interface StreamPort {
   grant(bytes: number): void;
 }
 
-/** Heads count too, so that a stream of empty payloads is also limited. */
+/** Added to each message's size for flow control, so that a stream of empty payloads is also limited. */
 const messageOverheadBytes = 64;
 export const costOf = (message: Message): number => message.payload.byteLength + messageOverheadBytes;
 

@@ -57,10 +57,7 @@ export interface Random {
   id(size?: number): string;
 }
 
-/**
- * ---------------------------------------------------------------- network:
- * ordered, message-framed connections
- */
+/* ---------------------------------------------------------------- network */
 
 export interface Address {
   readonly host: string;

@@ -164,7 +164,7 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
     case 'list':
       return list({ storage: parts.apiObjects.storage, kind, namespace, call, form, warn, stale: faulty });
     case 'watch': {
-      const sent = (of: KindInfo) => parts.apiMetrics.watchEvent(of);
+      const sent = (eventKind: KindInfo) => parts.apiMetrics.watchEvent(eventKind);
       const { tracer } = parts.context.telemetry;
       const openGate: WatchParts['openGate'] = (outlet) =>
         parts.faults.watch(call, info, faulty?.request, outlet);

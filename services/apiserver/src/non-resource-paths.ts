@@ -33,7 +33,8 @@ export function authorizePath(
 /** Serves health checks, discovery, OpenAPI, token keys, the version and metrics. */
 export async function nonResource(parts: HandlerParts, call: ApiCall, path: string): Promise<ApiReply> {
   const { custom, apiServices } = parts;
-  // The OpenAPI documents have hundreds of pieces. On a busy server, a pause after each adds up to a minute.
+  // Pauses only when due. The OpenAPI documents have hundreds of pieces, and on a busy server a pause after
+  // each would add up to a minute.
   const pace = new Pace(turnsOf(parts.apiObjects.storage));
   const turn = async () => {
     if (pace.due) await pace.rest();

@@ -35,7 +35,7 @@ export interface RequestState {
   kind: KindInfo | undefined;
   /** Undefined until the user is known. */
   flow: Flow | undefined;
-  /** Undefined without faults and observers. */
+  /** Undefined unless faults are injected or requests are observed. */
   faulty: FaultyRequest | undefined;
   /** The handler calls this when it returns. */
   releaseSeats: Release;

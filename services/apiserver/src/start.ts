@@ -73,10 +73,7 @@ export interface ApiserverConfig extends ComponentConfig {
   readonly tracedChangesPerSecond?: number;
   /** Calls webhooks for admission and conversion. The default uses HTTPS. Simulated worlds have their own. */
   readonly callWebhook?: AdmissionOptions['callWebhook'];
-  /**
-   * Certificate for requests to extension servers, and the CA by which they recognize it.
-   * The default is the server's own.
-   */
+  /** Certificate for requests to extension servers, and the CA by which they recognize it. Default: `tls`. */
   readonly frontProxy?: TlsMaterial | undefined;
   /**
    * Keys and issuer of tokens. Without them, this instance creates its own key,

@@ -35,7 +35,7 @@ export function effectsOf(fault: Fault, surroundings: Surroundings): readonly Ef
   const effects = faultTypeOf(fault.kind).effects(fault, {
     names: surroundings.names,
     instances: (target, field) => targets(target, field, surroundings),
-    healable: (target) => others(target, surroundings),
+    healable: (target) => targetsExceptEngine(target, surroundings),
     links: requireLinks,
   });
   if (!isTrafficFault(fault)) return effects;
@@ -47,7 +47,7 @@ export function effectsOf(fault: Fault, surroundings: Surroundings): readonly Ef
   );
 }
 
-/** A component refuses its whole list of faults if one of them has an invalid selector. */
+/** Rejects an invalid selector early: a component would refuse its whole list of faults because of it. */
 function requireSelectors(fault: TrafficFault): void {
   if (!('from' in fault)) return;
   for (const end of ['from', 'to'] as const) {
@@ -72,7 +72,7 @@ function requireLinks(pairs: readonly Link[], field: string): readonly Link[] {
 }
 
 /** Rejects the engine itself as a target, because it has to heal the fault. */
-function others(target: string, surroundings: Surroundings): readonly string[] {
+function targetsExceptEngine(target: string, surroundings: Surroundings): readonly string[] {
   const names = targets(target, 'target', surroundings);
   const self = names.find((name) => kindOf(name) === 'chaos');
   if (self === undefined) return names;

@@ -17,7 +17,7 @@ import type { FaultEngine } from './fault-controller.js';
 export { FaultController, type FaultObject, faultKind } from './fault-controller.js';
 
 /** The interval at which hits are copied to the record of an active fault. */
-const lookMs = 100;
+const pollMs = 100;
 /** The number of past faults that are kept. */
 const endedMax = 200;
 
@@ -64,8 +64,8 @@ export class EmbeddedEngine implements FaultEngine {
         `${fault.kind} needs a cluster of 'kubelab up'; a test cluster has the kinds ${Object.keys(trafficCarriers).join(', ')}`,
       );
     const { clock, timers } = this.#world;
-    const { durationMs, ...lasting } = fault;
-    const applied = await this.#apply(lasting);
+    const { durationMs, ...withoutDuration } = fault;
+    const applied = await this.#apply(withoutDuration);
     this.#injections += 1;
     const id = `f${this.#injections}`;
     const record: FaultRecord = {
@@ -79,10 +79,10 @@ export class EmbeddedEngine implements FaultEngine {
       hits: applied.hits,
       warnings: applied.warnings,
     };
-    const own = [timers.setInterval(() => this.#update(id, applied), lookMs)];
-    if (durationMs !== undefined) own.push(timers.setTimeout(() => void this.heal(id), durationMs));
+    const faultTimers = [timers.setInterval(() => this.#update(id, applied), pollMs)];
+    if (durationMs !== undefined) faultTimers.push(timers.setTimeout(() => void this.heal(id), durationMs));
     this.#records.set(id, record);
-    this.#active.set(id, { applied, timers: own });
+    this.#active.set(id, { applied, timers: faultTimers });
     const ended = this.list().filter(({ state }) => state === 'healed');
     for (const old of ended.slice(0, -endedMax)) this.#records.delete(old.id);
     return record;

@@ -25,13 +25,13 @@ import { sweep } from './sweep.js';
 import { withActivity } from './traffic.js';
 
 /** The interval of checks of components that have faults or still have to be healed. */
-const lookMs = 500;
+const checkIntervalMs = 500;
 /** The number of past faults that are kept. */
 const endedMax = 200;
 /** Limit of concurrent faults. Further ones are rejected. */
 const activeMax = 100;
 /** heal() reports components that are not healed within this time. The engine continues to heal them. */
-const patienceMs = 20_000;
+const healTimeoutMs = 20_000;
 
 export interface EngineParts {
   readonly world: World;
@@ -63,9 +63,9 @@ export class ChaosEngine {
   readonly #entries = new Map<string, Entry>();
   readonly #timers = new Map<string, Timer>();
   readonly #listeners = new Set<(record: FaultRecord) => void>();
-  #lookBefore: () => Promise<void> = () => Promise.resolve();
+  #beforeFault: () => Promise<void> = () => Promise.resolve();
   #next: number;
-  #looking: Timer | undefined;
+  #checkTimer: Timer | undefined;
   #stopped = false;
   readonly #stopFollowing: () => void;
 
@@ -82,7 +82,7 @@ export class ChaosEngine {
     );
     this.#reshape();
     this.#stopFollowing = onChange(calls.addresses, () => {
-      if (this.#reshape()) this.#lookSoon();
+      if (this.#reshape()) this.#checkSoon();
     });
   }
 
@@ -90,7 +90,7 @@ export class ChaosEngine {
   static async start(parts: EngineParts): Promise<ChaosEngine> {
     const engine = new ChaosEngine(parts, await parts.file.read());
     await engine.#resume();
-    engine.#lookSoon();
+    engine.#checkSoon();
     return engine;
   }
 
@@ -98,7 +98,7 @@ export class ChaosEngine {
   stop(): void {
     this.#stopped = true;
     this.#stopFollowing();
-    this.#looking?.cancel();
+    this.#checkTimer?.cancel();
     for (const timer of this.#timers.values()) timer.cancel();
   }
 
@@ -118,7 +118,7 @@ export class ChaosEngine {
 
   /** Registers a hook that is awaited before each fault, so that it can observe the undisturbed cluster. */
   beforeFaults(look: () => Promise<void>): void {
-    this.#lookBefore = look;
+    this.#beforeFault = look;
   }
 
   /** Adds the report of a fault's measured effects. */
@@ -135,7 +135,7 @@ export class ChaosEngine {
     if ([...this.#entries.values()].filter(isActive).length >= activeMax)
       throw new WireError('resourceExhausted', `${activeMax} faults are active: heal some`);
     const effects = await this.#effects(fault);
-    await this.#lookBefore();
+    await this.#beforeFault();
     const record: FaultRecord = {
       id: `f${this.#next}`,
       fault,
@@ -169,7 +169,7 @@ export class ChaosEngine {
     }
     for (const { record } of chosen) await this.#end(record.id);
     const { world } = this.#parts;
-    const untilMs = world.clock.monotonicMs() + patienceMs;
+    const untilMs = world.clock.monotonicMs() + healTimeoutMs;
     const mended = new Set<string>();
     for (;;) {
       await this.#look();
@@ -189,7 +189,7 @@ export class ChaosEngine {
             ...swept,
           ],
         };
-      await world.timers.sleep(lookMs);
+      await world.timers.sleep(checkIntervalMs);
     }
   }
 
@@ -217,7 +217,7 @@ export class ChaosEngine {
   async #instanceWithRole(kind: string, role: string): Promise<string | undefined> {
     const { calls } = this.#parts;
     const names = calls.names.filter((name) => kindOf(name) === kind);
-    const states = await Promise.all(names.map((name) => calls.state(name).catch(notThere)));
+    const states = await Promise.all(names.map((name) => calls.state(name).catch(ignoreWireError)));
     return names.find((_, index) => states[index]?.role === role);
   }
 
@@ -225,7 +225,7 @@ export class ChaosEngine {
     const entry = this.#entries.get(id);
     if (entry === undefined) return;
     try {
-      const targets = await this.#doOnce(entry);
+      const targets = await this.#runOneTimeEffects(entry);
       const names = [...new Set(entry.effects.filter(isLasting).map(({ at }) => at))];
       const problems = (await Promise.all(names.map((name) => this.#keeper.keep(name)))).filter(
         (problem) => problem !== undefined,
@@ -240,16 +240,16 @@ export class ChaosEngine {
         ...(problems.length === 0 ? {} : { error: problems.join('; ') }),
       });
       this.#healLater(id);
-      this.#lookSoon();
+      this.#checkSoon();
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       await this.#change(id, { state: 'failed', error: why, healedAtMs: this.#parts.world.clock.nowMs() });
-      this.#lookSoon();
+      this.#checkSoon();
       throw error;
     }
   }
 
-  async #doOnce({ effects }: Entry): Promise<readonly string[] | undefined> {
+  async #runOneTimeEffects({ effects }: Entry): Promise<readonly string[] | undefined> {
     const { processes, killPods } = this.#parts;
     let pods: readonly string[] | undefined;
     for (const effect of effects) {
@@ -288,8 +288,8 @@ export class ChaosEngine {
   /* ------------------------------------------------------------ keeping */
 
   /**
-   * Continues the faults of an earlier engine: repeats unfinished injections and heals
-   * faults that were being healed.
+   * Continues the faults of an earlier engine: restarts the timers of active ones, and repeats unfinished
+   * injections unless they killed or restarted the engine itself.
    */
   async #resume(): Promise<void> {
     for (const { record, effects } of [...this.#entries.values()].filter(isActive)) {
@@ -307,7 +307,10 @@ export class ChaosEngine {
     }
   }
 
-  /** Returns whether a fault has changed. A fault without effects ends at the next check. */
+  /**
+   * Adapts the unfinished faults to added or removed components, and returns whether any has changed. A fault
+   * that has no effects left ends at the next check.
+   */
   #reshape(): boolean {
     const { calls, log } = this.#parts;
     const unfinished = [...this.#entries.values()].filter(isUnfinished);
@@ -329,19 +332,19 @@ export class ChaosEngine {
     }
   }
 
-  #lookSoon(): void {
-    if (this.#stopped || this.#looking !== undefined) return;
-    this.#looking = this.#parts.world.timers.setTimeout(() => {
+  #checkSoon(): void {
+    if (this.#stopped || this.#checkTimer !== undefined) return;
+    this.#checkTimer = this.#parts.world.timers.setTimeout(() => {
       this.#look()
         .catch((error: unknown) =>
           this.#parts.log.error({ error }, 'the state of the components could not be checked'),
         )
         .finally(() => {
-          this.#looking = undefined;
+          this.#checkTimer = undefined;
           if (this.#keeper.concerned.size > 0 || [...this.#entries.values()].some(isUnfinished))
-            this.#lookSoon();
+            this.#checkSoon();
         });
-    }, lookMs);
+    }, checkIntervalMs);
   }
 
   async #look(): Promise<void> {
@@ -387,10 +390,10 @@ export class ChaosEngine {
     const { calls, world, processes } = this.#parts;
     // A traffic fault applies to all instances, so its end must not wait for an instance that another fault
     // keeps down.
-    if (effect.kind === 'traffic' && (await processes.state(effect.at).catch(notThere)) === 'down')
+    if (effect.kind === 'traffic' && (await processes.state(effect.at).catch(ignoreWireError)) === 'down')
       return true;
     if (effect.kind === 'certificate' && (await this.#isExpired(effect.at, ending))) return false;
-    const state = await calls.state(effect.at).catch(notThere);
+    const state = await calls.state(effect.at).catch(ignoreWireError);
     if (state === undefined) return false;
     const once = effect.kind === 'kill' || effect.kind === 'restart';
     return !once || (state.ready && world.clock.nowMs() - state.uptimeMs >= injectedAtMs);
@@ -457,7 +460,7 @@ function refusedAsWireError<T>(work: () => T): T {
   }
 }
 
-function notThere(error: unknown): undefined {
+function ignoreWireError(error: unknown): undefined {
   if (!(error instanceof WireError)) throw error;
   return undefined;
 }

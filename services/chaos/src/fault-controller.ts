@@ -135,7 +135,7 @@ export class FaultController {
     if (!isDefinition(wanted)) throw new Error('the definition of faults is not a CustomResourceDefinition');
     while (!this.#stopping.signal.aborted) {
       try {
-        const found = await definitions.get(undefined, wanted.metadata.name).catch(absent);
+        const found = await definitions.get(undefined, wanted.metadata.name).catch(ignoreNotFound);
         if (found === undefined) await definitions.create(wanted);
         else if (!covers(found.spec, wanted.spec)) await definitions.update({ ...found, spec: wanted.spec });
         return true;
@@ -171,7 +171,7 @@ export class FaultController {
       return undefined;
     }
     // The watch delivers the changed object, which triggers another reconciliation.
-    if (await this.#claim(object)) return undefined;
+    if (await this.#addFinalizer(object)) return undefined;
     return this.#carryOut(object, intent);
   }
 
@@ -200,9 +200,12 @@ export class FaultController {
     const { status, afterMs, inject: stillDue } = planObject(situation());
     if (refusal !== undefined && stillDue !== undefined) {
       // The engine rejected the fault without recording it. Retry if the reason is temporary.
-      const later = refusal.code === 'unavailable';
-      await this.#writeStatus(object, { phase: later ? 'Pending' : 'Failed', message: refusal.message });
-      return later ? { requeueAfterMs: retryMs } : undefined;
+      const isTemporary = refusal.code === 'unavailable';
+      await this.#writeStatus(object, {
+        phase: isTemporary ? 'Pending' : 'Failed',
+        message: refusal.message,
+      });
+      return isTemporary ? { requeueAfterMs: retryMs } : undefined;
     }
     const { record, phase, message } = status;
     const target = targetText(intent.fault);
@@ -236,7 +239,7 @@ export class FaultController {
    * Adds the finalizer before anything is broken, so that the object stays until the fault is healed. Returns
    * whether the object had to be changed.
    */
-  async #claim({ metadata }: FaultObject): Promise<boolean> {
+  async #addFinalizer({ metadata }: FaultObject): Promise<boolean> {
     const finalizers = metadata.finalizers ?? [];
     if (finalizers.includes(faultFinalizer)) return false;
     const { name, resourceVersion } = metadata;
@@ -259,7 +262,7 @@ export class FaultController {
     const rest = finalizers.filter((finalizer) => finalizer !== faultFinalizer);
     await this.#faults
       .patch({ name }, 'merge', { metadata: { finalizers: rest, resourceVersion } })
-      .catch(absent);
+      .catch(ignoreNotFound);
     return undefined;
   }
 
@@ -282,7 +285,7 @@ export class FaultController {
   }
 }
 
-function absent(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (!isNotFound(error)) throw error;
   return undefined;
 }

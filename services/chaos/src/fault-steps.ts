@@ -3,7 +3,10 @@ import type { Tracer } from '@kubelab/telemetry';
 
 /** Returns a listener of the engine that records faults for the stories of incidents. */
 export function faultSteps(tracer: Tracer): (record: FaultRecord) => void {
-  /** The time of each unfinished fault. The engine announces a record again when it gets a report. */
+  /**
+   * The injection time of each unfinished fault. The engine announces a record at each change, but the
+   * injection must be recorded only once.
+   */
   const begun = new Map<string, number>();
   return ({ id, fault, text, state, targets, error, report, hits }) => {
     const subject = `fault/${id}`;

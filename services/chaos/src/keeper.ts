@@ -139,13 +139,13 @@ export class Keeper {
     const { calls, log } = this.#parts;
     const owned = this.#owned.get(name);
     if (owned === undefined) return;
-    const towards = async () => callsTowards(desired, await calls.faults(name), owned);
-    const steps = await towards();
+    const neededCalls = async () => callsTowards(desired, await calls.faults(name), owned);
+    const steps = await neededCalls();
     if (steps.length === 0) return;
     try {
       for (const { method, head } of steps) await calls.call(name, method, head);
       log.info({ name, calls: steps }, 'faults set');
-      const left = await towards();
+      const left = await neededCalls();
       if (left.length > 0)
         throw new WireError('internal', `the component did not apply ${JSON.stringify(left[0])}`);
     } catch (error) {

@@ -68,7 +68,8 @@ function situationOf(
   record: FaultRecord | undefined,
   status: FaultObjectStatus,
 ): { readonly phase: FaultPhase; readonly message: string } {
-  // The engine never drops an active fault, so the engine itself was replaced, as in a restart of envtest.
+  // An engine never forgets an active fault. Without a record, the engine was replaced, as in a restart of
+  // envtest, and the fault ended with it.
   if (record === undefined && status.phase === 'Injected')
     return { phase: 'Healed', message: 'the fault is no longer in effect' };
   if (record === undefined) return { phase: status.phase ?? 'Pending', message: status.message ?? '' };

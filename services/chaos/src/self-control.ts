@@ -6,7 +6,10 @@ import type { ProcessControl, ProcessState } from './process-control.js';
 
 /** The timeout is long: to pause itself, a component first has to start a helper process. */
 const actionDeadlineMs = 12_000;
-/** A held component responds immediately, but the call needs a new connection, also on a busy machine. */
+/**
+ * A held component (stopped, paused or expired) responds at once, but each call opens a new connection, which
+ * takes a while on a busy machine.
+ */
 const holdDeadlineMs = 3_000;
 
 /**
@@ -19,15 +22,15 @@ export async function callHeld(
   method: string,
   head: object,
 ): Promise<unknown> {
-  const nobody = new AbortController();
+  const onRefusal = new AbortController();
   const client = dialWire(context, {
     addresses: [{ host: address.host, port: address.port + holdPortOffset }],
     tls,
     to: name,
-    refused: () => nobody.abort(),
+    refused: () => onRefusal.abort(),
   });
   try {
-    const options = { deadlineMs: holdDeadlineMs, signal: nobody.signal };
+    const options = { deadlineMs: holdDeadlineMs, signal: onRefusal.signal };
     return (await client.request(method, { head, payload: noBytes }, options)).head;
   } catch (error) {
     if (error instanceof WireError && ['canceled', 'unavailable', 'deadlineExceeded'].includes(error.code))

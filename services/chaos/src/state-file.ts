@@ -16,7 +16,7 @@ export interface Entry {
 export interface Owned {
   /** The other ends of disturbed links. */
   readonly links: readonly string[];
-  /** Whether the disk or the clock has a fault. */
+  /** Whether the disk, the clock or DNS has a fault. */
   readonly world: boolean;
   /** Whether the component has faults of API clients or between pods. */
   readonly traffic?: boolean;

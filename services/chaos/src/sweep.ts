@@ -10,8 +10,8 @@ interface SweepParts {
 }
 
 /**
- * Heals what others set: links by debug.links, processes by `kubelab pause`. Adds the healed
- * components to `mended`, and returns those that could not be healed.
+ * Heals faults that were set without the engine, for example with debug.links or `kubelab pause`. Adds the
+ * healed components to `mended`, and returns those that could not be healed.
  */
 export async function sweep(parts: SweepParts, mended: Set<string>): Promise<{ id: string; why: string }[]> {
   const { calls, processes, name: self } = parts;
@@ -30,7 +30,7 @@ export async function sweep(parts: SweepParts, mended: Set<string>): Promise<{ i
       if (disk !== undefined) await calls.call(name, 'debug.disk.set', {});
       if (skewMs !== 0) await calls.call(name, 'debug.clock.set', { skewMs: 0 });
       if (dns !== undefined) await calls.call(name, 'debug.dns.set', { faults: [] });
-      // A component that is merely starting does not count as healed.
+      // A component that is merely starting had no fault, so it is not reported as healed.
       const isHeld = state === 'down' || state === 'asleep';
       if (isHeld || isCut || disk !== undefined || skewMs !== 0 || dns !== undefined) mended.add(name);
       return [];

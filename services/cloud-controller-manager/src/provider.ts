@@ -32,7 +32,7 @@ export interface Disks {
 export interface LoadBalancers {
   /**
    * Returns whether the addresses in the Service's status belong to this provider. False: another controller,
-   * or a person, has written them. It is called for every Service with such a status before the first
+   * or a person, has written them. It is called for every Service that has addresses before the first
    * `ensure`, so a provider learns here which addresses are taken.
    */
   recognizes(service: Service): boolean;

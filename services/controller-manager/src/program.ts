@@ -11,7 +11,7 @@ import { type ControllerManagerConfig, leaseName } from './start.js';
 /** These controllers exist only in kubelab, so they run beside the external program while it leads. */
 const companions = [externalLocalProvisioner, nodeIpamController];
 
-/** Paths by the flag that names them, here and in kube-controller-manager. An empty one is left out. */
+/** Paths of key files, by the name of their kube-controller-manager flag. Empty paths are left out. */
 type KeyFiles = Readonly<Record<string, string>>;
 
 /** Runs another program in a controller-manager's place. */

@@ -86,7 +86,7 @@ export function createCalls(
     for (const peer of before) if (!all.includes(peer)) report(peer.name, 'removed');
     for (const peer of all) if (!before.includes(peer)) report(peer.name, 'added');
   });
-  const known = (name: string): WireClient => {
+  const requireClient = (name: string): WireClient => {
     const client = peers.get(name)?.client;
     if (client === undefined) throw unknownError(name, names);
     return client;
@@ -102,11 +102,12 @@ export function createCalls(
     },
     call: async (name, method, head) => {
       assertAllowed(unaryAllowed, method);
-      return (await known(name).request(method, { head, payload: noBytes }, { deadlineMs: unaryDeadlineMs }))
-        .head;
+      return (
+        await requireClient(name).request(method, { head, payload: noBytes }, { deadlineMs: unaryDeadlineMs })
+      ).head;
     },
     askHistory: async (method, request, { commonName, organizations }) => {
-      const client = known('history-0');
+      const client = requireClient('history-0');
       if (!client.connected && client.dialFailures > 0)
         throw new WireError('unavailable', 'history-0 is down');
       const head = { ...Object(request), as: { commonName, organizations } };
@@ -117,7 +118,7 @@ export function createCalls(
     openStream: (name, method, head, signal) => {
       assertAllowed(streamsAllowed, method);
       const options = { deadlineMs: Number.POSITIVE_INFINITY, signal };
-      return known(name).openStream(method, { head, payload: noBytes }, options);
+      return requireClient(name).openStream(method, { head, payload: noBytes }, options);
     },
     close: async () => {
       stopFollowing();

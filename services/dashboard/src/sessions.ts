@@ -30,8 +30,8 @@ export function createSessions(
   secret: string,
   tokenTtlMs = tokenTtlMsDefault,
 ): Sessions {
-  // This label differs from that of an earlier version, which stored sessions as cookies. That invalidates
-  // those sessions, because browsers sent them to every port.
+  // The label must differ from that of releases that gave browsers a session cookie. Browsers sent those
+  // cookies to every port of the host, so their sessions must stay invalid.
   const key = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();
   const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
   const revoked = new Set<string>();

@@ -107,8 +107,8 @@ function members(components: Readonly<Record<string, Address>>): Address[] {
 }
 
 /**
- * Returns the HTTPS address of the apiserver with this name. The list has no names, so it is found by its
- * host and, on a shared host, by its distance from the wire port.
+ * Returns the HTTPS address of the apiserver with this name. `apiservers` has no names, so the address is
+ * found by its host and, on a shared host, by its distance from the wire port.
  */
 function secureAddressOf(name: string, { components, apiservers }: DashboardConfig): Address | undefined {
   const wire = currentOf(components)[name];

@@ -6,7 +6,7 @@ import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
 import { moveAlong, trackOf } from '../page/src/model/track.js';
 
 function clusterOf(shape: Partial<Shape>): string[] {
-  const usual = { etcdMembers: 3, apiservers: 2, standbys: 2, nodes: 2, dnsServers: 2 };
+  const usual = { etcdMembers: 3, apiservers: 2, electedInstances: 2, nodes: 2, dnsServers: 2 };
   const names = instancesOf({ ...usual, ...shape }).map(({ name }) => name);
   return names.filter((name) => name !== 'dashboard-0');
 }
@@ -16,7 +16,7 @@ const compose = clusterOf({ containers: true, nodePorts: { first: 30_000, last: 
 const clusters = [
   processes,
   compose,
-  clusterOf({ etcdMembers: 1, apiservers: 1, standbys: 1, nodes: 0, hollowKubelets: 1 }),
+  clusterOf({ etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 0, hollowKubelets: 1 }),
   clusterOf({ etcdMembers: 4, apiservers: 3, nodes: 5, containers: true }),
   clusterOf({ etcdMembers: 6, nodes: 3, hollowKubelets: 1 }),
   clusterOf({ etcdMembers: 9, nodes: 12 }),

@@ -72,8 +72,8 @@ export class InvalidMembershipChangeError extends Error {
 }
 
 /**
- * A proposal or read failed for this reason. `mayHaveCommitted` is set if the entry was appended
- * before this member lost leadership.
+ * A proposal or read failed; `reason` says why. `mayHaveCommitted` is set if the entry was appended before
+ * this member lost leadership.
  */
 export class RaftUnavailableError extends Error {
   override readonly name = 'RaftUnavailableError';

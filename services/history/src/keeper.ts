@@ -30,7 +30,7 @@ export interface Source {
   readonly client: WireClient;
   /** Aborts when the component is removed from the cluster, or history-0 stops. */
   readonly over: AbortSignal;
-  /** Reports the events of DialOptions until the returned function is called. */
+  /** Reports changes of the connection (see DialOptions) until the returned function is called. */
   follow(listener: (event: 'opened' | 'refused' | ConnectionLoss) => void): () => void;
 }
 

@@ -24,7 +24,9 @@ export class LocalAddresses {
     this.#options = options;
   }
 
-  /** Returns the wanted addresses that the interface does not have, because an external step failed. */
+  /**
+   * Returns the wanted addresses that the interface does not have, because it was not found or `ip` failed.
+   */
   async sync(wanted: ReadonlySet<string>): Promise<ReadonlySet<string>> {
     this.#work = this.#work.then(() => this.#change(wanted));
     await this.#work;
@@ -42,7 +44,10 @@ export class LocalAddresses {
       if (!wanted.has(address) && (await this.#set('del', address, device))) this.#held.delete(address);
   }
 
-  /** Returns undefined if no interface has the address yet: the kubelet makes the node's own one. */
+  /**
+   * Returns undefined if no interface has the address yet. The kubelet creates the node's interface, and may
+   * not have done so.
+   */
   async #findDevice(): Promise<string | undefined> {
     const { device } = this.#options;
     if ('name' in device) return device.name;

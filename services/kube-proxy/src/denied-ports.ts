@@ -6,8 +6,8 @@ const advice =
   'kube-proxy may not listen at ports below 1024. Allow it with `sudo sysctl net.ipv4.ip_unprivileged_port_start=0`, or use a higher port';
 
 /**
- * Reports Services with ports below 1024, at which an ordinary user cannot listen:
- * one log line, and one event each.
+ * Reports Services with ports below 1024, at which an ordinary user cannot listen: one log line in total, and
+ * one event for each Service.
  */
 export class DeniedPorts {
   readonly #options: DeniedPortsOptions;

@@ -27,9 +27,14 @@ export function nodeHosts({ network, nodeIp, nodeIpv6, proxyMode }: NodeAddresse
   const isDual = nodeIpv6 !== undefined;
   const own = isDual ? [nodeIp, nodeIpv6] : [nodeIp];
   const udp = [...own, '127.0.0.1', ...(isDual ? ['::1'] : [])];
-  const isEach = network === 'loopback' || proxyMode === 'nftables';
+  const bindsEachAddress = network === 'loopback' || proxyMode === 'nftables';
   const everywhere = ['0.0.0.0', ...(isDual ? ['::'] : [])];
-  return { own, udp, tcp: isEach ? udp : everywhere, health: network === 'loopback' ? own : everywhere };
+  return {
+    own,
+    udp,
+    tcp: bindsEachAddress ? udp : everywhere,
+    health: network === 'loopback' ? own : everywhere,
+  };
 }
 
 export function hostCidrs(hosts: readonly string[]): Cidr[] {
@@ -37,8 +42,8 @@ export function hostCidrs(hosts: readonly string[]): Cidr[] {
 }
 
 /**
- * Returns the IPv6 addresses of Services. Every IPv4 address of 127.0.0.0/8 belongs to this machine, and a
- * route can add others, but a process can only listen at an IPv6 address that an interface has.
+ * Returns the IPv6 addresses of Services, which must be added to an interface before a process can listen
+ * there. IPv4 does not need that: 127.0.0.0/8 is always local, and a route makes other ranges local.
  */
 export function ipv6AddressesOf(services: readonly Service[]): string[] {
   return services.flatMap(({ spec, status }) => {

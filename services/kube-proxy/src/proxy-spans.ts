@@ -1,7 +1,10 @@
 import type { EndpointChange } from '@kubelab/client';
 import { isSampled, type Traceparent, type Tracer } from '@kubelab/telemetry';
 
-/** Limit of Services that wait for their first byte, and of changes per sync. The oldest is dropped. */
+/**
+ * Limit of Services that wait for their first byte, and of changes per sync. Beyond it the oldest Service is
+ * dropped, and further changes of endpoints are not recorded.
+ */
 const waitingMax = 256;
 
 /**
@@ -20,7 +23,7 @@ export class ProxySpans {
 
   /** `service` is the namespace/name of the changed Service. */
   note(service: string, trace: Traceparent | undefined): void {
-    if (isSampled(trace)) keep(this.#changed, service, trace);
+    if (isSampled(trace)) setBounded(this.#changed, service, trace);
   }
 
   noteEndpoint(change: EndpointChange, trace: Traceparent | undefined): void {
@@ -40,7 +43,7 @@ export class ProxySpans {
       const span = this.#tracer.start('proxy rules', 'internal', trace);
       if (span === undefined) return [];
       span.set('kubelab.service', service);
-      keep(this.#waiting, service, span.traceparent);
+      setBounded(this.#waiting, service, span.traceparent);
       return [span];
     });
     this.#changed.clear();
@@ -81,7 +84,7 @@ export class ProxySpans {
   }
 }
 
-function keep(map: Map<string, Traceparent>, key: string, trace: Traceparent): void {
+function setBounded(map: Map<string, Traceparent>, key: string, trace: Traceparent): void {
   map.delete(key);
   map.set(key, trace);
   if (map.size <= waitingMax) return;

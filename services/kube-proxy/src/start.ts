@@ -96,7 +96,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     if (stopped || !services.synced || !slices.synced || !policies.known) return;
     const known = { services: services.list(), slices: slices.list(), nodeName: config.nodeName };
     const node = nodes.get(config.nodeName);
-    const others = othersNeeded(known, config, () => allNodes.list());
+    const others = otherNodesInput(known, config, () => allNodes.list());
     const desired = desiredListeners({
       ...known,
       ...ownPlace(node, config),
@@ -212,7 +212,8 @@ function kernelRules(
   if (simulatedPlane !== undefined) return undefined;
   const options = { ...parts, nodeName, nodeIp, nodeIpv6, network };
   if (proxyMode === 'nftables') return new NodeServices(options);
-  // Remove rules left by the nftables mode. It writes none for pods without a network of their own.
+  // Remove rules left by the nftables mode. A node with a loopback address has none: that mode refuses to run
+  // there.
   if (!nodeIp.startsWith('127.')) void removeServiceTable(options);
   return undefined;
 }
@@ -244,7 +245,7 @@ function ownPlace(node: Node | undefined, config: KubeProxyConfig) {
 }
 
 /** Returns the input about other nodes, if a Service needs it. */
-function othersNeeded(
+function otherNodesInput(
   { services, slices }: Pick<RulesInput, 'services' | 'slices'>,
   { network, nodeName }: KubeProxyConfig,
   list: () => readonly Node[] | undefined,

@@ -29,8 +29,8 @@ export async function stopAllPods(
   const pods = `${options.dataDirectory}/pods`;
   await markInterrupted(world, pods);
   await endNamespaceNode(world, options.dataDirectory);
-  const left = await endRemoteNode(world, options.dataDirectory);
-  if (!(await disk.exists(pods))) return left;
+  const leftoverWarning = await endRemoteNode(world, options.dataDirectory);
+  if (!(await disk.exists(pods))) return leftoverWarning;
   const device = deviceOf(options.network ?? 'loopback');
   const killed: ProcessReference[] = [];
   for (const uid of await disk.list(pods)) {
@@ -46,7 +46,7 @@ export async function stopAllPods(
   if (await disk.exists('/proc/self/mountinfo'))
     await unmountBelow(world, csiPaths(options.dataDirectory).own);
   await endLogWriter(world, options.dataDirectory);
-  return left;
+  return leftoverWarning;
 }
 
 /**
@@ -81,7 +81,8 @@ async function killShims(world: World, podDirectory: string): Promise<ProcessRef
 }
 
 /**
- * Call it before the containers are killed. A running kubelet could otherwise see an exit without the mark.
+ * Marks the running containers as interrupted. Call it before they are killed. A running kubelet could
+ * otherwise see an exit without the mark.
  */
 async function markInterrupted(world: World, pods: string): Promise<void> {
   const { disk } = world;

@@ -105,7 +105,9 @@ async function requireExec(runtime: ContainerRuntime, id: string): Promise<void>
     );
 }
 
-/** Returns why a command at a terminal fails. Containers are useful without terminals. */
+/**
+ * Returns why a command at a terminal fails, instead of rejecting: containers are useful without terminals.
+ */
 async function tryTerminal(runtime: ContainerRuntime, id: string): Promise<string | undefined> {
   try {
     const streams = await runtime.Exec(id, ['test', '-t', '0'], { tty: true });

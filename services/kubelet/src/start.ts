@@ -168,15 +168,23 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const kubeletPort = server.address.port;
-  const second = await serveAtNodeIp(context, config, kubeletPort, service);
+  const nodeIpServer = await serveAtNodeIp(context, config, kubeletPort, service);
   const podCidrs = ipv6 === undefined ? [podCidr] : [podCidr, ipv6.podCidr];
   const node = { ...shared, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
   const heartbeat = new Heartbeat({ ...node, capacity: allocatable, traits: config.traits });
   const routes = routesOf(shared, config, podNetwork);
   const periods = config.shutdown ?? podsStay;
   const shutdown = shutdownOf({ world, log, runtime, pods, heartbeat, periods });
-  const kept = { thresholds, dataDirectory, runtime, pods, stats, metrics, imageGc: config.imageGc };
-  const housekeeping = new Housekeeping({ world, log, ...kept });
+  const housekeepingParts = {
+    thresholds,
+    dataDirectory,
+    runtime,
+    pods,
+    stats,
+    metrics,
+    imageGc: config.imageGc,
+  };
+  const housekeeping = new Housekeeping({ world, log, ...housekeepingParts });
   await csi.start();
   housekeeping.start();
   pods.start();
@@ -198,13 +206,13 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
       await pods.stop();
       await csi.stop();
       events.stop();
-      await second?.close();
+      await nodeIpServer?.close();
       await server.close();
       await Promise.all([transport.close(), logs.close()]);
     },
     endMachine: async () => {
-      const left = await stopAllPods(world, { dataDirectory, network: config.network });
-      if (left !== undefined) log.warn({ dataDirectory }, left);
+      const problem = await stopAllPods(world, { dataDirectory, network: config.network });
+      if (problem !== undefined) log.warn({ dataDirectory }, problem);
     },
   };
 }
@@ -254,8 +262,8 @@ function routesOf(
 }
 
 /**
- * Keeps and serves containers' logs for history-0. Without it, as in `startCluster()`, logs are deleted with
- * their containers.
+ * Keeps and serves containers' logs for history-0. Without history-0, as in `startCluster()`, logs are
+ * deleted with their containers.
  */
 function logsForHistory(
   world: World,

@@ -38,17 +38,17 @@ export function unreserve(profile: Profile, info: PodInfo, nodeName: string): vo
 /** Waits until all permits are granted. Returns a rejection after the shortest timeout. */
 export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): Promise<Status | undefined> {
   if (waits.length === 0) return undefined;
-  const over = new AbortController();
+  const stopTimer = new AbortController();
   const timeoutMs = Math.min(...waits.map((wait) => wait.timeoutMs));
-  const timeout = sleep(timeoutMs, over.signal).then(
+  const timeout = sleep(timeoutMs, stopTimer.signal).then(
     () => unschedulable('Permit', `timed out waiting for permit after ${timeoutMs} ms`),
     () => undefined,
   );
-  const given = Promise.all(waits.map(({ wait }) => wait)).then((all) =>
+  const decided = Promise.all(waits.map(({ wait }) => wait)).then((all) =>
     all.find((refusal) => refusal !== undefined),
   );
-  const status = await Promise.race([given, timeout]);
-  over.abort();
+  const status = await Promise.race([decided, timeout]);
+  stopTimer.abort();
   return status;
 }
 

@@ -93,9 +93,9 @@ class PodEvents {
       queue()?.remove(key);
       nominator.remove(key);
       statuses.drop(key);
-      const wasThere = before !== undefined && (before.spec?.nodeName ?? '') !== '';
+      const wasBound = before !== undefined && (before.spec?.nodeName ?? '') !== '';
       const events: ClusterEvent[] =
-        wasThere && known !== undefined
+        wasBound && known !== undefined
           ? assignedPodEvents(before, pod)
           : [{ kind: 'AssignedPod/Add', pod: { after: pod } }];
       for (const event of events) queue()?.event(event);
@@ -119,24 +119,24 @@ class PodEvents {
   #waiting(pod: Pod, before: Pod | undefined): void {
     const { cache, nominator, statuses, queue } = this.#targets;
     const key = keyOf(pod);
-    const now = queue();
+    const activeQueue = queue();
     if (pod.metadata.deletionTimestamp !== undefined) {
-      now?.remove(key);
+      activeQueue?.remove(key);
       nominator.remove(key);
       statuses.drop(key);
       return;
     }
-    if (now === undefined) return;
+    if (activeQueue === undefined) return;
     const info = createPodInfo(pod);
     if (before !== undefined && before.status?.nominatedNodeName !== pod.status?.nominatedNodeName)
       nominator.set(info, pod.status?.nominatedNodeName ?? '');
-    if (before !== undefined && now.has(key)) now.update(info, targetPodEvents(before, pod));
+    if (before !== undefined && activeQueue.has(key)) activeQueue.update(info, targetPodEvents(before, pod));
     else if (!cache.isAssumed(key)) {
       nominator.set(info, pod.status?.nominatedNodeName ?? '');
-      now.add(info);
+      activeQueue.add(info);
     }
     // The pod lost its nominated node to a pod of higher priority, so it needs a new attempt.
-    if (before?.status?.nominatedNodeName && !pod.status?.nominatedNodeName) now.activate(key);
+    if (before?.status?.nominatedNodeName && !pod.status?.nominatedNodeName) activeQueue.activate(key);
   }
 }
 

@@ -81,18 +81,21 @@ export class SchedulerMetrics {
   }
 
   algorithm(startedMs: number): void {
-    this.#algorithmSeconds.observe({}, this.#since(startedMs));
+    this.#algorithmSeconds.observe({}, this.#secondsSince(startedMs));
   }
 
   attempt(result: Result, profile: string, startedMs: number): void {
     const labels = { result, profile };
     this.#attempts.add(labels);
-    this.#attemptSeconds.observe(labels, this.#since(startedMs));
+    this.#attemptSeconds.observe(labels, this.#secondsSince(startedMs));
   }
 
   bound({ attempts, addedMs }: QueuedPod): void {
     // As in kube-scheduler, all numbers of attempts above 15 share one label.
-    this.#podSeconds.observe({ attempts: attempts > 15 ? '15+' : String(attempts) }, this.#since(addedMs));
+    this.#podSeconds.observe(
+      { attempts: attempts > 15 ? '15+' : String(attempts) },
+      this.#secondsSince(addedMs),
+    );
     this.#podAttempts.observe({}, attempts);
   }
 
@@ -101,7 +104,7 @@ export class SchedulerMetrics {
     this.#victims.observe({}, victims);
   }
 
-  #since(startedMs: number): number {
+  #secondsSince(startedMs: number): number {
     return (this.#world.clock.monotonicMs() - startedMs) / 1000;
   }
 }

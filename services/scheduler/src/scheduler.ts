@@ -64,7 +64,7 @@ export class Scheduler {
   readonly #cache = new SchedulerCache();
   readonly #snapshot = new Snapshot();
   readonly #nominator = new Nominator();
-  readonly #log = new DecisionLog();
+  readonly #decisionLog = new DecisionLog();
   readonly #start = { index: 0 };
   readonly #slots = new BindingSlots(bindingsMax);
   readonly #traces: PodTraces;
@@ -136,7 +136,7 @@ export class Scheduler {
 
   /** Returns the decisions about a pod, latest first. history-0 stores those of other schedulers. */
   decisions(pod: string): DecisionRecord[] {
-    const remembered = this.#log.of(pod);
+    const remembered = this.#decisionLog.of(pod);
     if (remembered.length > 0) return remembered;
     const { metadata, spec } = this.#informers.pods.get(pod) ?? {};
     const isBound = (spec?.nodeName ?? '') !== '';
@@ -214,7 +214,7 @@ export class Scheduler {
   /** Records that preEnqueue rejected a pod. */
   #gated(info: PodInfo, status: Status): void {
     const head = this.#head({ info, attempts: 0 }, this.#parts.world.clock.monotonicMs());
-    this.#log.add(describeGate(head, status));
+    this.#decisionLog.add(describeGate(head, status));
   }
 
   #queueProfile(info: PodInfo) {
@@ -294,7 +294,7 @@ export class Scheduler {
     );
     this.#metrics?.algorithm(startedMs);
     const record = describeDecision(this.#head(queued, startedMs), decision);
-    this.#log.add(record);
+    this.#decisionLog.add(record);
     this.onDecision?.(record);
     if (decision.kind !== 'fits') {
       const result = decision.kind === 'error' ? 'error' : 'unschedulable';
@@ -427,7 +427,8 @@ interface BindingJob {
 
 function aboutPod(pod: Pod, isRetry: boolean): Pick<Step, 'subject' | 'causes'> {
   const subject = podSubject(pod);
-  // An earlier pod of the same name may have had an owner.
+  // Only pods with an owner have a step `pod.created`. For any other pod, the cause would match an earlier
+  // pod of the same name.
   const isOwned = pod.metadata.ownerReferences !== undefined;
   const causes: StepCause[] = isRetry ? [{ kind: 'pod.unschedulable', subject }] : [];
   if (isOwned) causes.push({ kind: 'pod.created', subject, otherwise: true });

@@ -56,11 +56,11 @@ interface Member {
   writing: Ready | undefined;
 }
 
-/** The core to search, and a mistake in how it is used. */
+/** The Raft implementation to search, and the bug that is planted, if any. */
 export interface Subject {
   /** Default: without planted bugs. */
   readonly core?: { readonly Raft: typeof Raft };
-  /** This group's disks have the bugs of the real ones, which are outside the core. */
+  /** Bugs in the persistence code lie outside the core, so the group's simulated disks imitate them. */
   readonly plantedBug?: StoreBug | undefined;
 }
 
@@ -131,7 +131,7 @@ export class Group {
     switch (action.type) {
       case 'campaign':
         this.#left.campaign -= 1;
-        this.#silence(this.#member(action.at));
+        this.#expireElectionTimeout(this.#member(action.at));
         return;
       case 'propose': {
         const member = this.#member(action.at);
@@ -219,10 +219,10 @@ export class Group {
   }
 
   /**
-   * The leader's clock does not advance, because it learns of the others by their messages. The followers'
+   * Lets the election timeout of `first` expire. The leader's clock does not advance. The other followers'
    * clocks advance until they are willing to vote.
    */
-  #silence(first: Member): void {
+  #expireElectionTimeout(first: Member): void {
     for (const member of this.#members) {
       const { raft } = member;
       if (member === first || raft.role !== 'follower' || raft.leader === undefined) continue;
@@ -256,9 +256,9 @@ export class Group {
 
   #persist(member: Member, ready: Ready): void {
     const forgets = this.#plantedBug === 'voteWithoutPersisting' && ready.entries.length === 0;
-    const nothing = (ready.hardState === undefined || forgets) && ready.entries.length === 0;
-    if (nothing || this.#plantedBug === 'ackBeforeFsync') this.#send(ready.messagesAfterPersist);
-    if (!nothing) {
+    const writesNothing = (ready.hardState === undefined || forgets) && ready.entries.length === 0;
+    if (writesNothing || this.#plantedBug === 'ackBeforeFsync') this.#send(ready.messagesAfterPersist);
+    if (!writesNothing) {
       member.writing = ready;
       this.#pending.push({ type: 'write', at: this.#members.indexOf(member) });
     } else if (ready.hardState !== undefined) member.raft.persisted(ready);

@@ -10,7 +10,7 @@ export interface ClusterEntry {
 
 const directions = ['both', 'both', 'in', 'out'] as const;
 const downMsMax = 15_000;
-const lastingMsMax = 40_000;
+const durationMsMax = 40_000;
 
 export interface FaultHosts {
   readonly all: readonly string[];
@@ -22,20 +22,20 @@ export interface FaultHosts {
 }
 
 function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHosts): HostFault[] {
-  const lasting = (msMax = lastingMsMax) => 200 + random.next() * random.next() * msMax;
+  const drawMs = (msMax = durationMsMax) => 200 + random.next() * random.next() * msMax;
   const direction = directions[random.int(directions.length)] ?? 'both';
   const at = random.next();
   if (at < 0.35 && !watchers.includes(target)) {
     const wholeNode = target.startsWith('node-') && random.next() < 0.4;
-    return [{ kind: 'kill', target, wholeNode, durationMs: lasting(downMsMax) }];
+    return [{ kind: 'kill', target, wholeNode, durationMs: drawMs(downMsMax) }];
   }
-  if (at < 0.5) return [{ kind: 'pause', target, durationMs: lasting() }];
-  if (at < 0.7) return [cutOff(target, [...all, ...watchers], direction, lasting())];
+  if (at < 0.5) return [{ kind: 'pause', target, durationMs: drawMs() }];
+  if (at < 0.7) return [cutOff(target, [...all, ...watchers], direction, drawMs())];
   if (at < 0.88) {
     const others = all.filter((other) => other !== target);
-    return [cutOff(target, [others[random.int(others.length)] ?? ''], direction, lasting())];
+    return [cutOff(target, [others[random.int(others.length)] ?? ''], direction, drawMs())];
   }
-  const slow = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: lasting() };
+  const slow = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: drawMs() };
   return [
     { kind: 'link', from: target, to: '*', ...slow },
     { kind: 'link', from: '*', to: target, ...slow },

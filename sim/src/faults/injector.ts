@@ -75,7 +75,7 @@ export class Injector {
     }
   }
 
-  /** A member that encountered the fault has stopped taking part. A supervisor would restart it. */
+  /** Also restarts the member, as a supervisor would, because it stops taking part after a disk error. */
   repairDisk(name: string, fault: 'full' | 'failing'): void {
     const { simulation } = this.#parts;
     simulation.diskFaults(name)[fault] = false;

@@ -54,10 +54,10 @@ export class FaultRunner {
     this.#isHealed = true;
     this.injector.heal((name) => {
       const disk = this.#simulation.diskFaults(name);
-      const hurt = disk.failing || disk.full;
+      const hadDiskFault = disk.failing || disk.full;
       Object.assign(disk, { failing: false, full: false, syncMsMax: healthySyncMsMax });
       // A member whose disk failed has stopped for good and must be restarted.
-      if (hurt || !this.#store.isServing(name)) this.injector.crashAndRestart(name);
+      if (hadDiskFault || !this.#store.isServing(name)) this.injector.crashAndRestart(name);
     });
     this.#restartStopped();
   }
@@ -101,10 +101,10 @@ export class FaultRunner {
   #hunt(strikes: Strike[]): void {
     if (this.#simulation.nowMs < this.#huntUntilMs) return;
     this.#huntUntilMs = this.#simulation.nowMs + huntMsMax;
-    const look = () => {
+    const strikeNext = () => {
       if (this.#simulation.nowMs >= this.#huntUntilMs) return;
       const leader = this.#store.leader();
-      if (leader === undefined) return this.#simulation.schedule(lookEveryMs, look);
+      if (leader === undefined) return this.#simulation.schedule(lookEveryMs, strikeNext);
       const strike = strikes.shift();
       if (strike === undefined) {
         this.#huntUntilMs = 0;
@@ -115,10 +115,10 @@ export class FaultRunner {
         if (this.#simulation.nowMs >= this.#huntUntilMs) return;
         this.#store.note(`the hunted ${leader} crashes`);
         this.injector.inject({ kind: 'kill', target: leader, durationMs: strike.downMs });
-        this.#simulation.schedule(lookEveryMs, look);
+        this.#simulation.schedule(lookEveryMs, strikeNext);
       });
     };
-    look();
+    strikeNext();
   }
 
   /** The member must notice the damage and refuse to start. The others continue without it. */

@@ -39,26 +39,26 @@ const directions = ['both', 'both', 'both', 'in', 'out'] as const;
 function kindsOf(random: Random): (readonly [weight: number, draw: () => Drawn])[] {
   const upTo = (most: number) => random.next() * most;
   const member = () => random.int(initialMembers);
-  const lasting = () => 50 + upTo(1_200);
+  const drawMs = () => 50 + upTo(1_200);
   const direction = () => directions[random.int(directions.length)] ?? 'both';
   const strike = () => ({ aliveMs: 20 + upTo(130), cut: random.next() < 0.6, downMs: 20 + upTo(250) });
   const strikes = () => Array.from({ length: 4 + random.int(huntStrikes - 4) }, strike);
   const rates = () => ({ lossRate: upTo(0.4), duplicateRate: upTo(0.3), reorderRate: upTo(0.5) });
   const brokenDisk = (): Drawn =>
     random.next() < 0.5
-      ? { target: member(), fault: { kind: 'failingDisk', durationMs: lasting() } }
-      : on(member(), { kind: 'disk', full: true, durationMs: lasting() });
+      ? { target: member(), fault: { kind: 'failingDisk', durationMs: drawMs() } }
+      : on(member(), { kind: 'disk', full: true, durationMs: drawMs() });
   return [
-    [2, () => on(member(), { kind: 'kill', durationMs: lasting() })],
+    [2, () => on(member(), { kind: 'kill', durationMs: drawMs() })],
     [1, () => powerCut(Array.from({ length: 5 }, () => upTo(200)))],
-    [1, () => partition(member(), lasting(), direction())],
+    [1, () => partition(member(), drawMs(), direction())],
     [1.5, () => partition('leader', 400 + upTo(800), direction())],
-    [1, () => noise(lasting(), { ...rates(), jitterMs: upTo(40) })],
-    [0.7, () => on(member(), { kind: 'pause', durationMs: lasting() })],
+    [1, () => noise(drawMs(), { ...rates(), jitterMs: upTo(40) })],
+    [0.7, () => on(member(), { kind: 'pause', durationMs: drawMs() })],
     // Long enough for the others to elect another leader.
-    [1, () => absence({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],
+    [1, () => pausedLeader({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],
     [0.5, () => on('leader', { kind: 'pause', durationMs: 400 + upTo(800) })],
-    [1, () => on(member(), { kind: 'disk', durationMs: lasting(), fsyncDelayMs: 20 + upTo(300) })],
+    [1, () => on(member(), { kind: 'disk', durationMs: drawMs(), fsyncDelayMs: 20 + upTo(300) })],
     [1, brokenDisk],
     [1, () => ({ fault: { kind: 'hunt', strikes: strikes() } })],
     [1, () => on(member(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
@@ -92,7 +92,7 @@ function noise(durationMs: number, disturbance: LinkDisturbance): Drawn {
 }
 
 /** The leader is paused, and still cut off when it resumes. It then acts on stale knowledge. */
-function absence({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: number }): Drawn {
+function pausedLeader({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: number }): Drawn {
   return {
     target: 'leader',
     fault: (target, members) => [
@@ -121,8 +121,8 @@ export function drawFaults(random: Random, everyMsMax: number, untilMs: number):
     });
     if (kind !== undefined) faults.push({ id: faults.length, atMs, ...kind.draw() });
   }
-  // A member with a damaged log stays down, so only one such fault is kept. That leaves a majority, and
-  // prevents further changes of the membership.
+  // A member with a damaged log stays down, and blocks further changes of the membership. So only the last
+  // such fault is kept, which also leaves a majority.
   const surplus = faults.filter(({ fault }) => 'kind' in fault && fault.kind === 'rot').slice(0, -1);
   return faults.filter((entry) => !surplus.includes(entry));
 }

@@ -38,7 +38,7 @@ export function runClusterCommand(command: ClusterCommand, output: Output): Prom
   if (seed !== undefined) return runAndReport(command, seed, bug, output);
   if (planted === 'all') return plant(command, Object.keys(controllerBugs).filter(isControllerBug), output);
   if (bug !== undefined) return plant(command, [bug], output);
-  return many(command, output);
+  return runManySeeds(command, output);
 }
 
 async function worker(command: ClusterCommand, plantedBug: ControllerBug | undefined, { print }: Output) {
@@ -109,7 +109,7 @@ function flagsOf({ minutes }: ClusterCommand): string[] {
   return ['--cluster', ...(minutes === undefined ? [] : ['--minutes', String(minutes)])];
 }
 
-async function many(command: ClusterCommand, { print, progress }: Output): Promise<boolean> {
+async function runManySeeds(command: ClusterCommand, { print, progress }: Output): Promise<boolean> {
   const { from, seeds: count = seedsDefault, jobs, json } = command;
   const flags = flagsOf(command);
   let done = 0;

@@ -31,7 +31,7 @@ export function complaints(history: History, machines: ReadonlyMap<string, Machi
     ...jobs(history),
     ...pods(history, machines),
     ...services(history),
-    ...leftEndpoints(history),
+    ...orphanedEndpoints(history),
     ...volumes(history),
     ...quotas(history),
     ...namespaces(history),
@@ -183,13 +183,13 @@ function quotas(history: History): string[] {
       history
         .list(kind)
         .filter((object) => object.metadata.namespace === metadata.namespace && counts(object)).length;
-    const there = {
+    const actual = {
       pods: count('Pod', (pod) => !is<Pod>(pod, 'Pod') || !isOver(pod)),
       services: count('Service'),
       persistentvolumeclaims: count('PersistentVolumeClaim'),
       'count/jobs.batch': count('Job'),
     };
-    return Object.entries(there).flatMap(([name, number]) =>
+    return Object.entries(actual).flatMap(([name, number]) =>
       status?.used?.[name] === String(number)
         ? []
         : [`ResourceQuota ${metadata.name} counts ${status?.used?.[name]} ${name}, not ${number}`],
@@ -198,7 +198,7 @@ function quotas(history: History): string[] {
 }
 
 /** Endpoints have no owner; their controller deletes them with their Service. */
-function leftEndpoints(history: History): string[] {
+function orphanedEndpoints(history: History): string[] {
   const named = ({ metadata }: KubeObject) => `${metadata.namespace}/${metadata.name}`;
   const services = new Set(history.list('Service').map(named));
   const left = history.list('Endpoints').filter((endpoints) => !services.has(named(endpoints)));

@@ -46,7 +46,7 @@ export class ClusterInvariants {
   readonly #parts: InvariantParts;
   /** Number of pods allowed for a Deployment or ReplicaSet, by uid. */
   readonly #allowed = new Map<string, Recent>();
-  /** When the pod with this name was last ready. */
+  /** When the pod with this name was last ready. Infinity while it is ready. */
   readonly #lastReadyMs = new Map<string, number>();
   /** ReplicaSets with more pods than allowed. */
   readonly #surplus = new Map<string, { readonly name: string; readonly sinceMs: number }>();
@@ -62,7 +62,7 @@ export class ClusterInvariants {
   }
 
   #look(change: Change): void {
-    this.#surplusEnds(change);
+    this.#checkSurplus(change);
     const object = change.object ?? change.old;
     if (change.object === undefined && change.old?.kind === 'ConfigMap') this.#collected(change, change.old);
     if (is<Deployment>(object, 'Deployment')) this.#allow(object, desired(object) + surge(object));
@@ -74,7 +74,9 @@ export class ClusterInvariants {
     }
   }
 
-  /** Only the garbage collector deletes these objects, and only after their last owner is gone. */
+  /**
+   * Only the garbage collector deletes ConfigMaps that have owners, and only after their last owner is gone.
+   */
   #collected(change: Change, { metadata }: KubeObject): void {
     const uids = (metadata.ownerReferences ?? []).map(({ uid }) => uid);
     const owner = this.#parts.history
@@ -134,7 +136,7 @@ export class ClusterInvariants {
    * A request of an old leader may arrive after its successor created the same pods.
    * The surplus must then disappear.
    */
-  #surplusEnds(change: Change): void {
+  #checkSurplus(change: Change): void {
     for (const [uid, { name, sinceMs }] of this.#surplus) {
       const [pods, max] = [this.#podsOf(uid), this.#max(uid)];
       if (pods <= max) this.#surplus.delete(uid);
@@ -166,8 +168,8 @@ export class ClusterInvariants {
     if (isReady(pod)) this.#lastReadyMs.set(key, Number.POSITIVE_INFINITY);
     if (was !== undefined && isReady(was) && (change.object === undefined || !isReady(pod)))
       this.#lastReadyMs.set(key, this.#parts.nowMs());
-    const goes = isHealthy(was) && !isHealthy(change.object === undefined ? undefined : pod);
-    if (goes) this.#disrupted(change, pod);
+    const becomesUnhealthy = isHealthy(was) && !isHealthy(change.object === undefined ? undefined : pod);
+    if (becomesUnhealthy) this.#disrupted(change, pod);
   }
 
   /** A budget limits evictions, not failures of machines. */

@@ -22,10 +22,10 @@ export const faultMinutesDefault = 2;
 const settleMs = 180_000;
 const quietMs = 60_000;
 /** How long to repeat the final check, until it falls between two writes. */
-const onItsWayMs = 5_000;
+const finalCheckMs = 5_000;
 /** Limit of writes in the quiet minute, without Leases, Nodes and Events. */
 const quietWritesMax = 20;
-const lookMs = 500;
+const pollMs = 500;
 /** Limit per virtual second. More events mean that components undo each other's work. */
 const eventsPerSecondMax = 50_000;
 
@@ -143,8 +143,8 @@ class Run {
     const cluster = this.#cluster;
     for (const machine of cluster.machines.values())
       machine.onStart = () => {
-        const twice = checkIdentities(cluster.machines);
-        if (twice !== undefined) this.#fail(twice);
+        const duplicate = checkIdentities(cluster.machines);
+        if (duplicate !== undefined) this.#fail(duplicate);
       };
     cluster.start();
     new ClusterInvariants({
@@ -155,14 +155,14 @@ class Run {
     const judge = cluster.store.client('judge');
     void this.#history.follow(judge.world, judge.store);
     if (!(await this.#until(readyMs, () => cluster.ready())))
-      return this.#late('ready', readyMs, [`not ready: ${cluster.describeUnready()}`]);
+      return this.#failTimedOut('ready', readyMs, [`not ready: ${cluster.describeUnready()}`]);
     const person = new Person({ ...cluster.person('person'), note: (what) => this.#note(what) });
     this.#watchers = watcherHosts.map(
       (host) => new Watcher(cluster.person(host), (violation) => this.#fail(violation)),
     );
     await this.#settled(person.prepare(), readyMs);
     if (!(await this.#until(calmMs, () => this.#complaints().length === 0)))
-      return this.#late('calm', calmMs, this.#complaints());
+      return this.#failTimedOut('calm', calmMs, this.#complaints());
     this.#note('the cluster is at rest; faults begin');
     const injector = new Injector({
       simulation,
@@ -184,7 +184,7 @@ class Run {
   async #rest(person: Person): Promise<void> {
     const atRest = () => person.busy === 0 && this.#complaints().length === 0;
     if (!(await this.#until(settleMs, atRest)))
-      return this.#late('convergence', settleMs, this.#complaints());
+      return this.#failTimedOut('convergence', settleMs, this.#complaints());
     this.#note('the cluster is at rest again');
     const writes = new Map<string, number>();
     this.#history.onChange(({ key, object, old }) => {
@@ -200,8 +200,8 @@ class Run {
       const summary = most.map(([key, count]) => `${key} ${count}`).join(', ');
       this.#fail(new Violation('livelock', `${sum} writes in a quiet minute: ${summary}`));
     }
-    // Leases are renewed all the time, so a write may just be on its way between members.
-    if (await this.#until(onItsWayMs, () => this.#complaints().length === 0)) return;
+    // Leases are renewed all the time, so the store's members may differ for a moment. Repeat the check.
+    if (await this.#until(finalCheckMs, () => this.#complaints().length === 0)) return;
     const left = this.#complaints();
     this.#fail(new Violation('convergence', `not at rest any more: ${left.slice(0, 5).join('; ')}`));
   }
@@ -224,7 +224,7 @@ class Run {
     ];
   }
 
-  #late(property: string, ms: number, what: readonly string[]): void {
+  #failTimedOut(property: string, ms: number, what: readonly string[]): void {
     this.#fail(new Violation(property, `not within ${ms / 1000} s: ${what.slice(0, 8).join('; ')}`));
   }
 
@@ -243,9 +243,9 @@ class Run {
     const simulation = this.#simulation;
     const endMs = simulation.nowMs + ms;
     while (simulation.nowMs < endMs && this.#violation === undefined) {
-      const most = simulation.events + (eventsPerSecondMax * lookMs) / 1_000;
+      const most = simulation.events + (eventsPerSecondMax * pollMs) / 1_000;
       await simulation.run({
-        untilMs: Math.min(endMs, simulation.nowMs + lookMs),
+        untilMs: Math.min(endMs, simulation.nowMs + pollMs),
         until: () => simulation.events > most || this.#violation !== undefined,
       });
       this.#cluster.record();

@@ -26,7 +26,7 @@ import {
 
 /** How long a failed request is retried. */
 const patienceMs = 60_000;
-const againMs = 500;
+const retryMs = 500;
 const drainMs = 30_000;
 
 /** These are scaled and rolled out. `guarded` has a budget and is only drained. */
@@ -154,7 +154,7 @@ export class Person {
   }
 
   /** Retries while the result is unknown or the request was refused for now. */
-  async #insist<T>(call: () => Promise<T>): Promise<T | undefined> {
+  async #retry<T>(call: () => Promise<T>): Promise<T | undefined> {
     const untilMs = this.#world.clock.monotonicMs() + patienceMs;
     for (;;) {
       try {
@@ -165,35 +165,36 @@ export class Person {
         if (error.code === 404 || error.reason === 'AlreadyExists') return undefined;
         if (this.#world.clock.monotonicMs() > untilMs) throw error;
       }
-      await this.#world.timers.sleep(againMs);
+      await this.#world.timers.sleep(retryMs);
     }
   }
 
   async #create(kind: KindInfo, object: KubeObject): Promise<void> {
-    await this.#insist(() => this.#client.for(kind).create(object));
+    await this.#retry(() => this.#client.for(kind).create(object));
   }
 
   async #delete(kind: KindInfo, name: string, propagationPolicy: string): Promise<void> {
-    await this.#insist(() => this.#client.for(kind).delete({ namespace, name }, { propagationPolicy }));
+    await this.#retry(() => this.#client.for(kind).delete({ namespace, name }, { propagationPolicy }));
   }
 
   async #patch(of: number, patch: unknown): Promise<void> {
     const [what, name = ''] = scaled[of] ?? [];
     const kind = what === 'deployment' ? deploymentKind : statefulSetKind;
-    await this.#insist(() => this.#client.for(kind).patch({ namespace, name }, 'merge', patch));
+    await this.#retry(() => this.#client.for(kind).patch({ namespace, name }, 'merge', patch));
   }
 
   async #pods(): Promise<Pod[]> {
-    const pods = (await this.#insist(() => this.#client.for<Pod>(podKind).list({ namespace })))?.items ?? [];
+    const pods = (await this.#retry(() => this.#client.for<Pod>(podKind).list({ namespace })))?.items ?? [];
     return pods.sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   }
 
   async #deletePod(at: number): Promise<void> {
     const pods = await this.#pods();
     const pod = pods[Math.floor(at * pods.length)];
-    // Pods of `guarded` are only removed by evictions and failures, so that these can be distinguished.
+    // Pods of `guarded` are only removed by evictions and failures, which the budget invariant can tell
+    // apart.
     if (pod === undefined || pod.metadata.labels?.app === 'guarded') return;
-    await this.#insist(() => this.#client.for(podKind).delete({ namespace, name: pod.metadata.name }));
+    await this.#retry(() => this.#client.for(podKind).delete({ namespace, name: pod.metadata.name }));
   }
 
   /**
@@ -204,7 +205,7 @@ export class Person {
   async #drain(node: string): Promise<void> {
     const nodes = this.#client.for<Node>(nodeKind);
     const cordon = (unschedulable: boolean) =>
-      this.#insist(async () => {
+      this.#retry(async () => {
         const { resourceVersion } = (await nodes.get(undefined, node)).metadata;
         await nodes.patch({ name: node }, 'merge', {
           metadata: { resourceVersion },
@@ -252,13 +253,13 @@ export class Person {
       await this.#create(deploymentKind, deployment(name, 2, surge, name));
       await this.#create(serviceKind, service(name, 'NodePort', {}, name));
       await this.#world.timers.sleep(deleteAfterMs);
-      await this.#insist(() => this.#client.for(namespaceKind).delete({ name }));
+      await this.#retry(() => this.#client.for(namespaceKind).delete({ name }));
       return;
     }
     await this.#create(deploymentKind, deployment(name, 2, surge));
     await this.#create(serviceKind, service(name, 'NodePort'));
     const client = this.#client.for(deploymentKind);
-    const owners = [name, 'web'].map((owner) => this.#insist(() => client.get(namespace, owner)));
+    const owners = [name, 'web'].map((owner) => this.#retry(() => client.get(namespace, owner)));
     const found = (await Promise.all(owners)).filter((owner) => owner !== undefined);
     await this.#create(configMapKind, shared(name, found));
     await this.#world.timers.sleep(deleteAfterMs);

@@ -10,7 +10,7 @@ const bugs: Readonly<Record<string, { readonly edits: readonly Edit[] }>> = {
   ...storeBugs,
   ...controllerBugs,
 };
-const home = /^.*\/dist\/src\//;
+const serviceRoot = /^.*\/dist\/src\//;
 
 /** Replaces the program that the process was started with. */
 let program: string | undefined;
@@ -24,7 +24,7 @@ export const resolve: ResolveHook = async (specifier, context, nextResolve) => {
   if (parentURL === undefined && program !== undefined) return { url: program, shortCircuit: true };
   const resolved = await nextResolve(specifier, context);
   const bug = parentURL === undefined ? null : new URL(parentURL).searchParams.get('planted');
-  const isSameService = home.exec(resolved.url)?.[0] === home.exec(parentURL ?? '')?.[0];
+  const isSameService = serviceRoot.exec(resolved.url)?.[0] === serviceRoot.exec(parentURL ?? '')?.[0];
   if (bug === null || !isSameService || resolved.url.includes('?')) return resolved;
   return { ...resolved, url: `${resolved.url}?planted=${bug}` };
 };
@@ -33,7 +33,7 @@ export const load: LoadHook = async (url, context, nextLoad) => {
   const loaded = await nextLoad(url, context);
   const bug = url.startsWith('file:') ? new URL(url).searchParams.get('planted') : null;
   if (bug === null) return loaded;
-  const file = new URL(url).pathname.replace(home, '');
+  const file = new URL(url).pathname.replace(serviceRoot, '');
   const edits = (bugs[bug]?.edits ?? []).filter((edit) => edit.file === file);
   return edits.length === 0 ? loaded : { ...loaded, source: plant(String(loaded.source), edits) };
 };

@@ -114,7 +114,7 @@ export function shapeOf(
   return {
     etcdMembers: options.members ?? defaultMembers,
     apiservers: 2,
-    standbys: 2,
+    electedInstances: 2,
     nodes: options.nodes,
     // Only pods need DNS.
     dnsServers: options.nodes > 0 ? 2 : 0,

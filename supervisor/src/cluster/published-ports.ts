@@ -5,7 +5,7 @@ import { type ClusterOptions, defaultPort } from './cluster-options.js';
 
 /*
  * docker compose publishes each port with the number that it has in the default cluster of `kubelab up`.
- * Compose cannot add numbers, so the one variable that moves all ports is a first digit: with
+ * Compose cannot add numbers, so the variable that moves all ports sets their first of five digits: with
  * KUBELAB_PORT_PREFIX=2, 6443 becomes 26443, and 30080 becomes 20080.
  */
 

@@ -61,7 +61,10 @@ class ContainerControl {
     this.#target = target;
   }
 
-  /** Returns the status after a restart that is under way. Only a process that runs can take a request. */
+  /**
+   * Waits until a restart or a short silence is over, and returns the status. Only a process that runs can
+   * take a request.
+   */
   async settled(): Promise<ComponentStatus> {
     const { clock, timers } = this.#parts.context.world;
     const startMs = clock.monotonicMs();

@@ -10,7 +10,10 @@ import { erasureRequestedAtMs, handOut, heldFile, requestErasure } from './hand-
 import { markReshaped } from './set-up-shape.js';
 import type { WatchedContainer, WatchedContainers } from './watched-container.js';
 
-/** set-up has the lock while it runs, which `docker compose start` can make it do at any time. */
+/**
+ * How long to wait for the data directory's lock. The container set-up holds it while it runs, and `docker
+ * compose start` can run set-up at any time.
+ */
 const lockMs = 60_000;
 
 export interface MachineryParts extends ControlParts {
@@ -30,7 +33,10 @@ export function containerMachinery(parts: MachineryParts): Machinery {
   const folderOf = (name: string) => `${identities}/${name}`;
   const control = (container: WatchedContainer, action: ControlAction) =>
     controlContainers(parts, [container], action, action === 'stop' && container.spec.kind === 'kubelet');
-  /** Restarts a process that got past admit.sh before the erase request, so that admit.sh runs again. */
+  /**
+   * Returns whether the component is ready. Restarts a process that got past admit.sh before the erase
+   * request, so that admit.sh runs again.
+   */
   const isCurrent = async (container: WatchedContainer) => {
     const { state, needsDocker, startTime, ready } = await container.status();
     const requestedAtMs = await erasureRequestedAtMs(world, folderOf(container.spec.name));

@@ -41,8 +41,8 @@ export function asFounders(instances: Instances): Instances {
 }
 
 export function differOnlyInPhases(first: Instances, second: Instances): boolean {
-  const settled = (instances: Instances) => withSettings(instances, ({ phase: _phase, ...own }) => own);
-  return isDeepStrictEqual(settled(first), settled(second));
+  const withoutPhases = (instances: Instances) => withSettings(instances, ({ phase: _phase, ...own }) => own);
+  return isDeepStrictEqual(withoutPhases(first), withoutPhases(second));
 }
 
 export function shapeOfFile(file: FileShape): Shape {

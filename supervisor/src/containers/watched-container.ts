@@ -53,7 +53,9 @@ export class WatchedContainer {
     });
   }
 
-  /** Call this before terminating the process. As with processes, only a kill counts as a restart. */
+  /**
+   * Call this before terminating the process. `counts`: the restart is added to `restarts`, as for a kill.
+   */
   announceRestart({ counts }: { readonly counts: boolean }): void {
     this.#announced = { atMs: this.#context.world.clock.monotonicMs(), counts };
   }
@@ -80,12 +82,14 @@ export class WatchedContainer {
     const hold = await connectFailure(world, { ...listen, port: listen.port + holdPortOffset }, this.#tls);
     const held = hold === undefined ? await this.#held() : undefined;
     if (held !== undefined) return held;
-    // The second port of a running component refuses connections, so it shows whether the network is there.
+    // The hold port of a running component refuses connections, so it shows whether the network is there.
     const unclear = hold === 'unreachable' ? 'gone' : 'unknown';
     const silence = hold === 'refused' ? silenceOf(await own) : unclear;
     const isAway = !this.client.connected && (silence === 'gone' || silence === 'ended');
-    const late = isAway ? undefined : await reported;
-    return late === undefined || late.state === 'unresponsive' ? this.#silent(silence) : late;
+    const lateStatus = isAway ? undefined : await reported;
+    return lateStatus === undefined || lateStatus.state === 'unresponsive'
+      ? this.#statusOfSilence(silence)
+      : lateStatus;
   }
 
   /** Returns the status of a component that has stopped or paused itself, or whose certificate is expired. */
@@ -98,7 +102,7 @@ export class WatchedContainer {
     return this.#without(answer.held === 'asleep' ? 'paused' : 'stopped');
   }
 
-  #silent(silence: Silence | undefined): ComponentStatus {
+  #statusOfSilence(silence: Silence | undefined): ComponentStatus {
     if (silence === undefined) return this.#without('starting');
     const needsDocker = dockerAdvice(this.spec.name, silence, this.#allNames());
     if (silence === 'refusesTls' || silence === 'unknown')

@@ -54,7 +54,10 @@ export function connectSupervisor(
     const absent = new AbortController();
     // On a busy machine a handshake takes seconds, so the first attempt is always awaited.
     const isAbsent = () => !client.connected && client.dialFailures > 0;
-    const patience = context.world.timers.setInterval(() => isAbsent() && absent.abort(), connectDeadlineMs);
+    const absenceCheck = context.world.timers.setInterval(
+      () => isAbsent() && absent.abort(),
+      connectDeadlineMs,
+    );
     const options = {
       deadlineMs: withinMs * (cluster.containers === true ? containersFactor : 1),
       signal: absent.signal,
@@ -66,7 +69,7 @@ export function connectSupervisor(
       if (client.connected) throw new UsageError(error.message);
       throw new NoSupervisor(cluster);
     } finally {
-      patience.cancel();
+      absenceCheck.cancel();
     }
   };
   const statusFrom = async (method: string, request: object) => {

@@ -56,7 +56,7 @@ export interface Reshaping {
   progress(name: string): ChangeProgress;
   /** Stores another shape without any steps. Steps of a phase that it no longer has are given up. */
   rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void>;
-  /** Lets an instance start that a step keeps down. */
+  /** Starts an instance that a step of a change has stopped or not yet started. */
   admit(name: string): Promise<void>;
   /** Adds the unfinished changes to a status. */
   describe(status: ClusterStatus): ClusterStatus;
@@ -93,7 +93,7 @@ export const supervisorMethods = {
   reshape: 'supervisor.reshape',
   /** { name } -> ChangeProgress */
   changeProgress: 'supervisor.changeProgress',
-  /** {} -> {} after every component and pod process has ended. The supervisor then ends too. */
+  /** {} -> {} at once. The supervisor then ends every component and pod process, and itself. */
   shutdown: 'supervisor.shutdown',
 } as const;
 

@@ -88,12 +88,12 @@ export class Processes implements Machinery {
     return this.#host.world.disk.remove(`${this.#cluster.dataDirectory}/${name}`);
   }
 
-  /** A kubelet leaves its pods running when it stops, as in Kubernetes. Other components have none. */
+  /** Kills a kubelet's pods, which keep running when it stops, as in Kubernetes. Ignores other components. */
   async endPodsOf({ spec }: ManagedProcess): Promise<void> {
     if (spec.kind !== 'kubelet') return;
     const dataDirectory = `${this.#cluster.dataDirectory}/${spec.name}`;
-    const left = await stopAllPods(this.#host.world, { dataDirectory });
-    if (left !== undefined) this.#host.log.warn({ dataDirectory }, left);
+    const problem = await stopAllPods(this.#host.world, { dataDirectory });
+    if (problem !== undefined) this.#host.log.warn({ dataDirectory }, problem);
   }
 
   #follow(specs: readonly ComponentSpec[]): void {

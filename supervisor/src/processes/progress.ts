@@ -22,7 +22,7 @@ export function createProgress(
   api: string,
 ): Progress {
   const waiting = new Set<() => void>();
-  const readyOnes = () => reported().filter(({ ready }) => ready).length;
+  const readyCount = () => reported().filter(({ ready }) => ready).length;
   const change = () =>
     new Promise<void>((resolve) => {
       const wake = () => {
@@ -38,7 +38,7 @@ export function createProgress(
       for (const wake of [...waiting]) wake();
     },
     next: async (ready) => {
-      if (readyOnes() === ready) await change();
+      if (readyCount() === ready) await change();
       const components = reported();
       return components.every((component) => component.ready) ? status() : { ready: false, api, components };
     },

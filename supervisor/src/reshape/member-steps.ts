@@ -82,10 +82,10 @@ export function leaveStore(parts: StepParts): Step {
       withStore(parts, async ({ client, members, self }) => {
         const problem = quorumProblem(members, parts.name);
         if (self === undefined || problem !== undefined) return problem;
-        const heir = members.find((member) => member !== self && member.isHealthy && !member.isLearner);
-        if (self.isLeader && heir !== undefined) {
-          await client.moveLeader(heir.id);
-          return `${heir.name} takes over as leader`;
+        const successor = members.find((member) => member !== self && member.isHealthy && !member.isLearner);
+        if (self.isLeader && successor !== undefined) {
+          await client.moveLeader(successor.id);
+          return `${successor.name} takes over as leader`;
         }
         await client.remove(self.id);
         return undefined;

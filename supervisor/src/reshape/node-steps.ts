@@ -19,7 +19,7 @@ const forcedDrainMs = 30_000;
 
 const controllerOf = ({ metadata }: Pod) => metadata.ownerReferences?.find((owner) => owner.controller)?.kind;
 const hasEnded = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
-/** Static pods belong to their Node. */
+/** A drain skips the pods of DaemonSets, and static pods, whose controller is their Node. */
 const staysOnNode = (pod: Pod) => controllerOf(pod) === 'DaemonSet' || controllerOf(pod) === 'Node';
 function listed(names: readonly string[]): string {
   const more = names.length - namesShownMax;
@@ -38,7 +38,7 @@ async function podsOn(client: Client, node: string): Promise<Pod[]> {
 export function refuseNodeRemoval(parts: StepParts): Promise<string | undefined> {
   const { name } = parts;
   return withApi(parts, async (client) => {
-    const alone = (await podsOn(client, name)).filter(
+    const unmanaged = (await podsOn(client, name)).filter(
       (pod) => !hasEnded(pod) && controllerOf(pod) === undefined,
     );
     const { items } = await client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list();
@@ -47,7 +47,9 @@ export function refuseNodeRemoval(parts: StepParts): Promise<string | undefined>
       .filter(({ spec }) => JSON.stringify(spec?.nodeAffinity ?? '').includes(JSON.stringify(name)))
       .map(({ spec }) => `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`);
     const losses = [
-      ...(alone.length === 0 ? [] : [`pods that no controller would replace (${listed(alone.map(keyOf))})`]),
+      ...(unmanaged.length === 0
+        ? []
+        : [`pods that no controller would replace (${listed(unmanaged.map(keyOf))})`]),
       ...(claims.length === 0 ? [] : [`the local volumes of claims (${listed(claims)})`]),
     ];
     if (losses.length === 0) return undefined;
@@ -87,7 +89,8 @@ export function drain(parts: StepParts): Step {
     const running = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const refusal = (await Promise.all(running.map(end))).find((text) => text !== undefined);
     if (refusal !== undefined) return `${refusal} 'kubelab remove ${name} --force' does not wait`;
-    // Finalizers can keep a terminated pod for long. Without a kubelet, no pod is reported as terminated.
+    // Waits until pods have terminated, not until they are gone, which finalizers can delay. Does not wait if
+    // the kubelet is down, because no pod would be reported as terminated.
     const ending = pods.filter((pod) => !hasEnded(pod));
     if (ending.length === 0 || clock.monotonicMs() > giveUpMs || !(await machinery.isReady(name)))
       return undefined;
@@ -96,7 +99,7 @@ export function drain(parts: StepParts): Step {
   return { text: `cordon ${name} and evict its pods`, run: () => withApi(parts, evictAll) };
 }
 
-/** Returns the refusal of a disruption budget. */
+/** Returns why the API refused the eviction, usually because of a disruption budget, or else undefined. */
 async function evict(client: Client, pod: Pod): Promise<string | undefined> {
   const { namespace, name } = pod.metadata;
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } };

@@ -13,7 +13,7 @@ const retryMaxMs = 1_000;
 export interface ReshaperOptions {
   readonly context: WireContext;
   readonly tls: TlsMaterial;
-  /** The stored shape. Changes that it has not finished are continued. */
+  /** The stored shape. Unfinished changes in it are continued. */
   readonly cluster: ClusterOptions;
   readonly machinery: Machinery;
 }
@@ -84,7 +84,7 @@ export class Reshaper implements Reshaping {
     return { ...status, components, ready: status.ready && !isJoining };
   }
 
-  /** Begins no further step. Resolves when the shape is no longer written. */
+  /** Begins no further step. Resolves when a write of the shape that is under way has finished. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#writes.take(async () => undefined);

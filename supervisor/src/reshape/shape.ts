@@ -23,7 +23,7 @@ export function namesIn(cluster: Shaped, kind: string): string[] {
   return numbersIn(cluster, kind).map((number) => nameOf(descriptionOf(kind), number));
 }
 
-/** Returns the cluster with exactly these instances of a kind. The settings of others are dropped. */
+/** Returns the cluster with exactly these instances of a kind. Removed instances lose their settings. */
 export function withNumbers<T extends Shaped>(cluster: T, kind: string, numbers: readonly number[]): T {
   const next = {
     ...cluster,
@@ -32,13 +32,13 @@ export function withNumbers<T extends Shaped>(cluster: T, kind: string, numbers:
     numbers: { ...cluster.numbers, [kind]: [...numbers].sort((a, b) => a - b) },
   };
   const names = new Set(instancesOf(shapeOf(next)).map(({ name }) => name));
-  return { ...next, own: unlessEmpty(Object.entries(cluster.own ?? {}).filter(([name]) => names.has(name))) };
+  return { ...next, own: recordIfAny(Object.entries(cluster.own ?? {}).filter(([name]) => names.has(name))) };
 }
 
 /** Replaces the settings of an instance. */
 export function withOwn<T extends Shaped>(cluster: T, name: string, own: OwnSettings): T {
   const all = Object.entries({ ...cluster.own, [name]: own });
-  return { ...cluster, own: unlessEmpty(all.filter(([, settings]) => Object.keys(settings).length > 0)) };
+  return { ...cluster, own: recordIfAny(all.filter(([, settings]) => Object.keys(settings).length > 0)) };
 }
 
 export function withPhase<T extends Shaped>(cluster: T, name: string, phase: OwnSettings['phase']): T {
@@ -46,7 +46,7 @@ export function withPhase<T extends Shaped>(cluster: T, name: string, phase: Own
   return withOwn(cluster, name, phase === undefined ? own : { ...own, phase });
 }
 
-function unlessEmpty<T>(entries: readonly [string, T][]): Record<string, T> | undefined {
+function recordIfAny<T>(entries: readonly [string, T][]): Record<string, T> | undefined {
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
@@ -61,7 +61,7 @@ export function withoutKinds<T extends Shaped>(cluster: T, kinds: readonly strin
 /** Undoes withoutKinds() for one kind. */
 export function withKind<T extends Shaped>(cluster: T, kind: string): T {
   const others = Object.entries(cluster.numbers ?? {}).filter(([other]) => other !== kind);
-  return { ...cluster, numbers: unlessEmpty(others) };
+  return { ...cluster, numbers: recordIfAny(others) };
 }
 
 /**
@@ -78,8 +78,8 @@ export function resized(cluster: Shaped, kind: string, count: number): number[] 
 }
 
 /**
- * Members derive the store's id from the list of members. Once the list changes, no member may bootstrap a
- * new store.
+ * Sets `joins` on all members, so that none bootstraps a new store. The store's id is derived from the list
+ * of members, so it would differ once the list changes.
  */
 export function withRunningStore<T extends Shaped>(cluster: T): T {
   return namesIn(cluster, 'etcd-raft').reduce(

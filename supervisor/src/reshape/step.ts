@@ -10,7 +10,7 @@ export interface Step {
   run(): Promise<string | undefined>;
 }
 
-/** The surroundings of the steps of one instance. */
+/** The dependencies of the steps of one instance. */
 export interface StepParts {
   readonly name: string;
   readonly context: WireContext;

@@ -2,7 +2,7 @@ import type { Socket as UdpSocket } from 'node:dgram';
 import type { Server } from 'node:net';
 import type { ToInside, ToOutside } from './contract.js';
 
-/** A socket that listens outside: for UDP one that is bound. */
+/** A listening TCP socket or a bound UDP socket, in the network outside the namespaces. */
 export type OutsideSocket = Server | UdpSocket;
 
 /** The IPC channel from the process inside the namespaces to its parent outside. */

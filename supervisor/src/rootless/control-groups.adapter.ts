@@ -108,7 +108,7 @@ async function enableMemory(folder: string): Promise<void> {
   await writeFile(`${folder}/cgroup.subtree_control`, enabled.map((name) => `+${name}`).join(' '));
 }
 
-/** Groups with processes stay. */
+/** Removes the group and those below it, except for groups that still have processes. */
 async function removeGroup(folder: string): Promise<void> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
   for (const entry of entries) if (entry.isDirectory()) await removeGroup(`${folder}/${entry.name}`);

@@ -40,8 +40,8 @@ export async function enter(options: InsideOptions): Promise<ChildProcess> {
   });
   if (output !== undefined) closeSync(output);
   const channel = child.stdio[4] as Duplex;
-  channel.on('error', () => undefined); // The child ended; `made` rejects.
-  await made(child, channel);
+  channel.on('error', () => undefined); // The child ended; `namespacesCreated` rejects.
+  await namespacesCreated(child, channel);
   try {
     if (ids !== undefined) await mapIds(child.pid ?? 0, ids);
   } catch (error) {
@@ -75,7 +75,7 @@ export async function removeInside(directory: string): Promise<void> {
   await new Promise<void>((resolve) => void child.once('exit', () => resolve()));
 }
 
-function made(child: ChildProcess, channel: Duplex): Promise<void> {
+function namespacesCreated(child: ChildProcess, channel: Duplex): Promise<void> {
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('exit', () => reject(new UsageError('user namespaces cannot be made on this machine')));

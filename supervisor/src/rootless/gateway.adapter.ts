@@ -52,7 +52,7 @@ function forward(client: Socket, { host, port }: Address, track: (socket: Socket
   client.once('close', () => {
     if (!isOpen()) server.destroy();
   });
-  // Nothing listens inside: the client notices it as if it had connected to the port itself.
+  // If nothing listens inside, reset the client's connection, which is the closest thing to a refusal.
   const refused = () => resetSocket(client);
   server.once('error', refused);
   server.once('connect', () => {

@@ -54,9 +54,9 @@ export async function startInside(
   });
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   let isStopping = false;
-  const done = inside.ended.then(async (inOrder) => {
+  const done = inside.ended.then(async (wasGraceful) => {
     await Promise.all([client.close(), egress?.close(), removeGroup()]);
-    if (!inOrder && !isStopping)
+    if (!wasGraceful && !isStopping)
       throw new UsageError(`the cluster ended: ${await lastLine(host, outputPath)}`);
   });
   done.catch(() => undefined); // The caller may not wait for it yet.

@@ -8,7 +8,7 @@ export function ownPidNamespace(): Promise<string> {
 /** Maps the pid of each process in a pid namespace to its pid on this machine. */
 export async function pidsOutside(namespace: string): Promise<ReadonlyMap<number, number>> {
   const found = new Map<number, number>();
-  const look = async (pid: string) => {
+  const addIfInside = async (pid: string) => {
     try {
       if ((await readlink(`/proc/${pid}/ns/pid`)) !== namespace) return;
       // NSpid lists the pid in each namespace, from the outermost to the process's own (proc(5)).
@@ -19,6 +19,6 @@ export async function pidsOutside(namespace: string): Promise<ReadonlyMap<number
     }
   };
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
-  await Promise.all(pids.map(look));
+  await Promise.all(pids.map(addIfInside));
   return found;
 }

@@ -11,11 +11,14 @@ import { namesIn, type Shaped, withPhase } from '../reshape/shape.js';
  */
 export const restoreMethod = 'supervisor.restore';
 
-/** `admit` lets a container start that is held while its member is added or replaced. */
+/** `admit` starts a member's container that was held back while the member is added or replaced. */
 const actions = ['stop', 'start', 'restart', 'resume', 'admit'] as const;
 export type RestoreAction = (typeof actions)[number];
 
-/** A restore gives every member that stays its data, so none has to join afterwards. */
+/**
+ * Clears the phases `joining` and `replacing`: a restore gives these members their data, so none has to join
+ * afterwards.
+ */
 export function withSettledMembers<T extends Shaped>(cluster: T): T {
   return namesIn(cluster, 'etcd-raft')
     .filter((name) => ![undefined, 'leaving'].includes(cluster.own?.[name]?.phase))

@@ -11,7 +11,7 @@ import type { ViewingNetwork } from './viewing-network.js';
 
 const stopGraceMs = 4_000;
 /** A failing process has this long to send its last log lines. */
-const lastWordsMs = 1;
+const logFlushMs = 1;
 
 export interface Machine {
   readonly simulation: Simulation;
@@ -131,7 +131,7 @@ export class SimulatedProcess {
       const how = this.#failed(error);
       telemetry.log.error({ error }, 'cannot go on');
       recordCrash(telemetry, this.#lastError ?? '');
-      world.timers.setTimeout(() => this.#endAndRestart(how), lastWordsMs);
+      world.timers.setTimeout(() => this.#endAndRestart(how), logFlushMs);
     }
   }
 

@@ -31,9 +31,9 @@ export class StoreMirror {
       deliver: ({ header, events }) => {
         if (header.revision >= this.#revision) this.#source = server;
         if (header.revision <= this.#revision) return true;
-        const news = events.filter(({ kv }) => kv.modRevision > this.#revision);
+        const newEvents = events.filter(({ kv }) => kv.modRevision > this.#revision);
         this.#revision = header.revision;
-        for (const listener of this.#listeners) listener({ header, events: news });
+        for (const listener of this.#listeners) listener({ header, events: newEvents });
         return true;
       },
       writable: async () => undefined,

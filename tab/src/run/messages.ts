@@ -16,8 +16,8 @@ interface Sent {
 }
 
 /**
- * Numbers and hashes the messages of a run, and tracks those in flight. Those of history-0 do not count: they
- * contain stack traces, which differ between browsers, and no component waits for them.
+ * Numbers and hashes the messages of a run, and tracks those in flight. Messages from and to history-0 do not
+ * count: they contain stack traces, which differ between browsers, and no component waits for them.
  */
 export class Messages {
   readonly #cluster: Cluster;
@@ -79,7 +79,10 @@ export class Messages {
     for (const [id, { flight }] of this.#sent) if (flight.arrivesAtMs <= nowMs) this.#sent.delete(id);
   }
 
-  /** Only the sender's record says which request a response belongs to. It is found by the frame's size. */
+  /**
+   * A response frame does not name its request, so the label comes from the sender's record of the message.
+   * That record is found by the frame's size.
+   */
   #describe(
     id: number,
     { from, to, data, sentAtMs, arrivesAtMs, isDatagram }: Flight,

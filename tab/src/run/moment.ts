@@ -19,7 +19,10 @@ const format = '1';
 export const momentLengthMax = 1_000_000;
 /** Allows 16 extra bytes per input for its time and brackets. */
 const jsonBytesMax = limits.inputBytesMax + 16 * limits.inputsMax;
-/** Inflating a piece gives at most about 1 MiB. */
+/**
+ * A link is inflated in pieces, so that one that is too large is noticed early. One piece gives at most about
+ * 1 MiB.
+ */
 const pieceBytes = 1_024;
 const form = /^1~([\w.+-]{1,32})~(\w{1,32})~(\d{1,10})~(\d{1,15})~([0-9a-f]{8}|)~([\w-]+)$/;
 

@@ -126,7 +126,8 @@ export class Player {
       this.#settings.paused = true;
       this.#listener.ended();
     }
-    // Skips reports at normal speed: the page's own clock is right then, and each report causes a redraw.
+    // At normal speed, reports only once a second: the page's own clock is right then, and each report causes
+    // a redraw.
     if (this.#rate !== 1 || this.#reportedRate !== 1 || Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6))
       this.#report();
     this.#schedule();

@@ -6,7 +6,10 @@ import { type Address, NetworkError, type TlsMaterial } from '@kubelab/world';
 const connectMs = 2_000;
 const normalClosure = 1000;
 
-/** A component waits for an apiserver to come back. kubectl fails at once if none accepts a connection. */
+/**
+ * Returns kubectl's transport, which fails at once if no apiserver accepts a connection. That of
+ * connectApiserver() alone would wait for one to come back.
+ */
 export function apiTransport(
   wire: WireContext,
   addresses: readonly Address[],

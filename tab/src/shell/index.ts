@@ -24,7 +24,7 @@ async function edit({ io }: Session, task: Task, [name, ...more]: readonly strin
 }
 
 const sessionPrograms = { kubectl, k: kubectl, kubelab, edit, vi: edit, vim: edit, nano: edit };
-/** The docs write `npx kubelab`. */
+/** `npx` just runs its arguments, so that `npx kubelab` from the docs works. */
 const otherPrograms = { ...commonPrograms, help, npx: runProgram };
 
 /** The shell of the user's machine. Variables and the working directory last from one line to the next. */

@@ -38,7 +38,10 @@ export async function kubectl(session: Session, task: Task, args: readonly strin
   }
 }
 
-/** Tutorials pass `-it` to every command, although only a shell needs it. */
+/**
+ * Drops `-t`, because simulated pods have no terminal, and tutorials pass `-it` to every command. Throws
+ * ProgramError for an interactive shell, which really needs one.
+ */
 function withoutTty(args: readonly string[]): readonly string[] {
   const end = args.includes('--') ? args.indexOf('--') : args.length;
   const [flags, command] = [args.slice(0, end), args.slice(end)];

@@ -1,4 +1,7 @@
-/* The part of pino that packages/telemetry uses. pino's own variant for browsers writes other lines. */
+/*
+ * The part of pino that packages/telemetry uses. pino's own variant for browsers formats its lines
+ * differently.
+ */
 
 const levels = ['debug', 'info', 'warn', 'error', 'silent'];
 

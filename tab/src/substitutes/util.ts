@@ -1,4 +1,4 @@
-/** Adapters call it when they are loaded. */
+/** Needs a working substitute, because adapters call it as soon as they are imported. */
 export function promisify(withCallback: (...args: unknown[]) => void) {
   return (...args: unknown[]) =>
     new Promise((resolve, reject) =>

@@ -18,7 +18,10 @@ export interface DashboardOptions {
   readonly open: boolean;
   /** The kubeconfig of a cluster that runs elsewhere, for example in containers. Its user signs in. */
   readonly kubeconfig?: string;
-  /** The page's HTTPS port there. If HTTP is published too, it is the next port. */
+  /**
+   * With `kubeconfig`: the HTTPS port of that cluster's web page. If HTTP is published too, it is the next
+   * port.
+   */
   readonly port?: number;
 }
 
@@ -41,7 +44,7 @@ export async function dashboard(
   const link =
     kubeconfig === undefined
       ? await dashboardLink(await requireCluster(host.world, dataDirectory))
-      : await linkBy(host, kubeconfig, port);
+      : await linkFromKubeconfig(host, kubeconfig, port);
   host.terminal.print(link);
   if (!open) return;
   if (dataDirectory === stateDirectory)
@@ -58,7 +61,11 @@ export async function dashboard(
 }
 
 /** Creates the link from a kubeconfig that kubelab wrote: one cluster, one user, embedded certificates. */
-async function linkBy(host: CommandHost, path: string, port: number | undefined): Promise<string> {
+async function linkFromKubeconfig(
+  host: CommandHost,
+  path: string,
+  port: number | undefined,
+): Promise<string> {
   const { server, tls } = await readKubeconfig(host, path);
   const securePort = port ?? ports(Number(server.port)).dashboardSecure.port;
   const token = await dashboardToken(tls, server.hostname, securePort);

@@ -24,14 +24,14 @@ export async function kubectl(
 ): Promise<number> {
   const known = await requireCluster(host.world, dataDirectory);
   const code = await runKubectl(host, known, args);
-  if (code !== 0 && known.cluster.containers === true) await explainSilence(host, known);
+  if (code !== 0 && known.cluster.containers === true) await explainEndpointDown(host, known);
   return code;
 }
 
 const endpointInstance = { name: 'endpoint-0', index: 0, description: descriptionOf('endpoint') };
 
 /** Prints Docker's command if kubectl has failed because the endpoint's container does not run. */
-async function explainSilence(host: CommandHost, known: KnownCluster): Promise<void> {
+async function explainEndpointDown(host: CommandHost, known: KnownCluster): Promise<void> {
   const address = reachableAddress(known.cluster, endpointInstance, 'wire');
   if ((await connectFailure(host.world, address, known.tls)) === undefined) return;
   const { dockerRemedies } = await import('../compose/docker-remedy.js');

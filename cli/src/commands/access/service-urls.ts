@@ -2,7 +2,7 @@ import type { Ingress, Service, ServicePort } from '@kubelab/api';
 import { publishedAddress } from '@kubelab/kube-proxy';
 import { publishedAddresses } from '@kubelab/supervisor/rootless';
 
-/** A URL at which this machine reaches a port of a Service, or to a host and path of an Ingress. */
+/** A URL at which this machine reaches a port of a Service, or a host and path of an Ingress. */
 export interface ServiceUrl {
   readonly namespace: string;
   readonly name: string;
@@ -77,7 +77,7 @@ function addressesOf(service: Service, port: ServicePort, inContainers: boolean)
   return all.map(({ host, port: number }) => `${host}:${number}`);
 }
 
-/** A Service need not declare its protocol. Most Services that users open speak HTTP. */
+/** Without `appProtocol`, guesses HTTP or HTTPS, which most Services that users open speak. */
 function schemeOf({ protocol = 'TCP', appProtocol, name = '', port }: ServicePort): string {
   if (protocol !== 'TCP') return protocol.toLowerCase();
   if (appProtocol !== undefined)

@@ -16,7 +16,7 @@ import type { CommandHost } from '../../command-line/command-host.js';
 
 /** Distance between the ports of named clusters. A cluster uses fewer than 200. */
 const portStep = 1_000;
-const portsMax = 50;
+const namedClustersMax = 50;
 
 interface ListedCluster {
   /** `default` for the cluster without a name. */
@@ -62,7 +62,9 @@ export async function listClusters(
   for (const line of lines) host.terminal.print(line);
 }
 
-/** Returns a port for a new named cluster, with a block of ports that no other cluster in this place uses. */
+/**
+ * Returns a port for a new named cluster, with a block of ports that no other named or default cluster uses.
+ */
 export async function portForNewCluster(host: CommandHost): Promise<number> {
   const taken = new Set<number>();
   for (const directory of await clusterDirectories(host)) {
@@ -70,9 +72,9 @@ export async function portForNewCluster(host: CommandHost): Promise<number> {
     if (cluster !== undefined && cluster !== 'damaged') taken.add(cluster.port);
   }
   // The first block belongs to the default cluster, also before it is started.
-  for (let step = 1; step <= portsMax; step += 1)
+  for (let step = 1; step <= namedClustersMax; step += 1)
     if (!taken.has(defaultPort + step * portStep)) return defaultPort + step * portStep;
-  throw new UsageError(`there are ${portsMax} clusters already; choose a port with --port`);
+  throw new UsageError(`there are ${namedClustersMax} clusters already; choose a port with --port`);
 }
 
 async function clusterDirectories({ world, dataDirectory }: CommandHost): Promise<string[]> {

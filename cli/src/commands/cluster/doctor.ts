@@ -6,8 +6,8 @@ import { findingsOf } from '../../machine/findings.js';
 import { examineContainers } from './doctor-containers.js';
 
 /**
- * Prints what this machine allows, and how to fix what it lacks. Returns 1 if containers do not work. A
- * container cannot examine the machine, so there it examines the cluster.
+ * Prints what this machine allows, and how to fix what it lacks. Returns 1 if containers do not work. Inside
+ * a container, this command cannot see the machine, so it examines the cluster instead.
  */
 export async function doctor(
   host: CommandHost,

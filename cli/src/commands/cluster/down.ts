@@ -68,7 +68,7 @@ export async function down(
     if (composeRuns)
       terminal.progress("the cluster of docker compose still runs; 'docker compose stop' stops it");
     if (!options.wipe) return;
-    for (const path of composeRuns ? await withoutCompose(host, dataDirectory) : [dataDirectory])
+    for (const path of composeRuns ? await pathsWithoutCompose(host, dataDirectory) : [dataDirectory])
       await removeWithAllOwners(host, path, placement);
     terminal.print(
       `${dataDirectory} is removed${composeRuns ? ', except for the files of docker compose' : ''}`,
@@ -79,7 +79,7 @@ export async function down(
 }
 
 /** Returns the paths in a data directory that running containers do not need. */
-async function withoutCompose({ world }: CommandHost, dataDirectory: string): Promise<string[]> {
+async function pathsWithoutCompose({ world }: CommandHost, dataDirectory: string): Promise<string[]> {
   const needed = [clusterPaths(dataDirectory).compose, registryConfigOf(dataDirectory)];
   const paths = (await world.disk.list(dataDirectory)).map((name) => `${dataDirectory}/${name}`);
   return paths.filter((path) => !needed.includes(path));

@@ -1,7 +1,7 @@
 import type { RunningCluster } from '@kubelab/supervisor/processes';
 import type { ProcessReference, World } from '@kubelab/world';
 
-const lookMs = 500;
+const pollMs = 500;
 
 /** Conditions that end a cluster, in addition to commands. */
 export interface Lifetime {
@@ -27,7 +27,7 @@ export function endWith(world: World, { untilExitOf }: Lifetime, cluster: Runnin
   const watch = async () => {
     const reference: ProcessReference | undefined = await world.processes.reference(untilExitOf);
     while (!over && reference !== undefined && (await world.processes.isAlive(reference)))
-      await world.timers.sleep(lookMs);
+      await world.timers.sleep(pollMs);
     await cluster.shutdown();
   };
   void watch();

@@ -31,18 +31,18 @@ export async function status(
 ): Promise<number> {
   const { terminal } = host;
   const known = await clusterOf(host, dataDirectory);
-  const now = await clusterStatus(host, known);
+  const reported = await clusterStatus(host, known);
   if (output === 'json') {
-    terminal.print(JSON.stringify(now, null, 2));
+    terminal.print(JSON.stringify(reported, null, 2));
   } else {
-    for (const line of statusTable(terminal, now.components)) terminal.print(line);
+    for (const line of statusTable(terminal, reported.components)) terminal.print(line);
     terminal.print('');
     const unfinished = (await hasNote(host.world, known.cluster)) ? [unfinishedChange] : [];
-    for (const line of new Set([...now.components.flatMap(remedies), ...unfinished]))
+    for (const line of new Set([...reported.components.flatMap(remedies), ...unfinished]))
       terminal.print(withOwnCommands(host, dataDirectory, line));
-    terminal.print(`${now.api} is ${now.ready ? 'ready' : 'not ready'}`);
+    terminal.print(`${reported.api} is ${reported.ready ? 'ready' : 'not ready'}`);
   }
-  return now.ready ? 0 : 1;
+  return reported.ready ? 0 : 1;
 }
 
 /** Returns the status with the pids and addresses that are right for the user. */
@@ -50,14 +50,14 @@ export async function clusterStatus(host: CommandHost, known: KnownCluster): Pro
   const { cluster, tls } = known;
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   try {
-    const now = await client.status();
-    if (cluster.containers !== true) return await withPidsOutside(now);
+    const reported = await client.status();
+    if (cluster.containers !== true) return await withPidsOutside(reported);
     const addresses = new Map(components(cluster).map(({ name, listen }) => [name, addressText(listen)]));
-    const all = now.components.map((component) => ({
+    const all = reported.components.map((component) => ({
       ...component,
       address: addresses.get(component.name) ?? component.address,
     }));
-    return { ...now, api: apiUrl(cluster), components: all };
+    return { ...reported, api: apiUrl(cluster), components: all };
   } catch (error) {
     if (!(error instanceof NoSupervisor) || cluster.containers !== true) throw error;
     const all = await withoutSupervisor(host, known);
@@ -69,7 +69,10 @@ export async function clusterStatus(host: CommandHost, known: KnownCluster): Pro
   }
 }
 
-/** Asks the containers directly. The ports that would show why a container is silent are not published. */
+/**
+ * Asks the containers directly. Only from inside their network can it find out why one does not answer,
+ * because the ports that show this are not published.
+ */
 async function withoutSupervisor(
   host: CommandHost,
   { cluster, tls }: KnownCluster,

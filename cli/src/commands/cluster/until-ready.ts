@@ -34,7 +34,7 @@ export async function untilReady(
 ): Promise<void> {
   const shown = new Set<string>();
   const elapsed = () => world.clock.monotonicMs() - startedMs;
-  let [ready, neededAtMs] = [0, 0];
+  let [ready, lastBlockedAtMs] = [0, 0];
   for (;;) {
     const now = await progress(ready);
     const all = now?.components ?? [];
@@ -51,8 +51,8 @@ export async function untilReady(
     const needed = missing.filter((component) => !isDispensable(component, all));
     const broken = needed.find(isBroken);
     if (broken !== undefined) throw new UsageError(`${broken.name} cannot start: ${lastErrorOf(broken)}`);
-    if (needed.length > 0 || missing.length === 0) neededAtMs = elapsed();
-    else if (missing.every(isBroken) || elapsed() - neededAtMs > stragglerMs) {
+    if (needed.length > 0 || missing.length === 0) lastBlockedAtMs = elapsed();
+    else if (missing.every(isBroken) || elapsed() - lastBlockedAtMs > stragglerMs) {
       for (const component of missing) terminal.progress(warningAbout(component));
       return;
     }

@@ -23,7 +23,7 @@ import { type Containers, runtimeFor } from '../../settings/runtime-choice.js';
 import { chooseTuning, type TuningFlags } from '../../settings/tuning.js';
 
 export interface UpFlags extends TuningFlags, ShapeFlags {
-  /** `up --detach` has checked the machine for this process, and passes on all that it chose. */
+  /** Set for the child of `up --detach`. The parent has checked the machine, and passes on its choices. */
   readonly prepared?: boolean;
   readonly placement?: Placement;
   readonly config?: string;

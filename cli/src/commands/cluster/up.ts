@@ -216,7 +216,7 @@ async function linesOf(world: World, path: string): Promise<string[]> {
 }
 
 /** A problem with the user's own kubeconfig does not make the cluster fail. */
-async function mergedOrWhy(host: CommandHost, cluster: ClusterOptions) {
+async function mergeOrWarn(host: CommandHost, cluster: ClusterOptions) {
   try {
     return await mergeKubeconfig(host, cluster);
   } catch (error) {
@@ -232,7 +232,7 @@ async function greet(
   options: { readonly mergeKubeconfig: boolean; readonly tookMs: number; readonly detached: boolean },
 ): Promise<void> {
   const { cluster } = known;
-  const merged = options.mergeKubeconfig ? await mergedOrWhy(host, cluster) : undefined;
+  const merged = options.mergeKubeconfig ? await mergeOrWarn(host, cluster) : undefined;
   const access =
     merged === undefined
       ? `export KUBECONFIG=${shellQuote(clusterPaths(cluster.dataDirectory).kubeconfig)}`

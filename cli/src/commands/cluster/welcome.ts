@@ -13,7 +13,7 @@ export interface Welcome {
   readonly ending: string;
 }
 
-/** Returns the commands to try with every cluster. `kubelab` is the way in which the user runs it. */
+/** Returns the commands to try with every cluster. `kubelab` is their prefix, such as `npx kubelab`. */
 export const storeAttempts = (kubelab: string): Attempt[] => [
   [`${kubelab} kill leader`, 'kill -9 of the Raft leader; another member takes over'],
   [`${kubelab} trace --follow`, 'messages between the components'],
@@ -35,7 +35,7 @@ export async function printWelcome(
     `kubelab is ready at ${bold(apiUrl(known.cluster))} after ${(tookMs / 1000).toFixed(1)} s`,
     '',
     `  ${bold(access)}`,
-    ...(hasPage(known.cluster) ? [`  ${await linkOrWhy(known)}`] : []),
+    ...(hasPage(known.cluster) ? [`  ${await linkOrErrorText(known)}`] : []),
     '',
     'Try:',
     ...attempts.map(([command, about]) => `  ${command.padEnd(width)}  # ${about}`),
@@ -46,7 +46,7 @@ export async function printWelcome(
 }
 
 /** A problem with the web page does not make the cluster fail. */
-async function linkOrWhy(known: KnownCluster): Promise<string> {
+async function linkOrErrorText(known: KnownCluster): Promise<string> {
   try {
     return `${await dashboardLink(known)}   (the web page; signs you in once)`;
   } catch (error) {

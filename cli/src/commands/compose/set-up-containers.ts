@@ -170,7 +170,10 @@ async function writeForMachine(
   ];
 }
 
-/** A cluster of processes keeps its kubeconfig while it runs. Its pid means nothing in a container. */
+/**
+ * Reports whether a cluster of processes runs in the folder, and so still needs its kubeconfig. Tests the
+ * lock, because a container cannot look up the supervisor's pid.
+ */
 async function runsProcesses({ disk }: World, folder: string): Promise<boolean> {
   if (!(await disk.exists(clusterPaths(folder).supervisorPid))) return false;
   try {

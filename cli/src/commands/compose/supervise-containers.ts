@@ -23,7 +23,7 @@ import { pathOnMachine } from '../access/env.js';
 import { type Attempt, printWelcome, storeAttempts } from '../cluster/welcome.js';
 
 /** After this time, the supervisor names the components that it still waits for. */
-const patienceMs = 60_000;
+const warnAfterMs = 60_000;
 
 const unknownToCompose =
   "Compose does not know all components that were added to this cluster; './kubelab finish' creates their containers";
@@ -81,7 +81,7 @@ export async function superviseContainers(
   );
   const late = world.timers.setTimeout(async () => {
     for (const line of waitingLines(await supervisor.status())) terminal.print(line);
-  }, patienceMs);
+  }, warnAfterMs);
   if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
     late.cancel();
     await greet(host, known, world.clock.monotonicMs() - startedMs);
@@ -102,7 +102,7 @@ export function waitingLines({ components: all }: ClusterStatus): string[] {
   if (cause === undefined) return [];
   const names = waiting.map(({ name, state }) => `${name} (${state})`).join(', ');
   return [
-    `kubelab is not ready after ${patienceMs / 1_000} s; still waiting for: ${names}`,
+    `kubelab is not ready after ${warnAfterMs / 1_000} s; still waiting for: ${names}`,
     ...new Set(waiting.flatMap(({ needsDocker }) => needsDocker ?? [])),
     `Read this first: docker compose logs ${cause.name}`,
   ];

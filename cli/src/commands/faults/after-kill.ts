@@ -21,7 +21,7 @@ const afterSuccessionMs = 300;
 
 /**
  * Reports what happens when a component is killed: who takes over its role, whether writes to the store fail,
- * and when it runs again. Prepare it before the kill.
+ * and when it runs again. Call this before the kill, and the returned function right after it.
  */
 export async function prepareReport(
   host: CommandHost,
@@ -35,7 +35,7 @@ export async function prepareReport(
       ? undefined
       : await withHistory(host, dataDirectory, (history) =>
           lastEndMs(askingBriefly(history), victim.name),
-        ).catch(withoutHistory);
+        ).catch(ignoreNoHistory);
   const members = components(known.cluster).filter(({ kind }) => kind === 'etcd-raft');
   const probe = victim.kind === 'etcd-raft' ? await startProbe(host, known, members) : undefined;
   return async () => {
@@ -61,7 +61,7 @@ export async function prepareReport(
         ? undefined
         : await withHistory(host, dataDirectory, (history) =>
             observe(lookAtIncident(askingBriefly(history), { victim: victim.name, earlierMs, elapsedMs })),
-          ).catch(withoutHistory);
+          ).catch(ignoreNoHistory);
     const { succession, back, source } =
       recorded ?? (await observe(lookAtStatus(supervisor, victim, elapsedMs)));
     return [
@@ -83,12 +83,12 @@ async function ownIncident(
 ): Promise<string | undefined> {
   const incident = await withHistory(host, dataDirectory, (history) =>
     incidentAbout(askingBriefly(history), `component/${name}`),
-  ).catch(withoutHistory);
+  ).catch(ignoreNoHistory);
   return incident && referenceText(incident);
 }
 
 /** Ignores an unreachable history-0. The report then uses the supervisor's status, and says so. */
-function withoutHistory(error: unknown): undefined {
+function ignoreNoHistory(error: unknown): undefined {
   if (!(error instanceof UsageError)) throw error;
   return undefined;
 }

@@ -49,7 +49,7 @@ export async function chaosInject(
       host.terminal.print(JSON.stringify(record, null, 2));
       return;
     }
-    host.terminal.print(`${id}: ${record.text}${hit(record)}`);
+    host.terminal.print(`${id}: ${record.text}${targetsSuffix(record)}`);
     if (record.error !== undefined) host.terminal.progress(`only partly injected: ${record.error}`);
     for (const warning of record.warnings ?? []) host.terminal.progress(`warning: ${warning}`);
     const goesOn = record.state === 'active' && fault.durationMs === undefined && lasts(fault);
@@ -86,7 +86,7 @@ export async function chaosList(
       ago(record.healedAtMs),
       record.origin,
       String(record.hits ?? '-'),
-      `${record.text}${hit(record)}${record.error === undefined ? '' : ` (${record.error})`}`,
+      `${record.text}${targetsSuffix(record)}${record.error === undefined ? '' : ` (${record.error})`}`,
     ]);
     const [head = '', ...lines] = columns([
       ['ID', 'STATE', 'INJECTED', 'HEALED', 'BY', 'HITS', 'FAULT'],
@@ -121,7 +121,7 @@ export async function chaosHeal(
 }
 
 /** Names the components that a fault hit, for example the one that was `leader` at that time. */
-function hit({ text, targets, fault }: FaultRecord): string {
+function targetsSuffix({ text, targets, fault }: FaultRecord): string {
   if (fault.kind === 'link' || isTrafficFault(fault)) return '';
   if (fault.kind === 'partition') {
     // The targets have the same order as the groups. A role, such as `leader`, is one instance.
@@ -129,8 +129,8 @@ function hit({ text, targets, fault }: FaultRecord): string {
     const isRole = more.length === 0 && /^(leader|active .+)$/.test(role);
     return isRole && targets[0] !== undefined ? ` [${targets[0]}]` : '';
   }
-  const unsaid = targets.filter((target) => !text.includes(target));
-  return unsaid.length === 0 ? '' : ` [${unsaid.join(', ')}]`;
+  const notInText = targets.filter((target) => !text.includes(target));
+  return notInText.length === 0 ? '' : ` [${notInText.join(', ')}]`;
 }
 
 /** Reports whether the fault lasts until it is healed. */
@@ -145,7 +145,7 @@ export async function withEngine<T>(
   options: EngineOptions,
   work: (client: WireClient) => Promise<T>,
 ): Promise<T> {
-  const { address, tls } = await whereAndWho(host, dataDirectory, options);
+  const { address, tls } = await engineAccess(host, dataDirectory, options);
   const client = dialWire(host.wireContext('kubelab'), { addresses: [address], tls, to: 'chaos-0' });
   try {
     return await work(client);
@@ -158,7 +158,7 @@ export async function withEngine<T>(
   }
 }
 
-async function whereAndWho(
+async function engineAccess(
   host: CommandHost,
   dataDirectory: string,
   { engine, kubeconfig }: EngineOptions,

@@ -19,7 +19,7 @@ import { prepareReport } from './after-kill.js';
 const roleWaitMs = 5_000;
 const pollMs = 100;
 
-const past: Readonly<Record<ControlAction, string>> = {
+const pastTense: Readonly<Record<ControlAction, string>> = {
   kill: 'killed',
   pause: 'paused',
   resume: 'resumed',
@@ -31,7 +31,7 @@ const past: Readonly<Record<ControlAction, string>> = {
 };
 
 /** States of a process in which an action changes nothing. */
-const idle: Readonly<Partial<Record<ControlAction, readonly ProcessState[]>>> = {
+const noOpStates: Readonly<Partial<Record<ControlAction, readonly ProcessState[]>>> = {
   start: ['running', 'paused'],
   resume: ['running', 'restarting', 'stopped'],
   stop: ['stopped'],
@@ -70,9 +70,9 @@ export async function control(
       `the supervisor to ${request.action} ${subject}`,
       client.control(report?.request ?? request),
     );
-    const unchanged = all.filter(({ before }) => isIdle(request, before));
+    const unchanged = all.filter(({ before }) => isNoOp(request, before));
     const changed = all.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
-    if (changed.length > 0) host.terminal.print(`${changed.join(' and ')} ${past[request.action]}`);
+    if (changed.length > 0) host.terminal.print(`${changed.join(' and ')} ${pastTense[request.action]}`);
     for (const target of unchanged)
       host.terminal.print(withOwnCommands(host, dataDirectory, nothingToDo(request.action, target)));
     if (changed.length === 0) return;
@@ -88,10 +88,10 @@ export async function control(
   }
 }
 
-function isIdle({ action, wholeNode }: ControlRequest, before: string): boolean {
-  // A killed node stays down, also if it was about to be restarted.
+function isNoOp({ action, wholeNode }: ControlRequest, before: string): boolean {
+  // Killing a whole node that is restarting does have an effect: the node then stays down.
   if (action === 'kill' && wholeNode) return before === 'stopped';
-  return idle[action]?.some((state) => state === before) === true;
+  return noOpStates[action]?.some((state) => state === before) === true;
 }
 
 export function nothingToDo(action: ControlAction, { name, before }: Controlled): string {
@@ -126,7 +126,7 @@ async function reportOfKill(
   request: ControlRequest,
 ): Promise<{ readonly request: ControlRequest; readonly lines: () => Promise<string[]> } | undefined> {
   if (request.wholeNode) return undefined;
-  const all = await componentsWith(host, client, request.name);
+  const all = await componentsOnceElected(host, client, request.name);
   const [name, ...more] = instancesOf(request.name, all);
   const victim = more.length === 0 ? all.find((target) => target.name === name) : undefined;
   if (victim === undefined || victim.pid === null) return undefined;
@@ -136,7 +136,7 @@ async function reportOfKill(
 }
 
 /** Waits a while if the target is a role that nobody has, as during an election. */
-async function componentsWith(
+async function componentsOnceElected(
   { world }: CommandHost,
   client: SupervisorClient,
   target: string,

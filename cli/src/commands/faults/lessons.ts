@@ -7,8 +7,8 @@ const width = 100;
 type Waiting = Extract<ScenarioEvent, { readonly state: 'waiting' }>;
 
 /**
- * Leads a learner through a scenario: explains the next steps, asks what will happen, and compares it with
- * the answer after these steps have shown their results.
+ * Leads a learner through a scenario: explains the next steps, asks what will happen, and shows the learner's
+ * guess beside the answer after these steps have shown their results.
  */
 export class Lessons {
   readonly #terminal: Terminal;

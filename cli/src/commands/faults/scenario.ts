@@ -70,12 +70,12 @@ export async function runScenario(
     }
     if (!interrupted) throw new UsageError('chaos-0 ended before the scenario did');
     live.clear();
-    host.terminal.progress(cleansUp);
+    host.terminal.progress(interruptedNotice);
     return interruptedCode;
   });
 }
 
-const cleansUp =
+const interruptedNotice =
   'interrupted; in the background chaos-0 heals what the scenario broke and removes what it applied';
 /** The exit code that shells use for a command that SIGINT ended. */
 const interruptedCode = 130;

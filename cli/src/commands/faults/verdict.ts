@@ -79,11 +79,11 @@ async function follow(
   }
   live.clear();
   if (options.output === 'text') print(host.terminal, last, 'text');
-  if (interrupted && last.state !== 'off') terminal.progress(goesOn);
+  if (interrupted && last.state !== 'off') terminal.progress(stillRunningNotice);
   return last;
 }
 
-const goesOn = "the verdict continues in the background; 'kubelab verdict stop' ends it";
+const stillRunningNotice = "the verdict continues in the background; 'kubelab verdict stop' ends it";
 
 function print(terminal: Terminal, report: VerdictReport, output: 'text' | 'json'): void {
   if (output === 'json') terminal.print(JSON.stringify(report, null, 2));
@@ -107,10 +107,7 @@ const colours = {
   undecided: 'yellow',
 } as const;
 
-/**
- * Prints the result on one line that is updated. A change of the state is printed with
- * its time and stays on the screen.
- */
+/** Formats the report as the timestamped line that `--follow` shows. */
 function oneLine({ world }: CommandHost, report: VerdictReport): string {
   const { state, store, watch, controllers, services } = report;
   const waits = controllers.converged

@@ -5,8 +5,9 @@ import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
 
 /**
- * Prints the names of the instances that a target stands for. On failure it writes a dummy name to a pipe,
- * because with empty output `docker compose kill $(kubelab which leader)` would kill all containers.
+ * Prints the names of the instances that a target stands for. On failure it prints a dummy name if stdout is
+ * not a terminal, because with empty output `docker compose kill $(kubelab which leader)` would kill all
+ * containers.
  */
 export async function which(host: CommandHost, dataDirectory: string, target: string): Promise<void> {
   try {

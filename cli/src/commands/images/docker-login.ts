@@ -18,8 +18,8 @@ interface DockerConfig {
 
 /**
  * Returns the credentials that `docker login` has stored for an image's registry: from the credential helper
- * that Docker's configuration names, or else from that file itself. A helper that fails is reported, because
- * the image may be public. Rejects with UsageError if the file is damaged.
+ * that Docker's configuration names, or else from that file itself. A helper that fails only causes a
+ * warning, because the image may be public. Rejects with UsageError if the file is damaged.
  */
 export async function dockerLogin(
   host: CommandHost,

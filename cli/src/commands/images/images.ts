@@ -35,7 +35,7 @@ async function withImages<T>(
 ): Promise<T> {
   const { world, env } = host;
   const known = await chosenCluster(world, dataDirectory);
-  // The folder of a cluster of processes is enough, without its certificates.
+  // chosenCluster() needs certificates, but for the images of a cluster of processes cluster.json is enough.
   const cluster =
     known?.cluster ??
     (await readCluster(world, dataDirectory)) ??
@@ -139,12 +139,12 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
   });
   terminal.print(`Pulled image: ${familiarName(name)}`);
   const own = `images/${familiarName(name).replace(/[:@].*$/, '')}`;
-  if (await comesFirst(world, `${host.root}/${own}`))
+  if (await shadowsPulledImage(world, `${host.root}/${own}`))
     terminal.progress(`pods use the image in ${own} of this installation instead, because it comes first`);
 }
 
 /** Whether the folder has an image layout, or an image of the catalogue that is not a stand-in. */
-async function comesFirst({ disk }: World, folder: string): Promise<boolean> {
+async function shadowsPulledImage({ disk }: World, folder: string): Promise<boolean> {
   if (await disk.exists(`${folder}/oci-layout`)) return true;
   if (!(await disk.exists(`${folder}/image.json`))) return false;
   const path = `${folder}/image.json`;

@@ -3,7 +3,7 @@ import type { Timers } from '@kubelab/world';
 
 const reconnectMs = 500;
 /** A component has to send its stored records within this time. */
-const rememberedMs = 10_000;
+const storedRecordsDeadlineMs = 10_000;
 
 export interface FeedOptions {
   /**
@@ -32,7 +32,7 @@ export async function readFeed(timers: Timers, client: WireClient, options: Feed
     const stream = client.openStream(
       method,
       { head: { since, follow: forever }, payload: noBytes },
-      { deadlineMs: forever ? Number.POSITIVE_INFINITY : rememberedMs, signal },
+      { deadlineMs: forever ? Number.POSITIVE_INFINITY : storedRecordsDeadlineMs, signal },
     );
     try {
       for await (const message of stream) since = Math.max(since, take(message.head));

@@ -3,7 +3,7 @@ import { isObject, type JsonObject } from '@kubelab/api';
 /** Fields that change with every write, or that repeat another field's information. */
 const noise = /^(managedFields|resourceVersion|generation|observedGeneration|last\w*Time|message|reason)$/;
 /** The fields that identify an item of a list. */
-const keys = ['type', 'name', 'ip', 'uid'] as const;
+const identifyingFields = ['type', 'name', 'ip', 'uid'] as const;
 const valueLengthMax = 40;
 const listedFieldsMax = 3;
 
@@ -31,7 +31,7 @@ export function changesOf(before: unknown, after: unknown, hideValues = false): 
     if (b !== undefined && (a !== undefined || (was === undefined && isListedByField(path, b)))) {
       const names = new Set([...Object.keys(a ?? {}), ...Object.keys(b)]);
       for (const name of names)
-        if (!noise.test(name)) visit(below(path, name), a?.[name] ?? undefined, b[name] ?? undefined);
+        if (!noise.test(name)) visit(childPath(path, name), a?.[name] ?? undefined, b[name] ?? undefined);
     } else if (is === undefined) found.push(`${named} removed`);
     else if (was === undefined)
       found.push(b === undefined ? `${named} = ${valueText(is)}` : `${named} added`);
@@ -53,7 +53,7 @@ function taintChanges(before: unknown, after: unknown): string[] {
 }
 
 /** Appends a name to a path: `spec.replicas`, `spec.containers[web]`, `metadata.labels[example.com/tier]`. */
-function below(path: string, name: string): string {
+function childPath(path: string, name: string): string {
   if (path === '') return name;
   if (name.startsWith('[')) return `${path}${name}`;
   return /[./]/.test(name) ? `${path}[${name}]` : `${path}.${name}`;
@@ -75,7 +75,7 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> | undefined
   if (!Array.isArray(value) || !value.every(isObject)) return undefined;
   return Object.fromEntries(
     value.map((item, at) => {
-      const key = keys.find((name) => typeof item[name] === 'string');
+      const key = identifyingFields.find((name) => typeof item[name] === 'string');
       return [`[${key === undefined ? at : item[key]}]`, item];
     }),
   );

@@ -91,7 +91,10 @@ function differences(before: StoredState, state: StoredState, hideValues: boolea
   return [...keys, ...changesOf(comparable(before), comparable(state), hideValues)];
 }
 
-/** Returns what managedFields prove about a write. An entry that only lost fields keeps its time. */
+/**
+ * Infers the writer and time of a write from the managedFields entries that are new or have a new time. Other
+ * managers that lose fields to the write keep their time, so they are not mistaken for the writer.
+ */
 function writerByFields(
   { object, version }: StoredState,
   before: StoredState | undefined,

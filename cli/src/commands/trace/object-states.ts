@@ -161,7 +161,7 @@ function follows({ previous }: Link, before: Link | undefined): boolean {
   return previous === 'renewal' || previous === before?.revision;
 }
 
-/** Counts forwards from a creation, and backwards from the versions that the store has given. */
+/** Fills in unknown versions, by counting writes forwards and backwards from the known ones. */
 function countVersions(links: readonly Link[]): void {
   const pairs = links.flatMap((link, at) => {
     const before = links[at - 1];

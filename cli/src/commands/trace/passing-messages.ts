@@ -35,7 +35,7 @@ export class PassingMessages {
         : routes
             .filter(([, kinds]) => [...kinds].some((known) => isOfKind(known, kind)))
             .map(([route]) => route);
-    if (withKind.length > 0) return `${kind} is sent here: ${shown(withKind)}`;
+    if (withKind.length > 0) return `${kind} is sent here: ${shortList(withKind)}`;
     const asked = (name: string | undefined, part: string | undefined) =>
       name === undefined || kindOf(name) === part;
     const between = routes.filter(([route]) => {
@@ -43,10 +43,10 @@ export class PassingMessages {
       return asked(from, sender) && asked(to, receiver);
     });
     if (between.length > 0)
-      return `kinds of messages there: ${shown(between.flatMap(([, kinds]) => [...kinds]))}`;
+      return `kinds of messages there: ${shortList(between.flatMap(([, kinds]) => [...kinds]))}`;
     return routes.length === 0
       ? 'no component has sent anything'
-      : `messages are sent here: ${shown(routes.map(([route]) => route))}`;
+      : `messages are sent here: ${shortList(routes.map(([route]) => route))}`;
   }
 }
 
@@ -54,7 +54,7 @@ function kindOf(name: string): string {
   return name.replace(/-\d+$/, '');
 }
 
-function shown(all: readonly string[]): string {
+function shortList(all: readonly string[]): string {
   const unique = [...new Set(all)];
   const left = unique.length - shownMax;
   return `${unique.slice(0, shownMax).join(', ')}${left > 0 ? ` and ${left} more` : ''}`;

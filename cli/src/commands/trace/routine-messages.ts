@@ -18,7 +18,7 @@ const routineKeys = new RegExp(
 /** kubelab's commands (`kubelab`, `kubelab-trace`) and history-0 only watch the cluster's work. */
 const observers = /^(kubelab(-|$)|history-\d+$)/;
 const changingRequests = /^(POST|PUT|PATCH|DELETE)\b/;
-const questions = /^(GET|store\.range)\b/;
+const readRequests = /^(GET|store\.range)\b/;
 /** The reads that apiservers and members of the store make to answer a request. */
 const storeReads = /^(store\.range|ReadIndex)/;
 const writes = ['store.txn', 'store.txn ok'];
@@ -36,15 +36,14 @@ const momentsMax = 10_000;
 export class RoutineMessages {
   readonly #routineWrites = new Moments();
   readonly #otherWrites = new Moments();
-  readonly #ownQuestions = new Moments();
-  readonly #otherQuestions = new Moments();
+  readonly #ownReads = new Moments();
+  readonly #otherReads = new Moments();
 
   /** Must be called for every message before hides() is called for one of the same time. */
   observe(record: MessageRecord): void {
-    if (questions.test(record.kind)) {
-      if (isObservation(record)) this.#ownQuestions.add(record.timeMs);
-      else if (!storeReads.test(record.kind) && !this.isRoutine(record))
-        this.#otherQuestions.add(record.timeMs);
+    if (readRequests.test(record.kind)) {
+      if (isObservation(record)) this.#ownReads.add(record.timeMs);
+      else if (!storeReads.test(record.kind) && !this.isRoutine(record)) this.#otherReads.add(record.timeMs);
     }
     if (!writes.includes(record.kind)) return;
     (routineKeys.test(subjectOf(record)) ? this.#routineWrites : this.#otherWrites).add(record.timeMs);
@@ -66,7 +65,7 @@ export class RoutineMessages {
     // Empty AAAA answers are routine: resolvers query both families, and most names have only one.
     if (kind === 'dns AAAA' && record.key.endsWith(' NODATA')) return true;
     if (storeReads.test(kind) && !isObservation(record))
-      return this.#ownQuestions.near(timeMs) && !this.#otherQuestions.near(timeMs);
+      return this.#ownReads.near(timeMs) && !this.#otherReads.near(timeMs);
     return replication.test(kind) && this.#routineWrites.near(timeMs) && !this.#otherWrites.near(timeMs);
   }
 }

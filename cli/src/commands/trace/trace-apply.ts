@@ -100,7 +100,7 @@ function printTrace(host: CommandHost, collected: Collected, { output, all }: Tr
   else for (const line of textOf(host.terminal, collected, all)) host.terminal.print(line);
 }
 
-/** Prints a summary of what the user waited for, then the tree of spans. */
+/** Formats a summary of what the user waited for, then the tree of spans. */
 function textOf(terminal: Terminal, collected: Collected, all: boolean): string[] {
   const { spans } = collected;
   const effect = lastEffect(spans);
@@ -149,8 +149,8 @@ async function applyOne({ host, client, tracer, root, untilMs }: Applying, targe
       span?.end();
       return;
     } catch (error) {
-      const passing = error instanceof ApiError && error.code >= 500;
-      if (!passing || host.world.clock.monotonicMs() >= untilMs) {
+      const isTransient = error instanceof ApiError && error.code >= 500;
+      if (!isTransient || host.world.clock.monotonicMs() >= untilMs) {
         span?.end(error);
         throw error instanceof ApiError ? new UsageError(`${target.label}: ${error.message}`) : error;
       }
@@ -165,18 +165,17 @@ async function untilServed(applying: Applying, targets: readonly Target[]): Prom
   let left = [...targets];
   for (;;) {
     const still: Target[] = [];
-    // Checks workloads first, because a Service answers only when it has endpoints.
-    for (const target of left) if (!(await served(applying, target, left.length === 1))) still.push(target);
+    for (const target of left) if (!(await isServed(applying, target, left.length === 1))) still.push(target);
     left = still;
     if (left.length === 0 || host.world.clock.monotonicMs() >= untilMs) return left.map(({ label }) => label);
     await host.world.timers.sleep(pollMs);
   }
 }
 
-async function served(
+async function isServed(
   { client, cluster }: Applying,
   { kind, namespace, object }: Target,
-  alone: boolean,
+  isLastTarget: boolean,
 ): Promise<boolean> {
   try {
     const now = await client.for<KubeObject>(kind).get(namespace, object.metadata.name);
@@ -187,7 +186,7 @@ async function served(
     if (port === undefined || ip === 'None' || ip === '') return true;
     const address =
       cluster.containers === true ? nodePortAddress(cluster, port.nodePort) : { host: ip, port: port.port };
-    if (address !== undefined) return firstByte(address, alone ? firstByteMs : firstByteMs / 2);
+    if (address !== undefined) return firstByte(address, isLastTarget ? firstByteMs : firstByteMs / 2);
     // Only the nodes reach the Service's own address, so a ready endpoint counts instead.
     const { subsets = [] } = await client.for<Endpoints>(endpointsKind).get(namespace, object.metadata.name);
     return subsets.some(({ addresses = [] }) => addresses.length > 0);

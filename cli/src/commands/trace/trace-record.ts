@@ -23,7 +23,7 @@ import { records } from './trace.js';
 const settleMs = 300;
 const heldMax = 100_000;
 /** The interval at which components and members of the store are asked for their status. */
-const lookMs = 500;
+const statusPollMs = 500;
 const flushMs = 1_000;
 
 export interface RecordOptions {
@@ -64,7 +64,7 @@ export async function traceRecord(
   if (options.durationMs !== undefined) world.timers.setTimeout(() => stop.abort(), options.durationMs);
   let seconds = 0;
   try {
-    await Promise.all([...recorder.readers(), flushing(host, recorder, file, stop.signal)]);
+    await Promise.all([...recorder.readers(), flushPeriodically(host, recorder, file, stop.signal)]);
     seconds = (world.clock.nowMs() - startedAtMs) / 1_000;
     for (const entry of await incidentsSince(host, dataDirectory, startedAtMs)) recorder.add(entry);
     recorder.flush(true);
@@ -100,7 +100,7 @@ function howItEnds({ durationMs }: RecordOptions): string {
   return durationMs === undefined ? 'Ctrl-C ends it' : `ends after ${durationMs / 1_000} s, or with Ctrl-C`;
 }
 
-async function flushing(
+async function flushPeriodically(
   { world }: CommandHost,
   recorder: Recorder,
   file: { flush(): Promise<void> },
@@ -145,17 +145,21 @@ class Recorder {
     });
     return [
       ...all.map((client) =>
-        readFeed(timers, client, { ...feed, method: 'debug.messages', take: (head) => this.#messages(head) }),
+        readFeed(timers, client, {
+          ...feed,
+          method: 'debug.messages',
+          take: (head) => this.#addMessages(head),
+        }),
       ),
       ...all.map((client) =>
         readFeed(timers, client, {
           ...feed,
           method: 'debug.spans.follow',
-          take: (head) => this.#spans(head),
+          take: (head) => this.#addSpans(head),
         }),
       ),
       ...this.#chaos().map((client) =>
-        readFeed(timers, client, { ...feed, method: 'chaos.follow', take: (head) => this.#fault(head) }),
+        readFeed(timers, client, { ...feed, method: 'chaos.follow', take: (head) => this.#addFault(head) }),
       ),
       this.#look(),
     ];
@@ -199,7 +203,7 @@ class Recorder {
    * Adds each message once: from its sender if that is a component of the
    * cluster, otherwise from its receiver.
    */
-  #messages(head: unknown): number {
+  #addMessages(head: unknown): number {
     const all = records(head);
     for (const message of all) {
       if (message.direction === 'send' || !this.#names.has(message.from))
@@ -208,14 +212,14 @@ class Recorder {
     return Math.max(0, ...all.map(({ timeMs }) => timeMs));
   }
 
-  #spans(head: unknown): number {
+  #addSpans(head: unknown): number {
     const all = Array.isArray(head) ? head.filter(isSpan) : [];
     for (const span of all) this.add({ t: this.#at(span.endMs), span });
     return Math.max(0, ...all.map(({ endMs }) => endMs));
   }
 
   /** Adds the current state of a fault. chaos-0 sends it again after each change. */
-  #fault(head: unknown): number {
+  #addFault(head: unknown): number {
     if (isRecord(head) && typeof head.id === 'string' && typeof head.injectedAtMs === 'number') {
       const { id, fault, text, origin, state, injectedAtMs, healedAtMs, error, report } = head;
       const record = {
@@ -246,7 +250,7 @@ class Recorder {
       const [status, raft] = await Promise.all([this.#status(supervisor), this.#raft()]);
       this.add({ t, status });
       if (raft.length > 0) this.add({ t, raft });
-      await pause(host.world.timers, lookMs, stop.signal);
+      await pause(host.world.timers, statusPollMs, stop.signal);
     }
   }
 

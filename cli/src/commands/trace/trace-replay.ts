@@ -79,7 +79,7 @@ class Player {
       ];
     }
     if (this.#hasFilter || this.#options.output === 'json') return [];
-    return this.#changes(entry).map((text) => this.#aside(entry.t, text));
+    return this.#changes(entry).map((text) => this.#changeLine(entry.t, text));
   }
 
   /** Returns what has changed since the last printed state. */
@@ -88,24 +88,27 @@ class Player {
     if ('span' in entry) return [];
     if ('fault' in entry) {
       const { id, state, text, error } = entry.fault;
-      return this.#news(id, `fault ${id} ${state}: ${text}${error === undefined ? '' : ` (${error})`}`);
+      return this.#ifChanged(id, `fault ${id} ${state}: ${text}${error === undefined ? '' : ` (${error})`}`);
     }
     if ('status' in entry)
       return entry.status.flatMap(({ name, state, role }) =>
-        this.#news(`status ${name}`, `${name} is ${[state, role].filter((word) => word !== '').join(', ')}`),
+        this.#ifChanged(
+          `status ${name}`,
+          `${name} is ${[state, role].filter((word) => word !== '').join(', ')}`,
+        ),
       );
     return entry.raft.flatMap(({ name, role, term }) =>
-      this.#news(`raft ${name}`, `${name} is ${role} in term ${term}`),
+      this.#ifChanged(`raft ${name}`, `${name} is ${role} in term ${term}`),
     );
   }
 
-  #news(about: string, text: string): string[] {
+  #ifChanged(about: string, text: string): string[] {
     if (this.#lastText.get(about) === text) return [];
     this.#lastText.set(about, text);
     return [text];
   }
 
-  #aside(t: number, text: string): string {
+  #changeLine(t: number, text: string): string {
     const time = new Date(this.#startedAtMs + t).toISOString().slice(11, 23);
     return `${styled(this.#terminal, 'dim', time)}  ${styled(this.#terminal, 'yellow', `-- ${text}`)}`;
   }

@@ -31,7 +31,7 @@ export async function collectSpans(
   own: readonly SpanRecord[] = [],
 ): Promise<Collected> {
   const [answers = []] = await askAll(host, cluster, [traceId]);
-  return collected(answers, own);
+  return mergeAnswers(answers, own);
 }
 
 /** Collects several traces over one connection to each component. */
@@ -40,7 +40,7 @@ export async function collectTraces(
   cluster: TracedCluster,
   traceIds: readonly string[],
 ): Promise<readonly Collected[]> {
-  return (await askAll(host, cluster, traceIds)).map((answers) => collected(answers, []));
+  return (await askAll(host, cluster, traceIds)).map((answers) => mergeAnswers(answers, []));
 }
 
 interface Answer {
@@ -81,7 +81,7 @@ async function spansOf(client: WireClient, traceId: string): Promise<SpanRecord[
   }
 }
 
-function collected(answers: readonly Answer[], own: readonly SpanRecord[]): Collected {
+function mergeAnswers(answers: readonly Answer[], own: readonly SpanRecord[]): Collected {
   const all = [...own, ...answers.flatMap(({ spans = [] }) => spans)];
   const byId = new Map(all.map((span) => [span.spanId, span]));
   return {
@@ -134,18 +134,18 @@ export function treeLines(terminal: Terminal, { spans, silent }: Collected, all:
   const roots = shown(joined.roots);
   // A user's request has a parent span in the client, which does not report its spans.
   // So this is not a missing span.
-  const [asked, lost] = parted(shown(joined.orphans), ({ span }) => isFromOutside(span));
+  const [userRequests, lost] = splitBy(shown(joined.orphans), ({ span }) => isFromOutside(span));
   const startMs = Math.min(...spans.map((span) => span.startMs));
   const width = Math.max(8, ...spans.map(({ instance }) => instance.length));
   const lines: string[] = [];
-  const visit = (node: TraceNode, lead: string, turn: string, below: string) => {
-    lines.push(spanLine(terminal, node.span, { startMs, width, lead: `${lead}${turn}`, all }));
+  const visit = (node: TraceNode, lead: string, branch: string, childIndent: string) => {
+    lines.push(spanLine(terminal, node.span, { startMs, width, lead: `${lead}${branch}`, all }));
     node.children.forEach((child, at) => {
       const last = at === node.children.length - 1;
-      visit(child, `${lead}${below}`, last ? '└ ' : '├ ', last ? '  ' : '│ ');
+      visit(child, `${lead}${childIndent}`, last ? '└ ' : '├ ', last ? '  ' : '│ ');
     });
   };
-  for (const root of [...roots, ...asked]) visit(root, '', '', '');
+  for (const root of [...roots, ...userRequests]) visit(root, '', '', '');
   if (lost.length > 0)
     lines.push('', 'The cause of these steps is unknown, because a component was killed afterwards:');
   for (const orphan of lost) visit(orphan, '', '', '');
@@ -163,7 +163,7 @@ function isFromOutside({ kind, attributes }: SpanRecord): boolean {
   return kind === 'server' && !String(attributes['enduser.id'] ?? 'system:').startsWith('system:');
 }
 
-function parted<T>(items: readonly T[], belongs: (item: T) => boolean): readonly [T[], T[]] {
+function splitBy<T>(items: readonly T[], belongs: (item: T) => boolean): readonly [T[], T[]] {
   return [items.filter(belongs), items.filter((item) => !belongs(item))];
 }
 

@@ -3,7 +3,7 @@ import { styled, type Terminal } from '@kubelab/terminal';
 import { componentName } from '../../command-line/component-text.js';
 
 /** The smallest share of the total time at which an activity within a step becomes a step of its own. */
-const worthShare = 0.02;
+const stepShareMin = 0.02;
 const barWidth = 10;
 
 /**
@@ -16,8 +16,8 @@ export interface Step {
 }
 
 /**
- * Returns the span that an apply waits for: the last first byte from a Service. If there is
- * none, the last write of an object.
+ * Returns the span that an apply waits for: the latest of the Services' `first proxied byte` spans. If there
+ * is none, the last write of an object.
  */
 export function lastEffect(spans: readonly SpanRecord[]): SpanRecord | undefined {
   const bytes = spans.filter(({ name }) => name === 'first proxied byte');
@@ -46,13 +46,13 @@ export function wayTo(spans: readonly SpanRecord[], effect: SpanRecord): Step[] 
     at = byId.get(at.parentSpanId);
   }
   const startMs = causes[0]?.startMs ?? 0;
-  const worthMs = (effect.endMs - startMs) * worthShare;
+  const stepMsMin = (effect.endMs - startMs) * stepShareMin;
   const way = causes.flatMap((span, at) => {
     const next = causes[at + 1];
     if (next === undefined) return [span];
     return isContinued(next)
       ? [span, foreignStep(span, next)]
-      : [span, ...between(spans, span, next, worthMs)];
+      : [span, ...stepsBetween(spans, span, next, stepMsMin)];
   });
   return way.map((span, at) => {
     const untilMs = way[at + 1]?.startMs ?? span.endMs;
@@ -79,11 +79,11 @@ const isAside = ({ name }: SpanRecord) => name.startsWith('raft ') || /^(POST|PA
  * Returns what `cause` did in sequence before `next` began. Searches from the end, so
  * that the spans do not overlap.
  */
-function between(
+function stepsBetween(
   spans: readonly SpanRecord[],
   cause: SpanRecord,
   next: SpanRecord,
-  worthMs: number,
+  stepMsMin: number,
 ): SpanRecord[] {
   const found: SpanRecord[] = [];
   const done = spans
@@ -91,7 +91,7 @@ function between(
     .toSorted((a, b) => b.endMs - a.endMs);
   let untilMs = next.startMs;
   for (const span of done) {
-    if (span.endMs > untilMs || span.endMs - span.startMs < worthMs) continue;
+    if (span.endMs > untilMs || span.endMs - span.startMs < stepMsMin) continue;
     found.unshift(span);
     untilMs = span.startMs;
   }
@@ -120,7 +120,7 @@ export function wayLines(terminal: Terminal, title: string, way: readonly Step[]
 function sharesOf(way: readonly Step[], totalMs: number): string {
   const byWhom = new Map<string, number>();
   for (const { span, tookMs } of way) {
-    const who = whoseTime(span);
+    const who = ownerOfTime(span);
     byWhom.set(who, (byWhom.get(who) ?? 0) + tookMs);
   }
   const shares = [...byWhom]
@@ -134,7 +134,7 @@ function sharesOf(way: readonly Step[], totalMs: number): string {
  * Returns the component to which a span's time belongs. Waiting for a transaction belongs to the store, and
  * the time between an event and the reaction to it belongs to the watch.
  */
-function whoseTime({ name, component }: SpanRecord): string {
+function ownerOfTime({ name, component }: SpanRecord): string {
   if (name === 'store txn') return 'the store';
   if (name.startsWith('watch ')) return 'watches';
   return component === 'cli' ? 'the command itself' : component;
@@ -149,6 +149,6 @@ export function aboutOf({ name, attributes }: SpanRecord): string {
   if (key.startsWith('/registry/')) return key.split('/').slice(4).join('/');
   const path = text('url.path');
   if (name.startsWith('apply ')) return '';
-  const [, namespace, object_] = /\/namespaces\/([^/]+)\/[^/]+\/([^/]+)/.exec(path) ?? [];
-  return object_ === undefined ? key : `${namespace}/${object_}`;
+  const [, namespace, objectName] = /\/namespaces\/([^/]+)\/[^/]+\/([^/]+)/.exec(path) ?? [];
+  return objectName === undefined ? key : `${namespace}/${objectName}`;
 }

@@ -161,7 +161,7 @@ export class Merger {
     else this.flush(true);
   }
 
-  /** The latest records are only known at the end. */
+  /** With a limit and without `follow`, printing waits for the end, when the latest records are known. */
   get #wantsLatest(): boolean {
     return !this.#filter.follow && this.#filter.limit !== undefined;
   }

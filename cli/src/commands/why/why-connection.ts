@@ -122,13 +122,14 @@ export function explainConnection(
 ): ConnectionReport {
   const index = new PolicyIndex(world);
   const source = findSource(world, index, { from, namespace });
-  const home = toNamespace ?? source.namespace;
-  const isUsual = to === undefined && source.usual !== undefined;
-  const targets = isUsual ? source.usual.targets : [parseTarget(to ?? '')];
+  const targetNamespace = toNamespace ?? source.namespace;
+  const usesDefaultTargets = to === undefined && source.usual !== undefined;
+  const targets = usesDefaultTargets ? source.usual.targets : [parseTarget(to ?? '')];
   const found = targets.map((target) => {
-    const isMissing = isUsual && !world.services.some((service) => isNamed(service, target.name, home));
+    const isMissing =
+      usesDefaultTargets && !world.services.some((service) => isNamed(service, target.name, targetNamespace));
     if (isMissing) return { all: [], problem: `there is no Service ${target.name}` };
-    return destinationsOf(world, index, { target, namespace: home });
+    return destinationsOf(world, index, { target, namespace: targetNamespace });
   });
   const problems = found.flatMap(({ problem }) => problem ?? []);
   const unfiltered = new Set<string>();
@@ -152,7 +153,11 @@ export function explainConnection(
     });
   return {
     from: source.name,
-    to: isUsual ? source.usual.name : targets[0]?.kind === 'address' ? `${to}` : `${to} in ${home}`,
+    to: usesDefaultTargets
+      ? source.usual.name
+      : targets[0]?.kind === 'address'
+        ? `${to}`
+        : `${to} in ${targetNamespace}`,
     open: source.problem === undefined && answers.some(({ open }) => open),
     problem: problems.length > 0 ? problems.join('; ') : source.problem,
     answers: withoutRepeats(answers),

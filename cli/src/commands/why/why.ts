@@ -35,8 +35,8 @@ export async function why(host: CommandHost, dataDirectory: string, options: Why
   const cluster = { dataDirectory, ...(await clusterOf(host, dataDirectory)) };
   const records =
     options.file === undefined
-      ? await remembered(host, cluster, options)
-      : [await asked(host, cluster, options.file, options.namespace)];
+      ? await recordedDecisions(host, cluster, options)
+      : [await whatIfDecision(host, cluster, options.file, options.namespace)];
   if (options.output === 'json') host.terminal.print(JSON.stringify(records, null, 2));
   else
     records.forEach((record, at) => {
@@ -58,7 +58,7 @@ async function printVolumes(host: CommandHost, cluster: Cluster, options: WhyOpt
   if (lines.length > 0) for (const line of ['', ...lines]) host.terminal.print(line);
 }
 
-async function remembered(
+async function recordedDecisions(
   host: CommandHost,
   cluster: Cluster,
   options: WhyOptions,
@@ -102,7 +102,7 @@ export function noDecision(name: string, pod: DecisionsAnswer['pod']): string {
   return `no decision was made about pod ${name} yet: it waits for the scheduler "${pod.scheduler}"`;
 }
 
-async function asked(
+async function whatIfDecision(
   host: CommandHost,
   cluster: Cluster,
   file: string,
@@ -204,13 +204,13 @@ async function ask<T>(host: CommandHost, known: Cluster, method: string, head: u
  * Formats a decision as text: the result, the nodes that were filtered out,
  * grouped by reason, and the scores.
  */
-export function whyLines(terminal: Terminal, record: DecisionRecord, isQuestion: boolean): string[] {
+export function whyLines(terminal: Terminal, record: DecisionRecord, isWhatIf: boolean): string[] {
   const { pod, node, nominatedNode, attempt, nodes, looked, feasible } = record;
   const title =
     node === undefined
-      ? styled(terminal, 'red', `${pod} ${isQuestion ? 'would not fit on any node' : 'was not scheduled'}`)
-      : styled(terminal, 'green', `${pod} ${isQuestion ? 'would be' : 'was'} scheduled to ${node}`);
-  const when = isQuestion ? 'now' : `attempt ${attempt}, ${new Date(record.timeMs).toISOString()}`;
+      ? styled(terminal, 'red', `${pod} ${isWhatIf ? 'would not fit on any node' : 'was not scheduled'}`)
+      : styled(terminal, 'green', `${pod} ${isWhatIf ? 'would be' : 'was'} scheduled to ${node}`);
+  const when = isWhatIf ? 'now' : `attempt ${attempt}, ${new Date(record.timeMs).toISOString()}`;
   const lines = [
     `${title} (${when}, profile ${record.profile}, ${record.tookMs.toFixed(2)} ms)`,
     `${feasible} of ${looked} checked nodes were feasible; the cluster has ${nodes}`,
@@ -220,13 +220,13 @@ export function whyLines(terminal: Terminal, record: DecisionRecord, isQuestion:
   const refused = record.refused.map((refusal) => [
     refusal.plugin,
     refusal.reasons.join(', '),
-    named(refusal.nodes, refusal.more),
+    nodeListText(refusal.nodes, refusal.more),
   ]);
   if (refused.length > 0) lines.push('', ...columns([['REFUSED BY', 'WHY', 'NODES'], ...refused]));
   return [...lines, ...scoreLines(terminal, record)];
 }
 
-function named(nodes: readonly string[], more: number): string {
+function nodeListText(nodes: readonly string[], more: number): string {
   if (nodes.length === 0) return `${more} nodes`;
   return more === 0 ? nodes.join(', ') : `${nodes.join(', ')} and ${more} more`;
 }

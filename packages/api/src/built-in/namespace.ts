@@ -14,7 +14,7 @@ export const namespace: BuiltInKind = {
   columns: [nameColumn, column<Namespace>('Status', ({ status }) => status?.phase ?? ''), ageColumn],
 };
 
-/** Usage of limits, or of all other resources: `cpu: 1/2, pods: 3/10`. */
+/** Formats the usage of the `limits.*` resources, or of all others: `cpu: 1/2, pods: 3/10`. */
 function quotaText(limits: boolean) {
   return ({ status }: ResourceQuota) =>
     Object.entries(status?.hard ?? {})

@@ -80,8 +80,8 @@ class Checker {
   }
 
   /**
-   * The macro `optMap` uses its target twice, so a chain of them takes exponential time
-   * unless each part is checked once.
+   * Checks each part only once. The macro `optMap` uses its target twice, so a chain of `optMap` calls would
+   * otherwise take exponential time.
    */
   typeOf(expr: Expr): Type {
     const known = this.found.get(expr);

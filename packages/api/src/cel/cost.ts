@@ -8,11 +8,11 @@ export interface Range {
 }
 
 /** cel-go's costs are 64-bit integers, which saturate at this value. */
-const most = 2 ** 64;
-const limited = (value: number) => Math.min(value, most);
+const costMax = 2 ** 64;
+const limited = (value: number) => Math.min(value, costMax);
 
 export const exactly = (value: number): Range => ({ min: value, max: value });
-export const unknownSize: Range = { min: 0, max: most };
+export const unknownSize: Range = { min: 0, max: costMax };
 export const sum = (...ranges: readonly Range[]): Range => ({
   min: limited(ranges.reduce((total, { min }) => total + min, 0)),
   max: limited(ranges.reduce((total, { max }) => total + max, 0)),
@@ -125,8 +125,8 @@ export const comparisonCost: CostRule = {
 };
 
 /**
- * cel-go does not copy lists. This implementation does, so long ones cost more: a list that is doubled
- * 30 times would fill the memory.
+ * Concatenating lists costs extra beyond this length, because we copy them and cel-go does not. Otherwise a
+ * cheap expression could fill the memory by doubling a list 30 times.
  */
 const freeLength = 1_000;
 const listCopyCost = (length: number) => 1 + read(Math.max(0, length - freeLength));

@@ -46,7 +46,7 @@ class DomainMap extends EntryMap {
   }
 }
 
-/** A name without a domain belongs to that of the driver. */
+/** A name without a domain has the driver's name as its domain. */
 function byDomain<T>(driver: string, values: Readonly<Record<string, T>>, convert: (value: T) => Value) {
   const domains = new Map<string, EntryMap>();
   for (const [name, value] of Object.entries(values)) {

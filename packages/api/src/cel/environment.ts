@@ -127,7 +127,7 @@ export class CelProgram {
 
   /**
    * Evaluates the expression. `limit` is the highest cost of this evaluation, and `budget` is reduced by its
-   * actual cost. Throws EvaluationError, or BudgetError if one of them is exceeded.
+   * actual cost. Throws EvaluationError, or BudgetError if the limit or the budget is exceeded.
    */
   evaluate(
     variables: (name: string) => Value | undefined,
@@ -168,7 +168,8 @@ function literalProblems(expr: Expr): Problem[] {
     try {
       getField(literals, part.name)?.(arg.value);
     } catch (error) {
-      // Kubernetes gives no reason for a wrong pattern of matches(). Our own limits need one.
+      // Like Kubernetes, omits the reason for an invalid pattern of matches(), unless the pattern only
+      // exceeds one of kubelab's own limits.
       const isBare = part.name === 'matches' && String(error).includes('error parsing regexp');
       const why = error instanceof SyntaxError && !isBare ? `: ${error.message}` : '';
       problems.push({ at: arg.at, message: `invalid ${part.name} argument${why}` });

@@ -40,7 +40,7 @@ export function estimateCost(checked: Checked): Range {
 class Estimator {
   readonly #checked: Checked;
   readonly #locals: (readonly [string, Estimate])[] = [];
-  /** Macros use some parts several times, always with the same variables. */
+  /** Caches the parts that a macro uses several times. The variables in scope are the same each time. */
   readonly #known = new Map<Expr, Estimate>();
   readonly #self: Source;
 

@@ -8,7 +8,7 @@ const reserved = new Set(
 export const isReserved = (name: string): boolean => reserved.has(name);
 
 /**
- * Returns the name of a field in expressions, or undefined if they cannot refer to it
+ * Returns the name of a field in expressions, or undefined if no expression can refer to the field
  * (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-path-for-validation-rules).
  */
 export function escapeName(name: string): string | undefined {

@@ -59,7 +59,7 @@ class Planner {
   readonly #checked: Checked;
   /** Variables of comprehensions, in the order of `Run.locals`. */
   readonly #locals: string[] = [];
-  /** Macros use some parts several times, always with the same variables. */
+  /** Caches the parts that a macro uses several times. The variables in scope are the same each time. */
   readonly #known = new Map<Expr, Step>();
 
   constructor(checked: Checked) {
@@ -180,7 +180,7 @@ class Planner {
       for (const { step, isOptional } of steps) {
         const value = step(run);
         if (!isOptional) values.push(value);
-        else if (present(value) !== undefined) values.push(present(value) ?? null);
+        else if (unwrapOptional(value) !== undefined) values.push(unwrapOptional(value) ?? null);
       }
       run.charge(cost);
       return values;
@@ -197,7 +197,7 @@ class Planner {
       const map = new EntryMap();
       for (const { key, step, isOptional } of steps) {
         const name = key(run);
-        const value = isOptional ? present(step(run)) : step(run);
+        const value = isOptional ? unwrapOptional(step(run)) : step(run);
         if (map.get(name) !== undefined)
           throw new EvaluationError(`Failed with repeated key: ${String(name)}`);
         if (value !== undefined) map.set(name, value);
@@ -216,7 +216,7 @@ class Planner {
     return (run) => {
       const map = new EntryMap([], name);
       for (const { field, step, isOptional } of steps) {
-        const value = isOptional ? present(step(run)) : step(run);
+        const value = isOptional ? unwrapOptional(step(run)) : step(run);
         if (value !== undefined) map.set(field, value);
       }
       run.charge(structCost);
@@ -246,7 +246,7 @@ class Planner {
         locals[slot + 1] = element;
         if (variable2 !== undefined) locals[slot + 2] = element2;
         if (condition(run) !== true) break;
-        locals[slot] = settled(() => next(run));
+        locals[slot] = valueOrFailure(() => next(run));
       }
       const value = locals[slot];
       if (value instanceof Failure) throw value.error;
@@ -268,7 +268,7 @@ class Failure extends Opaque {
   }
 }
 
-function settled(step: () => Value): Value {
+function valueOrFailure(step: () => Value): Value {
   try {
     return step();
   } catch (error) {
@@ -307,7 +307,7 @@ function append(list: Step, item: Step): Step {
 /** `false && error` and `error && false` are false. `deciding` is the value that decides the result alone. */
 function logical(left: Step, right: Step, deciding: boolean): Step {
   return (run) => {
-    const first = settled(() => left(run));
+    const first = valueOrFailure(() => left(run));
     if (first === deciding) return deciding;
     const second = right(run);
     if (second === deciding) return deciding;
@@ -325,7 +325,7 @@ function conditional(condition: Step, yes: Step, no: Step): Step {
   };
 }
 
-/** The other value is evaluated only if the optional is absent. */
+/** Implements `or` and `orValue`. `other` is evaluated only if the optional is absent. */
 function alternative(optional: Step, other: Step, isValue: boolean): Step {
   return (run) => {
     const first = optional(run);
@@ -338,13 +338,13 @@ function alternative(optional: Step, other: Step, isValue: boolean): Step {
 
 function notStrictlyFalse(operand: Step): Step {
   return (run) => {
-    const value = settled(() => operand(run));
+    const value = valueOrFailure(() => operand(run));
     run.charge(1);
     return value !== false;
   };
 }
 
-function present(value: Value): Value | undefined {
+function unwrapOptional(value: Value): Value | undefined {
   if (!(value instanceof Optional)) throw noOverload();
   return value.value;
 }

@@ -84,7 +84,10 @@ function variableOf(arg: Expr | undefined, position: number): string {
   return arg.name;
 }
 
-/** Macros with one variable, or with two if `two` is set: the index or key, and the element. */
+/**
+ * Splits a macro's arguments into variables, filter and body. With `two`, there are two variables: the index
+ * or key, and the element.
+ */
 function parts({ at: position, args, target }: MacroCall & { readonly target: Expr }, two: boolean) {
   const variable = variableOf(args[0], position);
   const variable2 = two ? variableOf(args[1], position) : undefined;

@@ -77,7 +77,7 @@ export abstract class MapValue {
   abstract readonly size: number;
   abstract get(key: Value): Value | undefined;
   abstract keys(): Iterable<Value>;
-  /** The name of an object's type. Maps have none. */
+  /** The name of an object's type. For a plain map it is `map`. */
   readonly typeName: string = 'map';
 }
 

@@ -14,7 +14,8 @@ interface Span {
 
 /**
  * Returns the unified difference of two values as indented JSON, or '' if there is none. Like Kubernetes, it
- * splits the texts at their longest common block (Ratcliff and Obershelp). Libraries find other hunks.
+ * splits the texts at their longest common block (Ratcliff and Obershelp). Common diff libraries would
+ * produce different hunks than Kubernetes.
  */
 export function goDifference(old: unknown, now: unknown): string {
   const [before = [], after = []] = [old, now].map((value) =>

@@ -15,8 +15,8 @@ const escapedMark = '"\\u0001';
 const digitsMin = 16;
 
 /**
- * Samples every 16th character, which is enough to hit any run of 16 digits. This takes at most a twentieth
- * of the time of JSON.parse.
+ * Whether the text has a run of 16 digits. Sampling every 16th character is enough to hit any such run. This
+ * takes at most a twentieth of the time of JSON.parse.
  */
 function hasLongNumber(text: string): boolean {
   const isDigit = (at: number) => {

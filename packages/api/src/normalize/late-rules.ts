@@ -102,8 +102,8 @@ export function applyLateRules(kind: KindInfo, object: KubeObject, old?: KubeObj
     [],
   );
   if (found.length === 0) return;
-  const stored = new Set(matches(plan, old, []).map(([rule]) => rule));
-  for (const [rule, value] of found) if (!stored.has(rule)) rule.apply(value);
+  const rulesToSkip = new Set(matches(plan, old, []).map(([rule]) => rule));
+  for (const [rule, value] of found) if (!rulesToSkip.has(rule)) rule.apply(value);
 }
 
 /** The rules of a type, and its fields that lead to further rules. */

@@ -3,7 +3,7 @@ import type { FieldType } from '../schema.js';
 import { goType, isZero } from './go-type.js';
 
 const none: ReadonlySet<string> = new Set();
-const wholeObject: ReadonlySet<string> = new Set(['metadata', 'status']);
+const skippedAtRoot: ReadonlySet<string> = new Set(['metadata', 'status']);
 
 /**
  * Removes values that Kubernetes cannot distinguish from absent ones: an empty string, zero or false in a
@@ -11,7 +11,7 @@ const wholeObject: ReadonlySet<string> = new Set(['metadata', 'status']);
  * status are not changed. Returns the same object if there are no such values.
  */
 export function withoutZeros<T extends JsonObject>(typeName: string, object: T): T {
-  return strip(typeName, object, wholeObject) as T;
+  return strip(typeName, object, skippedAtRoot) as T;
 }
 
 function strip(typeName: string, object: JsonObject, skipped = none): JsonObject {

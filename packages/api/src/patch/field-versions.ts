@@ -21,7 +21,7 @@ interface Versions {
   readonly convert?: ConvertVersion;
 }
 
-/** Returns the version in which fields were written, if they may have other names than those of `kind`. */
+/** Returns the kind in `apiVersion` if its field names may differ from those of `kind`, else undefined. */
 export function otherVersion(kind: KindInfo, apiVersion: string): KindInfo | undefined {
   if (apiVersion === groupVersionOf(kind)) return undefined;
   if (kind.custom !== undefined) return kind.custom.version?.(apiVersion);

@@ -19,7 +19,7 @@ function lastApplied(object: KubeObject): string | undefined {
   return object.metadata.annotations?.[annotation];
 }
 
-/** Returns the fields of the annotation that have not changed since. */
+/** Returns the fields whose live value is still the one in the annotation. */
 export function lastAppliedFields(schema: string, live: KubeObject): FieldSet {
   const applied = parsed(lastApplied(live));
   if (applied === undefined) return {};

@@ -80,7 +80,7 @@ function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
 function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
   const rank = (entry: Entry) =>
     `${entry.operation} ${entry.time} ${entry.manager} ${entry.apiVersion} ${entry.subresource}`;
-  const kept = foldOld(entries.filter((entry) => !isEmpty(entry.set))).sort((a, b) =>
+  const kept = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.set))).sort((a, b) =>
     rank(a) < rank(b) ? -1 : 1,
   );
   object.metadata.managedFields = kept.map(
@@ -98,7 +98,7 @@ function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
   if (kept.length === 0) delete object.metadata.managedFields;
 }
 
-function foldOld(entries: readonly Entry[]): Entry[] {
+function mergeOldUpdates(entries: readonly Entry[]): Entry[] {
   if (entries.length <= updateEntriesMax) return [...entries];
   const updates = entries
     .filter((entry) => entry.operation === 'Update')
@@ -134,7 +134,7 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   // Clients reset the ownership by sending an empty list, or a list with one empty entry.
   const cleared = context.subresource === '' && given?.every((entry) => entry.manager === undefined) === true;
   const start = before ?? emptyObject(kind);
-  const entries = cleared ? [] : readEntries(kind, base(context, start, after));
+  const entries = cleared ? [] : readEntries(kind, managedFieldsSource(context, start, after));
   // An existing object without entries is not tracked until its first apply.
   if (before !== undefined && entries.length === 0) {
     delete after.metadata.managedFields;
@@ -181,13 +181,17 @@ function emptyObject(kind: KindInfo): KubeObject {
  * Returns the object whose managedFields count. Clients may write them (`kubectl apply
  * --server-side` does), but only valid ones.
  */
-function base({ subresource }: WriteContext, before: KubeObject, after: KubeObject): KubeObject {
+function managedFieldsSource(
+  { subresource }: WriteContext,
+  before: KubeObject,
+  after: KubeObject,
+): KubeObject {
   const given = after.metadata.managedFields ?? [];
-  const whole = given.every(
+  const areValid = given.every(
     ({ operation, apiVersion = '', fieldsType }) =>
       (operation === 'Apply' || operation === 'Update') && apiVersion !== '' && fieldsType === 'FieldsV1',
   );
-  return subresource === '' && whole && given.length > 0 ? after : before;
+  return subresource === '' && areValid && given.length > 0 ? after : before;
 }
 
 function identity(context: WriteContext, operation: Entry['operation']) {

@@ -15,10 +15,9 @@ interface RemovalOptions {
 
 /**
  * Removes abandoned paths. Outer paths come first, while items still have the keys that identify them. A
- * container is kept if anybody owns something in it, or if the applier owns the container itself because an
- * update created it. An abandoned item of a list is removed even if others own some of its fields. A map
- * entry is removed too, unless another manager applied one of its fields: stored managedFields may list those
- * fields without the entry itself.
+ * container is kept if any manager owns it or something in it. An abandoned item of a list is removed even if
+ * others own some of its fields. A map entry is removed too, unless another manager applied one of its
+ * fields: stored managedFields may list those fields without the entry itself.
  */
 export function removePaths(
   typeName: string,
@@ -73,7 +72,7 @@ interface Removal {
  */
 function removePath(removal: Removal, object: JsonObject, path: readonly string[]): void {
   const { typeName, known, sizes, isKept } = removal;
-  const lasting = removal.isCustom ? ['f:metadata'] : builtInStructs;
+  const alwaysKept = removal.isCustom ? ['f:metadata'] : builtInStructs;
   const steps: { readonly inside: Container; readonly remove: () => void }[] = [];
   let value: unknown = object;
   let type: FieldType = { is: 'object', name: typeName };
@@ -86,7 +85,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
       steps.push({ inside, remove: () => void delete inside[name] });
       field = type.is === 'object' ? objectType(type.name).get(name) : undefined;
       const outer = path.slice(0, depth + 1);
-      if (field !== undefined && !(depth === 0 && lasting.includes(element)) && !isKept(outer)) break;
+      if (field !== undefined && !(depth === 0 && alwaysKept.includes(element)) && !isKept(outer)) break;
       type = type.is === 'map' ? type.of : (field?.type ?? { is: 'scalar', scalar: 'any' });
       value = inside[name];
     } else {
@@ -114,6 +113,6 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     const parent = steps[length - 2]?.inside;
     if (removal.isCustom && isKept(outer) && outer[0] !== 'f:metadata' && isObject(parent))
       setField(parent, outer.at(-1)?.slice(2) ?? '', null);
-    if ((outer.length === 1 && lasting.includes(outer[0] ?? '')) || isKept(outer)) return;
+    if ((outer.length === 1 && alwaysKept.includes(outer[0] ?? '')) || isKept(outer)) return;
   }
 }

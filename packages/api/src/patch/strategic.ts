@@ -175,9 +175,9 @@ function assertInOrder(
 
 /**
  * Sorts a merged list. Items in `order` follow it. Other items keep their live order, and are placed before a
- * listed item only if they preceded it before. Without `$setElementOrder` the order of the patch counts, so
- * containers that a patch adds come first: live [a, b], patch [x] -> [x, a, b]. (Kubernetes design proposal
- * "preserve order in strategic merge patch")
+ * listed item only if they precede it in the live list. Without `$setElementOrder` the order of the patch
+ * counts, so containers that a patch adds come first: live [a, b], patch [x] -> [x, a, b]. (Kubernetes design
+ * proposal "preserve order in strategic merge patch")
  */
 function ordered(
   list: readonly unknown[],

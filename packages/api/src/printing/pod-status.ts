@@ -15,7 +15,10 @@ function awaitedIndex(pod: Pod): number {
   );
 }
 
-/** The containers that count: init containers up to the awaited one, and later sidecars and the main ones. */
+/**
+ * The containers that count for Ready and Restarts. During initialization these are the init containers up to
+ * the awaited one. Afterwards they are the sidecars and the main containers.
+ */
 function countedStatuses(pod: Pod): { init: ContainerStatus[]; main: readonly ContainerStatus[] } {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const awaited = awaitedIndex(pod);

@@ -12,7 +12,7 @@ const tables: Readonly<Record<string, TypeRules>> = {
   ...extensionRules,
 };
 
-const joined = new Map<string, Required<TypeRules>>();
+const rulesByType = new Map<string, Required<TypeRules>>();
 
 const shortTypes = new Map<string, string>();
 
@@ -29,9 +29,11 @@ export function shortType(name: string): string {
 /** All types with rules. Tests compare them with the schema. */
 export const ruledTypes = Object.keys(tables);
 
-/** Returns the rules of a type: those of the tables, and those of the document for all other fields. */
+/**
+ * Returns the rules of a type: those of the tables, and those of the OpenAPI document for all other fields.
+ */
 export function rulesOf(typeName: string): Required<TypeRules> {
-  const known = joined.get(typeName);
+  const known = rulesByType.get(typeName);
   if (known !== undefined) return known;
   const own = tables[shortType(typeName)];
   const fields = [...objectType(typeName).values()];
@@ -46,6 +48,6 @@ export function rulesOf(typeName: string): Required<TypeRules> {
 
     enums: { ...Object.fromEntries(imported.enums), ...own?.enums },
   };
-  joined.set(typeName, rules);
+  rulesByType.set(typeName, rules);
   return rules;
 }

@@ -55,7 +55,7 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
 
 function scalarOf({ type, format }: Schema): FieldType {
   if (type === 'integer') return { is: 'scalar', scalar: 'int64' };
-  // In expressions, a string with a format may be a time, a duration or bytes.
+  // A string with a format stays untyped, because CEL may treat it as a time, a duration or bytes.
   const isPlain = type === 'number' || type === 'boolean' || (type === 'string' && format === undefined);
   return isPlain ? { is: 'scalar', scalar: type } : untyped;
 }

@@ -34,7 +34,7 @@ export function levelErrors(schema: Schema, level: Level, path: string): FieldEr
     errors.push(fieldErrors.forbidden(`${path}.additionalProperties`, 'must not be used at the root'));
   if (additional !== undefined)
     errors.push(...levelErrors(additional, 'field', `${path}.additionalProperties`));
-  errors.push(...togetherErrors(schema, path));
+  errors.push(...extensionConflictErrors(schema, path));
   errors.push(...valueRuleErrors(schema, path));
   if (isEmbedded(schema) && type !== 'object') {
     const text = 'must be object if x-kubernetes-embedded-resource is true';
@@ -57,7 +57,7 @@ const emptyTypeTexts: Readonly<Record<Level, string>> = {
   field: 'must not be empty for specified object fields',
 };
 
-function togetherErrors(schema: Schema, path: string): FieldError[] {
+function extensionConflictErrors(schema: Schema, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const text = 'must be false if x-kubernetes-int-or-string is true';
   if (isIntOrString(schema) && preservesUnknown(schema))
@@ -186,8 +186,8 @@ function nestedErrors(schema: Schema, path: string): FieldError[] {
 }
 
 /**
- * Fields in anyOf, allOf, oneOf and not must also be described outside of them. Kubernetes checks only those
- * of the root.
+ * Fields in anyOf, allOf, oneOf and not must also be described outside of them. Kubernetes checks this only
+ * for the root schema.
  */
 export function completenessErrors(schema: Schema, path: string): FieldError[] {
   const errors: FieldError[] = [];

@@ -124,7 +124,7 @@ function nameFieldErrors(names: Names, path: string): FieldError[] {
   return errors;
 }
 
-/** Groups of the Kubernetes project need its approval (KEP-1111). */
+/** Groups of the Kubernetes project need an approval annotation (KEP-1111). */
 function groupApprovalErrors(
   group: string,
   annotations: Readonly<Record<string, string>> = {},

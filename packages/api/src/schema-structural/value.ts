@@ -16,8 +16,8 @@ import {
 } from './model.js';
 
 /**
- * Errors, and the number of schemas that matched. Of several alternatives, the errors
- * of the closest one are reported.
+ * Errors, and the number of schemas that matched. Of several alternatives, the one with the most matches has
+ * its errors reported.
  */
 interface Result {
   readonly errors: FieldError[];
@@ -113,7 +113,6 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
   const { errors } = result;
   const { allOf = [], not } = schema;
   const oneOf = schema.oneOf ?? [];
-  // A schema with x-kubernetes-int-or-string checks the type already.
   const anyOf = schema.anyOf ?? [];
   if (anyOf.length > 0) {
     const tried = anyOf.map((branch) => check(branch, value, path, undefined));

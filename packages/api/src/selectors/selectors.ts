@@ -19,7 +19,10 @@ export interface Requirement {
 
 type Labels = Readonly<Record<string, string>> | undefined;
 
-/** Converts a selector object. Null and undefined select nothing (undefined), and `{}` selects everything. */
+/**
+ * Converts a selector object. Returns undefined for an absent selector, which selects nothing. `{}` selects
+ * everything.
+ */
 export function requirementsOf(selector: SelectorLike | undefined | null): Requirement[] | undefined {
   if (selector === undefined || selector === null) return undefined;
   const labels = Object.entries(selector.matchLabels ?? {}).map(

@@ -101,12 +101,12 @@ function deviceUsage({ spec }: ResourceClaim): Resources {
           ),
         }),
       )
-      .reduce(greater, {}),
+      .reduce(maxResources, {}),
   );
   return usages.reduce(addResources, {});
 }
 
-/** A pod that has finished or is stuck terminating is charged only to the object count quota. */
+/** A pod that has finished or is stuck terminating uses none of these resources, only `count/pods`. */
 function podUsage({ metadata, spec, status }: Pod, nowMs: number): Resources {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
   if (
@@ -150,23 +150,23 @@ export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resou
  */
 export function containerResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
   const of = (container: Container): Resources => container.resources?.[which] ?? {};
-  let lasting: Resources = {};
+  let sidecars: Resources = {};
   let peak: Resources = {};
   for (const container of spec.initContainers ?? []) {
     if (container.restartPolicy === 'Always') {
-      lasting = addResources(lasting, of(container));
-      peak = greater(peak, lasting);
-    } else peak = greater(peak, addResources(lasting, of(container)));
+      sidecars = addResources(sidecars, of(container));
+      peak = maxResources(peak, sidecars);
+    } else peak = maxResources(peak, addResources(sidecars, of(container)));
   }
   // A pod that is not validated yet may lack `containers`.
   const together = (spec.containers ?? []).reduce(
     (sum, container) => addResources(sum, of(container)),
-    lasting,
+    sidecars,
   );
-  return greater(together, peak);
+  return maxResources(together, peak);
 }
 
-function greater(a: Resources, b: Resources): Resources {
+function maxResources(a: Resources, b: Resources): Resources {
   const most: Record<string, string> = { ...a };
   for (const [name, value] of Object.entries(b))
     if (compareQuantities(value, most[name] ?? '0') > 0 || most[name] === undefined) most[name] = value;

@@ -4,8 +4,9 @@ import type { Pod, PodResourceClaim, ResourceResourceClaim as ResourceClaim } fr
 export const allocatedClaimFinalizer = 'resource.kubernetes.io/delete-protection';
 
 /**
- * Returns the entry that has the name of a pod's ResourceClaim. For a template, it is in the pod's status,
- * and absent until the claim has been made. An entry without a name means that no claim is needed.
+ * Returns the entry that has the name of a pod's ResourceClaim. If the claim comes from a template, that
+ * entry is in the pod's status, and absent until the claim has been made. An entry without a name means that
+ * no claim is needed.
  */
 export function resourceClaimSource(
   { status }: Pod,

@@ -48,7 +48,7 @@ function urlErrors(text: string, field: string): FieldError[] {
   ];
 }
 
-/** Each error repeats the whole path, so a path of many empty segments would fill the memory. */
+/** Each error repeats the whole path, so without a limit many empty segments would fill the memory. */
 const errorsMax = 10;
 
 function serviceErrors(service: ClientConfig['service'], field: string): FieldError[] {

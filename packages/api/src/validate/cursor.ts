@@ -178,7 +178,7 @@ export class Cursor<T> {
     this.errors.push(fieldErrors.notFound(this.path, this.shown, detail));
   }
 
-  /** This and the following checks return whether the value passes. */
+  /** Returns whether the value passes, as do oneOf(), unique(), maxItems() and maxBytes(). */
   format(format: Format): boolean {
     const details = format(this.text);
     for (const detail of details) this.invalid(detail, this.text);

@@ -26,8 +26,8 @@ export function validate(
       ...builtInErrors(kind, old, undefined, ''),
       ...builtInErrors(kind, old, old, subresource),
     ];
-    const kept = new Set(faults.map(textOf));
-    errors = errors.filter((error) => !kept.has(textOf(error)));
+    const preexisting = new Set(faults.map(textOf));
+    errors = errors.filter((error) => !preexisting.has(textOf(error)));
   }
   if (kind.custom === undefined) return errors;
   const found = kind.custom.validate(object, old);

@@ -23,7 +23,10 @@ export function withCondition<T extends ConditionLike>(
     : (conditions ?? []).map((condition) => (condition.type === wanted.type ? next : condition));
 }
 
-/** Returns the fields of a strategic merge patch that set one condition. A new one comes last, not first. */
+/**
+ * Returns the fields of a strategic merge patch that set one condition. `$setElementOrder` puts a new
+ * condition last, where the merge would put it first.
+ */
 export function conditionPatch<T extends ConditionLike>(
   known: readonly T[] | undefined,
   wanted: T,

@@ -79,8 +79,8 @@ export function parseCidr(text: string): Cidr | undefined {
 
 /** The network address of the range: all host bits are 0. */
 export function networkOf({ address: { version, bits }, prefix }: Cidr): IpAddress {
-  const free = BigInt(widths[version] - prefix);
-  return { version, bits: (bits >> free) << free };
+  const hostBits = BigInt(widths[version] - prefix);
+  return { version, bits: (bits >> hostBits) << hostBits };
 }
 
 /** Number of addresses in the range. */

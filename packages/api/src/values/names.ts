@@ -45,7 +45,10 @@ export function formatAge(ms: number): string {
 
 let latest = { second: Number.NaN, text: '' };
 
-/** Formats a time like metav1.Time: RFC 3339 in whole seconds. Most calls are for the current second. */
+/**
+ * Formats a time like metav1.Time: RFC 3339 in whole seconds. Caches the last result, because most calls are
+ * for the current second.
+ */
 export function timestamp(ms: number): string {
   const second = Math.floor(ms / 1_000);
   if (second !== latest.second) latest = { second, text: `${new Date(ms).toISOString().slice(0, 19)}Z` };

@@ -34,14 +34,14 @@ const knownMax = 1_000;
 export function parseQuantity(input: string): Quantity | undefined {
   const found = known.get(input);
   if (found !== undefined) return found;
-  const parsed = parsedQuantity(input);
+  const parsed = parseUncached(input);
   if (parsed === undefined) return undefined;
   if (known.size >= knownMax) known.clear();
   known.set(input, parsed);
   return parsed;
 }
 
-function parsedQuantity(input: string): Quantity | undefined {
+function parseUncached(input: string): Quantity | undefined {
   const match = input.length <= textLengthMax ? form.exec(input) : null;
   if (match === null) return undefined;
   const [, sign, digits = '0', suffix = '', exponent] = match;

@@ -12,8 +12,9 @@ export function isLocallyProvisioned({ metadata }: PersistentVolume): boolean {
 export const inOwnFolderAnnotation = 'kubelab.dev/in-local-volume-dir';
 
 /**
- * Returns the folder of a volume of the local provisioner. A volume's path cannot change, but `root`, the
- * provisioner's own folder, moves with the cluster's data directory, and its volumes follow it.
+ * Returns the folder of a volume of the local provisioner. The path in the spec is immutable and may be
+ * outdated: `root`, the provisioner's own folder, moves with the cluster's data directory, and its volumes
+ * follow it.
  */
 export async function localVolumeFolder(
   { metadata, spec }: PersistentVolume,

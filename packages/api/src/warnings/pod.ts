@@ -49,7 +49,7 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
   const grace = spec.at('terminationGracePeriodSeconds');
   if (grace.number < 0)
     yield `${grace.path}: must be >= 0; negative values are invalid and will be treated as 1`;
-  if (spec.fields.affinity) yield* neighbourWarnings(spec.at('affinity'));
+  if (spec.fields.affinity) yield* podAffinityWarnings(spec.at('affinity'));
   for (const server of spec.at('dnsConfig').each('nameservers')) yield* ipWarnings(server);
   for (const alias of spec.each('hostAliases')) yield* ipWarnings(alias.at('ip'));
 }
@@ -65,7 +65,7 @@ function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
   }
 }
 
-function neighbourWarnings(affinity: Cursor<Affinity>): string[] {
+function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
   return [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]
     .flatMap((rules) => [
       ...rules.each(requiredTerms),

@@ -40,7 +40,7 @@ function itemsOf(document: unknown): unknown[] | undefined {
   if (!isObject(document) || !Array.isArray(document.items)) return undefined;
   const { apiVersion, kind, metadata, items } = document;
   if (kind === 'List') return items;
-  // A custom kind may be called AllowList. Its objects have names.
+  // A custom kind may also end in List, such as AllowList. Unlike a list, its objects have a name.
   if (typeof kind !== 'string' || !kind.endsWith('List') || (isObject(metadata) && metadata.name))
     return undefined;
   return items.map((item) =>

@@ -21,7 +21,7 @@ interface YamlScalar {
   readonly line: number;
   /** The value that the scalar has in a manifest. */
   readonly value: unknown;
-  /** The spelling of a value that is no text in YAML 1.1 only, such as `on`, `y` or `1_000`. */
+  /** The spelling of a value that is a string in YAML 1.2 but not in 1.1, such as `on`, `y` or `1_000`. */
   readonly word: string | undefined;
   /** The comment at the end of the line, without its `#`. */
   readonly comment: string | undefined;

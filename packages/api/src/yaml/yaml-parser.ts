@@ -82,13 +82,17 @@ interface Parsed {
   readonly events: Event[];
 }
 
-/** Each line that is indented costs another pass. These limits bound the time for a hostile text. */
+/**
+ * Each line that eventsOf() has to indent costs another parse. These limits bound the time for a hostile
+ * text.
+ */
 const passesMax = 500;
 const repeatedCharactersMax = 4 * 2 ** 20;
 
 /**
  * go-yaml ignores indentation within brackets and quotes, and many manifests close a list with a `]` below
- * its key. js-yaml rejects such a line, so it is indented, which does not change its meaning.
+ * its key. js-yaml rejects such a line, so this function indents the line and parses again. The meaning stays
+ * the same.
  */
 function eventsOf(text: string): Parsed {
   let source = text;

@@ -22,8 +22,8 @@ export function parseYaml(
 }
 
 /**
- * kubectl and client-go send JSON as YAML, and parsing it as JSON is thirty times as fast.
- * Returns undefined if only YAML fits.
+ * kubectl and client-go send JSON as YAML, and parsing it as JSON is thirty times as fast. Returns undefined
+ * if the text needs the YAML parser.
  */
 function asJson(text: string): unknown {
   if (!/^\s*\{/.test(text)) return undefined;

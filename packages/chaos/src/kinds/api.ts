@@ -71,7 +71,7 @@ export const api: FaultType<ApiFault> = {
       'api lose-answer --user-agent kubectl --verbs create --count 1',
       'api lag-watch --user system:kube-scheduler --resource pods --delay 5s',
     ],
-    // The option --name chooses the cluster, so the field `name` has another option.
+    // The option --name chooses the cluster, so the field `name` comes from --object-name.
     fields(words, { objectName, ...others }) {
       const effect = nameAmong(apiEffects, words.join(' '));
       if (!apiEffects.some((known) => known === effect))

@@ -4,7 +4,7 @@ import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { time } from '../schema.js';
 
-/** Shifts the wall clock by this time. The monotonic clock, and so the length of intervals, stays correct. */
+/** Shifts the wall clock by `skewMs`. The monotonic clock, and so the length of intervals, stays correct. */
 export interface ClockFault extends Lasting {
   readonly kind: 'clock';
   readonly target: string;

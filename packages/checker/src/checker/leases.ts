@@ -38,13 +38,13 @@ export interface LeaseBounds {
  */
 export function checkLeases(leases: readonly LeaseRecord[], bounds: LeaseBounds): string | undefined {
   for (const lease of leases) {
-    const wrong = early(lease, bounds) ?? late(lease, bounds);
+    const wrong = expiredEarly(lease, bounds) ?? expiredLate(lease, bounds);
     if (wrong !== undefined) return `${lease.name} ${wrong}`;
   }
   return undefined;
 }
 
-function early(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | undefined {
+function expiredEarly(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | undefined {
   const { goneAtMs, revokedAtMs } = lease;
   if (goneAtMs === undefined || (revokedAtMs !== undefined && revokedAtMs <= goneAtMs)) return undefined;
   // A renewal whose answer was lost proves nothing. An answered one extends the lease at
@@ -58,7 +58,7 @@ function early(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | undefined
   return `was gone at ${goneAtMs.toFixed(0)} ms; its last renewal lasts until ${until.toFixed(0)} ms at least`;
 }
 
-function late(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds): string | undefined {
+function expiredLate(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds): string | undefined {
   for (const aliveAtMs of lease.alive) {
     const renewals = lease.renewals.filter((renewal) => renewal.calledAtMs <= aliveAtMs);
     // A renewal that was not answered by then may have taken effect at any later time.

@@ -3,10 +3,7 @@ import type { Model } from './model.js';
 /** The value of a key, or undefined when the key is absent. */
 export type Value = string | undefined;
 
-/**
- * ------------------------------------------------------------------ register: one
- * key, read, written and swapped
- */
+/** An operation on a register: one key that is read, written and swapped. */
 
 export type RegisterOperation =
   | { readonly type: 'read'; readonly key: string; readonly found: Value }
@@ -136,9 +133,7 @@ export const setModel: Model<readonly string[], SetOperation> = {
   describeState: (state) => `{${state.join(', ')}}`,
 };
 
-/**
- * ------------------------------------------------------------------ txn: compare and swap over several keys
- */
+/** The keys and values that a transaction compares, writes or reads. */
 
 type Pairs = readonly (readonly [key: string, value: Value])[];
 

@@ -153,14 +153,14 @@ function ticks(bars: readonly Bar[], x: (column: number) => number, height: numb
     at.set(from, entry.calledAtMs);
     if (Number.isFinite(entry.returnedAtMs)) at.set(to, entry.returnedAtMs);
   }
-  let free = 0;
+  let nextFreeX = 0;
   return [...at]
     .sort(([a], [b]) => a - b)
     .map(([column, ms]) => {
       const line = `<line class="tick" x1="${x(column)}" x2="${x(column)}" y1="${top - 8}" y2="${height - 30}"/>`;
       const text = `${(ms - startMs).toFixed(1)} ms`;
-      if (x(column) < free) return line;
-      free = x(column) + text.length * characterWidth + 8;
+      if (x(column) < nextFreeX) return line;
+      nextFreeX = x(column) + text.length * characterWidth + 8;
       return `${line}<text class="time" x="${x(column)}" y="${height - 12}" text-anchor="middle">${text}</text>`;
     })
     .join('\n');
@@ -212,7 +212,7 @@ function effectsSvg<State, Operation>(
   x: (column: number) => number,
   y: (row: number) => number,
 ): string {
-  let free = 0;
+  let nextFreeX = 0;
   let before = found.model.describeState(found.model.initial);
   return steps(found, bars, x, y)
     .filter((step) => {
@@ -222,8 +222,8 @@ function effectsSvg<State, Operation>(
     })
     .map((step) => {
       const text = step.state.length > 26 ? `${step.state.slice(0, 25)}…` : step.state;
-      const from = Math.max(step.x, free);
-      free = from + (text.length + 2) * characterWidth;
+      const from = Math.max(step.x, nextFreeX);
+      nextFreeX = from + (text.length + 2) * characterWidth;
       return (
         `<line class="effect" x1="${step.x}" x2="${step.x}" y1="${top - 12}" y2="${step.y - 9}"/>` +
         `<text class="state" x="${from - 4}" y="${top - 18}">${escapeHtml(text)}</text>`

@@ -121,7 +121,7 @@ class Client {
         client: name,
         operation: { type: 'write', key, value },
         calledAtMs,
-        returnedAtMs: returned(world, outcome),
+        returnedAtMs: returnTimeMs(world, outcome),
       });
     } else await this.#swap(key);
   }
@@ -162,7 +162,7 @@ class Client {
       client: name,
       operation: { type: 'compareAndSwap', key, expected, value, swapped, ...found },
       calledAtMs,
-      returnedAtMs: returned(world, outcome),
+      returnedAtMs: returnTimeMs(world, outcome),
     });
   }
 
@@ -190,7 +190,7 @@ class Client {
       client: name,
       operation: { type, set, element },
       calledAtMs,
-      returnedAtMs: returned(world, outcome),
+      returnedAtMs: returnTimeMs(world, outcome),
     });
   }
 
@@ -235,7 +235,7 @@ class Client {
         found: seen === undefined ? [] : keys.map((key): [string, Value] => [key, seen.get(key)]),
       },
       calledAtMs,
-      returnedAtMs: returned(world, outcome),
+      returnedAtMs: returnTimeMs(world, outcome),
     });
   }
 
@@ -330,7 +330,7 @@ export async function attempt<T>(recorder: Recorder, call: Promise<T>): Promise<
   }
 }
 
-function returned(world: World, outcome: Attempt<unknown>): number {
+function returnTimeMs(world: World, outcome: Attempt<unknown>): number {
   return outcome === 'unknown' ? Number.POSITIVE_INFINITY : world.clock.monotonicMs();
 }
 

@@ -26,12 +26,12 @@ export interface LeaseClientParts {
 export async function runLeaseClient(parts: LeaseClientParts): Promise<void> {
   const { world, stop } = parts;
   for (let count = 0; !stop(); count += 1) {
-    await live(parts, count);
+    await runOneLease(parts, count);
     await world.timers.sleep(world.random.next() * pollMs);
   }
 }
 
-async function live(parts: LeaseClientParts, count: number): Promise<void> {
+async function runOneLease(parts: LeaseClientParts, count: number): Promise<void> {
   const { name, world, store, recorder, prefix, ttlSeconds, deadlineMs, stop } = parts;
   const now = () => world.clock.monotonicMs();
   const id = BigInt(1 + world.random.int(2 ** 40));

@@ -6,7 +6,7 @@ import type { ApiTransport } from '../transport.js';
 import { readKubeconfig } from './kubeconfig.js';
 import { httpsTransport } from './transport.adapter.js';
 
-/** As in client-go. */
+/** A token file is read again after this time, as in client-go. */
 const tokenFileMs = 60_000;
 /** A lasting problem is logged this often. */
 const warningMs = 30_000;

@@ -18,7 +18,7 @@ export interface HttpsServer {
 export const requestTimeoutMs = 70_000;
 /** As in client-go. */
 const handshakeTimeoutMs = 10_000;
-/** As in client-go. A watch whose server has vanished ends when these probes fail. */
+/** As in client-go. A watch whose server has vanished ends when the TCP keep-alive probes fail. */
 const keepAliveMs = 30_000;
 
 /** Sends requests as kubectl does. It rejects with the errors of `server.broken`, and never retries. */

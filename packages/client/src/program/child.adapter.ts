@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Longer lines of output are split. */
 const lineLengthMax = 8_192;
-/** The time for the last output of a program that has ended. Its children may keep the pipes open. */
+/** How long to wait for more output after the program exits, in case its children keep the pipes open. */
 const drainMs = 200;
 /**
  * Wait this long before signalling the program. The supervisor may already have signalled the whole process

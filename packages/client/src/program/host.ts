@@ -14,7 +14,10 @@ const quietMs = 5_000;
 /** The number of output lines kept to explain the program's exit, and the maximum length of each. */
 const lastLinesMax = 8;
 const lastLineLengthMax = 220;
-/** The time in which a signal to the process group reaches this process too. */
+/**
+ * The delay before the program's exit counts as a failure. A signal to the process group may end the program
+ * before this process has begun to stop.
+ */
 const signalMs = 100;
 
 /** Another program that runs in the place of a scheduler or a controller-manager. */

@@ -92,7 +92,7 @@ export function openChannel(
     'grpc.use_local_subchannel_pool': 1,
   });
   const connected = (timeoutMs: number) =>
-    connection(client, world.clock, Math.min(timeoutMs, connectTimeoutMs));
+    waitForConnection(client, world.clock, Math.min(timeoutMs, connectTimeoutMs));
   return {
     unary: async (method, request, options) => {
       const untilMs = world.clock.nowMs() + options.deadlineMs;
@@ -136,7 +136,7 @@ export function openChannel(
  * Resolves when the channel is connected or has failed; in the latter case the call itself reports the
  * reason. Rejects if neither happens in time.
  */
-async function connection(client: Client, clock: World['clock'], timeoutMs: number): Promise<void> {
+async function waitForConnection(client: Client, clock: World['clock'], timeoutMs: number): Promise<void> {
   const channel = client.getChannel();
   const untilMs = clock.nowMs() + timeoutMs;
   for (;;) {
@@ -168,8 +168,8 @@ function noAnswer(): GrpcError {
 }
 
 /**
- * RFC 6066 requires a host name for TLS, also when only an address is known. The certificate
- * is checked against the address.
+ * A placeholder for the TLS server name, which must not be an IP address (RFC 6066). The certificate is still
+ * checked against the address.
  */
 const nameOfAddress = 'etcd.invalid';
 

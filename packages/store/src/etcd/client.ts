@@ -204,16 +204,16 @@ class EtcdStore implements Store {
       const endpoint = this.#endpoints.current();
       const leftMs = untilMs - clock.monotonicMs();
       const deadlineMs = Math.max(1, write ? leftMs : Math.min(leftMs, tryMs));
-      const over = endpoint.silence.asked(clock.monotonicMs());
+      const endRequest = endpoint.silence.asked(clock.monotonicMs());
       try {
         const answer = await attempt(endpoint.channel, { deadlineMs, signal, requireLeader });
-        over(clock.monotonicMs());
+        endRequest(clock.monotonicMs());
         return answer;
       } catch (error) {
         const failure = error instanceof GrpcError ? fromGrpcStatus(error, { write }) : error;
         if (!(failure instanceof StoreError)) throw error;
         const hangs = failure.code === 'timeout' && !failure.message.startsWith('etcdserver');
-        over(hangs || failure.code === 'unavailable' ? undefined : clock.monotonicMs());
+        endRequest(hangs || failure.code === 'unavailable' ? undefined : clock.monotonicMs());
         if (signal?.aborted === true || this.#closed || !mayRetry(failure, false)) throw failure;
         if (hangs && deadlineMs >= tryDeadlineMs) this.#endpoints.hangs(endpoint);
         else if (!hangs) this.#endpoints.leave(endpoint);

@@ -16,7 +16,7 @@ export class Endpoints {
   readonly #world: Pick<World, 'clock' | 'random'>;
   readonly #endpoints: readonly Endpoint[];
   readonly #hung: (endpoint: Endpoint) => void;
-  #turn: number;
+  #currentIndex: number;
   #closed = false;
 
   constructor(
@@ -35,7 +35,7 @@ export class Endpoints {
       channel: openChannel(world, address, options),
       silence: new Silence(),
     }));
-    this.#turn = world.random.int(this.#endpoints.length);
+    this.#currentIndex = world.random.int(this.#endpoints.length);
   }
 
   current(): Endpoint {
@@ -45,7 +45,7 @@ export class Endpoints {
     return this.#current();
   }
 
-  /** The member accepts requests but does not answer. */
+  /** Moves calls and watches away from a member that accepts requests but does not answer. */
   hangs(endpoint: Endpoint): void {
     this.leave(endpoint);
     this.#hung(endpoint);
@@ -56,7 +56,7 @@ export class Endpoints {
    * one moves on to the next member.
    */
   leave(endpoint: Endpoint | undefined): void {
-    if (this.#current() === endpoint) this.#turn += 1;
+    if (this.#current() === endpoint) this.#currentIndex += 1;
   }
 
   close(): void {
@@ -65,7 +65,7 @@ export class Endpoints {
   }
 
   #current(): Endpoint {
-    const endpoint = this.#endpoints[this.#turn % this.#endpoints.length];
+    const endpoint = this.#endpoints[this.#currentIndex % this.#endpoints.length];
     if (endpoint === undefined || this.#closed)
       throw storeError('unavailable', { detail: 'this client of etcd is closed' });
     return endpoint;

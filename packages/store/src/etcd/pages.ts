@@ -16,7 +16,7 @@ export async function inPages(
   request: RangeRequest,
   read: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
-  if (!inKeyOrder(request)) return read(request);
+  if (!canPage(request)) return read(request);
   for (let start = 1; ; start += 1) {
     try {
       return await readAll(request, read);
@@ -42,7 +42,7 @@ async function readAll(
   while (more && got < wanted) {
     const last = pages.at(-1)?.at(-1);
     if (last === undefined) break;
-    const key = following(last.key);
+    const key = keyAfter(last.key);
     const page = await read({ ...request, key, revision, limit: Math.min(wanted - got, pageKeys) });
     pages.push(page.kvs);
     got += page.kvs.length;
@@ -51,7 +51,7 @@ async function readAll(
   return { ...first, kvs: pages.length === 1 ? first.kvs : pages.flat(), more };
 }
 
-function inKeyOrder(request: RangeRequest): boolean {
+function canPage(request: RangeRequest): boolean {
   const { sortTarget = 'key', sortOrder = 'none', rangeEnd, countOnly, serializable } = request;
   const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = request;
   if (rangeEnd === undefined || countOnly === true || serializable === true) return false;
@@ -60,7 +60,7 @@ function inKeyOrder(request: RangeRequest): boolean {
 }
 
 /** The smallest key greater than `key`. */
-function following(key: Uint8Array): Uint8Array {
+function keyAfter(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.byteLength + 1);
   next.set(key);
   return next;

@@ -145,8 +145,8 @@ export class EtcdWatch implements StoreWatch {
   }
 
   /**
-   * Handles a progress response. It holds for this watch if it names the watch, or if the server answers in
-   * order with its events. Otherwise ProgressCheck must confirm it.
+   * Handles a progress response. Its revision can be trusted if it names the watch, or if the server answers
+   * in order with its events. Otherwise ProgressCheck must confirm it.
    */
   async #progress(
     response: Message<typeof m.watchResponse>,
@@ -185,11 +185,11 @@ export class EtcdWatch implements StoreWatch {
     if (this.#closed) return undefined;
     const failure = error instanceof GrpcError ? fromGrpcStatus(error, { write: false }) : error;
     if (!(failure instanceof StoreError)) throw error;
-    return lasting.has(failure.code) ? failure : undefined;
+    return fatalCodes.has(failure.code) ? failure : undefined;
   }
 }
 
-const lasting: ReadonlySet<string> = new Set([
+const fatalCodes: ReadonlySet<string> = new Set([
   'compacted',
   'permissionDenied',
   'invalidArgument',

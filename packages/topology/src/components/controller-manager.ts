@@ -6,7 +6,7 @@ export const controllerManager = describe({
   about:
     'Runs the controllers, which compare what objects ask for with what exists, and act on the difference.',
   main: 'services/controller-manager/dist/src/main.js',
-  count: (shape) => shape.standbys,
+  count: (shape) => shape.electedInstances,
   elected: true,
   calls: ['apiserver'],
   identity: { user: () => 'system:kube-controller-manager', sharedKeys: ['sa.key', 'ca.key'] },

@@ -25,9 +25,9 @@ export const etcdRaft = describe({
   }),
   process: {
     semiSpaceMiB: 4,
-    // glibc puts large blocks into the free top of its heap if they fit, whatever the threshold. The store
-    // holds such blocks for a long time, so the heap would keep growing. Less padding avoids that, and costs
-    // a few per cent of CPU time.
+    // glibc puts large blocks into the free top of its heap if they fit, even above its mmap threshold. The
+    // store holds such blocks for a long time, so the heap would keep growing. Less padding avoids that, and
+    // costs a few per cent of CPU time.
     allocator: { MALLOC_TOP_PAD_: '16384' },
   },
   container: { address: 20, keepsData: true },

@@ -9,7 +9,7 @@ export const loadBalancer = describe({
     'Leads from your machine to Services: it passes each connection to a NodePort on to a node that works.',
   main: 'services/kube-proxy/dist/src/load-balancer-main.js',
   count: (shape) => (shape.nodePorts === undefined ? 0 : 1),
-  // The load balancer also checks the health of nodes, but does not wait for them.
+  // Nodes are not listed: the load balancer checks their health, but must start without waiting for them.
   calls: ['apiserver'],
   identity: { user: () => 'kubelab:load-balancer' },
   ports: { wire: { offset: 58, container: 6500 } },

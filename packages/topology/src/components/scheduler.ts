@@ -5,7 +5,7 @@ export const scheduler = describe({
   kind: 'scheduler',
   about: 'Chooses a node for each new pod.',
   main: 'services/scheduler/dist/src/main.js',
-  count: (shape) => shape.standbys,
+  count: (shape) => shape.electedInstances,
   elected: true,
   calls: ['apiserver'],
   identity: { user: () => 'system:kube-scheduler' },

@@ -270,7 +270,7 @@ export function optionalBytes(id: number): Field<Uint8Array, Uint8Array, true> {
 }
 export const text = (id: number) => plainField(id, textKind);
 export const bool = (id: number) => plainField(id, boolKind);
-/** Any of protobuf's varint types. Values beyond 2^53 become the nearest exact number. */
+/** Any of protobuf's varint types. Values beyond 2^53 are clamped to the safe integers. */
 export const int = (id: number) => plainField(id, intKind);
 export const int64 = (id: number) => plainField(id, int64Kind);
 /** An int64 that is usually small and must be exact: a number, or a bigint beyond 2^53. */

@@ -28,7 +28,7 @@ export class ProtobufReader extends ByteReader {
     return new ProtobufError(message);
   }
 
-  /** Clamps to the largest safe integer, which has the same effect as a limit or a revision. */
+  /** Clamps to the largest safe integer, which changes nothing if the number is a limit or a revision. */
   protected override tooLarge(value: number): number {
     return value < 0 ? Number.MIN_SAFE_INTEGER : Number.MAX_SAFE_INTEGER;
   }

@@ -66,8 +66,8 @@ function syncDirectory(path: string): Promise<void> {
 }
 
 /**
- * Makes a folder and those above it. The option `recursive` of Node.js retries for ever where mkdir answers
- * ENOENT although the parent exists, as in /proc.
+ * Makes a folder and those above it. It avoids the option `recursive` of Node.js, which retries for ever
+ * where mkdir answers ENOENT although the parent exists, as in /proc.
  */
 async function makeDirectories(path: string): Promise<void> {
   const make = () =>
@@ -106,7 +106,7 @@ async function writeFileAtomic(path: string, data: Uint8Array | string, mode: nu
 }
 
 /** Ignores EPERM from chmod, which occurs if the folder is writable but belongs to another user. */
-function unlessOthers(error: unknown): void {
+function ignoreNotOwner(error: unknown): void {
   if (codeOf(error) !== 'EPERM') throw error;
 }
 
@@ -206,7 +206,7 @@ export const realDisk: Disk = {
   makeDirectory: (path, options) =>
     guarded(path, async () => {
       await makeDirectories(path);
-      if (options?.private === true) await chmod(path, 0o700).catch(unlessOthers);
+      if (options?.private === true) await chmod(path, 0o700).catch(ignoreNotOwner);
     }),
   rename: (from, to) => guarded(from, () => rename(from, to)),
   // A process that is just ending may still write to the folder, which is then not

@@ -7,8 +7,8 @@ import { DiskError, type FolderLock } from '../world.js';
 import { surviveAcceptErrors } from './socket.adapter.js';
 
 /*
- * Node.js has no flock(). A listening Unix socket also ends with its process, and every process that
- * sees the folder finds it, in any network or pid namespace. The lock is a socket `lock.N` in the
+ * Node.js has no flock(). Like such a lock, a listening Unix socket ends with its process, and every process
+ * that sees the folder finds it, in any network or pid namespace. The lock is a socket `lock.N` in the
  * folder. If a process can connect to the highest N, the folder is in use. If nobody listens there, the
  * holder is dead, and N + 1 may be taken.
  *

@@ -67,9 +67,9 @@ interface Server {
 }
 
 /**
- * The latest TLS session for each address, by credentials. A further connection resumes it (RFC 8446,
- * 2.2), which saves both sides the exchange of certificates, half of a handshake's cost. Such a connection
- * has no certificate of the server, so the server is kept with the session.
+ * The latest TLS session for each address, by credentials. A further connection resumes it (RFC 8446, 2.2),
+ * which saves both sides the exchange of certificates, half of a handshake's cost. Such a connection has no
+ * certificate of the server, so the server's identity is kept with the session.
  */
 const sessions = new WeakMap<TlsMaterial, Map<string, Server & { readonly session: Buffer }>>();
 const sessionsMax = 256;
@@ -245,7 +245,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
       const socket = asTls(request.socket);
       options.accept(new RealConnection(ws, socket, subjectOf(socket.getPeerX509Certificate())));
     } catch {
-      ws.terminate(); // A peer with a malformed first message loses only its own connection.
+      ws.terminate(); // An error while accepting a peer ends only that peer's connection.
     }
   });
   server.on('error', () => undefined); // The https server reports the same errors.
@@ -311,13 +311,13 @@ function openSocket(options: ConnectOptions): Promise<Socket> {
       reject(error);
     };
     const abort = () => fail(gaveUp(options));
-    const late = () => fail(new NetworkError('timeout', `cannot connect to ${host}:${port}: timed out`));
+    const onTimeout = () => fail(new NetworkError('timeout', `cannot connect to ${host}:${port}: timed out`));
     signal?.addEventListener('abort', abort, { once: true });
-    socket.once('timeout', late);
+    socket.once('timeout', onTimeout);
     socket.on('error', (error) => fail(networkError(error, `cannot connect to ${host}:${port}`)));
     socket.once('connect', () => {
       signal?.removeEventListener('abort', abort);
-      socket.off('timeout', late).setTimeout(0);
+      socket.off('timeout', onTimeout).setTimeout(0);
       resolve(socket);
     });
   });

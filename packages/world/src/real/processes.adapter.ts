@@ -166,7 +166,7 @@ export const realProcesses: Processes = {
   isAlive,
   signal: async (reference, signal, options) => {
     const group = options?.group === true;
-    // A process group can outlive its leader; the kernel does not reuse its id while a member lives.
+    // A group's leader need not be alive: the kernel does not reuse its id while any member lives.
     if (!group && !(await isAlive(reference))) return false;
     const stat = await statOf(reference.pid);
     if (stat !== undefined && stat.startToken !== reference.startToken) return false;

@@ -8,17 +8,17 @@ import type { Random } from '../world.js';
  */
 const pool = new Uint8Array(4_096);
 const pooledLengthMax = 64;
-let given = pool.length;
+let usedBytes = pool.length;
 
 function bytes(length: number): Uint8Array {
   if (length > pooledLengthMax) return new Uint8Array(randomBytes(length));
-  if (given + length > pool.length) {
+  if (usedBytes + length > pool.length) {
     randomFillSync(pool);
-    given = 0;
+    usedBytes = 0;
   }
-  const drawn = pool.slice(given, given + length);
-  pool.fill(0, given, given + length);
-  given += length;
+  const drawn = pool.slice(usedBytes, usedBytes + length);
+  pool.fill(0, usedBytes, usedBytes + length);
+  usedBytes += length;
   return drawn;
 }
 

@@ -114,9 +114,9 @@ export class SimulatedDisk {
         this.#io(async () => (this.#folders.has(path) ? undefined : this.#file(path).content.length)),
       writeFileAtomic: (path, data) =>
         this.#io(async () => {
-          this.#mayWrite(path);
+          this.#requireWritable(path);
           if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
-          this.#mayWrite(path);
+          this.#requireWritable(path);
           const content = typeof data === 'string' ? new TextEncoder().encode(data) : data.slice();
           const file = { content, synced: content.slice(), dirty: [] };
           this.#settle(path);
@@ -144,9 +144,9 @@ export class SimulatedDisk {
         }),
       syncDirectory: (path) =>
         this.#io(async () => {
-          this.#mayWrite(path);
+          this.#requireWritable(path);
           if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
-          this.#mayWrite(path);
+          this.#requireWritable(path);
           const inside = (name: string) => name.startsWith(`${path}/`);
           const touches = (change: NameChange) => change.some(({ path: name }) => inside(name));
           for (const change of this.#nameChanges.filter(touches)) this.#makeDurable(change);
@@ -172,7 +172,7 @@ export class SimulatedDisk {
     return 0.1 + this.#kernel.random.next() * this.faults.syncMsMax;
   }
 
-  #mayWrite(path: string): void {
+  #requireWritable(path: string): void {
     if (this.faults.failing) throw new DiskError('io', path, `${path}: input/output error (simulated)`);
     if (this.faults.full)
       throw new DiskError('noSpace', path, `${path}: no space left on device (simulated)`);
@@ -211,7 +211,7 @@ export class SimulatedDisk {
   #open(path: string, create: boolean, truncate: boolean): DiskFile {
     if (!this.#names.has(path)) {
       if (!create) throw new DiskError('notFound', path, `${path}: no such file`);
-      this.#mayWrite(path);
+      this.#requireWritable(path);
       this.#change([{ path, file: { content: new Uint8Array(0), synced: new Uint8Array(0), dirty: [] } }]);
     }
     const file = this.#file(path);
@@ -226,14 +226,14 @@ export class SimulatedDisk {
       read: (position, length) => this.#io(async () => file.content.slice(position, position + length)),
       write: (position, parts) =>
         this.#io(async () => {
-          this.#mayWrite(path);
+          this.#requireWritable(path);
           const data = new Uint8Array(Buffer.concat(parts));
           file.content = overlay(file.content, position, data);
           file.dirty.push({ position, data });
         }),
       truncate: (size) =>
         this.#io(async () => {
-          this.#mayWrite(path);
+          this.#requireWritable(path);
           file.content = resized(file.content, size);
           file.synced = file.synced.slice(0, size);
           // Truncate these writes, do not remove them: a sync in progress counts them.
@@ -248,7 +248,7 @@ export class SimulatedDisk {
           const content = file.content;
           if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
           // If the sync fails, its writes stay unsynced, and the next crash decides which of them survive.
-          this.#mayWrite(path);
+          this.#requireWritable(path);
           const written = file.dirty
             .slice(0, upTo)
             .reduce((all, write) => overlay(all, write.position, write.data), file.synced);

@@ -280,12 +280,12 @@ function timersOver(on: (delayMs: number, run: () => void) => SimEvent): Timers 
     setInterval: (callback, periodMs) => {
       let event: SimEvent | undefined;
       let cancelled = false;
-      const turn = () => {
+      const tick = () => {
         if (cancelled) return;
-        event = on(periodMs, turn);
+        event = on(periodMs, tick);
         callback();
       };
-      event = on(periodMs, turn);
+      event = on(periodMs, tick);
       return {
         cancel: () => {
           cancelled = true;

@@ -30,14 +30,14 @@ export class Admission {
     this.#forChanges = this.#plugins.filter(({ seesRequests }) => seesRequests !== true);
   }
 
-  #for({ bodyKind, scope }: Attributes): readonly AdmissionPlugin[] {
+  #pluginsFor({ bodyKind, scope }: Attributes): readonly AdmissionPlugin[] {
     if (bodyKind !== undefined) return this.#forRequests;
     return scope.isReviewed === true ? this.#forChanges : this.#plugins;
   }
 
   #isIdle({ configuredBy }: AdmissionPlugin, kind: KindInfo): boolean {
-    // The plugins for webhooks and policies also validate their configurations, so they must run for the
-    // first one.
+    // The plugins for webhooks and policies also validate their configurations, so they must run even for the
+    // first configuration, when the cache is still empty.
     if (configuredBy === undefined || kind.group === mutatingWebhookKind.group) return false;
     const cache = this.#storage.cache(configuredBy);
     return cache.loaded && cache.size === 0;
@@ -47,7 +47,7 @@ export class Admission {
     const { tracer, trace } = attributes.scope;
     const span = tracer?.start('admission mutate', 'internal', trace);
     const admit = (given: Attributes) =>
-      this.#run('admit', given, this.#for(given), (plugin) => plugin.admit?.(given));
+      this.#run('admit', given, this.#pluginsFor(given), (plugin) => plugin.admit?.(given));
     try {
       // Like in Kubernetes, all plugins run again after a policy or webhook has changed the object, to
       // default and check its additions.
@@ -63,7 +63,7 @@ export class Admission {
     const { tracer, trace } = attributes.scope;
     const span = tracer?.start('admission validate', 'internal', trace);
     try {
-      await this.#run('validate', attributes, this.#for(attributes), (plugin) =>
+      await this.#run('validate', attributes, this.#pluginsFor(attributes), (plugin) =>
         plugin.validate?.(attributes),
       );
     } catch (error) {
@@ -111,8 +111,8 @@ export class Admission {
   }
 
   /**
-   * Calls `write` with the reserved companions for its transaction. Writes with the same
-   * turn key run one after the other.
+   * Calls `write` with the conditions and writes that the plugins add to its transaction, such as a quota's
+   * usage. Writes with the same key from `turn` run one after the other.
    */
   async reserved<T>(attributes: Attributes, write: (companions: Companions) => Promise<T>): Promise<T> {
     for (const plugin of this.#plugins) {

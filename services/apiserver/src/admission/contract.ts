@@ -111,7 +111,7 @@ export interface AdmissionObserver {
   readonly clock: Pick<World['clock'], 'monotonicMs'>;
   /** One step of a plugin. */
   readonly observe: Observe<'name' | 'type' | 'operation' | 'rejected'>;
-  /** The same step of all plugins. */
+  /** One step (`admit` or `validate`) of all plugins together. */
   readonly phase: Observe<'type' | 'operation' | 'rejected'>;
   readonly webhook: Observe<'name' | 'type' | 'operation' | 'rejected'>;
   /** Counts the failed validations of policies. */

@@ -31,8 +31,8 @@ export interface NodeWrite {
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
 const restrictedLabels = 'node-restriction.kubernetes.io';
 /**
- * Labels in Kubernetes' domains that a kubelet may set on its node. Other labels
- * influence the placement of workloads.
+ * Labels in Kubernetes' domains that a kubelet may set on its node. The others in these domains are
+ * forbidden, because they influence the placement of workloads.
  */
 const kubeletLabels: ReadonlySet<string> = new Set([
   'kubernetes.io/hostname',

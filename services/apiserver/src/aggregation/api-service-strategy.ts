@@ -2,7 +2,7 @@ import type { APIService } from '@kubelab/api';
 import type { Strategy } from '../objects/strategy.js';
 import { local, withAvailability } from './availability.js';
 
-/** An APIService without a Service is available as soon as it exists, so this saves a second write. */
+/** Marks an APIService without a Service as available when it is created, which saves a status update. */
 export const apiServiceStrategy: Strategy = {
   prepareCreate: (object) => {
     const { spec, metadata } = object as APIService;

@@ -160,13 +160,13 @@ export class ApiServices {
         compareVersions(a.version, b.version),
     );
     const own = served.filter(({ group, version }) => !this.#extensions.has(`${version}.${group}`));
-    const isBefore = ({ group, version }: GroupVersion) => isBuiltIn(`${version}.${group}`);
+    const isBuiltInVersion = ({ group, version }: GroupVersion) => isBuiltIn(`${version}.${group}`);
     const isPreferred = (groupVersion: (typeof remote)[number]) =>
       groupVersion.groupPriorityMinimum > customPriority.group;
     return [
-      ...own.filter(isBefore),
+      ...own.filter(isBuiltInVersion),
       ...remote.filter(isPreferred),
-      ...own.filter((groupVersion) => !isBefore(groupVersion)),
+      ...own.filter((groupVersion) => !isBuiltInVersion(groupVersion)),
       ...remote.filter((groupVersion) => !isPreferred(groupVersion)),
     ];
   }
@@ -234,7 +234,7 @@ export class ApiServices {
     const { world } = context;
     const { spec } = this.#cached<Service>(serviceKind, namespace, name) ?? {};
     if (spec?.type === 'ExternalName') return { host: spec.externalName ?? '', port, done: () => undefined };
-    // The connection outlives the request for which it is opened.
+    // Uses a signal that never aborts, because the connection outlives the request for which it is opened.
     const call = { signal: new AbortController().signal, trace: newTraceparent(world.random) };
     return serviceTarget({ apiObjects, namespace, world, call }, { name, port: String(port) }, context, tls);
   }
@@ -339,7 +339,8 @@ export class ApiServices {
       return cache.all().filter(({ object }) => isOurs(object) && !names.has(object.metadata.name));
     };
     if (leftOver().length === 0) return undefined;
-    // Another apiserver may know a definition that this one has not seen yet.
+    // Catches up before deleting: another apiserver may have registered a definition that this one has not
+    // seen yet.
     await apiObjects.storage.fresh(definitionKind);
     for (const { object } of leftOver()) {
       const ref = { kind: apiServiceKind, namespace: '', name: object.metadata.name };

@@ -24,8 +24,8 @@ export class Extension {
   resources: readonly object[] | undefined;
   documents: ExtensionDocuments | undefined;
   #documentsAtMs: number | undefined;
-  #seen = '';
-  #seenDocuments = '';
+  #resourcesText = '';
+  #documentsText = '';
 
   constructor(apiService: APIService, server: ExtensionServer) {
     this.apiService = apiService;
@@ -50,8 +50,8 @@ export class Extension {
         const { code, text } = await this.#get(this.path);
         if (code < 200 || code > 299) throw new Error(`bad status from ${url}: ${code}`);
         const { group = '', version = '' } = this.apiService.spec ?? {};
-        if (text !== this.#seen) this.#documentsAtMs = undefined;
-        this.#seen = text;
+        if (text !== this.#resourcesText) this.#documentsAtMs = undefined;
+        this.#resourcesText = text;
         this.resources = resourcesOf(parsed(text), { group, version });
         return;
       } catch (error) {
@@ -68,8 +68,8 @@ export class Extension {
       const v3 = await this.#get(`/openapi/v3${this.path}`);
       this.#documentsAtMs = nowMs;
       const text = v2.text + v3.text;
-      if (text === this.#seenDocuments) return false;
-      this.#seenDocuments = text;
+      if (text === this.#documentsText) return false;
+      this.#documentsText = text;
       this.documents = extensionDocuments(this.path, parsed(v2.text), parsed(v3.text));
       return true;
     } catch {

@@ -45,7 +45,7 @@ export class Auditor {
     return new RequestAudit(this, rule, { call, info, user, attributes });
   }
 
-  /** A request with invalid credentials has only this event. */
+  /** Writes the only event of a request with invalid credentials. */
   async unauthorized(call: CallHead): Promise<void> {
     const status = { kind: 'Status', status: 'Failure', message: 'Unauthorized', reason: 'Unauthorized' };
     const audit = this.begin(call, requestInfo(call.method, call.path, call.query), undefined);

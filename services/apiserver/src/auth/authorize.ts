@@ -44,11 +44,11 @@ export class Authorizer {
 
   authorize(user: UserInfo, attributes: Attributes): Decision {
     if (user.groups.includes(masters)) return { allowed: true, reason: '' };
-    const silent: Decision[] = [];
+    const abstentions: Decision[] = [];
     for (const mode of this.#modes) {
       if (mode === 'AlwaysAllow') return { allowed: true, reason: '' };
       if (mode === 'AlwaysDeny') {
-        silent.push({ allowed: false, reason: 'Everything is forbidden.' });
+        abstentions.push({ allowed: false, reason: 'Everything is forbidden.' });
         continue;
       }
       const decision = (mode === 'Node' ? this.#node : this.#rbac).authorize(user, attributes);
@@ -56,11 +56,11 @@ export class Authorizer {
         this.#allowed(mode);
         return decision;
       }
-      silent.push(decision);
+      abstentions.push(decision);
     }
     return {
       allowed: false,
-      reason: silent.flatMap(({ reason }) => (reason === '' ? [] : [reason])).join('\n'),
+      reason: abstentions.flatMap(({ reason }) => (reason === '' ? [] : [reason])).join('\n'),
     };
   }
 
@@ -81,8 +81,9 @@ export class Authorizer {
   }
 
   /**
-   * Whether an aggregated role contains only rules of the roles that it selects. While many roles are
-   * created, as by a Helm chart, the controller may not know all of them yet.
+   * Whether an aggregated role contains only rules of the roles that it selects. A subset is enough: while
+   * many roles are being created, as by a Helm chart, the aggregation controller may not know all of them
+   * yet.
    */
   gathers(role: ClusterRole): boolean {
     const gathered = this.#rbac.aggregated(role);

@@ -48,7 +48,7 @@ const partLabels: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'system:aggregate-to-view': aggregateTo('view'),
 };
 
-const written: readonly ClusterRole[] = [
+const listedRoles: readonly ClusterRole[] = [
   ...Object.entries(clusterRoles).map(([name, lines]) => clusterRole(name, lines.map(ruleOf))),
   ...Object.entries(aggregatedRoles).map(([name, lines]) =>
     clusterRole(name, lines.map(ruleOf), partLabels[name]),
@@ -92,7 +92,7 @@ const narrowed: RoleTable = {
  * - `dashboard`: the dashboard does nothing as itself. It impersonates the user who is signed in.
  * - `history`: history-0 asks whether a reader may see logs and objects.
  */
-const ours: readonly ClusterRole[] = [
+const kubelabRoles: readonly ClusterRole[] = [
   clusterRole('kubelab:controllers', [
     ...withoutRepeats(
       Object.entries(controllerRoles).flatMap(([name, lines]) => (narrowed[name] ?? lines).map(ruleOf)),
@@ -225,7 +225,7 @@ export const withdrawnSubjects: Readonly<Record<string, readonly Subject[]>> = {
  * aggregation controller updates them.
  */
 function aggregated(): ClusterRole[] {
-  const roles = [...written];
+  const roles = [...listedRoles];
   const [view, edit, admin] = ['view', 'edit', 'admin'].map((name) => {
     const labels = { view: aggregateTo('edit'), edit: aggregateTo('admin') };
     const role: ClusterRole = {
@@ -243,7 +243,7 @@ function withoutRepeats(rules: readonly PolicyRule[]): PolicyRule[] {
   return [...new Map(rules.map((rule) => [JSON.stringify(rule), rule])).values()];
 }
 
-export const bootstrapRoles: readonly ClusterRole[] = [...written, ...ours, ...aggregated()];
+export const bootstrapRoles: readonly ClusterRole[] = [...listedRoles, ...kubelabRoles, ...aggregated()];
 
 /**
  * Subjects of the binding for the ClusterRole with the same name: `User:NAME`, `Group:NAME`,

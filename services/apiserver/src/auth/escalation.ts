@@ -31,7 +31,7 @@ export function checkEscalation(
   old: KubeObject | undefined,
 ): void {
   if (!grants(kind) || user.groups.includes(masters)) return;
-  if (old !== undefined && deepEqual(granting(object), granting(old))) return;
+  if (old !== undefined && deepEqual(grantingFields(object), grantingFields(old))) return;
   if (kind.kind.endsWith('Binding')) checkBinding(authorizer, user, kind, object as ClusterRoleBinding);
   else checkRole(authorizer, user, kind, object as ClusterRole, old as ClusterRole | undefined);
 }
@@ -91,7 +91,7 @@ function assertHeld(
 }
 
 /** The fields of an object that grant permissions. */
-function granting({ rules, aggregationRule, roleRef, subjects }: KubeObject): unknown {
+function grantingFields({ rules, aggregationRule, roleRef, subjects }: KubeObject): unknown {
   return { rules, aggregationRule, roleRef, subjects };
 }
 

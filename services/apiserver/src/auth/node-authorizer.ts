@@ -8,7 +8,7 @@ import { ruleOf } from './roles/rules.js';
 const userPrefix = 'system:node:';
 const rules = nodeRules.map(ruleOf);
 const allowed: Decision = { allowed: true, reason: '' };
-const silent = (reason: string): Decision => ({ allowed: false, reason });
+const abstain = (reason: string): Decision => ({ allowed: false, reason });
 const leaseNamespace = 'kube-node-lease';
 
 /**
@@ -36,13 +36,13 @@ export class NodeAuthorizer {
   authorize(user: UserInfo, attributes: Attributes): Decision {
     const node = nodeNameOf(user);
     if (node === undefined) return noOpinion;
-    if (node === '') return silent(`unknown node for user "${user.name}"`);
-    const judged = 'path' in attributes ? undefined : this.#subdivided(node, attributes);
+    if (node === '') return abstain(`unknown node for user "${user.name}"`);
+    const judged = 'path' in attributes ? undefined : this.#decidePerNode(node, attributes);
     return judged ?? (rules.some((rule) => ruleAllows(rule, attributes)) ? allowed : noOpinion);
   }
 
   /** Decides about resources for which permissions differ between nodes. Returns undefined for others. */
-  #subdivided(node: string, asked: ResourceAttributes): Decision | undefined {
+  #decidePerNode(node: string, asked: ResourceAttributes): Decision | undefined {
     switch (`${asked.group}/${asked.resource}`) {
       case '/secrets':
         return this.#read(node, 'secrets', asked);
@@ -74,28 +74,29 @@ export class NodeAuthorizer {
   }
 
   #read(node: string, vertex: Vertex, asked: ResourceAttributes): Decision {
-    if (!['get', 'list', 'watch'].includes(asked.verb)) return silent('can only read resources of this type');
-    if (asked.subresource !== '') return silent('cannot read subresource');
-    if (asked.namespace === '') return silent('can only read namespaced object of this type');
+    if (!['get', 'list', 'watch'].includes(asked.verb))
+      return abstain('can only read resources of this type');
+    if (asked.subresource !== '') return abstain('cannot read subresource');
+    if (asked.namespace === '') return abstain('can only read namespaced object of this type');
     return this.#related(node, vertex, asked);
   }
 
   #get(node: string, vertex: Vertex, asked: ResourceAttributes): Decision {
-    if (asked.verb !== 'get') return silent('can only get individual resources of this type');
-    if (asked.subresource !== '') return silent('cannot get subresource');
+    if (asked.verb !== 'get') return abstain('can only get individual resources of this type');
+    if (asked.subresource !== '') return abstain('cannot get subresource');
     return this.#related(node, vertex, asked);
   }
 
   #updateStatus(node: string, vertex: Vertex, asked: ResourceAttributes): Decision {
     if (asked.verb !== 'update' && asked.verb !== 'patch')
-      return silent('can only get/update/patch this type');
+      return abstain('can only get/update/patch this type');
     return this.#related(node, vertex, asked);
   }
 
   #createToken(node: string, asked: ResourceAttributes): Decision {
     if (asked.verb !== 'create' || asked.name === '')
-      return silent('can only create tokens for individual service accounts');
-    if (asked.subresource !== 'token') return silent('can only create token subresource of serviceaccount');
+      return abstain('can only create tokens for individual service accounts');
+    if (asked.subresource !== 'token') return abstain('can only create token subresource of serviceaccount');
     return this.#related(node, 'serviceaccounts', asked);
   }
 
@@ -115,33 +116,33 @@ export class NodeAuthorizer {
     )
       return allowed;
     if (name !== '') return this.#related(node, 'pods', asked);
-    return silent('can only list/watch pods with spec.nodeName field selector');
+    return abstain('can only list/watch pods with spec.nodeName field selector');
   }
 
   #related(node: string, vertex: Vertex, { namespace, name }: ResourceAttributes): Decision {
-    if (name === '') return silent('No Object name found');
+    if (name === '') return abstain('No Object name found');
     if (this.#graph.leads(node, { vertex, namespace, name })) return allowed;
-    return silent(`no relationship found between node '${node}' and this object`);
+    return abstain(`no relationship found between node '${node}' and this object`);
   }
 }
 
 const ownVerbs = ['get', 'create', 'update', 'patch', 'delete'];
 
 function lease(node: string, { verb, namespace, name }: ResourceAttributes): Decision {
-  if (!ownVerbs.includes(verb)) return silent('can only get, create, update, patch, or delete a node lease');
+  if (!ownVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a node lease');
   if (namespace !== leaseNamespace)
-    return silent(`can only access leases in the "${leaseNamespace}" system namespace`);
+    return abstain(`can only access leases in the "${leaseNamespace}" system namespace`);
   // The name of a new object is not known yet. NodeRestriction checks it.
   if (verb !== 'create' && name !== node)
-    return silent('can only access node lease with the same name as the requesting node');
+    return abstain('can only access node lease with the same name as the requesting node');
   return allowed;
 }
 
 function csiNode(node: string, { verb, subresource, name }: ResourceAttributes): Decision {
-  if (!ownVerbs.includes(verb)) return silent('can only get, create, update, patch, or delete a CSINode');
-  if (subresource !== '') return silent('cannot authorize CSINode subresources');
+  if (!ownVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a CSINode');
+  if (subresource !== '') return abstain('cannot authorize CSINode subresources');
   if (verb !== 'create' && name !== node)
-    return silent('can only access CSINode with the same name as the requesting node');
+    return abstain('can only access CSINode with the same name as the requesting node');
   return allowed;
 }
 
@@ -151,7 +152,7 @@ function ownNode(node: string, { verb, subresource, name }: ResourceAttributes):
   if (verb === 'create' || verb === 'update' || verb === 'patch') return allowed;
   if (!['get', 'list', 'watch'].includes(verb)) return noOpinion;
   if (name === node) return allowed;
-  return silent(
+  return abstain(
     name === ''
       ? `node '${node}' cannot read all nodes, only its own Node object`
       : `node '${node}' cannot read '${name}', only its own Node object`,

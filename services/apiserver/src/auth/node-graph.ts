@@ -30,7 +30,7 @@ const mirrorAnnotation = 'kubernetes.io/config.mirror';
  * secrets of those volumes (https://kubernetes.io/docs/reference/access-authn-authz/node/). References of
  * mirror pods are ignored, because kubelets create these pods themselves.
  *
- * Only the names in each version of a pod are cached, and each request searches the pods of its node.
+ * Each request scans all pods for those of its node. Only the names that a pod refers to are cached.
  * Kubernetes stores the edges of the graph instead, which is faster for more than several thousand pods.
  */
 export class NodeGraph {
@@ -50,7 +50,7 @@ export class NodeGraph {
     for (const stored of this.#storage.cache(podKind).values()) {
       const pod = stored.object as Pod;
       if (pod.spec?.nodeName !== node) continue;
-      // Volumes are cluster-scoped, and their secrets may be in any namespace.
+      // Pods of all namespaces count: volumes are cluster-scoped, and their secrets may be in any namespace.
       const named = this.#namedBy(stored, pod);
       if (named.has(wanted)) return true;
       if (vertex === 'persistentvolumes' || vertex === 'secrets')

@@ -54,7 +54,7 @@ const blocking = [
   'FieldValueTooMany',
   'FieldValueTypeInvalid',
 ];
-const notAsked: FieldError = {
+const rulesSkippedError: FieldError = {
   reason: 'FieldValueInvalid',
   field: '<nil>',
   message:
@@ -62,7 +62,7 @@ const notAsked: FieldError = {
 };
 
 /** Makes type names unique for each definition and each of its states. */
-let made = 0;
+let typeSerial = 0;
 
 export function serveVersion(
   definition: CustomResourceDefinition,
@@ -74,8 +74,8 @@ export function serveVersion(
   const { group = '', scope, versions = [] } = spec ?? {};
   const names = status?.acceptedNames ?? spec?.names ?? { kind: '', plural: '' };
   const schema = version.schema?.openAPIV3Schema ?? { type: 'object' };
-  made += 1;
-  const typeName = `custom ${made} ${openApiName(group, version.name, names.kind)}`;
+  typeSerial += 1;
+  const typeName = `custom ${typeSerial} ${openApiName(group, version.name, names.kind)}`;
   const dispose = defineSchemaTypes(typeName, schema);
   const storage = versions.find((candidate) => candidate.storage)?.name ?? version.name;
   const { kind, listKind, plural, singular, shortNames, categories } = names;
@@ -153,7 +153,7 @@ function customKind(
       rules ??= timeRules('compilation', () => compileRules(schema, ''));
       const { isEmpty, validate } = rules;
       if (isEmpty) return errors;
-      if (errors.some(({ reason }) => blocking.includes(reason))) return [...errors, notAsked];
+      if (errors.some(({ reason }) => blocking.includes(reason))) return [...errors, rulesSkippedError];
       return [...errors, ...timeRules('evaluation', () => validate(object, old))];
     },
   };

@@ -30,7 +30,7 @@ import { decideNames, isTrue } from './names.js';
 import { compareVersions } from './version-order.js';
 
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
-const againMs = 500;
+const retryMs = 500;
 const deleting = {
   type: 'Terminating',
   status: 'True',
@@ -63,9 +63,9 @@ export class CustomResources {
   #documents: CustomDocuments | undefined;
   readonly #madeDocuments = new MadeDocuments();
   #stopped = false;
-  #began: () => void = () => {};
+  #markSynced: () => void = () => {};
   /** Resolves once the definitions have been read. */
-  readonly #begun: Promise<void>;
+  readonly #synced: Promise<void>;
   #unfollow = () => {};
   readonly #working = new Set<string>();
   /** Definitions that have not been looked at since the last change. */
@@ -85,16 +85,16 @@ export class CustomResources {
     this.#apiObjects = apiObjects;
     this.#log = log;
     const lookup = new Lookup(apiObjects.storage);
-    this.#webhook = { callWebhook, findService: (...of) => lookup.get<Service>(serviceKind, ...of) };
-    this.#begun = new Promise((resolve) => {
-      this.#began = resolve;
+    this.#webhook = { callWebhook, findService: (...args) => lookup.get<Service>(serviceKind, ...args) };
+    this.#synced = new Promise((resolve) => {
+      this.#markSynced = resolve;
     });
   }
 
   start(): void {
     this.#unfollow = followCache(this.#world, this.#cache, () => {
       this.#sync();
-      this.#began();
+      this.#markSynced();
     });
   }
 
@@ -111,7 +111,7 @@ export class CustomResources {
     const known = this.#byResource.get(`${group}/${version}/${resource}`);
     if (known !== undefined || !group.includes('.')) return known?.kind;
     await this.#cache.waitFor(await this.#apiObjects.storage.currentRevision());
-    await this.#begun;
+    await this.#synced;
     return this.#byResource.get(`${group}/${version}/${resource}`)?.kind;
   }
 
@@ -236,10 +236,7 @@ export class CustomResources {
     );
   }
 
-  /**
-   * -------------------------------------------------------------- the work of
-   * Kubernetes' controllers for definitions
-   */
+  /* -------------------------------------------------------------- reconciling definitions */
 
   /**
    * Reconciles a definition, with one reconciliation at a time. Repeats it after errors of the store and
@@ -253,7 +250,7 @@ export class CustomResources {
       while (!this.#stopped && this.#dirty.delete(name)) {
         if (await this.#attempt(name)) continue;
         this.#dirty.add(name);
-        await this.#world.timers.sleep(againMs);
+        await this.#world.timers.sleep(retryMs);
       }
     } finally {
       this.#working.delete(name);

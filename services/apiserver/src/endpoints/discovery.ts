@@ -78,7 +78,9 @@ function resourceList(
   return reply(call, 200, { kind: 'APIResourceList', apiVersion, groupVersion, resources }, jsonForm);
 }
 
-/** Sorts built-in kinds and their subresources by name. Custom kinds keep the order of their definitions. */
+/**
+ * Sorts built-in kinds and their subresources by name. Custom kinds keep the order in which they are given.
+ */
 function inOrder(kinds: readonly KindInfo[]): readonly KindInfo[] {
   if (kinds.some(({ custom }) => custom !== undefined)) return kinds;
   return kinds

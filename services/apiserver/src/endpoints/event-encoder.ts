@@ -53,7 +53,7 @@ export class EventEncoder {
     return this.#line(type, this.#shaped(stored.object));
   }
 
-  /** Contains the last state of the object, with the revision of its deletion. */
+  /** Encodes a DELETED event: the last state of the object, with the revision of its deletion. */
   deleted(previous: StoredObject, revision: number): Uint8Array {
     const { object } = previous;
     const encode = () =>
@@ -72,7 +72,7 @@ export class EventEncoder {
       const head = { kind: 'Table', apiVersion: `meta.k8s.io/${version}`, columnDefinitions: [] };
       // Tables have no annotations, so a row without cells carries them.
       const object = {
-        ...this.#bare(),
+        ...this.#typeMeta(),
         metadata: { resourceVersion, ...annotated },
       };
       const rows = annotations === undefined ? [] : [{ cells: [], object }];
@@ -82,7 +82,7 @@ export class EventEncoder {
     const head =
       form === 'partial'
         ? { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}` }
-        : this.#bare();
+        : this.#typeMeta();
     return this.#line('BOOKMARK', { ...head, metadata });
   }
 
@@ -105,7 +105,7 @@ export class EventEncoder {
     return encoder.encode(`${jsonText({ type, object })}\n`);
   }
 
-  #bare(): object {
+  #typeMeta(): object {
     return { kind: this.#kind.kind, apiVersion: groupVersionOf(this.#kind) };
   }
 

@@ -30,11 +30,9 @@ export function wholeStrictness(
     );
 }
 
-/**
- * The error of a patch whose result is not a valid object of its kind. `wrong` is as in patchStrictness().
- */
-export function invalidPatch(why: string, wrong: unknown): ApiError {
-  const value = typeof wrong === 'string' ? wrong : goText(withoutOrdered(wrong));
+/** The error of a patch whose result is not a valid object of its kind. The message quotes `badValue`. */
+export function invalidPatch(why: string, badValue: unknown): ApiError {
+  const value = typeof badValue === 'string' ? badValue : goText(withoutOrdered(badValue));
   const { reason, field, message } = fieldErrors.invalid('patch', value, why);
   return apiError('Invalid', ` "" is invalid: ${field}: ${message}`, {
     details: { causes: [{ reason, message, field }] },
@@ -59,16 +57,16 @@ export function restoringText(decodingError: string): string {
 }
 
 /**
- * `wrong` returns the value to which the findings refer: the patched object, or a strategic merge patch.
+ * `badValue` returns the value to which the findings refer: the patched object, or a strategic merge patch.
  */
 export function patchStrictness(
   call: ApiCall,
   findings: readonly string[],
   scope: RequestScope,
-  wrong: () => unknown,
+  badValue: () => unknown,
 ): void {
   if (isRefused(call, findings, scope))
-    throw invalidPatch(`strict decoding error: ${findings.join(', ')}`, wrong());
+    throw invalidPatch(`strict decoding error: ${findings.join(', ')}`, badValue());
 }
 
 function isRefused(call: ApiCall, findings: readonly string[], scope: RequestScope): boolean {

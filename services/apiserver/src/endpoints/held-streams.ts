@@ -23,7 +23,7 @@ export function keptUntilRead(
   return held(body, () => end);
 }
 
-/** Counts a stream while it is read. */
+/** Calls `hold` when reading of the stream begins, and the function that it returned when reading ends. */
 export async function* held(
   body: AsyncIterable<StreamChunk>,
   hold: () => Release,

@@ -119,7 +119,7 @@ async function source(request: ListRequest, options: ListOptions, selects: Selec
     if (resourceVersion !== undefined && resourceVersion !== 0)
       throw statusErrors.badRequest('specifying resource version is not allowed when using continue');
     if (from.revision !== undefined)
-      return pageAgain(request, { ...from, revision: from.revision, limit }, selects);
+      return continuedPage(request, { ...from, revision: from.revision, limit }, selects);
     await storage.fresh(kind, call.signal);
     return cachedPage(request, { after: from.after, limit }, selects);
   }
@@ -128,7 +128,7 @@ async function source(request: ListRequest, options: ListOptions, selects: Selec
   if (resourceVersion === undefined && namespace !== '' && cache.failsToConvert())
     return storePage(request, { after: '', revision: await storage.currentRevision(), limit }, selects);
   if (resourceVersion === undefined) await storage.fresh(kind, call.signal);
-  else if (!allowsStale(options, 'list')) return exactly(request, resourceVersion, limit, selects);
+  else if (!allowsStale(options, 'list')) return pageAtRevision(request, resourceVersion, limit, selects);
   else await cache.waitFor(resourceVersion, call.signal);
   const page = { after: '', limit: resourceVersion === 0 ? 0 : limit };
   const revision = request.stale?.staleRevision(cache);
@@ -156,7 +156,7 @@ async function cachedPage(
   return { objects: all.slice(0, limit), undecodable, revision, rest };
 }
 
-async function exactly(
+async function pageAtRevision(
   request: ListRequest,
   revision: number,
   limit: number,
@@ -201,7 +201,7 @@ async function storePage(
  * Returns the next page of a list. If its revision is compacted, throws 410 with a token for the rest of the
  * list in its current state. The client may accept that inconsistency or start a new list.
  */
-async function pageAgain(
+async function continuedPage(
   request: ListRequest,
   from: Continuation & { readonly revision: number; readonly limit: number },
   selects: Selects,

@@ -23,7 +23,7 @@ import { servedForm } from '../storage/stored-object.js';
 const encoder = new TextEncoder();
 const jsonType = 'application/json';
 const yamlType = 'application/yaml';
-/** Equals etcd's limit for one object (--max-request-bytes). Parsing YAML blocks all other requests. */
+/** Parsing YAML blocks all other requests, so it is limited to etcd's size of one object. */
 const yamlLengthMax = 1.5 * 2 ** 20;
 export const protobufType = 'application/vnd.kubernetes.protobuf';
 const accepted = [jsonType, yamlType];

@@ -4,9 +4,9 @@ import type { ApiCall, ApiReply } from '../request/contract.js';
 import { taggedReply } from './negotiate.js';
 
 /**
- * Serves /openapi/v2 and /openapi/v3, which kubectl uses to validate, apply and explain objects.
- * Returns undefined for other paths. `documentsOf` is called only if they are needed, because those of
- * custom resources are built then.
+ * Serves /openapi/v2 and /openapi/v3, which kubectl uses to validate, apply and explain objects. Returns
+ * undefined for other paths. `documentsOf` is called only for these paths, because it builds the documents of
+ * custom resources.
  */
 export async function openApi(
   call: ApiCall,

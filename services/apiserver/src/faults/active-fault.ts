@@ -4,7 +4,10 @@ import type { ApiCall } from '../request/contract.js';
 import type { ObservedRequest } from './contract.js';
 import type { SharedCount } from './shared-count.js';
 
-/** Later hits of a fault are logged at the level `debug`, because clients may retry without a pause. */
+/**
+ * Hits of a fault beyond this number are logged at the level `debug`, because clients may retry without a
+ * pause.
+ */
 const loggedHitsMax = 1_000;
 
 interface ActiveFaultOptions extends DesiredFault<ApiFault> {
@@ -50,7 +53,7 @@ export class ActiveFault {
       if (isHit) this.#record(call, request);
       return isHit;
     };
-    // From here on, all matches have the same outcome.
+    // After `skip` plus `count` matches, all have the same outcome, so the store need not number them.
     const isSettled = this.#matches >= skip + (count ?? 0);
     return this.shared === undefined || isSettled
       ? decide(this.#matches + 1)

@@ -74,7 +74,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     return faultService(apiFaultMethods, (fault) => fault.kind === 'api', this);
   }
 
-  /** Delayed requests continue, so that the server can complete its responses. */
+  /** Heals all faults, so that delayed requests continue and the server can complete its responses. */
   stop(): void {
     for (const active of this.#faults.values()) this.#heal(active);
     for (const timer of this.#removals.values()) timer.cancel();

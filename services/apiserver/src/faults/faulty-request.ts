@@ -54,7 +54,7 @@ export class FaultyRequest {
   staleRevision(cache: WatchCache): number | undefined {
     if (this.#stale === undefined) return undefined;
     const wanted = Math.max(this.#stale.staleRevision, Number(this.request.resourceVersion));
-    // The watch that follows the list needs all later events.
+    // The list cannot be older than the watch cache's history, or the watch that follows would expire.
     if (wanted < cache.earliestRevision)
       this.#stale.warnings.add(
         `lists of ${cache.kind.resource} showed a later revision than ${this.#stale.staleRevision}: the earliest in the watch cache`,
@@ -121,8 +121,8 @@ export class FaultyRequest {
 }
 
 /**
- * A creation also gets the reason Conflict, as after a race for a ResourceQuota. AlreadyExists would claim
- * that the object exists.
+ * Returns the error of a `fail` fault. With code 409, even a creation gets the reason Conflict, as after a
+ * race for a ResourceQuota. AlreadyExists would claim that the object exists.
  */
 function failureOf({ id, fault }: ActiveFault, request: ObservedRequest): ApiError {
   if (fault.code === 409) return statusErrors.modified(request, request.name || request.generateName);

@@ -88,7 +88,8 @@ export class FaultyWatch implements WatchGate {
   end(last: Uint8Array | undefined): void {
     const { outlet } = this.#options;
     if (this.#holds.length === 0) this.#enqueue(0, () => outlet.finish(last));
-    // A fault without a limit also holds the client's next watch. With a limit, the watch expires instead.
+    // A hold with a `count` or `delayMs` ends with 410. Any other ends the watch normally, and then holds the
+    // client's next watch too.
     else if (this.#holds.some(({ fault }) => (fault.count ?? fault.delayMs) !== undefined)) this.#expire();
     else outlet.finish(undefined);
   }

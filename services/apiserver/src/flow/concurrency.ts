@@ -46,15 +46,15 @@ export function borrowedLimits(demands: ReadonlyMap<string, Demand>, seats: numb
     const least = Math.max(lower, Math.min(nominal, peak));
     return { name, least, upper: Math.max(least, upper), target: Math.max(1, least, smoothed) };
   });
-  const at = (proportion: number) =>
+  const seatsAt = (proportion: number) =>
     bounds.map(({ least, upper, target }) => Math.min(upper, Math.max(least, proportion * target)));
   const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
   let [low, high] = [0, Math.max(1, seats)];
   for (let step = 0; step < 40; step += 1) {
     const middle = (low + high) / 2;
-    if (sum(at(middle)) > seats) high = middle;
+    if (sum(seatsAt(middle)) > seats) high = middle;
     else low = middle;
   }
-  const found = at(low);
+  const found = seatsAt(low);
   return new Map(bounds.map(({ name }, index) => [name, Math.max(1, Math.round(found[index] ?? 0))]));
 }

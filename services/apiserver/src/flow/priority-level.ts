@@ -131,7 +131,8 @@ export class PriorityLevel {
   }
 
   #enqueue({ schema, distinguisher, seats, signal }: SeatRequest): Promise<Release> {
-    // An aborted signal sends no event, so the request would keep its place until it gets seats.
+    // Rejects now: a signal that is already aborted fires no event, so the request would keep its place until
+    // it gets seats.
     if (signal.aborted) throw this.#refusal(schema, 'cancelled');
     const { type, queuing } = this.config.spec?.limited?.limitResponse ?? {};
     if (type !== 'Queue') throw this.#refusal(schema, 'concurrency-limit');

@@ -204,7 +204,7 @@ export class ApiObjects {
       aspect,
       (old) => {
         checkPreconditions(ref, old, { resourceVersion: wanted });
-        // Defaults and admission change the result, which shares parts with the intent.
+        // Clones the intent for each attempt: the result shares parts with it, and admission changes those.
         const own = deepClone(intent);
         return withVersions(kind, (convert) => applyIntent({ ...context, convert }, old, own));
       },

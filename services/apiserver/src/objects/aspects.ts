@@ -36,7 +36,7 @@ export const mainAspect: Aspect = {
  * Kinds whose /status endpoint does not change labels, annotations, finalizers and
  * owners (ResetObjectMetaForStatus).
  */
-const ofStatusAlone: ReadonlySet<string> = new Set([
+const statusOnlyKinds: ReadonlySet<string> = new Set([
   'APIService',
   'CustomResourceDefinition',
   'FlowSchema',
@@ -52,8 +52,8 @@ export const statusAspect: Aspect = {
     status === undefined ? { apiVersion, kind, metadata } : { apiVersion, kind, metadata, status },
   merge: (kind, old, sent) => {
     const { managedFields } = sent.metadata;
-    const isAlone = kind.custom !== undefined || ofStatusAlone.has(kind.kind);
-    const metadata = isAlone ? { ...old.metadata, managedFields } : { ...sent.metadata };
+    const isStatusOnly = kind.custom !== undefined || statusOnlyKinds.has(kind.kind);
+    const metadata = isStatusOnly ? { ...old.metadata, managedFields } : { ...sent.metadata };
     if (kind === deploymentKind) metadata.labels = old.metadata.labels;
     // Kubelets must not change the owners of their pods.
     if (kind.kind === 'Pod') metadata.ownerReferences = old.metadata.ownerReferences;

@@ -102,7 +102,7 @@ export class Bootstrap {
   }
 
   start(): void {
-    void this.#untilDone();
+    void this.#initialize();
     this.#every(heartbeatMs, () => this.#instances.heartbeat());
     this.#every(pruneEveryMs, () => this.#pruneEvents());
     const { world, apiObjects, compactionIntervalMs } = this.#parts;
@@ -121,17 +121,17 @@ export class Bootstrap {
 
   #every(periodMs: number, work: () => Promise<void>): void {
     let running = false;
-    const turn = () => {
+    const tick = () => {
       if (running || !this.#done) return;
       running = true;
       void this.#quietly('upkeep', work).finally(() => {
         running = false;
       });
     };
-    this.#timers.push(this.#parts.world.timers.setInterval(turn, periodMs));
+    this.#timers.push(this.#parts.world.timers.setInterval(tick, periodMs));
   }
 
-  /** Errors of the store are logged, and the work is repeated in the next turn. */
+  /** Errors of the store are logged, not thrown. Returns whether the work succeeded. */
   async #quietly(what: string, work: () => Promise<void>): Promise<boolean> {
     try {
       await work();
@@ -152,7 +152,7 @@ export class Bootstrap {
     }
   }
 
-  async #untilDone(): Promise<void> {
+  async #initialize(): Promise<void> {
     const { timers } = this.#parts.world;
     while (!this.#stopped && !(await this.#quietly('format', () => this.#claimStore())))
       await timers.sleep(200);
@@ -180,8 +180,8 @@ export class Bootstrap {
     const { extraObjects } = this.#parts;
     const isWanted = ({ metadata }: KubeObject) =>
       extraObjects !== 'none' || !metadata.name.startsWith('kubelab:');
-    // A cluster without its first namespace is new. The class is created before that namespace,
-    // so that a crash cannot omit it.
+    // A cluster without its first namespace is new. The default StorageClass is created before that
+    // namespace, so that a crash cannot omit it.
     const [first = ''] = systemNamespaces;
     if (extraObjects === 'all' && (await this.#objects.find(namespaceKind, '', first)) === undefined)
       await this.#objects.createMissing(defaultStorageClass);

@@ -20,14 +20,14 @@ export function shareEqual(next: KubeObject, old: KubeObject): void {
 
 /** Ignores the times in managedFields: writing the same values again is not a change. */
 export function isUnchanged(next: KubeObject, old: KubeObject): boolean {
-  const untimed = ({ metadata, ...rest }: KubeObject) => ({
+  const withoutTimes = ({ metadata, ...rest }: KubeObject) => ({
     ...rest,
     metadata: {
       ...metadata,
       managedFields: (metadata.managedFields ?? []).map((entry) => ({ ...entry, time: undefined })),
     },
   });
-  return deepEqual(untimed(next), untimed(old));
+  return deepEqual(withoutTimes(next), withoutTimes(old));
 }
 
 /** Whether a write increases the object's generation. */

@@ -43,7 +43,7 @@ function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: nu
   const { metadata } = next;
   const nowMs = scope.world.clock.nowMs();
   const before = metadata.deletionGracePeriodSeconds;
-  // A second deletion may shorten the remaining grace period, but not extend it.
+  // A second deletion takes effect only if its grace period is shorter than the stored one.
   if (metadata.deletionTimestamp === undefined || (before !== undefined && graceSeconds < before)) {
     // The period counts from the first deletion. If it is over, the kubelet still gets a second.
     const { deletionTimestamp } = metadata;

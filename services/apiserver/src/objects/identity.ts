@@ -10,7 +10,10 @@ import {
 import type { World } from '@kubelab/world';
 import type { RequestScope } from '../request/scope.js';
 
-/** An update may leave out these fields, but it cannot give an object another uid or delete it. */
+/**
+ * An update may leave out the uid and the deletion fields, but it cannot give an object another uid or delete
+ * it.
+ */
 export function identityErrors({ metadata }: KubeObject, { metadata: old }: KubeObject): FieldError[] {
   const names =
     old.deletionTimestamp === undefined

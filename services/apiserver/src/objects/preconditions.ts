@@ -67,7 +67,7 @@ function isVersion(text = ''): boolean {
   return text !== '' && text !== '0';
 }
 
-/** For most kinds, a PUT without a resourceVersion overwrites the current object. */
+/** Rejects a PUT without a resourceVersion if the kind requires one. Most built-in kinds do not. */
 export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
   const { custom, group } = ref.kind;
   const isConditional = custom !== undefined || builtInOf(ref.kind)?.requiresResourceVersion;

@@ -33,7 +33,7 @@ import { trackCreate } from './track-create.js';
 export type Change = (old: KubeObject) => KubeObject | Promise<KubeObject>;
 
 export interface Tracking {
-  /** The managed fields are complete, because the object is the result of an apply. */
+  /** Leaves managedFields as they are, for example because an apply has already updated them. */
   readonly tracked?: boolean;
 }
 
@@ -95,7 +95,7 @@ export class Preparation {
     else if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
     const { subresource } = aspect;
     normalizeObject(kind, next);
-    // The client does not own the changes of admission and strategies.
+    // Records field owners before admission and strategies run, so the client does not own their changes.
     if (options.tracked !== true) {
       const nowMs = scope.world.clock.nowMs();
       const context = { kind, manager: scope.fieldManager, subresource, nowMs };

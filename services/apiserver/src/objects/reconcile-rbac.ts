@@ -22,7 +22,7 @@ export function reconciledRole(
   withdrawn: readonly PolicyRule[] = [],
 ): ClusterRole {
   if (isProtected(found)) return found;
-  const next: ClusterRole = { ...found, metadata: withMarks(found, wanted) };
+  const next: ClusterRole = { ...found, metadata: mergedMetadata(found, wanted) };
   if (wanted.aggregationRule === undefined) {
     const kept = without(found.rules ?? [], withdrawn);
     const missing = missingRules(kept, wanted.rules ?? []);
@@ -51,7 +51,7 @@ export function reconciledBinding(
   const missing = (wanted.subjects ?? []).filter(
     (subject) => !known.some((other) => deepEqual(subject, other)),
   );
-  const next: ClusterRoleBinding = { ...found, metadata: withMarks(found, wanted) };
+  const next: ClusterRoleBinding = { ...found, metadata: mergedMetadata(found, wanted) };
   if (missing.length > 0) next.subjects = [...known, ...missing];
   return deepEqual(next, found) ? found : next;
 }
@@ -70,8 +70,8 @@ export function withoutSubjects(
   return subjects.length === 0 ? undefined : { ...found, subjects };
 }
 
-function without<T>(all: readonly T[], some: readonly T[]): T[] {
-  return all.filter((element) => !some.some((other) => deepEqual(element, other)));
+function without<T>(all: readonly T[], removed: readonly T[]): T[] {
+  return all.filter((element) => !removed.some((other) => deepEqual(element, other)));
 }
 
 function isProtected({ metadata }: KubeObject): boolean {
@@ -82,7 +82,7 @@ function missingRules(known: readonly PolicyRule[], wanted: readonly PolicyRule[
   return wanted.filter((rule) => uncovered(known, [rule]).length > 0);
 }
 
-function withMarks(found: KubeObject, wanted: KubeObject): KubeObject['metadata'] {
+function mergedMetadata(found: KubeObject, wanted: KubeObject): KubeObject['metadata'] {
   const { labels, annotations } = wanted.metadata;
   return {
     ...found.metadata,

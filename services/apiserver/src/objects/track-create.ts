@@ -8,7 +8,7 @@ import { ownedPart } from './aspects.js';
  */
 export function trackCreate(scope: RequestScope, kind: KindInfo, object: KubeObject): void {
   const nowMs = scope.world.clock.nowMs();
-  // The owned part shares the object's metadata.
+  // ownedPart() shares its metadata with `object`, so trackUpdate() sets the managedFields of both.
   trackUpdate(
     { kind, manager: scope.fieldManager, subresource: '', nowMs },
     undefined,

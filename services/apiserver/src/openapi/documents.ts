@@ -21,12 +21,12 @@ export interface Documents {
 
 const info = { title: 'Kubernetes', version: kubernetesVersion.release };
 
-let own: Tables | undefined;
+let sharedTables: Tables | undefined;
 
 /** The documents of built-in kinds. All apiservers of a process share them. */
 function tableDocuments(): Tables {
-  own ??= new Tables();
-  return own;
+  sharedTables ??= new Tables();
+  return sharedTables;
 }
 
 class Tables implements Documents {
@@ -73,7 +73,7 @@ export interface CustomDocuments {
 }
 
 /** Cache of v2 documents that contain built-in and custom kinds. */
-const together = new WeakMap<SwaggerPart, Map<string, Promise<Document>>>();
+const mergedDocuments = new WeakMap<SwaggerPart, Map<string, Promise<Document>>>();
 
 export function documentsWith(custom: CustomDocuments): Documents {
   const tables = tableDocuments();
@@ -82,8 +82,8 @@ export function documentsWith(custom: CustomDocuments): Documents {
     names: [...tables.names, ...custom.v3.keys()],
     v3: async (name, turn) => custom.v3.get(name) ?? tables.v3(name, turn),
     v2: (form, turn) => {
-      const made = together.get(custom.v2) ?? new Map<string, Promise<Document>>();
-      together.set(custom.v2, made);
+      const made = mergedDocuments.get(custom.v2) ?? new Map<string, Promise<Document>>();
+      mergedDocuments.set(custom.v2, made);
       const known = made.get(form) ?? swaggerWith(tables, custom.v2, form, turn);
       made.set(form, known);
       return known;
@@ -98,9 +98,9 @@ async function swaggerWith(
   turn: Turn,
 ): Promise<Document> {
   const all = await tables.swagger(turn);
-  // Extension servers have definitions of Kubernetes' types, too. Those of this server apply.
-  const own = Object.entries(more.definitions).filter(([name]) => all.definitions[name] === undefined);
-  const definitions = Object.fromEntries(own);
+  // Extension servers define Kubernetes' own types too. If a name occurs twice, the built-in one wins.
+  const added = Object.entries(more.definitions).filter(([name]) => all.definitions[name] === undefined);
+  const definitions = Object.fromEntries(added);
   if (form === 'protobuf') {
     const { body } = await tables.v2(form, turn);
     return document(Buffer.concat([body, await encodeMore({ paths: more.paths, definitions }, turn)]));

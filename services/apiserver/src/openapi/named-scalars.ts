@@ -81,8 +81,8 @@ export const namedScalars: Readonly<Record<string, string>> = {
 
 const extensions = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.';
 /**
- * Fields that take any JSON value, by type, and the names of their schemas. These have no `type`. Other
- * fields of the scalar type `any` take objects.
+ * Fields that take any JSON value, by type, and the names of their schemas. Those schemas have no `type`.
+ * Other fields of the scalar type `any` take objects.
  */
 const anyValues: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   [`${extensions}JSONSchemaProps`]: {

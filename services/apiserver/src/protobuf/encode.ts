@@ -12,7 +12,8 @@ const depthMax = 64;
  * pointer, list or map in Go are always written, with a zero value if JSON omits them. Throws
  * ProtobufError if a value has the wrong type.
  *
- * Encoding is synchronous, so all calls can share one writer.
+ * Encoding is synchronous, so all calls can share one writer. It writes backwards: the last field first, and
+ * a value before its length and tag.
  */
 const writer = new ProtobufWriter();
 
@@ -22,18 +23,18 @@ const writer = new ProtobufWriter();
  */
 export function encodeProtobuf(object: object): Uint8Array {
   const { apiVersion, kind } = typeOf(object);
-  return fresh(() => writeEnvelope(apiVersion, kind, () => writeObject(apiVersion, kind, object)));
+  return bytesWrittenBy(() => writeEnvelope(apiVersion, kind, () => writeObject(apiVersion, kind, object)));
 }
 
 /** Encodes only the message of an object, as in the items of a list. */
 export function encodeMessage(object: object): Uint8Array {
   const { apiVersion, kind } = typeOf(object);
-  return fresh(() => writeObject(apiVersion, kind, object));
+  return bytesWrittenBy(() => writeObject(apiVersion, kind, object));
 }
 
 /** Creates a body from an encoded message. */
 export function enveloped(apiVersion: string, kind: string, message: Uint8Array): Uint8Array {
-  return fresh(() => writeEnvelope(apiVersion, kind, () => writer.bytes(message)));
+  return bytesWrittenBy(() => writeEnvelope(apiVersion, kind, () => writer.bytes(message)));
 }
 
 /**
@@ -41,7 +42,7 @@ export function enveloped(apiVersion: string, kind: string, message: Uint8Array)
  * RawExtension { 1 raw } } without the prefix `k8s\0`. The object in it is a whole body.
  */
 export function watchFrame(type: string, body: Uint8Array): Uint8Array {
-  return fresh(() => {
+  return bytesWrittenBy(() => {
     writer.bytes(body);
     writer.prefix(1, body.byteLength);
     writer.prefix(2, writer.size);
@@ -62,28 +63,28 @@ export function listFrame(
   const { kind, apiVersion, metadata } = list;
   // In meta.k8s.io/v1beta1, the items precede the metadata.
   const metadataLast = listNumbers(apiVersion).items === 1;
-  const first = fresh(() => writeListMeta(apiVersion, metadata));
-  const raw = first.byteLength + itemsBytes;
-  const head = fresh(() => {
-    if (!metadataLast) writer.bytes(first);
+  const listMeta = bytesWrittenBy(() => writeListMeta(apiVersion, metadata));
+  const raw = listMeta.byteLength + itemsBytes;
+  const head = bytesWrittenBy(() => {
+    if (!metadataLast) writer.bytes(listMeta);
     writer.varint(raw);
     writer.varint(2 * 8 + 2);
     writeTypeMeta(apiVersion, kind);
     writer.bytes(magic);
   });
-  const tail = Buffer.concat([metadataLast ? first : new Uint8Array(0), unknownEnd]);
+  const tail = Buffer.concat([metadataLast ? listMeta : new Uint8Array(0), unknownEnd]);
   return { head, tail: new Uint8Array(tail) };
 }
 
 /** The tag and length that precede an item in a list of `apiVersion`. */
 export function itemPrefix(apiVersion: string, messageBytes: number): Uint8Array {
-  return fresh(() => writer.prefix(listNumbers(apiVersion).items, messageBytes));
+  return bytesWrittenBy(() => writer.prefix(listNumbers(apiVersion).items, messageBytes));
 }
 
-/** contentEncoding and contentType. Both are written, although they are empty. */
+/** The last fields of runtime.Unknown: contentEncoding and contentType. Go writes both, although empty. */
 const unknownEnd = Uint8Array.from([0x1a, 0, 0x22, 0]);
 
-function fresh(write: () => void): Uint8Array {
+function bytesWrittenBy(write: () => void): Uint8Array {
   try {
     write();
   } catch (error) {

@@ -16,7 +16,7 @@ export const hopByHop: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** Whether a header claims an identity. Those that a client sent must never reach an extension server. */
+/** Whether a header claims an identity. If a client sent it, it must never reach an extension server. */
 export function isIdentityHeader(name: string): boolean {
   return name.toLowerCase().startsWith('x-remote-');
 }

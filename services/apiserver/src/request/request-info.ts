@@ -98,8 +98,8 @@ export function requestInfo(method: Method, path: string, query: Query): Request
 }
 
 /**
- * Splits the path of a request for a proxied program: `rest` is the path that the program gets. The
- * names before it may be `proxy` too.
+ * Splits the path of a request for a proxied program: `rest` is the path that the program gets. Counts
+ * segments instead of searching for `proxy`, because a namespace, pod or node may have that name.
  */
 export function splitProxyPath(
   path: string,

@@ -52,8 +52,8 @@ export function endRequest(span: Span | undefined, { code }: ApiReply): void {
 }
 
 /**
- * The value of the annotation `tracing.k8s.io/traceparent`. Only writes of users get it,
- * not those of system components.
+ * The value of the annotation `tracing.k8s.io/traceparent`. A write gets it only if the caller sent a sampled
+ * trace context and is not a `system:` user.
  */
 export function annotationOf({ trace, parent, user }: ApiCall): Traceparent | undefined {
   return isSampled(parent) && !user.name.startsWith('system:') ? trace : undefined;

@@ -13,7 +13,7 @@ import type { Telemetry } from '@kubelab/telemetry';
 import type { RequestScope } from '../request/scope.js';
 import { storedText } from './stored-object.js';
 
-/** The memory of a record without its object. */
+/** Estimated size in memory of a record without its object. */
 const recordBytes = 400;
 const changedKeysMax = 100;
 const kindsWithRollouts = ['Deployment', 'StatefulSet', 'DaemonSet'];
@@ -46,7 +46,7 @@ export class ChangeJournal {
     return this.#telemetry.tracer.nowMs();
   }
 
-  /** The line is made when history-0 reads it. Until then the journal holds the bytes, and no object. */
+  /** Defers encoding until history-0 reads the record. Until then the journal holds only stored bytes. */
   add(write: Write): void {
     const { journal, instance } = this.#telemetry;
     if (!journal.isKept) return;
@@ -54,8 +54,8 @@ export class ChangeJournal {
     if (isRoutine && write.kind === leaseKind) return;
     const change = changeOf(write, instance);
     if (isRoutine) {
-      // Record heartbeats too. The next change refers to this revision, and would otherwise seem to follow a
-      // lost write.
+      // A Node's heartbeat is recorded without the object. The next change names this revision as `previous`,
+      // and would otherwise seem to follow a lost write.
       const record: ChangeRecord = { heartbeats: 1, ...change };
       journal.defer('changes', () => JSON.stringify(record), recordBytes);
       return;

@@ -1,12 +1,12 @@
 import type { StoredObject } from './stored-object.js';
 
-/** Maximum of cached events. Watches that begin before them get 410. */
+/** Maximum of cached events. Watches that begin before the oldest one get 410. */
 const windowEventsMax = 4_096;
 /** Maximum size of the JSON of cached events. An object needs two to four times that size in memory. */
 const windowBytesMax = 16 * 2 ** 20;
 /**
- * Limit for events that are older than the last compaction. It is enough for kinds that
- * seldom change, like in Kubernetes.
+ * A compaction shrinks the window only to this size. So watches of kinds that seldom change can still begin
+ * at a compacted revision, as in Kubernetes.
  */
 const oldWindowBytesMax = 2 ** 20;
 

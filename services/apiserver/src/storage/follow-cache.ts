@@ -5,8 +5,8 @@ import type { WatchCache } from './watch-cache.js';
 const loadCheckMs = 20;
 
 /**
- * Calls `changed` once the cache is loaded, and then with each object that was created, changed or deleted.
- * After the cache lost events it starts again. Returns a function that unsubscribes.
+ * Calls `changed` with undefined once the cache is loaded, and then with each object that was created,
+ * changed or deleted. After the cache lost events it starts again. Returns a function that unsubscribes.
  */
 export function followCache(
   { timers }: Pick<World, 'timers'>,

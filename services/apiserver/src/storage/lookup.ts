@@ -3,8 +3,8 @@ import { objectKeyText } from './keys.js';
 import type { Storage } from './storage.js';
 
 /**
- * Reads objects that plugins need from the watch cache, after it has been loaded. Like in Kubernetes,
- * plugins may miss the latest changes.
+ * Reads objects that admission plugins need from the watch cache, after it has been loaded. Like in
+ * Kubernetes, plugins may miss the latest changes.
  */
 export class Lookup {
   readonly #storage: Storage;

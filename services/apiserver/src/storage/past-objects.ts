@@ -6,7 +6,7 @@ interface Change {
   readonly previous: StoredObject | undefined;
 }
 
-/** Returns the objects of a range before `events`, sorted by key like `objects`. */
+/** Returns the objects of a key range as they were before `events`, sorted by key like `objects`. */
 export function undone(
   objects: StoredObject[],
   events: readonly Change[],

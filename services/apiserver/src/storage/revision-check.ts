@@ -1,7 +1,7 @@
 /**
- * Asks for the store's current revision, with one request for all concurrent callers. A caller that
- * arrives while a request is under way waits for the next one, because the first answer may be older
- * than the caller's own knowledge.
+ * Asks for the store's current revision, with one request for all concurrent callers. A caller that arrives
+ * while a request is under way waits for the next one, because the running request may miss a write that the
+ * caller has already seen.
  */
 export class RevisionCheck {
   readonly #ask: () => Promise<number>;
@@ -27,10 +27,10 @@ export class RevisionCheck {
   #begin(): Promise<number> {
     const asked = this.#ask();
     this.#running = asked;
-    const over = () => {
+    const clearRunning = () => {
       if (this.#running === asked) this.#running = undefined;
     };
-    asked.then(over, over);
+    asked.then(clearRunning, clearRunning);
     return asked;
   }
 }

@@ -11,8 +11,8 @@ interface Waiter {
 }
 
 /**
- * Requests that wait until a watch cache has reached a revision. While there are some, the feed reports its
- * progress to that cache.
+ * Requests that wait until a watch cache has reached a revision. While any request waits, the feed reports
+ * its progress to that cache.
  */
 export class RevisionWaiters {
   readonly #world: World;

@@ -156,7 +156,7 @@ export class Storage {
       try {
         await this.cache(kind).waitFor(0);
       } catch (error) {
-        // This cache continues to load. The next one may be faster.
+        // The wait failed, but the cache keeps loading in the background. Go on to the next kind.
         if (!(error instanceof ApiError)) throw error;
       }
       await turn();
@@ -196,7 +196,7 @@ export class Storage {
     return this.#feed.bytes;
   }
 
-  /** Drops cached events up to `revision`, because the store has compacted them. */
+  /** Lets the caches drop events up to `revision`, which the store has compacted. */
   forgetHistory(revision: number): void {
     for (const cache of this.#caches.values()) cache.forgetHistory(revision);
   }
@@ -215,9 +215,7 @@ export class Storage {
     return this.#world.clock.monotonicMs();
   }
 
-  /**
-   * Begins long work. It calls the returned function between its pieces, so that other requests are served.
-   */
+  /** Begins long work. The caller awaits the returned function between steps, to let other requests run. */
   beginWork(): () => Promise<void> {
     return this.#turns.begin();
   }
@@ -276,7 +274,7 @@ export class Storage {
     const { kvs } = await guarded(this.store.range({ key: Buffer.from(key) }));
     const [kv] = isStoredAsServed(kind) ? kvs : await convertValues(kind, kvs);
     if (kv === undefined) return undefined;
-    // Decoding rejects a damaged value. The cache has checked the values that it holds.
+    // Decode at once to reject a damaged value, unless the cache has already checked this revision.
     const isCached = this.#caches.get(kind.schema)?.get(key)?.revision === kv.modRevision;
     const decoded = isCached ? undefined : decodeStored(kind, kv);
     return {
@@ -308,7 +306,7 @@ export class Storage {
     const { namespace, after, revision, limit } = options;
     const known = this.#caches.get(kind.schema)?.pageAt(revision, namespace, after);
     if (known !== undefined) {
-      // The store rejects compacted revisions for any key, even one that does not exist.
+      // The cache may still know a compacted revision. This cheap read makes the store reject it.
       await guarded(this.store.range({ key: bytesOf(internalPrefix), revision }));
       return { objects: known, undecodable: [], revision };
     }
@@ -383,8 +381,8 @@ export class Storage {
           step += 1
         ) {
           if (Buffer.compare(kv.value, value) === 0) return kv.modRevision;
-          // Other clients may have changed the object after this write. Controllers update the
-          // status of new objects quickly.
+          // Look at the previous version: another client, such as a controller that sets the status of new
+          // objects, may already have overwritten this write.
           [kv] = (await guarded(this.store.range({ key, revision: kv.modRevision - 1 }))).kvs;
         }
         return undefined;

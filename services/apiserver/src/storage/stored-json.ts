@@ -15,7 +15,8 @@ export function isCurrentValue(value: Uint8Array): boolean {
 }
 
 /**
- * Whether a stored value has the fields that clients see. Versions and custom resources are converted first.
+ * Whether a stored value has the fields that clients see. False for custom resources and for kinds that are
+ * stored in another version: both need conversion.
  */
 export function isStoredAsServed({ custom, storedAs }: KindInfo): boolean {
   return custom === undefined && storedAs === undefined;

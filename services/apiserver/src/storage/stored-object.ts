@@ -20,8 +20,8 @@ import type { Pace } from './pace.js';
 import { isCurrentValue, jsonOfValue } from './stored-json.js';
 
 /**
- * A value in the store is not an object: it is not JSON, or has another structure. Other
- * objects are served without it.
+ * A value in the store is not an object: it is not JSON, or has another structure. The other objects of its
+ * kind are still served.
  */
 export class UndecodableError extends Error {
   override readonly name = 'UndecodableError';
@@ -157,7 +157,7 @@ function parsedObject(kind: KindInfo, key: string | Uint8Array, json: Uint8Array
   return value;
 }
 
-/** Decodes the values of a range, and collects the keys of those that cannot be decoded. */
+/** Decodes the values of a range, and collects the errors of those that cannot be decoded. */
 export async function decodeAll(
   kind: KindInfo,
   kvs: readonly ConvertedValue[],

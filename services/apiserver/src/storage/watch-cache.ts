@@ -58,7 +58,7 @@ export class WatchCache implements FeedListener {
   readonly #undecodable = new Map<string, StoredObject | undefined>();
   readonly #window = new EventWindow();
   /** All values from this revision on could be decoded, except those in `#undecodable`. */
-  #soundFrom = 0;
+  #decodableFrom = 0;
   /** Events that arrived since begin(), while the state is being read. Undefined once the state is loaded. */
   #pending: PendingEvent[] | undefined = [];
   /** Events that are being converted by a webhook, or wait for that. */
@@ -67,7 +67,7 @@ export class WatchCache implements FeedListener {
   #failure: ApiError | undefined;
   /** True from a conversion error until the cache is loaded again. */
   #hasFailed = false;
-  /** The revision of the cache while it is being loaded. */
+  /** The revision of the last loaded state or, during a reload, the one that the cache had reached before. */
   #revision = 0;
   #loads = 0;
   #loaded = false;
@@ -98,7 +98,7 @@ export class WatchCache implements FeedListener {
 
   /** The cache can rebuild the states from this revision on. */
   get earliestRevision(): number {
-    return Math.max(this.#window.from, this.#soundFrom);
+    return Math.max(this.#window.from, this.#decodableFrom);
   }
 
   get size(): number {
@@ -124,7 +124,7 @@ export class WatchCache implements FeedListener {
     for (const subscriber of [...this.#subscribers]) subscriber.ended?.();
   }
 
-  /** Returns nothing until the cache is loaded. The first call starts that. */
+  /** Returns undefined until the cache is loaded. The first call starts the load. */
   get(key: string): StoredObject | undefined {
     this.start();
     return this.#objects.get(key);
@@ -158,7 +158,8 @@ export class WatchCache implements FeedListener {
 
   /**
    * Like page(), but with the objects as they were at `revision`. Returns undefined if the cache cannot know
-   * them, because it is older, has dropped later events, or lacks objects that it cannot decode.
+   * them, because it has not reached that revision, has dropped later events, or lacks objects that it cannot
+   * decode.
    */
   pageAt(revision: number, namespace: string, after: string): StoredObject[] | undefined {
     const isKnown = this.#loaded && this.revision >= revision && revision >= this.earliestRevision;
@@ -169,8 +170,8 @@ export class WatchCache implements FeedListener {
   }
 
   /**
-   * Resolves once the cache has reached `revision`. Rejects after 3 s with Timeout (504), or
-   * with 429 if it is not loaded yet.
+   * Resolves once the cache has reached `revision`. Rejects after 3 s (32 s with a conversion webhook) with
+   * Timeout (504), or with 429 if it is not loaded yet.
    */
   async waitFor(revision: number, signal?: AbortSignal): Promise<void> {
     if (this.#loaded && this.revision >= revision) return;
@@ -240,8 +241,8 @@ export class WatchCache implements FeedListener {
    * Converts events in the order of their arrival. Those that arrive during a conversion are
    * converted together afterwards.
    */
-  async #convertEvents(turn: number): Promise<void> {
-    const over = () => this.#stopped || turn !== this.#loads;
+  async #convertEvents(loadNumber: number): Promise<void> {
+    const isOutdated = () => this.#stopped || loadNumber !== this.#loads;
     while (this.#unconverted.length > 0) {
       const events = [...this.#unconverted];
       const values = await convertValues(
@@ -249,9 +250,9 @@ export class WatchCache implements FeedListener {
         events.map(({ kv }) => kv),
       ).catch((error: unknown) => {
         if (!(error instanceof ApiError)) throw error;
-        if (!over()) this.#fail(error);
+        if (!isOutdated()) this.#fail(error);
       });
-      if (values === undefined || over()) return;
+      if (values === undefined || isOutdated()) return;
       for (const [at, { type, key }] of events.entries()) {
         this.#unconverted.shift();
         const value = values[at];
@@ -277,20 +278,20 @@ export class WatchCache implements FeedListener {
     if (this.#loaded) this.#waiters.reached(this.revision);
   }
 
-  async #load(turn: number): Promise<void> {
-    const over = () => this.#stopped || turn !== this.#loads;
-    while (!over()) {
+  async #load(loadNumber: number): Promise<void> {
+    const isOutdated = () => this.#stopped || loadNumber !== this.#loads;
+    while (!isOutdated()) {
       try {
-        const found = await readState(this.#world, this.#store, this.kind, over);
+        const found = await readState(this.#world, this.#store, this.kind, isOutdated);
         if (found !== undefined) this.#replace(found);
         return;
       } catch (error) {
-        if (error instanceof ApiError && !over()) {
+        if (error instanceof ApiError && !isOutdated()) {
           this.#fail(error);
           return;
         }
         if (!(error instanceof StoreError) && !(error instanceof ApiError)) throw error;
-        if (over()) return;
+        if (isOutdated()) return;
         this.#log.warn(
           { resource: this.kind.resource, error },
           'loading from the store failed; it is retried',
@@ -308,7 +309,7 @@ export class WatchCache implements FeedListener {
       else this.#objects.set(decoded);
     }
     this.#window.reset(revision);
-    this.#soundFrom = revision;
+    this.#decodableFrom = revision;
     this.#revision = revision;
     if (this.#loaded) for (const subscriber of [...this.#subscribers]) subscriber.gone();
     this.#loaded = true;
@@ -333,7 +334,7 @@ export class WatchCache implements FeedListener {
     // Watchers still have the object from before the damage. They receive the repair or
     // deletion as a change of that object.
     if (this.#undecodable.delete(key)) {
-      this.#soundFrom = kv.modRevision;
+      this.#decodableFrom = kv.modRevision;
       if (before !== undefined) this.#objects.set(before);
     }
     const apply = () => this.#apply(current, key, kv.modRevision, kv.trace);

@@ -53,7 +53,7 @@ interface Answer {
 export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget): Promise<ApiReply> {
   let answer: Answer;
   try {
-    answer = await exchanged(world, call, target);
+    answer = await sendRequest(world, call, target);
   } catch (error) {
     target.done();
     const why = error instanceof Error ? error.message : String(error);
@@ -167,7 +167,7 @@ function requestHeaders(call: ApiCall, target: ProxyTarget): Record<string, stri
   return headers;
 }
 
-function exchanged(world: World, call: ApiCall, target: ProxyTarget): Promise<Answer> {
+function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const timer = world.timers.setTimeout(
       () => request.destroy(new Error(`no connection within ${connectTimeoutMs} ms`)),

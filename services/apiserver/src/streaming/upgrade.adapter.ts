@@ -46,26 +46,26 @@ export async function serveUpgrade(
     join(client, upgrade);
     return undefined;
   }
-  const protocol = chosen(client, upgrade);
+  const protocol = chooseProtocol(client, upgrade);
   if (protocol === undefined) {
     upgrade.close();
     return refusal(client);
   }
   const { request, socket, head } = client;
   // Errors of the client end only its own connection.
-  const served = (work: Promise<void>) => void work.catch(() => socket.destroy());
+  const runDetached = (work: Promise<void>) => void work.catch(() => socket.destroy());
   if (client.protocol === 'spdy') {
     socket.write(
       `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: ${protocol}\r\n\r\n`,
     );
-    served(overSpdy(world, socketTransport(world, socket, head), upgrade));
+    runDetached(overSpdy(world, socketTransport(world, socket, head), upgrade));
     return undefined;
   }
   acceptWebSocket(request, socket, head, protocol, (ws) => {
     if (upgrade.type === 'portForward' && protocol === tunnel)
-      served(portForwardOverSpdy(webSocketTransport(ws), upgrade));
-    else if (upgrade.type === 'portForward') served(portsOverWebSocket(ws, protocol, upgrade));
-    else served(commandOverWebSocket(ws, protocol, upgrade));
+      runDetached(portForwardOverSpdy(webSocketTransport(ws), upgrade));
+    else if (upgrade.type === 'portForward') runDetached(portsOverWebSocket(ws, protocol, upgrade));
+    else runDetached(commandOverWebSocket(ws, protocol, upgrade));
   });
   socket.once('close', () => upgrade.close());
   return undefined;
@@ -95,7 +95,7 @@ function overSpdy(world: World, transport: ByteTransport, upgrade: StreamUpgrade
 /** SPDY frames within the messages of a WebSocket. */
 const tunnel = 'SPDY/3.1+portforward.k8s.io';
 
-/** Without a protocol, an empty name is offered. */
+/** Supported protocols, the preferred one first. The empty name matches a client that offers none. */
 const protocols: Readonly<Record<string, readonly string[]>> = {
   'websocket command': commandProtocols,
   'websocket portForward': [tunnel, 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io', ''],
@@ -113,7 +113,7 @@ function offered({ request, protocol }: UpgradeRequest): string[] {
 }
 
 /** Returns the preferred protocol among those that the client offers, or undefined if none is supported. */
-function chosen(client: UpgradeRequest, upgrade: StreamUpgrade): string | undefined {
+function chooseProtocol(client: UpgradeRequest, upgrade: StreamUpgrade): string | undefined {
   const names = offered(client);
   const needsPorts = (name: string) => client.protocol === 'websocket' && name !== tunnel;
   return protocols[`${client.protocol} ${upgrade.type}`]?.find(

@@ -19,8 +19,8 @@ const base64Protocol = 'base64.binary.k8s.io';
 const byteProtocols = ['binary.k8s.io', base64Protocol];
 
 /**
- * Sends a streamed response as messages. Resolves when the stream or the connection has ended. The stream
- * waits for slow clients, and its own queue limits for how long.
+ * Sends a streamed response as messages. Resolves when the stream or the connection has ended. Sending waits
+ * for a slow client; the body itself limits the data that queues up meanwhile.
  */
 export function messagesOverWebSocket(client: UpgradeRequest, answer: StreamedReply): Promise<void> {
   const { request, socket, head } = client;
@@ -31,7 +31,7 @@ export function messagesOverWebSocket(client: UpgradeRequest, answer: StreamedRe
   const binary = isProtobuf || (isLog && protocol !== base64Protocol);
   const message = (bytes: Uint8Array): Uint8Array | string => {
     if (isLog) return binary ? bytes : Buffer.from(bytes).toString('base64');
-    // A WebSocket message needs no length before the event.
+    // Strip the 4-byte length of a protobuf event: a WebSocket message has its own length.
     return isProtobuf ? bytes.subarray(4) : bytes;
   };
   return new Promise((resolve, reject) => {

@@ -59,8 +59,9 @@ export function acceptWebSocket(
 }
 
 /**
- * Relays a command over a WebSocket. The first byte of each message is its channel. In version 5, message 255
- * closes a channel. In earlier versions, clients can end the input only by closing the connection.
+ * Relays a command over a WebSocket. The first byte of each message is its channel. In version 5, a message
+ * on channel 255 closes the channel that it names. In earlier versions, clients can end the input only by
+ * closing the connection.
  */
 export async function commandOverWebSocket(
   ws: WebSocket,
@@ -69,7 +70,7 @@ export async function commandOverWebSocket(
 ): Promise<void> {
   const { stream } = upgrade;
   const text = isText(protocol);
-  const isFirst = firstVersion.includes(protocol);
+  const isFirstVersion = firstVersion.includes(protocol);
   ws.on('error', () => ws.terminate());
   ws.on('close', () => upgrade.close());
   readMessages(ws, async (raw) => {
@@ -81,13 +82,13 @@ export async function commandOverWebSocket(
   try {
     for await (const { head, payload } of stream) {
       const channel = channelHead(head)?.channel;
-      const data = channel === channels.error && isFirst ? failureText(payload) : payload;
+      const data = channel === channels.error && isFirstVersion ? failureText(payload) : payload;
       if (channel !== undefined && data !== undefined) await sent(ws, channel, data, text);
     }
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const { status } = apiError('InternalError', `the kubelet's stream broke: ${error.message}`);
-    const data = new TextEncoder().encode(isFirst ? status.message : JSON.stringify(status));
+    const data = new TextEncoder().encode(isFirstVersion ? status.message : JSON.stringify(status));
     await sent(ws, channels.error, data, text);
   }
   ws.close(1000);
@@ -118,7 +119,7 @@ export function readMessages(ws: WebSocket, handle: (raw: RawData) => Promise<vo
   });
 }
 
-/** Sends the data of a message to the kubelet at its speed. */
+/** Sends the data of a message to the kubelet in pieces, and waits while the kubelet is behind. */
 export async function passOn(stream: WireStream, head: unknown, payload: Uint8Array): Promise<void> {
   for (let at = 0; at === 0 || at < payload.length; at += pieceBytes) {
     stream.send({ head, payload: payload.subarray(at, at + pieceBytes) });

@@ -40,7 +40,7 @@ export async function replyTo(
   const { method, body } = request;
   const { path, query, search } = request.target;
   const remoteHost = options.auditor && remoteHostOf(request.socket);
-  // The certificate is read first, because a socket that has closed has none.
+  // Authenticate before waiting for the cohort: a socket that closes meanwhile loses its certificate.
   const user = await authenticated(options, request.socket, request.headers);
   await cohorts.join();
   const { headers, repeated } = callHeaders(request.shownHeaders);

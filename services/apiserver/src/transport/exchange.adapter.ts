@@ -173,7 +173,7 @@ export async function readBody(
   return new Uint8Array(buffer, byteOffset, byteLength);
 }
 
-/** Most bodies arrive with their headers. They need no listeners and no timer. */
+/** Returns the body if all of it has already arrived, as most do. That saves listeners and a timer. */
 function receivedBody(request: Readable, bytesMax: number): Uint8Array | undefined {
   if (!(request instanceof IncomingMessage) || !request.complete || request.readableLength > bytesMax)
     return undefined;
@@ -193,7 +193,7 @@ export async function packed(reply: ApiReply, acceptEncoding: unknown): Promise<
   for (const name in reply.repeated) all[name] = [...(reply.repeated[name] ?? [])];
   const isEncoded = all['content-encoding'] !== undefined;
   const gzips = !isEncoded && typeof acceptEncoding === 'string' && acceptEncoding.includes('gzip');
-  const gzipHeaders = { 'content-encoding': 'gzip', vary: varied(reply.headers.vary) };
+  const gzipHeaders = { 'content-encoding': 'gzip', vary: varyWithEncoding(reply.headers.vary) };
   const { body } = reply;
   if (!(body instanceof Uint8Array))
     return gzips && reply.finite === true
@@ -251,7 +251,7 @@ export function unauthorized(): ApiReply {
   return status(statusErrors.unauthorized().status, 401);
 }
 
-function varied(vary: string | undefined): string {
+function varyWithEncoding(vary: string | undefined): string {
   return vary === undefined ? 'Accept-Encoding' : `${vary}, Accept-Encoding`;
 }
 

@@ -17,7 +17,7 @@ import type { OpenStreams } from './open-streams.js';
 
 /** Parallel requests of a connection, like --http2-max-streams-per-connection of a kube-apiserver. */
 const streamsMax = 1_000;
-/** Headers of a request, like for HTTP/1.1. Proxies that impersonate a user send one for each group. */
+/** Most headers in a request, as for HTTP/1.1. Proxies that impersonate a user send one for each group. */
 const headersMax = 2_000;
 /** Connections without a request are closed after this time, like idle ones of HTTP/1.1. */
 const idleMs = 60_000;
@@ -94,7 +94,7 @@ export function serveHttp2(
 
 interface Received {
   readonly headers: IncomingHttpHeaders;
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   readonly rawHeaders: readonly string[];
   readonly hasBody: boolean;
   readonly streams: OpenStreams;

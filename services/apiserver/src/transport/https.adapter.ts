@@ -32,9 +32,9 @@ const headerBytesMax = 2 ** 20;
 const connectionsMax = 5_000;
 
 /**
- * Serves HTTPS for kubectl and other Kubernetes clients. Clients authenticate with a certificate or a
- * bearer token. Without credentials they are anonymous, and with invalid ones they get 401. Credentials
- * are not passed on from this folder.
+ * Serves HTTPS for kubectl and other Kubernetes clients. Clients authenticate with a certificate or a bearer
+ * token. Without credentials they are anonymous, and with invalid ones they get 401. The handler gets the
+ * user, but never the credentials.
  *
  * kubectl and other Go programs choose HTTP/2: http2.adapter.ts serves their requests, except upgrades.
  */
@@ -94,7 +94,7 @@ export async function serveHttps(
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       streams.end();
       http2.finish();
-      await finished(options.world, closed);
+      await waitForResponses(options.world, closed);
       server.closeAllConnections();
       http2.close();
     },
@@ -107,7 +107,7 @@ function closeIdle(server: Server): void {
 }
 
 /** Waits until all clients have their responses, but at most requestFinishMs. */
-async function finished(world: World, closed: Promise<void>): Promise<void> {
+async function waitForResponses(world: World, closed: Promise<void>): Promise<void> {
   let timer: Timer | undefined;
   const late = new Promise<void>((resolve) => {
     timer = world.timers.setTimeout(resolve, timingsOf(world).requestFinishMs);
@@ -179,7 +179,7 @@ function receivedHeaders(request: IncomingMessage): ReceivedHeaders {
     shown['sec-websocket-protocol'] = offeredProtocols(request).join(', ');
   const names = Object.keys(shown).filter((name) => name.startsWith('impersonate-'));
   if (names.length === 0) return shown;
-  // Node.js computes this property when it is first read.
+  // Read only if needed, because Node.js computes this property at the first access.
   const { headersDistinct } = request;
   const impersonated = names.map((name) => [name, headersDistinct[name]?.map(utf8Header)] as const);
   return { ...shown, ...Object.fromEntries(impersonated) };
@@ -211,8 +211,8 @@ async function send(
   // HTTP/1.0 has no chunks: the body ends with the connection.
   const chunked = reply.finite !== true && response.chunkedEncoding;
   if (chunked) frameByHand(response);
-  // A response holds its writes back until the next tick, so no watcher would get an event before all have
-  // queued it. A pipelined response has no socket yet.
+  // Write to the socket directly: a ServerResponse holds its writes back until the next tick, so no watcher
+  // would get an event before it is queued for all of them. A pipelined response has no socket yet.
   const to = (chunked ? response.socket : undefined) ?? response;
   await pump(options, to, { ...reply, body }, chunked ? chunkOf : undefined);
   response.end(chunked ? lastChunk : undefined);

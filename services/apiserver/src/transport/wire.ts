@@ -148,7 +148,7 @@ function callFrom(front: TraceStart, message: Message, context: RequestContext):
   for (const [name, value] of Object.entries(isRecord(head.query) ? head.query : {}))
     query[name] = Array.isArray(value) ? value.map(String) : [String(value)];
   const user = userOf(context.peer);
-  // A kubelet has the name of its node.
+  // `context.from` of a kubelet is its node's name, so kubelets are recognized by their user.
   const component = user.name.startsWith('system:node:') ? 'kubelet' : context.from.replace(/-\d+$/, '');
   const headers: Record<string, string | string[]> = {
     'user-agent': `${programName(component)}/kubelab`,

@@ -20,7 +20,7 @@ export const callWebhook: WebhookCaller = ({ url, connectTo, caPem, timeoutMs },
         method: 'POST',
         host: connectTo?.host ?? hostname.replace(/^\[|\]$/g, ''),
         port: connectTo?.port ?? (port === '' ? 443 : Number(port)),
-        // Kubernetes cleans the path. Go's servers answer `//` with a redirect.
+        // Collapse repeated slashes as Kubernetes does: Go's servers would answer them with a redirect.
         path: `${pathname.replace(/\/+/g, '/')}${search}`,
         headers: {
           'content-type': 'application/json',

@@ -30,7 +30,7 @@ export type SetUpStep =
 export interface Goal {
   readonly text: string;
   readonly expectation: Expectation;
-  /** Replaces an observation that would give the cause away. */
+  /** Shown for an unmet goal instead of the check's observation, which would give the cause away. */
   readonly otherwise: string | undefined;
 }
 

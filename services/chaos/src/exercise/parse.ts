@@ -147,7 +147,7 @@ function choice<T>(map: YamlMap, field: string, values: readonly [T, ...T[]]): T
   return found;
 }
 
-/** Joins the lines of each paragraph, so that readers can wrap them at their own width. */
+/** Joins the lines of each paragraph, so that the page and the terminal can wrap them at their own width. */
 function prose(text: string): string {
   return text
     .split(/\n{2,}/)

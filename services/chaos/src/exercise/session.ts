@@ -20,7 +20,7 @@ export class ExerciseSession {
   readonly #parts: ExerciseParts;
   readonly #file: ProgressFile;
   readonly #listeners = new Set<(progress: ExerciseProgress) => void>();
-  #turn: Promise<unknown> = Promise.resolve();
+  #lastCall: Promise<unknown> = Promise.resolve();
   #waiting = 0;
 
   constructor(parts: ExerciseParts) {
@@ -48,7 +48,7 @@ export class ExerciseSession {
         `${source.name} needs ${missing}, which this cluster does not have; 'kubelab add' adds components`,
       );
     starter.onStep(0, exercise.steps.length);
-    return this.#inTurn(async (cluster) => {
+    return this.#serialized(async (cluster) => {
       await this.#end(cluster);
       try {
         // Delete leftovers first: a restore can bring back the namespace of an earlier exercise.
@@ -91,7 +91,7 @@ export class ExerciseSession {
   }
 
   end(): Promise<void> {
-    return this.#inTurn((cluster) => this.#end(cluster));
+    return this.#serialized((cluster) => this.#end(cluster));
   }
 
   async #end(cluster: ScenarioParts): Promise<void> {
@@ -114,7 +114,7 @@ export class ExerciseSession {
   ): Promise<OpenExercise> {
     // Fail early if no exercise is open. The caller would otherwise queue behind a long set-up.
     openAttemptOf(await this.#file.read());
-    return this.#inTurn(async (cluster) => {
+    return this.#serialized(async (cluster) => {
       const progress = await this.#file.read();
       const before = openAttemptOf(progress);
       const attempt = { ...before, ...(await changeOf(before, cluster)) };
@@ -125,19 +125,19 @@ export class ExerciseSession {
     });
   }
 
-  #inTurn<T>(work: (cluster: ScenarioParts) => Promise<T>): Promise<T> {
+  #serialized<T>(work: (cluster: ScenarioParts) => Promise<T>): Promise<T> {
     if (this.#waiting >= waitingMax)
       return Promise.reject(
         new WireError('resourceExhausted', `${waitingMax} calls about the exercise wait already`),
       );
     this.#waiting += 1;
-    const result = this.#turn.then(() => {
+    const result = this.#lastCall.then(() => {
       this.#waiting -= 1;
       const { parts, close } = this.#parts.surroundings();
       return work(parts).finally(close);
     });
     // The caller receives the error; the next call must run nevertheless.
-    this.#turn = result.catch(() => undefined);
+    this.#lastCall = result.catch(() => undefined);
     return result;
   }
 

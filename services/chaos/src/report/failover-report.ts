@@ -73,8 +73,9 @@ export function failoverReport(
 }
 
 /**
- * Returns the time until the only election, from the end of the leader's process or from `cutOffMs`. In other
- * cases, such as lossy links, no step marks when a leader lost its majority, so the polls are used.
+ * Returns the time from the end of the leader's process, or from `cutOffMs`, until the election. Returns
+ * undefined unless there was exactly one election and the time of the loss is known, which it is not with
+ * lossy links. The caller then uses the polls.
  */
 function electionMs(
   incident: Incident,

@@ -4,7 +4,7 @@ import { type HistoryEntry, type Recorder, registerModel, setModel, txnModel } f
 const keptMs = 15 * 60_000;
 const trimEvery = 1_000;
 
-/** The time of a write's call, in monotonic milliseconds. */
+/** A time in monotonic milliseconds. */
 type Moment = number;
 
 interface Answer {
@@ -101,8 +101,8 @@ export interface WriteFates {
   /** Writes that are lost: a watch of all keys has passed their revision without reporting them. */
   readonly lost: readonly Moment[];
   /**
-   * Writes at a later revision. The store was unavailable when its watches should have reported them, so
-   * their outcome is unknown.
+   * Writes at a revision that no watch of all keys has reached. The store was unavailable when its watches
+   * should have reported them, so their outcome is unknown.
    */
   readonly unseen: readonly Moment[];
 }

@@ -1,4 +1,4 @@
-/** The state that a member reports about itself. Members that did not respond are absent. */
+/** The state that a member reports about itself. A member that did not respond has no view. */
 export interface MemberView {
   readonly name: string;
   readonly role: string;

@@ -40,9 +40,7 @@ export interface Surroundings {
   readonly notReady: () => Promise<readonly string[]>;
   /** Returns the fault that this scenario injected last. */
   readonly lastFault: () => FaultRecord | undefined;
-  /**
-   * The leader at the time of the last fault. `sinceMs` is the time when the condition was first evaluated.
-   */
+  /** The leader just before the last fault. `sinceMs` is the time when the condition was first evaluated. */
   readonly leaderBefore: string | undefined;
   readonly sinceMs: number;
 }
@@ -211,7 +209,7 @@ async function component(
   return { holds: (why === undefined) === answers, saw: why ?? `${name} answers` };
 }
 
-/** Asks through one Ready node after the other, like a load balancer. */
+/** Sends a GET to the NodePort of each Ready node in parallel. The Service answers only if all succeed. */
 async function service(
   condition: Condition & { is: 'service' },
   { client, get }: Surroundings,

@@ -33,7 +33,10 @@ const waitMsDefault = 60_000;
  * Default times for conditions that take a while: a report is created only after the cluster has recovered,
  * and writes need a few seconds.
  */
-const takes: Readonly<Partial<Record<Condition['is'], number>>> = { report: 45_000, writes: 3_000 };
+const withinMsDefaults: Readonly<Partial<Record<Condition['is'], number>>> = {
+  report: 45_000,
+  writes: 3_000,
+};
 const stepKinds = [
   'apply',
   'patch',
@@ -237,7 +240,7 @@ export class StepParser {
           `'${value}' is no condition; there are: ${conditionForms.join('; ')}; each with 'within TIME' or 'for TIME'`,
         );
       const { condition, forMs = 0 } = parsed;
-      const otherwise = Math.max(withinDefault, takes[condition.is] ?? 0);
+      const otherwise = Math.max(withinDefault, withinMsDefaults[condition.is] ?? 0);
       const withinMs = parsed.withinMs ?? otherwise;
       return { expectation: { condition, withinMs, forMs }, text: value };
     }

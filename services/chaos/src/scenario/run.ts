@@ -80,7 +80,7 @@ export class ScenarioRun {
     } finally {
       const left = await this.#steps.undo();
       await this.#untilReported();
-      // stop() judges the last operations too, so a verdict that was started here covers all of them.
+      // stop() judges the last operations too, so a verdict that was started here covers the whole run.
       const report = wasOff ? await verdict.stop() : verdict.status();
       const last = this.#scenario.steps.length + 1;
       if (left.length > 0) {

@@ -7,7 +7,7 @@ export interface Scenario {
   readonly title: string;
   /** The insight or result that the user should reach. */
   readonly goal: string;
-  /** Commands to run in parallel. */
+  /** Commands with which the user can watch the cluster while the scenario runs. */
   readonly look: readonly string[];
   readonly steps: readonly Step[];
 }
@@ -38,7 +38,7 @@ export type Step = Placed &
   );
 
 export interface ObjectName {
-  /** For a custom kind, `kind` is the word in the file, such as `shops`, and the rest is empty. */
+  /** For a custom kind, `kind` is the word in the file, such as `shops`; group and version are empty. */
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string };
   readonly namespace: string | undefined;
   readonly name: string;
@@ -91,7 +91,7 @@ export type Condition =
   | { readonly is: 'node'; readonly name: string; readonly ready: boolean }
   /** All nodes have a taint with this key. Without a key: no node is cordoned. */
   | { readonly is: 'nodes'; readonly taint: string | undefined }
-  /** One GET through the Service's node port, each time from a new connection. */
+  /** A GET to the Service's node port on each Ready node, each from a new connection. */
   | { readonly is: 'service'; readonly namespace: string; readonly name: string; readonly answers: boolean }
   /** The rollout is complete, with at least `count` pods. */
   | { readonly is: 'deployment'; readonly namespace: string; readonly name: string; readonly count: number }

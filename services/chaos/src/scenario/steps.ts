@@ -84,7 +84,7 @@ export class StepRunner {
         return this.#heal(step.as);
       case 'outOfService':
       case 'inService':
-        await this.#declare(step.node, step.do === 'outOfService');
+        await this.#setOutOfService(step.node, step.do === 'outOfService');
         return '';
       case 'sleep':
         await this.#sleep(step.ms, signal);
@@ -105,7 +105,7 @@ export class StepRunner {
     return [place, ...(record.warnings ?? [])].join('; ');
   }
 
-  async #declare(node: string, isOut: boolean): Promise<void> {
+  async #setOutOfService(node: string, isOut: boolean): Promise<void> {
     await patiently(this.#parts.world, () => setOutOfService(this.#parts.client, node, isOut));
     if (isOut) this.#outOfService.add(node);
     else this.#outOfService.delete(node);
@@ -214,7 +214,7 @@ export class StepRunner {
     });
   }
 
-  /** Tries to undo everything, and returns what is left. */
+  /** Tries to undo everything, and describes each fault, taint or object that could not be undone. */
   async undo(): Promise<string[]> {
     const left: string[] = [];
     const trying = async (what: string, work: () => Promise<unknown>) => {
@@ -232,7 +232,7 @@ export class StepRunner {
       });
     }
     for (const node of this.#outOfService)
-      await trying(`the taint of ${node}`, () => this.#declare(node, false));
+      await trying(`the taint of ${node}`, () => this.#setOutOfService(node, false));
     for (const object of this.#applied.reverse()) {
       const { namespace, name } = object.metadata;
       const { group, version, kind } = builtInKindOf(object);
@@ -260,8 +260,8 @@ export async function patiently<T>(world: World, work: () => Promise<T>): Promis
       return await work();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      const isPassing = error.code >= 500 || error.code === 429;
-      if (!isPassing || attempt >= applyTries) throw error;
+      const isTransient = error.code >= 500 || error.code === 429;
+      if (!isTransient || attempt >= applyTries) throw error;
     }
     await world.timers.sleep(applyRetryMs);
   }

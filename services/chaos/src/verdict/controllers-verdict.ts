@@ -104,8 +104,8 @@ export class ControllersVerdict {
   }
 
   /**
-   * Returns the InternalIPs of those of the named nodes to which a load balancer would send requests: the
-   * Ready ones. It avoids cordoned nodes, which may be about to be removed.
+   * Returns the InternalIPs of the named nodes that are Ready, as a load balancer would choose them. Cordoned
+   * nodes may be about to be removed, so they are used only if no other is Ready.
    */
   readyNodeAddresses(names: readonly string[]): string[] {
     const ready = names

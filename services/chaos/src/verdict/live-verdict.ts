@@ -31,7 +31,7 @@ export const clientsMax = 16;
 /** The interval at which the store's members are polled: during faults, and otherwise. */
 const raftPollMs = { broken: 50, well: 250 };
 /** After a fault has changed, the members are polled at the faster rate for this long. */
-const closeLookMs = 10_000;
+const fastPollingMs = 10_000;
 const followEveryMs = 500;
 /**
  * A report is made when the cluster has recovered and its operations have been judged, at the latest this
@@ -131,7 +131,7 @@ export class LiveVerdict {
       failures,
       namespace: verdictNamespace,
       request: this.#parts.httpFailure ?? httpFailure,
-      // Other nodes, such as one that joined by kubeadm, need not have a kube-proxy.
+      // Only kubelab's own nodes: others, such as one that joined by kubeadm, may have no kube-proxy.
       nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentOf(components))),
       service: (key) => controllers.service(key),
       // While no watch works, the known endpoints may be stale.
@@ -164,7 +164,8 @@ export class LiveVerdict {
     this.#running = undefined;
     const servicesStopped = services.stop();
     await Promise.all([store.stop(), watch.stop(), servicesStopped, starting]);
-    // The verdict's own objects are being deleted now, which the controllers' state would show.
+    // Keep the controllers' earlier state: the deletion of the verdict's own objects would show them as not
+    // converged.
     const report = { ...this.#reportOf(running), controllers: before.controllers };
     controllers.stop();
     await transport.close();
@@ -231,7 +232,7 @@ export class LiveVerdict {
         await timers.sleep(lookEveryMs);
       return clock.monotonicMs();
     };
-    // The effects of a fault may appear with a short delay.
+    // Wait at least half a second after the healing, because the effects of a fault may appear late.
     const isCalm = () => clock.monotonicMs() > healedMs + lookEveryMs * 5;
     const toMs = await until(() => isCalm() && this.#hasRecovered(fromMs, healedMs, wanted()));
     const span = { fromMs, toMs, healedMs, wanted: wanted() };
@@ -327,8 +328,8 @@ export class LiveVerdict {
   #poll(): void {
     if (this.#polling !== undefined || this.#closed) return;
     const { clock, timers } = this.#parts.context.world;
-    const isClose = this.#active.size > 0 || clock.monotonicMs() - this.#faultChangedMs < closeLookMs;
-    if (!isClose && this.#running === undefined && this.#reporting === 0) return;
+    const isNearFault = this.#active.size > 0 || clock.monotonicMs() - this.#faultChangedMs < fastPollingMs;
+    if (!isNearFault && this.#running === undefined && this.#reporting === 0) return;
     const sample = async () => {
       try {
         await this.#sample();
@@ -337,7 +338,7 @@ export class LiveVerdict {
         this.#poll();
       }
     };
-    this.#polling = timers.setTimeout(() => void sample(), isClose ? raftPollMs.broken : raftPollMs.well);
+    this.#polling = timers.setTimeout(() => void sample(), isNearFault ? raftPollMs.broken : raftPollMs.well);
   }
 
   async #sample(): Promise<void> {

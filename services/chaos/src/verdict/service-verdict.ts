@@ -55,7 +55,7 @@ export class ServiceVerdict {
   #failed = 0;
   #underWay = 0;
   #turn = 0;
-  /** True after the first response. Failures count only from then on. */
+  /** True after the first successful request. Failures count only from then on. */
   #isUp = false;
   #isWell = false;
   #lastFailure: string | undefined;
@@ -142,13 +142,13 @@ export class ServiceVerdict {
         return;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-        if (error.reason === 'AlreadyExists' && !(await this.#isLeaving())) return;
+        if (error.reason === 'AlreadyExists' && !(await this.#isNamespaceTerminating())) return;
       }
       await world.timers.sleep(retryMs);
     }
   }
 
-  async #isLeaving(): Promise<boolean> {
+  async #isNamespaceTerminating(): Promise<boolean> {
     const { client, namespace } = this.#parts;
     try {
       const found = await client.for<Namespace>(namespaceKind).get(undefined, namespace);
@@ -204,7 +204,7 @@ function namespaceObject(namespace: string): KubeObject {
 
 /** The pods are spread over nodes, and leave a lost node after seconds instead of minutes. */
 function deployment(namespace: string): Deployment {
-  const soon = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'].map((key) => ({
+  const shortTolerations = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'].map((key) => ({
     key,
     operator: 'Exists',
     effect: 'NoExecute',
@@ -221,7 +221,7 @@ function deployment(namespace: string): Deployment {
         metadata: { name, labels },
         spec: {
           terminationGracePeriodSeconds: 2,
-          tolerations: soon,
+          tolerations: shortTolerations,
           topologySpreadConstraints: [
             {
               maxSkew: 1,

@@ -91,7 +91,10 @@ export class StoreVerdict {
   readonly #leaving = new Set<Window>();
   readonly #clients = new Set<Promise<void>>();
   #ofMembers: { stop(): void } | undefined;
-  /** Counts the members that have had each name. The checker distinguishes clients by their names. */
+  /**
+   * Counts the members that have had each name. If a name is reused, its client gets a suffix, because the
+   * checker tells clients apart by name.
+   */
   readonly #uses = new Map<string, number>();
   #timer: Timer | undefined;
   #operations = 0;
@@ -122,14 +125,14 @@ export class StoreVerdict {
     if (revision === undefined || this.#stopping.signal.aborted) return;
     this.#window = this.#open(1, revision + 1);
     for (let at = 0; at < clients; at += 1) this.#startClient(`client-${at}`);
-    // A client that uses a single member may keep asking a disconnected leader while the
-    // others have elected another one.
+    // One client for each member, to catch stale answers: it keeps asking a disconnected leader while the
+    // other members have elected a new one.
     this.#ofMembers = new PerEntry(members, (member, address) => {
       const uses = (this.#uses.get(member) ?? 0) + 1;
       this.#uses.set(member, uses);
       return this.#startClient(`client-of-${member}${uses > 1 ? `-${uses}` : ''}`, address);
     });
-    this.#timer = world.timers.setInterval(() => this.#turn(), windowMs);
+    this.#timer = world.timers.setInterval(() => this.#rotateWindow(), windowMs);
   }
 
   /** Stops the clients, judges the remaining operations and removes the keys. */
@@ -205,7 +208,7 @@ export class StoreVerdict {
   }
 
   /** Opens the next window. The previous one is closed after its last client has left it. */
-  #turn(): void {
+  #rotateWindow(): void {
     const before = this.#window;
     if (before === undefined || this.#stopping.signal.aborted || this.#waiting >= closingMax) return;
     const seen = before.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
@@ -285,7 +288,7 @@ export class StoreVerdict {
     this.#checkedToMs = closedAt.epochMs;
     this.#judgedToMs = closedAt.monotonicMs;
     this.#undecided = [...this.#undecided, ...undecided].slice(-undecidedMax);
-    // Keep the first finding, but prefer a counterexample with a picture over a pair of revisions.
+    // Keep the first finding that has a picture of its counterexample. Until then, keep the latest.
     if (this.#finding === undefined || this.#finding.page === undefined)
       this.#finding = finding ?? this.#finding;
     await this.#remove(window.prefix);
@@ -310,7 +313,7 @@ export class StoreVerdict {
     }
   }
 
-  /** The removal fails while the store is unavailable. stop() removes all remaining keys. */
+  /** Ignores errors of the store: stop() removes the keys that are left over. */
   async #remove(prefix: string): Promise<void> {
     const key = encoder.encode(prefix);
     const success = [{ type: 'deleteRange' as const, key, rangeEnd: prefixEnd(key) }];

@@ -118,7 +118,7 @@ export class WatchVerdict {
         if (turn % deleteEvery === 0) await maps.delete({ namespace, name }, {}, { signal });
         else await this.#put(maps, name, `${turn}`);
       } catch (error) {
-        // The watches show whether the write was applied.
+        // A failed write is ignored. If it was applied, the watches report it and are compared.
         if (!(error instanceof ApiError)) throw error;
       }
       await pause(world, writeEveryMs, signal);

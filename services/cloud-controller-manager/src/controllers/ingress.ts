@@ -46,8 +46,8 @@ export function ingressController(options: IngressOptions): CloudController {
     name: 'ingress',
     workers: 1,
     start: (context, queue) => {
-      const soon = () => queue.addAfter('all', settleMs);
-      const all = { changed: soon, deleted: soon };
+      const reconcileSoon = () => queue.addAfter('all', settleMs);
+      const all = { changed: reconcileSoon, deleted: reconcileSoon };
       context.informer<Ingress>(ingressKind).handle(all);
       context.informer<IngressClass>(ingressClassKind).handle(all);
       const wanted = [options.nodePorts?.http, options.nodePorts?.https];
@@ -56,11 +56,11 @@ export function ingressController(options: IngressOptions): CloudController {
         (keyOf(service) === ingressServiceKey ||
           service.spec?.ports?.some(({ nodePort = 0 }) => wanted.includes(nodePort)) === true);
       context.informer<Service>(serviceKind).handle({
-        changed: (service, old) => (matters(service) || matters(old)) && soon(),
-        deleted: (service) => matters(service) && soon(),
+        changed: (service, old) => (matters(service) || matters(old)) && reconcileSoon(),
+        deleted: (service) => matters(service) && reconcileSoon(),
       });
-      soon();
-      const reconciler = new IngressReconciler(context, options, soon);
+      reconcileSoon();
+      const reconciler = new IngressReconciler(context, options, reconcileSoon);
       context.stopping.addEventListener('abort', () => reconciler.stop(), { once: true });
       return async (_key, call) => {
         await reconciler.reconcile(call);
@@ -73,13 +73,13 @@ export function ingressController(options: IngressOptions): CloudController {
 class IngressReconciler {
   readonly #context: CloudContext;
   readonly #options: IngressOptions;
-  readonly #again: () => void;
+  readonly #reconcileSoon: () => void;
   #front: { readonly front: IngressFront; readonly address: ServerAddress } | undefined;
   /** Whether the class was created or found. From then on it is not recreated if a user deletes it. */
   #hasClass = false;
 
-  constructor(context: CloudContext, options: IngressOptions, again: () => void) {
-    this.#again = again;
+  constructor(context: CloudContext, options: IngressOptions, reconcileSoon: () => void) {
+    this.#reconcileSoon = reconcileSoon;
     this.#context = context;
     this.#options = options;
   }
@@ -129,14 +129,14 @@ class IngressReconciler {
     events.record(service, { type: 'Warning', reason: 'NodePortTaken', message, trace: call.trace });
   }
 
-  /** Returns undefined if the controllers must stop. */
+  /** Returns undefined if the controllers were stopped meanwhile. */
   async #start(): Promise<{ readonly front: IngressFront; readonly address: ServerAddress } | undefined> {
     const { IngressFront } = await import('../ingress/front.js');
     const front = new IngressFront(this.#context, this.#options);
     const address = await front.start();
     if (address === undefined) return undefined;
     // Watch the slice, because a former leader that was paused may write its own address once more.
-    const written = (slice: EndpointSlice) => keyOf(slice) === ingressServiceKey && this.#again();
+    const written = (slice: EndpointSlice) => keyOf(slice) === ingressServiceKey && this.#reconcileSoon();
     this.#context.informer<EndpointSlice>(endpointSliceKind).handle({ changed: written, deleted: written });
     this.#options.serving?.(true);
     return { front, address };

@@ -92,9 +92,9 @@ class BalancerOf {
   async reconcile(nodes: readonly Node[], isEdited: boolean): Promise<CloudError | undefined> {
     const service = this.#service;
     const published = service.status?.loadBalancer?.ingress ?? [];
-    const isOther = published.length > 0 && !this.#balancers.recognizes(service);
-    if (!wantsBalancer(service) || isOther) {
-      if (hasFinalizer(service)) await this.#remove(isOther);
+    const isForeign = published.length > 0 && !this.#balancers.recognizes(service);
+    if (!wantsBalancer(service) || isForeign) {
+      if (hasFinalizer(service)) await this.#remove(isForeign);
       return undefined;
     }
     if (published.length === 0 && nodes.length === 0) {
@@ -130,12 +130,12 @@ class BalancerOf {
     return this.#patch([...others, finalizer], { loadBalancer: { ingress } });
   }
 
-  async #remove(isOther: boolean): Promise<void> {
+  async #remove(isForeign: boolean): Promise<void> {
     this.#recordEvent('Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
     await this.#balancers.ensureDeleted(this.#service);
     const { finalizers = [] } = this.#service.metadata;
     const others = finalizers.filter((entry) => entry !== finalizer);
-    await this.#patch(others, isOther ? undefined : { loadBalancer: null });
+    await this.#patch(others, isForeign ? undefined : { loadBalancer: null });
     this.#recordEvent('Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 

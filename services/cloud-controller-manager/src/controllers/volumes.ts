@@ -52,7 +52,7 @@ export function volumeController(disks: Disks): CloudController {
   };
 }
 
-/** Creates the objects if they are missing. Changes by users are kept. */
+/** Creates the CSIDriver and the StorageClass if they are missing. Changes by users are kept. */
 async function offer(
   { client }: CloudContext,
   { driver, className }: Disks,
@@ -70,7 +70,8 @@ async function offer(
     apiVersion,
     kind: 'CSIDriver',
     metadata: { name: driver },
-    // With requiresRepublish, the node plugin is called periodically and checks that the pod's guard runs.
+    // With requiresRepublish, the node plugin is called periodically and checks that the pod's guard runs:
+    // the process that kills the pod when its disk is detached by force.
     spec: { attachRequired: true, requiresRepublish: true, fsGroupPolicy: 'File' },
   });
   await create<StorageClass>(storageClassKind, {

@@ -7,8 +7,8 @@ export interface Certificate {
 }
 
 /**
- * Returns the certificate for each host that an Ingress names in `tls`. The key '' is for `tls` entries
- * without hosts.
+ * Returns the certificate for each host that an Ingress names in `tls`. An entry without hosts applies to the
+ * hosts of the Ingress's rules. The key '' stands for any host.
  */
 export function certificatesOf(
   ingresses: readonly Ingress[],

@@ -83,8 +83,8 @@ export class IngressFront {
   }
 
   /**
-   * Resolves when requests can be answered. Stops again if that fails, or if the controllers must stop
-   * meanwhile: then the result is undefined.
+   * Resolves when requests can be answered. If that fails, it stops and rejects. If the controllers are
+   * stopped meanwhile, it stops and returns undefined.
    */
   async start(): Promise<ServerAddress | undefined> {
     const { stopping } = this.#context;

@@ -141,7 +141,7 @@ export class IngressServer {
     const attempts = hasBody(request) ? 1 : attemptsMax;
     for (const backend of this.#inTurn(route).slice(0, attempts)) {
       try {
-        await this.#proxy.web(request, response, towards(backend));
+        await this.#proxy.web(request, response, proxyOptionsFor(backend));
         return;
       } catch {
         if (response.headersSent || response.destroyed) {
@@ -163,7 +163,7 @@ export class IngressServer {
       return;
     }
     try {
-      await this.#proxy.ws(request, socket as Socket, towards(target), head);
+      await this.#proxy.ws(request, socket as Socket, proxyOptionsFor(target), head);
     } catch {
       socket.destroy();
     }
@@ -210,7 +210,7 @@ export class IngressServer {
 }
 
 /** The proxy library mutates `ssl`, even without TLS, so each request needs a new object. */
-const towards = ({ host, port }: Address) => ({ target: { host, port }, ssl: { maxHeaderSize } });
+const proxyOptionsFor = ({ host, port }: Address) => ({ target: { host, port }, ssl: { maxHeaderSize } });
 
 /**
  * Flushes the headers after this turn, so that they share a packet with body data that has already arrived.
@@ -282,7 +282,7 @@ function contextOf(certificate: Certificate): SecureContext | Error {
 
 function listen(server: Server, host: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    // Later errors concern a single connection that could not be accepted.
+    // The listener stays and swallows later errors, each about one connection that could not be accepted.
     server.on('error', reject);
     server.listen(0, host, () => {
       const address = server.address();

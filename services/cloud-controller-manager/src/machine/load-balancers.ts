@@ -127,7 +127,7 @@ function explain(
   return `only root may listen on port ${port}; '${command}' allows it to all users`;
 }
 
-/** Throws CloudError. */
+/** Reserves the Service's loadBalancerIP, or else any free address. Throws CloudError. */
 function addressFrom(pool: AddressPool, service: Service): string {
   const { range } = pool;
   const wanted = service.spec?.loadBalancerIP ?? '';

@@ -27,7 +27,7 @@ export async function claimObjects<T extends KubeObject>(
   call: CallContext,
 ): Promise<T[]> {
   const { owner, selector, candidates, isMember } = claim;
-  const going = owner.metadata.deletionTimestamp !== undefined;
+  const isOwnerDeleted = owner.metadata.deletionTimestamp !== undefined;
   const owned: T[] = [];
   let mayAdopt: Promise<boolean> | undefined;
   for (const object of candidates) {
@@ -37,10 +37,10 @@ export async function claimObjects<T extends KubeObject>(
     const selected = matchesSelector(selector, metadata.labels) && isMember?.(object) !== false;
     if (controller !== undefined) {
       if (selected) owned.push(object);
-      else if (!going) await release(context, claim, object, call);
+      else if (!isOwnerDeleted) await release(context, claim, object, call);
       continue;
     }
-    if (going || !selected || metadata.deletionTimestamp !== undefined) continue;
+    if (isOwnerDeleted || !selected || metadata.deletionTimestamp !== undefined) continue;
     mayAdopt ??= isStillThere(context, claim, call);
     if (!(await mayAdopt)) continue;
     const adopted = await adopt(context, claim, object, call);

@@ -29,8 +29,8 @@ export class Expectations {
   }
 
   /**
-   * Returns the milliseconds until the expectations expire, or 0 if there are none. No other event may
-   * follow, so callers must reconcile again after this time.
+   * Returns the milliseconds until the expectations expire, or 0 if there are none. The expected events might
+   * never arrive, so callers must reconcile again after this time.
    */
   waitMs(key: string, nowMs: number): number {
     const known = this.#byKey.get(key);

@@ -107,7 +107,7 @@ export class LostPods {
   #lose(pod: Pod, isOld: boolean): void {
     const { uid = '', namespace = '', name, deletionTimestamp } = pod.metadata;
     const owner = controllerOf(pod)?.uid;
-    // Ignore pods that failed long ago. They still exist, but have already been replaced.
+    // A pod that succeeded needs no replacement. One that had failed before this term already has one.
     const isDone = (pod.status?.phase === 'Succeeded' || isOld) && deletionTimestamp === undefined;
     if (owner === undefined || isDone || this.#unwanted.has(uid)) return;
     const atMs = this.#context.world.clock.monotonicMs();
@@ -118,7 +118,7 @@ export class LostPods {
 
   #recordEnd(pod: Pod, end: string): void {
     const subject = podSubject(pod);
-    // Older steps are about an earlier pod with the same name.
+    // Look for causes only within this pod's lifetime: older steps concern an earlier pod of that name.
     const withinMs = this.#context.world.clock.nowMs() - Date.parse(pod.metadata.creationTimestamp ?? '');
     const kinds = ['pod.evicted', 'pod.deleted'] as const;
     this.#context.tracer?.step({

@@ -29,9 +29,9 @@ type OwnerState = 'solid' | 'waiting' | 'absent';
 
 const finalizersOf = ({ metadata }: KubeObject): readonly string[] => metadata.finalizers ?? [];
 const ownersOf = ({ metadata }: KubeObject): readonly OwnerReference[] => metadata.ownerReferences ?? [];
-const isGoing = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined;
+const isBeingDeleted = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined;
 const waitsForDependents = (object: KubeObject): boolean =>
-  isGoing(object) && finalizersOf(object).includes(foreground);
+  isBeingDeleted(object) && finalizersOf(object).includes(foreground);
 
 /**
  * Deletes dependents after all their owners (background) or before their owner (foreground), or keeps them
@@ -54,7 +54,7 @@ export const garbageCollector: Controller = {
     return async (uid, call) => {
       const node = graph.node(uid);
       if (node === undefined) return undefined;
-      if (isGoing(node.object)) await finishOwner(context, queue, node, graph.dependents(uid), call);
+      if (isBeingDeleted(node.object)) await finishOwner(context, queue, node, graph.dependents(uid), call);
       else await collect(context, graph, node, call);
       return undefined;
     };
@@ -89,11 +89,11 @@ class Graph {
       changed: (object, old, trace) => {
         const uid = object.metadata.uid ?? '';
         this.#nodes.set(uid, { kind, object });
-        const isJudged = old !== undefined && deepEqual(ownersOf(old), ownersOf(object));
-        if (old !== undefined && !isJudged) this.#unlink(old, trace);
+        const hasSameOwners = old !== undefined && deepEqual(ownersOf(old), ownersOf(object));
+        if (old !== undefined && !hasSameOwners) this.#unlink(old, trace);
         for (const owner of ownersOf(object))
           this.#dependents.set(owner.uid, (this.#dependents.get(owner.uid) ?? new Set()).add(uid));
-        if ((ownersOf(object).length > 0 && !isJudged) || isGoing(object)) queue.add(uid, trace);
+        if ((ownersOf(object).length > 0 && !hasSameOwners) || isBeingDeleted(object)) queue.add(uid, trace);
         // From now on the object waits for its dependents, so they must be deleted.
         if (waitsForDependents(object) && (old === undefined || !waitsForDependents(old)))
           for (const dependent of this.#dependents.get(uid) ?? []) queue.add(dependent, trace);
@@ -144,10 +144,10 @@ async function finishOwner(
       ownersOf(dependent.object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
     const blocking = dependents.filter(blocks);
     if (blocking.length === 0) await removeFinalizer(context, { kind, object }, foreground, call);
-    // Check each dependent separately, because one with another owner stays.
+    // Queue the dependents instead of deleting them here: one that has another owner must stay.
     else
       for (const dependent of blocking)
-        if (!isGoing(dependent.object)) queue.add(dependent.object.metadata.uid ?? '');
+        if (!isBeingDeleted(dependent.object)) queue.add(dependent.object.metadata.uid ?? '');
   }
 }
 
@@ -174,7 +174,8 @@ async function collect(
   const dependents = graph.dependents(node.object.metadata.uid ?? '');
   const isChain = has('waiting') && dependents.length > 0;
   const blocks = owners.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true);
-  // Owners that refer to each other in a cycle would wait forever. The patch triggers another reconciliation.
+  // Objects that own each other would wait for each other forever, so clear blockOwnerDeletion. The patch
+  // triggers another reconciliation.
   if (isChain && blocks && dependents.some(({ object }) => waitsForDependents(object))) {
     const free = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
     await patchOwners(context, node, free, call);
@@ -196,8 +197,8 @@ async function stateOf(
 ): Promise<OwnerState> {
   const known = graph.node(owner.uid);
   const ownerKind = known?.kind.kind === owner.kind ? known.kind : kindOf(context, owner);
-  // The existence of the owner cannot be checked if its kind is unknown, or if it has a
-  // namespace but the object does not.
+  // Keep the object if its owner cannot be looked up: the owner's kind is unknown or, below, the owner is
+  // namespaced but the object is not.
   if (ownerKind === undefined) return 'solid';
   const { namespace = '' } = object.metadata;
   if (ownerKind.namespaced && known !== undefined && known.object.metadata.namespace !== namespace) {

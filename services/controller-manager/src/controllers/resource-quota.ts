@@ -73,7 +73,7 @@ export const resourceQuotaController: Controller = {
     });
     quotas.handle({
       changed: (quota, old, trace) => {
-        // Objects may have been deleted while no controller was running.
+        // Count each quota when it is first seen: objects may have been deleted while no controller ran.
         if (old === undefined || !deepEqual(quota.spec?.hard ?? {}, quota.status?.hard ?? {}))
           queue.add(keyOf(quota), trace);
       },
@@ -87,7 +87,7 @@ export const resourceQuotaController: Controller = {
   },
 };
 
-/** Calls `freed` for each object that is deleted or uses less than before. */
+/** Calls `freed` for each object that is deleted or whose usage or scopes have changed. */
 function follower(
   context: ControllerContext,
   freed: (namespace: string, kind: KindInfo) => void,
@@ -123,7 +123,7 @@ async function recount(
     const quota = await client.get(namespace, name, call);
     const hard = quota.spec?.hard ?? {};
     const counted = countedKinds(quota);
-    // The usage of a resource that no kind has is unknown, unless somebody else reports it.
+    // Only resources of a served kind are counted from 0. The others keep the usage in the status, if any.
     const known = Object.keys(hard).filter((resource) => counted.some((kind) => countedBy(resource, kind)));
     let used: Resources = {
       ...limitedTo(quota.status?.used ?? {}, hard),

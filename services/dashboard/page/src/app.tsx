@@ -95,7 +95,7 @@ const groups: readonly View['group'][] = ['Learn', 'Live', 'History', 'Cluster',
 
 function Navigation() {
   const current = useComputed(() => viewOf(route.value.path));
-  // On a phone, the navigation is a row that scrolls.
+  // Centre the current entry, because on a phone the navigation is a row that scrolls.
   useEffect(() => {
     const entry = document.querySelector<HTMLElement>('.nav [aria-current]');
     entry?.closest('nav')?.scrollTo({ left: entry.offsetLeft - (innerWidth - entry.offsetWidth) / 2 });

@@ -2,7 +2,7 @@ import { computed, signal } from '@preact/signals';
 
 /**
  * The current location of the page: `#/raft`, `#/objects/pods/default/web?tab=yaml`. The part after # is not
- * sent to the server, so the page works at any path, and an opened file stays on this machine.
+ * sent to the server, so the page can be served from any path.
  */
 export interface Route {
   /** `/objects/pods/default/web`, never empty. segments() decodes its parts. */

@@ -18,23 +18,23 @@ export const sessionError = signal('');
 /** Signs in if the page was opened with a sign-in link, then loads the session. */
 export async function loadSession(): Promise<void> {
   let refusedLink = '';
-  let shown = {};
+  let sentAuthorization = {};
   try {
     refusedLink = await signInByLink();
-    shown = authorization();
+    sentAuthorization = authorization();
     session.value = await json<Session>('/dashboard/session');
   } catch (error) {
     if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
     const isNobody = error instanceof ApiError && error.code === 401;
-    if (isNobody) forget(shown);
+    if (isNobody) forget(sentAuthorization);
     session.value = null;
     sessionError.value = isNobody ? refusedLink : error.message;
   }
 }
 
 /**
- * Exchanges the link's one-time token for a session and removes it from the address. Returns
- * why the link was rejected, or ''.
+ * Exchanges the link's one-time token for a session and removes the token from the address. Returns why the
+ * link was rejected, or ''.
  */
 async function signInByLink(): Promise<string> {
   if (location.pathname !== '/login') return '';

@@ -17,7 +17,8 @@ export interface HistorySources {
 
 /**
  * Handles the requests below /dashboard/history/, only for operators, because the store has no finer
- * permissions. They have the fields of earlier releases; /dashboard/past/ has all that history-0 offers.
+ * permissions. The responses keep the fields of earlier releases; /dashboard/past/ has all that history-0
+ * offers.
  * - `changes` { group?, resource?, namespace?, name?, after?, without? } -> { revision, changes, ... }
  * - `object` { group, resource, namespace, name, revision } -> { revision, object?, modRevision? }
  * - `between` { from, to, namespace? } -> { differences }
@@ -95,7 +96,7 @@ async function objectAt({ store, ask }: HistorySources, fields: JsonObject) {
   return { revision, modRevision: kv.modRevision, object: { ...object, metadata } };
 }
 
-/** The value may not be JSON, because anybody with etcdctl can write to the store. */
+/** Returns {} if the value is not JSON: anybody with etcdctl can write to the store. */
 function parsed(place: ObjectPlace, value: Uint8Array): JsonObject {
   try {
     return Object(JSON.parse(withoutCredentials(place, Buffer.from(value).toString())));

@@ -23,7 +23,7 @@ const roundsMax = 2;
  * Headers that are not forwarded: they apply only to this connection, or are set again for the next one, like
  * Impersonate-*.
  */
-const keptBack: ReadonlySet<string> = new Set([
+const droppedRequestHeaders: ReadonlySet<string> = new Set([
   'authorization',
   'connection',
   'content-length',
@@ -40,7 +40,7 @@ const keptBack: ReadonlySet<string> = new Set([
  * Response headers that are not forwarded. They are hop-by-hop, or would let a program behind an apiserver
  * change the browser's stored data for this page and for other ports of this machine.
  */
-const notReturned: ReadonlySet<string> = new Set([
+const droppedResponseHeaders: ReadonlySet<string> = new Set([
   'clear-site-data',
   'connection',
   'refresh',
@@ -108,7 +108,7 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
     serve: async (request, response, path, identity) => {
       const visitor = impersonationHeaders(identity);
       if (visitor === undefined)
-        return refuse(response, { code: 403, reason: 'Forbidden', message: unsayable });
+        return refuse(response, { code: 403, reason: 'Forbidden', message: cannotImpersonate });
       const body = await bodyOf(request);
       const address = proxy.preferred;
       if (body === undefined) response.writeHead(413, dataHeaders).end();
@@ -175,7 +175,7 @@ class Proxying {
     upstream.on('response', (answer) => {
       clearTimeout(limit);
       this.#lastAnswering = target.address;
-      response.writeHead(answer.statusCode ?? 502, { ...returned(answer), ...dataHeaders });
+      response.writeHead(answer.statusCode ?? 502, { ...responseHeadersOf(answer), ...dataHeaders });
       response.flushHeaders();
       answer.pipe(response);
       answer.on('error', () => response.destroy());
@@ -188,7 +188,7 @@ class Proxying {
       // A request that reached a server may have been executed, so only reads are repeated.
       const mayRepeat = !dial.connected || request.method === 'GET';
       if (mayRepeat && target.attempt + 1 < roundsMax * this.#apiservers.length) {
-        this.attempt(request, response, this.#again(target), body);
+        this.attempt(request, response, this.#nextAttempt(target), body);
         return;
       }
       log.warn({ error }, 'no apiserver answers');
@@ -207,7 +207,7 @@ class Proxying {
       socket.write(`HTTP/1.1 101 Switching Protocols\r\n${rawHeaders(answer)}\r\n`, 'latin1');
       socket.write(first);
       other.write(head);
-      joined(socket, other);
+      pipeBothWays(socket, other);
     });
     upstream.on('response', (answer) => {
       const { statusCode, statusMessage } = answer;
@@ -219,7 +219,7 @@ class Proxying {
     });
     upstream.on('error', () => {
       if (target.attempt + 1 < this.#apiservers.length && !socket.destroyed)
-        this.join(request, socket, head, this.#again(target));
+        this.join(request, socket, head, this.#nextAttempt(target));
       else socket.destroy();
     });
     upstream.end();
@@ -248,11 +248,11 @@ class Proxying {
     return all[all.findIndex((address) => isSame(address, after)) + 1] ?? all[0] ?? after;
   }
 
-  #again(target: Target): Target {
+  #nextAttempt(target: Target): Target {
     return { ...target, address: this.#next(target.address), attempt: target.attempt + 1 };
   }
 
-  /** Stores the socket until it closes, because a kept-alive connection serves many requests. */
+  /** Tracks the socket until it closes. A kept-alive socket is passed in again for each of its requests. */
   #remember(socket: Socket, address: Address): void {
     if (this.#sockets.has(socket)) return;
     this.#sockets.set(socket, address);
@@ -298,7 +298,7 @@ function watchDial(upstream: ClientRequest): { connected: boolean } {
 
 function headersFor(request: IncomingMessage, visitor: OutgoingHttpHeaders): OutgoingHttpHeaders {
   const kept = Object.entries(request.headers).filter(
-    ([name]) => !keptBack.has(name) && !name.startsWith('impersonate-'),
+    ([name]) => !droppedRequestHeaders.has(name) && !name.startsWith('impersonate-'),
   );
   return {
     ...Object.fromEntries(kept),
@@ -309,7 +309,7 @@ function headersFor(request: IncomingMessage, visitor: OutgoingHttpHeaders): Out
   };
 }
 
-function joined(first: Duplex, second: Duplex): void {
+function pipeBothWays(first: Duplex, second: Duplex): void {
   first.pipe(second);
   second.pipe(first);
   for (const [socket, rest] of [
@@ -321,13 +321,13 @@ function joined(first: Duplex, second: Duplex): void {
   }
 }
 
-function returned({ headers }: IncomingMessage): OutgoingHttpHeaders {
-  return Object.fromEntries(Object.entries(headers).filter(([name]) => !notReturned.has(name)));
+function responseHeadersOf({ headers }: IncomingMessage): OutgoingHttpHeaders {
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !droppedResponseHeaders.has(name)));
 }
 
 function rawHeaders(answer: IncomingMessage): string {
   const upgraded = answer.headers.upgrade === undefined ? '' : 'connection: Upgrade\r\n';
-  const lines = Object.entries(returned(answer)).filter(([name]) => name !== 'content-length');
+  const lines = Object.entries(responseHeadersOf(answer)).filter(([name]) => name !== 'content-length');
   return `${upgraded}${lines.map(([name, value]) => `${name}: ${String(value)}\r\n`).join('')}`;
 }
 
@@ -343,7 +343,7 @@ async function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
   return Buffer.concat(chunks);
 }
 
-const unsayable =
+const cannotImpersonate =
   'the name or a group of your certificate is empty, or has spaces at its ends or control characters: ' +
   'no request can tell an apiserver who you are';
 

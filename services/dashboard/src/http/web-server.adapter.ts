@@ -208,8 +208,8 @@ const usedLink =
   "This link was used, or is older than five minutes. 'npx kubelab dashboard' (with docker compose: './kubelab dashboard') prints a new one.";
 
 /**
- * Responds to a sign-in link in a browser with the page itself. The page exchanges the token for a
- * session (`signIn`) and stores it.
+ * Serves the page itself when a browser opens a sign-in link. The page exchanges the token for a session
+ * (`signIn`) and stores it.
  */
 function openPage(options: WebServerOptions, request: IncomingMessage, response: ServerResponse, url: URL) {
   if (!options.sessions.isOpen(url.searchParams.get('token') ?? ''))
@@ -227,8 +227,8 @@ async function signIn(options: WebServerOptions, request: IncomingMessage, respo
 }
 
 /**
- * Responds to a sign-in link in a program with a cookie. Browsers never get a cookie, because they would
- * send it to every port of the host.
+ * Sets a session cookie when a client other than a browser opens a sign-in link. Browsers never get a cookie,
+ * because they would send it to every port of the host.
  */
 function login(options: WebServerOptions, { url, secure, cookieName }: Visit, response: ServerResponse) {
   const identity = options.sessions.redeem(url.searchParams.get('token') ?? '');

@@ -7,8 +7,8 @@ import { type ComponentState, pollStatus, type StatusListener } from './status-p
 import { Viewers } from './viewers.js';
 
 /**
- * The live data of the page. Streams are open only while a page is connected. States are always requested,
- * but less often without a page, so that restarts are counted.
+ * The live data of the page. Streams are open only while a page is connected. The components' states are
+ * always polled, but less often without a page, so that restarts are counted.
  */
 export interface Live {
   states(): readonly ComponentState[];

@@ -17,7 +17,7 @@ export class MessageFeed {
   readonly #context: WireContext;
   readonly #calls: Calls;
   readonly #since = new Map<string, number>();
-  #over: AbortController | undefined;
+  #running: AbortController | undefined;
   #listener: (record: MessageRecord) => void = () => {};
 
   constructor(context: WireContext, calls: Calls) {
@@ -26,10 +26,10 @@ export class MessageFeed {
   }
 
   start(listener: (record: MessageRecord) => void): void {
-    if (this.#over !== undefined) return;
+    if (this.#running !== undefined) return;
     this.#listener = listener;
-    this.#over = new AbortController();
-    const { signal } = this.#over;
+    this.#running = new AbortController();
+    const { signal } = this.#running;
     for (const name of this.#calls.names) void this.#follow(name, signal);
     const stopFollowing = this.#calls.onConnection((name, change) => {
       if (change === 'added') void this.#follow(name, signal);
@@ -38,8 +38,8 @@ export class MessageFeed {
   }
 
   stop(): void {
-    this.#over?.abort();
-    this.#over = undefined;
+    this.#running?.abort();
+    this.#running = undefined;
     this.#listener = () => {};
   }
 
@@ -57,7 +57,7 @@ export class MessageFeed {
         for await (const { head } of client.openStream('debug.messages', request, options))
           this.#take(name, head);
       } catch (error) {
-        // The component disconnected. It is asked again below.
+        // The component disconnected. The loop reopens the stream.
         if (!(error instanceof WireError)) throw error;
       }
       signal.removeEventListener('abort', end);

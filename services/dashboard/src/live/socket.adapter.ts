@@ -4,9 +4,7 @@ import { closeReason } from '@kubelab/world';
 import { WebSocketServer } from 'ws';
 
 const messageBytesMax = 1 << 20;
-/**
- * If a page does not read its frames, no more are queued beyond this size. Newer frames replace them anyway.
- */
+/** If a page does not read its frames, no more are queued beyond this size. `send` then returns false. */
 const bufferedBytesMax = 4 << 20;
 
 /** The server's side of a page's WebSocket. Frames are JSON texts. */

@@ -44,7 +44,7 @@ export interface StatusPolls {
   states(): readonly ComponentState[];
   /** Returns current states. Requests them if they are not being polled every second. */
   fresh(): Promise<readonly ComponentState[]>;
-  /** Called when somebody depends on the detection of silent components. */
+  /** Marks the page as in use, which keeps the polls at once a second. */
   used(): void;
   stop(): void;
 }
@@ -67,7 +67,7 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
   const set = (after: ComponentState) => {
     const before = stateOf(after.name);
     states.set(after.name, after);
-    if (JSON.stringify(shown(before)) !== JSON.stringify(shown(after))) listener.changed();
+    if (JSON.stringify(urgentFields(before)) !== JSON.stringify(urgentFields(after))) listener.changed();
   };
   const ask = async (name: string) => {
     const askedAtMs = clock.nowMs();
@@ -78,17 +78,17 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
     if (head !== undefined) {
       unanswered.delete(name);
       answeredAtMs.set(name, clock.nowMs());
-      return set(answering(stateOf(name), head, clock.nowMs()));
+      return set(stateFromAnswer(stateOf(name), head, clock.nowMs()));
     }
     if (isAwaited(name)) return;
     const lastMs = answeredAtMs.get(name) ?? askedAtMs;
     // A later request was answered, on a new connection.
-    if (lastMs > askedAtMs && answers(stateOf(name))) return;
+    if (lastMs > askedAtMs && isResponding(stateOf(name))) return;
     const polls = (unanswered.get(name) ?? 0) + 1;
     unanswered.set(name, polls);
     const isDown = client?.connected === false && client.dialFailures > 0;
     // A busy component can miss one poll. A paused component misses the next as well.
-    if (isDown || polls > 1) set(absent(stateOf(name), isDown ? 'down' : 'silent', lastMs));
+    if (isDown || polls > 1) set(stateWithoutAnswer(stateOf(name), isDown ? 'down' : 'silent', lastMs));
     if (polls === silentPolls) listener.silent(name);
   };
   const stopListening = calls.onConnection((name, change) => {
@@ -98,7 +98,7 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
       listener.changed();
     } else if (change === 'opened') void ask(name);
     else if (!isAwaited(name))
-      set(absent(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()));
+      set(stateWithoutAnswer(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()));
   });
   let usedAtMs = clock.monotonicMs();
   let isResting = false;
@@ -136,7 +136,7 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
  * Returns the part of a state whose change is sent immediately. Memory and uptime are
  * sent together with other changes.
  */
-function shown({ memoryBytes: _memory, uptimeMs: _uptime, ...rest }: ComponentState) {
+function urgentFields({ memoryBytes: _memory, uptimeMs: _uptime, ...rest }: ComponentState) {
   return rest;
 }
 
@@ -175,11 +175,15 @@ async function statusOf(calls: Calls, name: string): Promise<Record<string, unkn
   }
 }
 
-function answers({ state }: ComponentState): boolean {
+function isResponding({ state }: ComponentState): boolean {
   return state === 'running' || state === 'starting';
 }
 
-function answering(before: ComponentState, head: Record<string, unknown>, nowMs: number): ComponentState {
+function stateFromAnswer(
+  before: ComponentState,
+  head: Record<string, unknown>,
+  nowMs: number,
+): ComponentState {
   const { name, restarts } = before;
   const uptimeMs = numberOf(head.uptimeMs);
   const restarted = uptimeMs !== null && before.uptimeMs !== null && uptimeMs < before.uptimeMs;
@@ -189,7 +193,7 @@ function answering(before: ComponentState, head: Record<string, unknown>, nowMs:
     name,
     component: name.startsWith('endpoint-') ? 'endpoint' : textOf(head.component),
     state: ready ? 'running' : 'starting',
-    sinceMs: isNewProcess ? nowMs - (uptimeMs ?? 0) : answers(before) ? before.sinceMs : nowMs,
+    sinceMs: isNewProcess ? nowMs - (uptimeMs ?? 0) : isResponding(before) ? before.sinceMs : nowMs,
     role: textOf(head.role),
     ...(typeof head.program === 'string' ? { program: head.program } : {}),
     ready,
@@ -201,8 +205,8 @@ function answering(before: ComponentState, head: Record<string, unknown>, nowMs:
 }
 
 /** `sinceMs` does not change when a silent component turns out to be down. */
-function absent(before: ComponentState, state: 'silent' | 'down', atMs: number): ComponentState {
-  const sinceMs = answers(before) ? atMs : before.sinceMs;
+function stateWithoutAnswer(before: ComponentState, state: 'silent' | 'down', atMs: number): ComponentState {
+  const sinceMs = isResponding(before) ? atMs : before.sinceMs;
   return { ...before, state, sinceMs, ready: false, role: '', pid: null, memoryBytes: null };
 }
 

@@ -53,8 +53,8 @@ export class NetworkExchange implements Exchange {
         const answer = readForeign(message, id, query);
         if (answer !== undefined) end(() => resolve(answer));
       });
-      // A connected socket only receives packets of this server. Without a callback, an address that cannot
-      // be reached is reported as an error.
+      // A connected socket only receives packets of this server. connect() gets no callback, so that its
+      // failure is emitted as 'error'.
       socket.once('connect', () => socket.send(writeQuery(id, query)));
       socket.connect(server.port, server.host);
     });

@@ -37,18 +37,18 @@ export class Forwarder {
     const cached = this.#cache.get(key, this.#options.clock.monotonicMs());
     if (cached !== undefined) return cached;
     // The key includes the transport, because a truncated UDP answer is useless to a TCP client.
-    const own = `${transport} ${key}`;
-    const waiting = this.#waiting.get(own);
+    const waitingKey = `${transport} ${key}`;
+    const waiting = this.#waiting.get(waitingKey);
     if (waiting !== undefined) return { answer: await waiting, ageSeconds: 0 };
     if (this.#waiting.size >= waitingMax) throw new Error(`${waitingMax} queries wait for upstream servers`);
-    const asked = this.#askAll(query, transport).finally(() => this.#waiting.delete(own));
-    this.#waiting.set(own, asked);
+    const asked = this.#askInOrder(query, transport).finally(() => this.#waiting.delete(waitingKey));
+    this.#waiting.set(waitingKey, asked);
     const answer = await asked;
     this.#cache.add(key, answer, this.#options.clock.monotonicMs());
     return { answer, ageSeconds: 0 };
   }
 
-  async #askAll(query: Query, transport: Transport): Promise<ForeignAnswer> {
+  async #askInOrder(query: Query, transport: Transport): Promise<ForeignAnswer> {
     const { exchange, servers } = this.#options;
     let failure = new Error('there is no other server to ask');
     for (const server of (await servers()).slice(0, serversMax)) {

@@ -15,12 +15,12 @@ import { dnsNamespace, dnsService, dnsSlice, sliceNameOf } from './objects.js';
 const retryDelayMs = 1_000;
 /** The timeout for the last write at shutdown, when the apiservers may be stopping too. */
 const lastWriteMs = 1_000;
-const lookEveryMs = 2_000;
+const checkIntervalMs = 2_000;
 /**
  * A peer counts as silent after this many checks without a connection. Counting checks instead of time
  * ignores pauses of this process.
  */
-const silentAfterLooks = 3;
+const silentAfterChecks = 3;
 
 export interface PublisherOptions {
   readonly world: World;
@@ -62,12 +62,12 @@ export class Publisher {
   /** The informers must be synced. */
   start(): void {
     const { slices, name, peers } = this.#options;
-    this.#soon(() => this.#createService());
-    this.#soon(() => this.#writeOwn());
+    this.#enqueue(() => this.#createService());
+    this.#enqueue(() => this.#writeOwn());
     const own = `${dnsNamespace}/${sliceNameOf(name)}`;
     const check = ({ metadata }: EndpointSlice) => {
       if (`${metadata.namespace}/${metadata.name}` === own && this.#isReady)
-        this.#soon(() => this.#writeOwn());
+        this.#enqueue(() => this.#writeOwn());
     };
     slices.handle({ changed: check, deleted: check });
     this.#peers = new PerEntry(peers, (peer, address) => this.#watch(peer, address));
@@ -77,30 +77,32 @@ export class Publisher {
     const watched = this.#options.watch({
       to: peer,
       address,
-      ended: () => this.#soon(() => this.#takeOut(peer, () => watched.confirmEnded())),
+      ended: () => this.#enqueue(() => this.#markNotReady(peer, () => watched.confirmEnded())),
     });
-    const looks = this.#lookForSilence(peer, watched);
+    const checks = this.#lookForSilence(peer, watched);
     const close = () => {
       watched.close();
-      looks.cancel();
+      checks.cancel();
     };
     const end = () => {
       close();
-      this.#soon(() => this.#takeOut(peer, async () => this.#peers?.get(peer) === undefined));
+      this.#enqueue(() => this.#markNotReady(peer, async () => this.#peers?.get(peer) === undefined));
     };
     return { close, end };
   }
 
   /**
    * Detects a failed machine, which does not refuse connections but goes silent. The peer is removed only
-   * once per silence, so if only the link between the servers is broken, it adds itself again and stays.
+   * once per silence, so if only the link between the servers is broken, the peer adds itself again and
+   * stays.
    */
   #lookForSilence(peer: string, watched: ProcessWatch): Timer {
-    let looks = 0;
+    let checks = 0;
     return this.#options.world.timers.setInterval(() => {
-      looks = watched.isConnected ? 0 : looks + 1;
-      if (looks === silentAfterLooks) this.#soon(() => this.#takeOut(peer, async () => !watched.isConnected));
-    }, lookEveryMs);
+      checks = watched.isConnected ? 0 : checks + 1;
+      if (checks === silentAfterChecks)
+        this.#enqueue(() => this.#markNotReady(peer, async () => !watched.isConnected));
+    }, checkIntervalMs);
   }
 
   /** Takes this server out of the Service. */
@@ -116,14 +118,14 @@ export class Publisher {
    * Runs one step after the other. A step that failed, or that was based on a stale object, is
    * repeated as long as this server runs.
    */
-  #soon(step: () => Promise<void>): void {
+  #enqueue(step: () => Promise<void>): void {
     this.#work = this.#work.then(async () => {
       try {
         await step();
       } catch (error) {
         if (!isStale(error)) this.#failed(error);
         this.#options.world.timers.setTimeout(() => {
-          if (this.#isReady) this.#soon(step);
+          if (this.#isReady) this.#enqueue(step);
         }, retryDelayMs);
       }
     });
@@ -156,7 +158,7 @@ export class Publisher {
     await this.#write(dnsSlice(name, address, this.#isReady));
   }
 
-  async #takeOut(peer: string, isGone: () => Promise<boolean>): Promise<void> {
+  async #markNotReady(peer: string, isGone: () => Promise<boolean>): Promise<void> {
     const known = this.#options.slices.get(`${dnsNamespace}/${sliceNameOf(peer)}`);
     const host = known?.endpoints?.[0]?.addresses[0];
     const port = known?.ports?.[0]?.port;

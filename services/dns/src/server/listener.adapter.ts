@@ -71,7 +71,10 @@ export async function listenForQuestions(
   };
 }
 
-/** The system chooses a port that is free for TCP. Another program may use the same one for UDP. */
+/**
+ * Binds TCP and UDP to one port. Retries for port 0: the system chooses a port that is free for TCP, but
+ * another program may use it for UDP.
+ */
 async function bindBoth(
   { host, port }: Address,
   accept: (socket: Socket) => void,

@@ -34,7 +34,7 @@ export interface ResponderOptions {
   readonly faults: () => readonly DnsFault[];
 }
 
-const names = new Map<number, string>(
+const rcodeNames = new Map<number, string>(
   Object.entries({
     NOERROR: 0,
     FORMERR: 1,
@@ -68,7 +68,7 @@ export class Responder {
     const received = readQuery(message);
     if (received === undefined) return undefined;
     if (received.kind === 'broken') {
-      this.#responses.add({ rcode: names.get(received.rcode) ?? '' });
+      this.#responses.add({ rcode: rcodeNames.get(received.rcode) ?? '' });
       return writeError(received);
     }
     const { query } = received;
@@ -126,7 +126,7 @@ export class Responder {
       known === undefined ? { kind: 'outside' } : withTtl(answerOf(known, zone, query.question), ttl);
     switch (answer.kind) {
       case 'records': {
-        const answers = inChangingOrder(answer.answers, random);
+        const answers = rotateRandomly(answer.answers, random);
         return write(rcodes.noError, { ...answer, answers, isAuthoritative: true });
       }
       case 'noData':
@@ -164,7 +164,8 @@ export class Responder {
 
   #record(query: Query, answer: Buffer | undefined): Buffer | undefined {
     const { messages, name } = this.#options;
-    const rcode = answer === undefined ? 'no answer' : (names.get(answer.readUInt16BE(2) & 15) ?? 'other');
+    const rcode =
+      answer === undefined ? 'no answer' : (rcodeNames.get(answer.readUInt16BE(2) & 15) ?? 'other');
     this.#responses.add({ rcode });
     const isEmpty = rcode === 'NOERROR' && answer?.readUInt16BE(6) === 0;
     messages.record({
@@ -182,8 +183,8 @@ export class Responder {
   }
 }
 
-/** Clients often use the first address, so each answer begins with another one. Aliases stay in front. */
-function inChangingOrder(answers: readonly ResourceRecord[], random: Random): readonly ResourceRecord[] {
+/** Clients often use the first address, so each answer begins with a random one. Aliases stay in front. */
+function rotateRandomly(answers: readonly ResourceRecord[], random: Random): readonly ResourceRecord[] {
   const aliases = answers.filter(({ type }) => type === 'CNAME').length;
   const others = answers.length - aliases;
   if (others < 2) return answers;

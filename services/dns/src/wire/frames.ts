@@ -1,4 +1,4 @@
-/** Returns the two bytes that precede a message over TCP (RFC 1035, 4.2.2). */
+/** Prefixes a message with its length in two bytes, as DNS over TCP requires (RFC 1035, 4.2.2). */
 export function framed(message: Uint8Array): Buffer {
   const length = Buffer.alloc(2);
   length.writeUInt16BE(message.length);

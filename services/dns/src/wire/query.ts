@@ -33,7 +33,10 @@ export const rcodes = {
 } as const;
 export type Rcode = (typeof rcodes)[keyof typeof rcodes];
 
-/** `broken` requests get this status, and packets that are not requests get no answer at all (undefined). */
+/**
+ * A `broken` request is answered with its `rcode`, and packets that are not requests get no answer at all
+ * (undefined).
+ */
 export type Received =
   | { readonly kind: 'query'; readonly query: Query }
   | { readonly kind: 'broken'; readonly id: number; readonly flags: number; readonly rcode: Rcode };
@@ -88,9 +91,9 @@ function ednsOf({ udpPayloadSize, ednsVersion, flag_do: dnssecOk }: OptAnswer): 
 }
 
 /**
- * The labels of the question's name, a character for each byte. dns-packet joins them with dots,
- * which labels may also contain. Undefined if the name is incomplete, or compressed, which the
- * first name of a message cannot be.
+ * The labels of the question's name, a character for each byte. Parsed here because dns-packet joins labels
+ * with dots, which is ambiguous if a label contains one. Undefined if the name is incomplete, or compressed,
+ * which the first name of a message cannot be.
  */
 function labelsOf(message: Buffer): string[] | undefined {
   const labels: string[] = [];

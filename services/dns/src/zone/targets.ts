@@ -77,7 +77,8 @@ function ofSlice(
   asked: { readonly host: string | undefined; readonly port: PortName | undefined },
   service: readonly string[],
 ): Target[] {
-  // Skip invalid ports. The API accepts any number as the port of a slice, but a record has 16 bits for it.
+  // An invalid port becomes undefined, so it gets no SRV record. The API accepts any number as the port of a
+  // slice, but a record has 16 bits for it.
   const numbers = ports
     .filter((port) => isAsked(port, asked.port))
     .map(({ port }) => (port !== undefined && port >= 0 && port <= 65_535 ? port : undefined));

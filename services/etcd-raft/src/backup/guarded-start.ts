@@ -56,8 +56,8 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
       await requireFirstStart(context, config, serveWhileWaiting);
     return await startMember(world, config, services);
   } catch (error) {
-    const isOfData = error instanceof UnusableDataError || error instanceof WalCorruptionError;
-    if (!isOfData || config.remoteRestore !== true) throw error;
+    const isDataError = error instanceof UnusableDataError || error instanceof WalCorruptionError;
+    if (!isDataError || config.remoteRestore !== true) throw error;
     telemetry.log[fenced ? 'warn' : 'error']({}, error.message);
     return await standBy(context, config, fenced ? fencedRole : 'lost');
   } finally {
@@ -99,21 +99,22 @@ async function requireFirstStart(
     ? config.remoteRestore === true
     : config.waitForMembers === true && !(await hasFiles(world, `${config.dataDirectory}/snapshots`));
   if (waits) await beforeWaiting();
-  if (!joins) await requireUnknown(context, config, { record, waits });
+  if (!joins) await requireNeverStarted(context, config, { record, waits });
   else if (waits) await untilAdded(context, config);
 }
 
 const othersOf = ({ name, initialCluster }: GuardedConfig) =>
   Object.entries(initialCluster).filter(([other]) => other !== name);
 
-async function requireUnknown(
+async function requireNeverStarted(
   context: WireContext,
   config: GuardedConfig,
   { record, waits }: { readonly record: MemberRecord | undefined; readonly waits: boolean },
 ): Promise<void> {
   const { name, tls } = config;
   const { id, clusterId } = record ?? newCluster(config);
-  // A different cluster id means that the store was restored, or has other members than the flags name.
+  // A different cluster id means that the store was restored, or has other members than the flags name. Only
+  // a member with a record (member.json) may start then.
   const knowsMember = (answer: Founding) =>
     answer !== null && (answer.clusterId === clusterId ? answer.started.includes(id) : record === undefined);
   const silent = new Set(othersOf(config).map(([other]) => other));

@@ -1,8 +1,9 @@
 import type { Listener, ListenOptions, Network, World } from '@kubelab/world';
 
 /**
- * Returns a world in which a later listen() takes the port over from the earlier one, so all must name the
- * same address. The port never refuses a connection in between, which other members would treat as a crash.
+ * Returns a world in which a later listen() takes the port over from the earlier one, so all calls must name
+ * the same address. The port never refuses a connection in between, which other members would treat as a
+ * crash.
  */
 export function withKeptPort(world: World): World {
   let open: { readonly listener: Listener; options: ListenOptions } | undefined;

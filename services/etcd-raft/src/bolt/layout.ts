@@ -103,7 +103,7 @@ export class BucketPlanner {
 }
 
 /**
- * Children are distributed evenly, so that every branch has at least two. bbolt
- * relies on that when it deletes.
+ * With this fanout and evenly distributed children, every branch has at least two. bbolt relies on that when
+ * it deletes.
  */
 const fanoutMin = 4;

@@ -19,7 +19,7 @@ import { hashBytes } from './with-hash.js';
  */
 const hashedAlignment = 512;
 const readBytes = 1 << 20;
-/** Hashes that this store can check; see passwords.adapter.ts. */
+/** Password hashes that this store can check; see passwords.adapter.ts. */
 const ownHash = /^(scrypt\$|$)/;
 
 export type SnapshotSource = Pick<DiskFile, 'path' | 'size' | 'read'>;
@@ -64,20 +64,20 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
       }),
     nowMs: options.nowMs,
   });
-  const small = (name: string) => readAll(database, name);
-  for (const [, value] of await small(bucketNames.leases)) {
+  const entriesOf = (name: string) => readAll(database, name);
+  for (const [, value] of await entriesOf(bucketNames.leases)) {
     const { id, ttl, remainingTtl } = lease.decode(value);
     must(state.lessor.grant(id, ttl, options.nowMs()), `lease ${id.toString(16)}`);
     if (remainingTtl > 0) state.lessor.checkpoint([{ id, remainingTtl }], options.nowMs());
   }
-  for (const [key] of await small(bucketNames.alarms)) {
+  for (const [key] of await entriesOf(bucketNames.alarms)) {
     const { memberId, alarm } = alarmMember.decode(key);
     state.alarms.activate(memberId, alarm);
   }
   const foreignPasswords = loadAuth(state, {
-    auth: new Map((await small(bucketNames.auth)).map(([key, value]) => [key.toString(), value])),
-    roles: await small(bucketNames.roles),
-    users: await small(bucketNames.users),
+    auth: new Map((await entriesOf(bucketNames.auth)).map(([key, value]) => [key.toString(), value])),
+    roles: await entriesOf(bucketNames.roles),
+    users: await entriesOf(bucketNames.users),
     tokenKey: tokenKey(options.clusterId, digest),
   });
   return { state, foreignPasswords };
@@ -137,7 +137,7 @@ class LoadedBackend extends MemoryBackend {
     this.#versions.push(version);
   }
 
-  /** An empty store is at revision 1. */
+  /** Sets the revisions that load() reports. An empty store is at revision 1. */
   begin(compactRevision: number, bump: LoadOptions['bump']): void {
     const revision = Math.max(1, compactRevision, this.#versions.at(-1)?.main ?? 0);
     const bumped = bump?.(revision);

@@ -34,15 +34,18 @@ export async function saveState(state: StoreState, nextTurn: () => Promise<void>
   const view = state.store.view();
   try {
     const plan = await planBolt(bucketsOf(state, view), nextTurn);
-    return { bytes: plan.bytes, chunks: released(writeBolt(plan), view.release, nextTurn) };
+    return { bytes: plan.bytes, chunks: releasingIterator(writeBolt(plan), view.release, nextTurn) };
   } catch (error) {
     view.release();
     throw error;
   }
 }
 
-/** This is not an async generator, because one that was never started would not call `release`. */
-function released(
+/**
+ * Yields one step per turn, and calls `release` at the end. This is not an async generator, because one that
+ * was never started would not call `release`.
+ */
+function releasingIterator(
   steps: Generator<Uint8Array, void, undefined>,
   release: () => void,
   nextTurn: () => Promise<void>,
@@ -206,8 +209,8 @@ class VersionPiece implements EntryPiece {
 
   #keptVersions(): readonly Version[] {
     const { compactRevision } = this.#view.state;
-    const goes = (version: Version) => version.compactedBy(compactRevision);
-    return this.#all.some(goes) ? this.#all.filter((version) => !goes(version)) : this.#all;
+    const isCompacted = (version: Version) => version.compactedBy(compactRevision);
+    return this.#all.some(isCompacted) ? this.#all.filter((version) => !isCompacted(version)) : this.#all;
   }
 
   #version(at: number): Version {

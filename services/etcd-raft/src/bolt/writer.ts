@@ -191,7 +191,7 @@ class Leaf {
   readonly #flags: number;
   readonly #packer = new LeafPacker();
   readonly #pieces: EntryPiece[] = [];
-  readonly #places: number[] = [];
+  readonly #indexesInPiece: number[] = [];
   readonly #keyBytes: number[] = [];
   readonly #valueBytes: number[] = [];
 
@@ -211,14 +211,15 @@ class Leaf {
   add(piece: EntryPiece, at: number, keyBytes: number, valueBytes: number): void {
     this.#packer.add(keyBytes + valueBytes);
     this.#pieces.push(piece);
-    this.#places.push(at);
+    this.#indexesInPiece.push(at);
     this.#keyBytes.push(keyBytes);
     this.#valueBytes.push(valueBytes);
   }
 
   clear(): void {
     this.#packer.clear();
-    for (const list of [this.#pieces, this.#places, this.#keyBytes, this.#valueBytes]) list.length = 0;
+    for (const list of [this.#pieces, this.#indexesInPiece, this.#keyBytes, this.#valueBytes])
+      list.length = 0;
   }
 
   write(target: Buffer, start: number, page: number): void {
@@ -235,14 +236,14 @@ class Leaf {
       target.writeUInt32LE(data - element, element + 4);
       target.writeUInt32LE(keyBytes, element + 8);
       target.writeUInt32LE(valueBytes, element + 12);
-      this.#pieces[index]?.write(this.#places[index] ?? 0, target, data);
+      this.#pieces[index]?.write(this.#indexesInPiece[index] ?? 0, target, data);
       data += keyBytes + valueBytes;
       element += elementBytes;
     }
     target.fill(0, data, start + bytes);
   }
 
-  /** The first key of the leaf that was written there. */
+  /** The first key of the leaf that was written to `target` at `start`. */
   firstKey(target: Buffer, start: number): Buffer {
     const key = start + pageHeadBytes + this.#packer.entries * elementBytes;
     return target.subarray(key, key + (this.#keyBytes[0] ?? 0));
@@ -302,8 +303,8 @@ class Chunks {
   }
 
   /**
-   * Makes room for the given number of bytes, whose content is undefined. Returns the
-   * previous chunk if it became full.
+   * Makes room for the given number of bytes, and leaves them uninitialized. Returns the previous chunk if it
+   * became full.
    */
   reserve(bytes: number): Uint8Array | undefined {
     if (this.#at + bytes <= this.#target.byteLength) return undefined;

@@ -58,7 +58,7 @@ export function electionCalls(server: EtcdServer): readonly Call[] {
     unary(electionMethods.proclaim, async ({ leader, value }, caller) => {
       if (leader === undefined) throw refused('"leader" field must be provided');
       const { key, lease, revision } = leader;
-      return whileLeading(server, { key, revision }, { type: 'put', key, value, lease }, caller);
+      return runIfKeyOwned(server, { key, revision }, { type: 'put', key, value, lease }, caller);
     }),
     unary(electionMethods.leader, async ({ name }, caller) => {
       const { header, kv } = await oldest(server, name, caller);
@@ -69,7 +69,7 @@ export function electionCalls(server: EtcdServer): readonly Call[] {
       if (leader === undefined) throw refused('"leader" field must be provided');
       const { key } = leader;
       try {
-        return await whileLeading(server, leader, { type: 'deleteRange', key }, caller);
+        return await runIfKeyOwned(server, leader, { type: 'deleteRange', key }, caller);
       } catch (error) {
         // The caller is already not the leader, so resigning succeeds.
         if (!(error instanceof NotLeading)) throw error;
@@ -104,7 +104,8 @@ function refused(text: string): StoreError {
 }
 
 /**
- * Compares the keys too, because the next leader's key is often older than the previous leader's last change.
+ * Checks for any difference, not for a higher revision: the next leader's key is often older than the
+ * previous leader's last change.
  */
 function isSame(kv: KeyValue, lastSent: KeyValue | undefined): boolean {
   return lastSent?.modRevision === kv.modRevision && compareKeys(lastSent.key, kv.key) === 0;
@@ -136,8 +137,8 @@ async function acquire(
     return { ...candidate, lease, header: header ?? candidate.header };
   } catch (error) {
     // The wait may have ended because the caller's signal aborted, so the deletion uses another signal.
-    const anyway: Caller = { ...caller, signal: new AbortController().signal };
-    await single(server, { type: 'deleteRange', key }, anyway);
+    const unabortedCaller: Caller = { ...caller, signal: new AbortController().signal };
+    await single(server, { type: 'deleteRange', key }, unabortedCaller);
     throw error;
   }
 }
@@ -155,16 +156,16 @@ async function createCandidate(
   });
   const { header, succeeded, responses } = await server.txn(request, caller);
   const [response] = responses;
-  const standing = response?.type === 'range' ? response.kvs[0] : undefined;
-  if (succeeded || standing === undefined) return { key, revision: header.revision, header };
-  const candidate = { key, revision: standing.createRevision };
-  if (Buffer.compare(standing.value, value) === 0) return { ...candidate, header };
-  const changed = await whileLeading(server, candidate, { type: 'put', key, value, lease }, caller);
+  const existing = response?.type === 'range' ? response.kvs[0] : undefined;
+  if (succeeded || existing === undefined) return { key, revision: header.revision, header };
+  const candidate = { key, revision: existing.createRevision };
+  if (Buffer.compare(existing.value, value) === 0) return { ...candidate, header };
+  const changed = await runIfKeyOwned(server, candidate, { type: 'put', key, value, lease }, caller);
   return { ...candidate, ...changed };
 }
 
 /** Executes one operation if the candidate's key is still the one that it created. */
-async function whileLeading(
+async function runIfKeyOwned(
   server: EtcdServer,
   { key, revision }: { readonly key: Uint8Array; readonly revision: number },
   operation: Operation,
@@ -234,9 +235,9 @@ function nextChange(
   caller: Caller,
 ): Promise<void> {
   let watch: ServerWatch | undefined;
-  let over: (() => void) | undefined;
+  let onAbort: (() => void) | undefined;
   return new Promise<void>((resolve) => {
-    over = resolve;
+    onAbort = resolve;
     watch = server.watch(request, caller, {
       deliver: ({ events }) => {
         if (events.length > 0) resolve();
@@ -245,10 +246,10 @@ function nextChange(
       writable: () => Promise.resolve(),
       canceled: () => resolve(),
     });
-    caller.signal.addEventListener('abort', over, { once: true });
+    caller.signal.addEventListener('abort', onAbort, { once: true });
     if (caller.signal.aborted) resolve();
   }).finally(() => {
-    if (over !== undefined) caller.signal.removeEventListener('abort', over);
+    if (onAbort !== undefined) caller.signal.removeEventListener('abort', onAbort);
     watch?.cancel();
   });
 }

@@ -98,7 +98,7 @@ const asBuffer = (message: Buffer): Buffer => message;
 function registerUnary(grpc: Server, call: UnaryCall, context: Context): void {
   const handle = (incoming: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
     const { caller, over } = begin(call.path, incoming, context);
-    note(call.path, incoming.request.byteLength, caller, context);
+    recordMessage(call.path, incoming.request.byteLength, caller, context);
     const refused =
       deniedTo(caller, call.path, context) ??
       (wantsLeader(incoming) && !context.leader.known ? storeError('noLeader') : undefined);
@@ -119,7 +119,7 @@ function registerUnary(grpc: Server, call: UnaryCall, context: Context): void {
 function registerStream(grpc: Server, call: StreamCall, context: Context): void {
   const handle = (incoming: ServerDuplexStream<Buffer, Buffer>) => {
     const { caller, over, end } = begin(call.path, incoming, context);
-    note(call.path, 0, caller, context);
+    recordMessage(call.path, 0, caller, context);
     const refused = deniedTo(caller, call.path, context);
     if (refused !== undefined) {
       over();
@@ -132,7 +132,7 @@ function registerStream(grpc: Server, call: StreamCall, context: Context): void 
       if (reason instanceof StoreError) incoming.emit('error', toGrpcStatus(reason));
     };
     caller.signal.addEventListener('abort', ended, { once: true });
-    const leave = wantsLeader(incoming)
+    const stopWatchingLeader = wantsLeader(incoming)
       ? context.leader.whenLost(() => end(storeError('noLeader')))
       : () => undefined;
     // By default the call would be destroyed when its input has been read, and
@@ -148,7 +148,7 @@ function registerStream(grpc: Server, call: StreamCall, context: Context): void 
         },
       )
       .finally(() => {
-        leave();
+        stopWatchingLeader();
         over();
       });
   };
@@ -180,7 +180,10 @@ function begin(
   };
 }
 
-/** Clients compare the whole text, so the detailed reason only goes to the log. */
+/**
+ * Returns the error for a client without access. Clients compare the whole error text with etcd's, so the
+ * detailed reason only goes to the log.
+ */
 function deniedTo({ identity }: Caller, path: string, { telemetry }: Context): StoreError | undefined {
   const error = refuseAccess(identity, path);
   if (error === undefined) return undefined;
@@ -206,7 +209,7 @@ function identityOf(incoming: AnyCall): Identity | undefined {
   return { commonName: [values.CN ?? ''].flat()[0] ?? '', organizations: [values.O ?? []].flat() };
 }
 
-function note(path: string, bytes: number, caller: Caller, { telemetry, world }: Context): void {
+function recordMessage(path: string, bytes: number, caller: Caller, { telemetry, world }: Context): void {
   telemetry.messages.record({
     timeMs: world.clock.nowMs(),
     direction: 'receive',

@@ -3,8 +3,8 @@ import type { EtcdServer } from '../etcd-server.js';
 import { type Call, unary } from './calls.js';
 
 /**
- * Serves grpc.health.v1: the status is SERVING while the member knows a leader. Clients cannot use
- * Watch, which the protocol allows.
+ * Serves grpc.health.v1: the status is SERVING while the member knows a leader. The method Watch is not
+ * served; the protocol makes it optional.
  */
 export function healthCalls(server: EtcdServer): readonly Call[] {
   return [

@@ -99,7 +99,7 @@ export class WatchSession {
     }
   }
 
-  /** Responses that arrive during the registration are held until the client knows the watch. */
+  /** Responses that arrive during the registration are deferred until `created` has been sent. */
   #register(id: WatchId, request: CreateRequest): ServerWatch {
     const early: (() => void)[] = [];
     let announced = false;

@@ -41,8 +41,8 @@ export interface Backend {
    */
   readonly backlogBytes: number;
   /**
-   * The state at the last durable commit, and all versions in the order of (main, sub). Must be
-   * called once, before all others.
+   * The state at the last durable commit, and all versions in the order of (main, sub). Must be called once,
+   * before any other method.
    */
   load(): { readonly state: BackendState; readonly versions: Iterable<Version> };
   /** Copies the parts (key, value, trace), so the caller may reuse its buffers. */

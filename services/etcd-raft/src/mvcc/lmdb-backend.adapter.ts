@@ -53,7 +53,7 @@ const versionKeyBytes = 13;
 /** Changes for one transaction. */
 interface Gathered {
   /**
-   * Undefined: unchanged. If its `value` is undefined, the state is removed, because the file is incomplete.
+   * Undefined: unchanged. An undefined `value` deletes the stored state, which marks an unfinished restore.
    */
   state: { readonly value: BackendState | undefined } | undefined;
   readonly added: Set<Version>;
@@ -64,7 +64,7 @@ interface Gathered {
   bytes: number;
 }
 
-function nothingGathered(): Gathered {
+function emptyBatch(): Gathered {
   return { state: undefined, added: new Set(), removed: [], meta: new Map(), clears: false, bytes: 0 };
 }
 
@@ -179,7 +179,7 @@ export class LmdbBackend implements Backend {
     if (this.#failure !== undefined)
       throw new Error(`${this.#path} cannot be written`, { cause: this.#failure });
     if (this.#cleared) {
-      this.#queue = [{ ...nothingGathered(), clears: true }];
+      this.#queue = [{ ...emptyBatch(), clears: true }];
       this.#queuedBytes = 0;
     }
     const gathered = this.#lastGathered();
@@ -250,7 +250,7 @@ export class LmdbBackend implements Backend {
   #lastGathered(): Gathered {
     const last = this.#queue.at(-1);
     if (last !== undefined && last.bytes < gatheredBytesMax) return last;
-    const gathered = nothingGathered();
+    const gathered = emptyBatch();
     this.#queue.push(gathered);
     return gathered;
   }

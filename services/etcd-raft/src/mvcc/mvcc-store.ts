@@ -89,12 +89,12 @@ export class MvccStore {
       leases: options.leases,
       write: (version, parts) => {
         this.#backend.add(version, parts);
-        this.#take(version);
+        this.#addToIndexAndLog(version);
       },
     };
     this.#reads = { refuse: (range) => this.#refuseRange(range), read: (range) => this.#read(range) };
     const { state, versions } = options.backend.load();
-    for (const version of versions) this.#take(version);
+    for (const version of versions) this.#addToIndexAndLog(version);
     this.#revision = state.revision;
     this.#compactRevision = state.compactRevision;
     this.#appliedIndex = state.appliedIndex;
@@ -175,7 +175,8 @@ export class MvccStore {
   }
 
   /**
-   * Deletes keys as one revision when their lease ends; none if no key exists. Returns the store's revision.
+   * Deletes keys as one revision when their lease ends. If none of them exists, the revision stays the same.
+   * Returns the store's revision.
    */
   deleteKeys(keys: readonly Key[], trace: Traceparent | undefined): number {
     const writing = new Writing(this.#revision, trace, this.#target);
@@ -185,7 +186,7 @@ export class MvccStore {
   }
 
   /**
-   * Returns `compacted` and `futureRevision` like etcd. Takes effect at once;
+   * Returns the errors `compacted` and `futureRevision` like etcd. Takes effect at once;
    * physicallyCompacted() waits for the free space.
    */
   compact(revision: number): { readonly revision: number } | StoreError {
@@ -265,7 +266,7 @@ export class MvccStore {
    * throws if the state was replaced meanwhile. Throws while the state is being replaced.
    */
   view(): StoreView {
-    this.#checkWhole();
+    this.#throwIfRestoring();
     const { generation } = this.#readers;
     const release = this.#readers.hold();
     const body = (version: Version) => {
@@ -291,7 +292,7 @@ export class MvccStore {
       meta: (key, value) => meta.put(key, value),
       version: (version, body) => {
         this.#backend.add(version, [body]);
-        this.#take(version);
+        this.#addToIndexAndLog(version);
       },
       pieceEnds: async () => {
         this.#backend.commit(undefined);
@@ -315,7 +316,7 @@ export class MvccStore {
 
   /** Hash of versions and meta without compacted versions. Equal on members that applied the same entries. */
   async hash(): Promise<HashResult> {
-    this.#checkWhole();
+    this.#throwIfRestoring();
     const { hashed, result } = this.#hashing(this.#revision);
     const meta = this.meta.entries('');
     const hash = hashMeta(await this.#readers.inPieces(hashVersions(hashed)), meta);
@@ -355,7 +356,7 @@ export class MvccStore {
     await this.#backend.close();
   }
 
-  #take(version: Version): void {
+  #addToIndexAndLog(version: Version): void {
     this.#index.add(version);
     this.#log.push(version);
   }
@@ -369,7 +370,7 @@ export class MvccStore {
     return this.#restoring ? storeError('unavailable') : undefined;
   }
 
-  #checkWhole(): void {
+  #throwIfRestoring(): void {
     const error = this.#refuseRestoring();
     if (error !== undefined) throw error;
   }

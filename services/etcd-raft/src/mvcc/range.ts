@@ -24,7 +24,7 @@ export function readRange(
   const limit = request.limit === undefined || request.limit <= 0 ? Number.POSITIVE_INFINITY : request.limit;
   const { sortTarget = 'key', sortOrder = 'none' } = request;
   const inKeyOrder = sortTarget === 'key' && sortOrder !== 'descend';
-  const isWanted = wanted(request);
+  const isWanted = revisionFilter(request);
   // One key beyond the limit is enough to set `more`.
   const readMax = inKeyOrder ? limit + 1 : Number.POSITIVE_INFINITY;
   const found: Version[] = [];
@@ -52,14 +52,14 @@ function readKey(
 ): RangeResult {
   const version = index.at(keyName(request.key), revision);
   if (version === undefined) return { kvs: [], more: false, count: 0 };
-  if (request.countOnly === true || wanted(request)?.(version) === false)
+  if (request.countOnly === true || revisionFilter(request)?.(version) === false)
     return { kvs: [], more: false, count: 1 };
   const kv = toKv(version);
   return { kvs: [request.keysOnly === true ? withoutValue(kv) : kv], more: false, count: 1 };
 }
 
 /** Returns undefined if the request accepts all keys. */
-function wanted(request: RangeRequest): ((version: Version) => boolean) | undefined {
+function revisionFilter(request: RangeRequest): ((version: Version) => boolean) | undefined {
   const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = request;
   if (minModRevision === 0 && maxModRevision === 0 && minCreateRevision === 0 && maxCreateRevision === 0)
     return undefined;

@@ -2,8 +2,9 @@ import { storeError } from '@kubelab/store';
 import type { Timers } from '@kubelab/world';
 
 /**
- * Work on one state of the store that takes several turns of the event loop: hashes, snapshots, compaction.
- * While there are readers, compaction frees nothing. When the state is replaced, all such work ends.
+ * Tracks the readers that need one state of the store for several turns of the event loop: hashes and
+ * snapshots. While there are readers, compaction frees nothing. When the state is replaced, all such work
+ * ends.
  */
 export class Readers {
   readonly #timers: Pick<Timers, 'setImmediate'>;

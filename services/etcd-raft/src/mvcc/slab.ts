@@ -1,6 +1,6 @@
 /**
- * Slabs grow from the first size to the second, so that small stores, of which a
- * simulation has many, need little memory.
+ * Slabs grow from `slabBytesMin` to `slabBytesMax`, so that small stores, of which a simulation has many,
+ * need little memory.
  */
 const slabBytesMin = 4 * 1024;
 const slabBytesMax = 1024 * 1024;

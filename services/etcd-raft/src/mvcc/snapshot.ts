@@ -10,7 +10,7 @@ import { readRecord, recordBytes, type Version, writeRecord } from './version.js
  *   1 state (once)     f64 revision, f64 compactRevision, f64 appliedIndex
  *   2 meta (each)      u32 length of the key, key (UTF-8), value
  *   3 versions (each)  records (version.ts), each after its u32 length, in the order of (main, sub)
- *   4 end (once)       f64 number of metas, f64 number of versions, u32 CRC-32C over the CRCs of all frames before
+ *   4 end (once)       f64 number of metas, f64 number of versions, u32 CRC-32C over all earlier CRCs
  * Frames may be split over chunks in any way.
  */
 const magic = Buffer.from('kubelab-mvcc');
@@ -46,7 +46,7 @@ export function* writeSnapshot(
 ): Generator<Uint8Array, void, undefined> {
   let crc = 0;
   /** Writes the head of a frame whose payload is already in its place. */
-  const finished = (kind: number, framed: Buffer): Buffer => {
+  const sealFrame = (kind: number, framed: Buffer): Buffer => {
     framed.writeUInt32BE(framed.byteLength - frameHeadBytes, 0);
     framed[8] = kind;
     framed.writeUInt32BE(crc32c(framed.subarray(8)), 4);
@@ -54,7 +54,7 @@ export function* writeSnapshot(
     return framed;
   };
   const frame = (kind: number, payload: Buffer): Buffer =>
-    finished(kind, Buffer.concat([Buffer.alloc(frameHeadBytes), payload]));
+    sealFrame(kind, Buffer.concat([Buffer.alloc(frameHeadBytes), payload]));
   const { revision, compactRevision, appliedIndex } = state;
   yield Buffer.concat([
     magic,
@@ -70,7 +70,7 @@ export function* writeSnapshot(
       if (version.compactedBy(compactRevision)) continue;
       const bytes = recordBytes(version);
       if (used + 4 + bytes > framed.byteLength) {
-        if (used > frameHeadBytes) yield finished(kinds.versions, framed.subarray(0, used));
+        if (used > frameHeadBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
         const size = frameHeadBytes + Math.max(chunkBytes, 4 + bytes);
         if (!reusesMemory || size !== framed.byteLength) framed = Buffer.allocUnsafeSlow(size);
         used = frameHeadBytes;
@@ -80,7 +80,7 @@ export function* writeSnapshot(
       used += 4 + bytes;
       versions += 1;
     }
-  if (used > frameHeadBytes) yield finished(kinds.versions, framed.subarray(0, used));
+  if (used > frameHeadBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
   const end = Buffer.alloc(4);
   end.writeUInt32BE(crc);
   yield frame(kinds.end, Buffer.concat([doubles(meta.length, versions), end]));
@@ -101,7 +101,7 @@ function metaPayload(key: string, value: Uint8Array): Buffer {
 
 export interface SnapshotTarget {
   meta(key: string, value: Uint8Array): void;
-  /** `body` is a view, which belongs to the reader. */
+  /** `body` is a view of the reader's buffer, so the target must copy it. */
   version(version: Version, body: Uint8Array): void;
   /** Called after each frame, which has about 256 KiB. */
   pieceEnds(): Promise<void>;

@@ -94,8 +94,9 @@ function validateIntervals(request: TxnRequest): StoreError | undefined {
  * Collects the changes of a branch; undefined if it changes a key twice. Follows etcd's checkIntervals: first
  * the deletes of this level, then each nested transaction, then the puts of this level. Both branches of a
  * nested transaction may put the same key, because only one is executed. As in etcd, a delete without end
- * ("from this key on") is ignored, so that one transaction can delete everything and put new keys. A key that
- * is deleted and put in it then has two changes with the same main revision and different subs.
+ * ("from this key on") never counts as a conflict, so that one transaction can delete everything and put new
+ * keys. A key that is deleted and put in it then has two changes with the same main revision and different
+ * subs.
  */
 function intervals(branch: readonly Operation[]): Changes | undefined {
   const puts = new Map<KeyName, PutOperation>();

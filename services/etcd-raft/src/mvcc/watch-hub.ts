@@ -110,7 +110,7 @@ export class WatchHub {
       sink,
       progressNotify: request.progressNotify === true,
       state: 'waiting',
-      // A negative revision was never kept, so the watch is canceled like one whose revision was compacted.
+      // A negative start lies below compactRevision, so #readPiece() cancels the watch as compacted.
       position: { main: startRevision === 0 ? revision + 1 : startRevision, sub: 0 },
       progressRequested: false,
       idle: true,
@@ -270,11 +270,11 @@ export class WatchHub {
   #startReading(): void {
     if (this.#isReading || this.#isPaused) return;
     this.#isReading = true;
-    void this.#readOn();
+    void this.#readHistoryLoop();
   }
 
   /** Reads one piece for each watch in turn, and about `pieceVersions` per turn of the event loop. */
-  async #readOn(): Promise<void> {
+  async #readHistoryLoop(): Promise<void> {
     await this.#nextTurn();
     let visited = 0;
     while (!this.#isPaused) {
@@ -355,7 +355,7 @@ export class WatchHub {
     return group;
   }
 
-  /** Removes the watch from its group or waiting set. */
+  /** Removes the watch from its group, and from `#reading` and `#future`. */
   #leave(watcher: Watcher): void {
     this.#reading.delete(watcher);
     this.#future.delete(watcher);

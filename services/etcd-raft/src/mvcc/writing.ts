@@ -19,7 +19,7 @@ import type { RangeResult } from './range.js';
 import { compareHolds } from './txn.js';
 import { type KeyName, keyName, Version } from './version.js';
 
-/** The lessor's view of keys. It may keep the given keys. */
+/** Tells the lessor which keys are attached to leases. It may keep the given keys without copying them. */
 export interface Leases {
   exists(id: LeaseId): boolean;
   attach(key: Key, id: LeaseId): void;
@@ -138,13 +138,13 @@ export class Writing {
 
   /** Checks a put against the current state. */
   refuse(put: PutOperation): StoreError | undefined {
-    if ((put.ignoreValue === true || put.ignoreLease === true) && !this.#lives(put.key))
+    if ((put.ignoreValue === true || put.ignoreLease === true) && !this.#exists(put.key))
       return storeError('keyNotFound');
     const { lease = noLease } = put;
     return lease === noLease || this.#target.leases.exists(lease) ? undefined : storeError('leaseNotFound');
   }
 
-  #lives(key: Key): boolean {
+  #exists(key: Key): boolean {
     return this.#target.at(keyName(key)) !== undefined;
   }
 
@@ -203,11 +203,11 @@ function choose(request: TxnRequest, writing: Writing, path: Path): void {
     request,
     request.compare.every((compare) => writing.holds(compare)),
   );
-  for (const operation of taken(request, path))
+  for (const operation of takenBranch(request, path))
     if (operation.type === 'txn') choose(operation, writing, path);
 }
 
-function taken(request: TxnRequest, path: Path): readonly Operation[] {
+function takenBranch(request: TxnRequest, path: Path): readonly Operation[] {
   return path.get(request) === true ? request.success : request.failure;
 }
 
@@ -219,7 +219,7 @@ function refuse(
   path: Path,
   check: (operation: Operation) => StoreError | undefined,
 ): StoreError | undefined {
-  for (const operation of taken(request, path)) {
+  for (const operation of takenBranch(request, path)) {
     const error = operation.type === 'txn' ? refuse(operation, path, check) : check(operation);
     if (error !== undefined) return error;
   }
@@ -248,5 +248,5 @@ function execute(
         return operation satisfies never;
     }
   };
-  return { succeeded: path.get(request) === true, responses: taken(request, path).map(run) };
+  return { succeeded: path.get(request) === true, responses: takenBranch(request, path).map(run) };
 }

@@ -16,7 +16,7 @@ export function appendToFollower(
   log: RaftLog,
   { prevIndex, prevTerm, entries, commit }: Append,
 ): AppendOutcome {
-  // A late message: its entries are already committed here.
+  // A stale message: it starts before the commit index, so reply with that index instead.
   if (prevIndex < log.commit) return { ok: true, matchIndex: log.commit, firstNew: log.lastIndex + 1 };
   if (log.termAt(prevIndex) !== prevTerm) {
     const hintIndex = log.lastIndexNotAfter(Math.min(prevIndex, log.lastIndex), prevTerm);

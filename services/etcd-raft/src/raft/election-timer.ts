@@ -13,9 +13,9 @@ export class ElectionTimer {
   elapsed = 0;
   #timeout = 0;
   /**
-   * True if no leader can be alive: this member has heard from none since its start, or the leader's process
-   * ended. It then asks for pre-votes at short intervals. That is harmless, because members that hear from a
-   * leader refuse. Always false with leader leases.
+   * True if there is probably no leader: this member has heard from none since its start, the leader's
+   * process ended, or the election timeout passed. The member then asks for pre-votes at short intervals.
+   * That is harmless, because members that hear from a leader refuse. Always false with leader leases.
    */
   #isLeaderless: boolean;
   /**

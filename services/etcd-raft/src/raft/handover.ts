@@ -18,7 +18,7 @@ export class Handover {
    * member would use the previous configuration, and might wait for members that are gone for good. So the
    * commit index must be written.
    */
-  #commitMatters = false;
+  #mustPersistCommit = false;
 
   constructor(log: RaftLog, saved: HardState) {
     this.#log = log;
@@ -28,7 +28,7 @@ export class Handover {
   }
 
   toJSON(): unknown {
-    return [this.#hardState, this.#toWrite, this.#toApply, this.#restoring, this.#commitMatters];
+    return [this.#hardState, this.#toWrite, this.#toApply, this.#restoring, this.#mustPersistCommit];
   }
 
   /** A leader's snapshot is replacing the state. Until that is done, nothing is appended or applied. */
@@ -48,7 +48,7 @@ export class Handover {
   }
 
   configurationApplied(): void {
-    this.#commitMatters = true;
+    this.#mustPersistCommit = true;
   }
 
   /** The log's entries from `index` on are new, and must be written (again). */
@@ -66,7 +66,7 @@ export class Handover {
     // A new commit index alone is not worth a sync; it is written with the next entries.
     const changed = entries.length > 0 || this.#hasChanged(hardState);
     this.#hardState = hardState;
-    this.#commitMatters = false;
+    this.#mustPersistCommit = false;
     this.#toWrite = this.#log.lastIndex;
     return { hardState: changed ? hardState : undefined, entries };
   }
@@ -79,7 +79,7 @@ export class Handover {
   }
 
   #hasChanged({ term, votedFor }: HardState): boolean {
-    return this.#commitMatters || term !== this.#hardState.term || votedFor !== this.#hardState.votedFor;
+    return this.#mustPersistCommit || term !== this.#hardState.term || votedFor !== this.#hardState.votedFor;
   }
 
   /** A member applies only entries that are on its own disk, so that they are still there after a restart. */

@@ -36,8 +36,8 @@ export class Leader {
   readonly #reads = new ReadBarriers();
   /**
    * A configuration change is proposed only when this index has been applied here. Initially it is the end of
-   * the log, including the no-op: the log may contain a predecessor's change, and once the no-op is
-   * committed, a majority has answered.
+   * the log, including the no-op, for two reasons: the log may contain a previous leader's change, and
+   * #risksQuorum() needs replies from a majority, which the no-op's commit guarantees.
    */
   #pendingConfiguration = 0;
   #transferee: MemberId | undefined;
@@ -145,10 +145,10 @@ export class Leader {
     if (this.#transferee !== undefined) return 'transferring';
     if (this.#pendingConfiguration > log.applied || isJoint(configuration)) return 'changing';
     const next = changed(configuration, changes);
-    const late = changes.some(
+    const learnerLags = changes.some(
       ({ type, id }) => type === 'promote' && log.lastIndex - this.#matchOf(id) > config.learnerReadyEntries,
     );
-    if (late) return 'learnerNotReady';
+    if (learnerLags) return 'learnerNotReady';
     if (this.#risksQuorum(changes, next)) return 'unhealthy';
     return { first: this.#proposeConfiguration(next, context), term };
   }
@@ -217,12 +217,12 @@ export class Leader {
    */
   retire(): void {
     const { log, configuration } = this.#core;
-    let furthest: MemberId | undefined;
+    let successor: MemberId | undefined;
     for (const [member, progress] of this.#progress) {
       if (log.termAt(progress.next - 1) !== undefined) this.#sendAppend(member, progress);
-      if (progress.match === log.lastIndex && isVoter(configuration, member)) furthest = member;
+      if (progress.match === log.lastIndex && isVoter(configuration, member)) successor = member;
     }
-    if (furthest !== undefined) this.#core.send(furthest, { type: 'timeoutNow' });
+    if (successor !== undefined) this.#core.send(successor, { type: 'timeoutNow' });
   }
 
   /* ------------------------------------------------------------ leadership transfer (dissertation, 3.10) */

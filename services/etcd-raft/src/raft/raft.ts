@@ -294,7 +294,7 @@ export class Raft {
 
   /**
    * Returns what the owner has to do. `diskFree` is false while an earlier Ready is being written; then the
-   * result has nothing to write and no promises.
+   * result has nothing to write and no `messagesAfterPersist`.
    */
   takeReady(diskFree: boolean): Ready {
     const { messages, messagesAfterPersist, readStates, snapshotsWanted } = this.#core.outbox.take(diskFree);

@@ -52,7 +52,7 @@ export class ReadBarriers {
     if (this.#sent.length > roundsKept) this.#sent.shift();
   }
 
-  /** When the latest round up to `round`, which a majority has answered, was sent. */
+  /** Returns when `round`, which a majority has answered, was sent. Forgets the times of earlier rounds. */
   confirmedAtMs(round: number): number | undefined {
     while (this.#sent.length > 1 && (this.#sent[1]?.round ?? unnumbered) <= round) this.#sent.shift();
     const oldest = this.#sent[0];

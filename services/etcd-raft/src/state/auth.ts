@@ -93,7 +93,7 @@ export class AuthStore {
     }
   }
 
-  /** Takes over the settings of another cluster. */
+  /** Adopts the settings of a saved snapshot, when a cluster is restored from it. */
   begin(state: {
     readonly enabled: boolean;
     readonly revision: number;
@@ -376,7 +376,7 @@ function compareRanges(a: KeyRange, b: KeyRange): number {
   return compareKeys(a.key, b.key) || compareKeys(a.rangeEnd ?? noKey, b.rangeEnd ?? noKey);
 }
 
-/** Permissions in an entry are views of the log's memory. */
+/** Copies the keys, because in an entry they are views of the log's memory. */
 function copied({ type, key, rangeEnd }: Permission): Permission {
   const own = { type, key: new Uint8Array(key) };
   return rangeEnd === undefined ? own : { ...own, rangeEnd: new Uint8Array(rangeEnd) };

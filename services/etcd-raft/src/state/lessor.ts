@@ -158,7 +158,7 @@ export class Lessor {
   /**
    * Called when this member leads and has applied everything committed before its term. Each lease gets the
    * time that was left at its last checkpoint, plus `extendMs` (an election timeout), because the previous
-   * leader may have acknowledged renewals until then.
+   * leader may keep acknowledging renewals for that long before it steps down.
    */
   promote(nowMs: number, extendMs: number): void {
     this.#extendMs = extendMs;

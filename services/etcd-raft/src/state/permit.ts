@@ -12,8 +12,8 @@ export function checkTxn(
   state: { readonly auth: AuthStore; readonly lessor: Lessor },
 ): StoreError | undefined {
   if (!state.auth.enabled || principal.internal) return undefined;
-  const nobody = state.auth.checkUser(principal);
-  if (nobody !== undefined) return nobody;
+  const userError = state.auth.checkUser(principal);
+  if (userError !== undefined) return userError;
   for (const compare of request.compare) {
     const refused = state.auth.checkRange(principal, compare, 'read');
     if (refused !== undefined) return refused;

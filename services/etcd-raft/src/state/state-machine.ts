@@ -49,7 +49,7 @@ export class StoreState implements StateMachine {
   readonly #nowMs: () => number;
   readonly #listeners = new Set<(index: number) => void>();
   readonly #memberListeners = new Set<() => void>();
-  /** Configurations at and after the last durable index. The first one is valid at that index. */
+  /** The configuration at the last durable index, followed by all later ones. */
   #configurations: { readonly index: number; readonly configuration: Configuration }[] = [];
   #appliedIndex: number;
   #membersChanged = false;

@@ -18,7 +18,7 @@ const frameHeadBytes = 8;
 /** Larger frames are invalid. */
 const frameBytesMax = 64 * 2 ** 20;
 /** Number of snapshots to keep, in case the newest is damaged. */
-const kept = 2;
+const snapshotsKept = 2;
 const nameForm = /^[0-9a-f]{16}\.snap$/;
 /** Size of the pieces in which the file is transferred, regardless of frames. */
 const pieceBytes = 256 * 1024;
@@ -78,7 +78,7 @@ export class SnapshotStore {
       await file.close();
     }
     await this.#publish(temporary, path);
-    return this.#known({ path, metadata, bytes: writer.bytes, checksum: writer.checksum });
+    return this.#noteLatest({ path, metadata, bytes: writer.bytes, checksum: writer.checksum });
   }
 
   /** Finds the newest undamaged snapshot. Damaged ones are logged and skipped. */
@@ -99,7 +99,7 @@ export class SnapshotStore {
       const reader = await SnapshotReader.open(this.#disk, path);
       try {
         await take(wholeChunks(reader));
-        if (reader.whole !== undefined) return this.#known(reader.whole);
+        if (reader.whole !== undefined) return this.#noteLatest(reader.whole);
       } catch (error) {
         if (!(error instanceof BytesError)) throw error;
       } finally {
@@ -154,10 +154,10 @@ export class SnapshotStore {
     }
     const path = this.#path(offer.index);
     await this.#publish(part, path);
-    return this.#known({ ...whole, path });
+    return this.#noteLatest({ ...whole, path });
   }
 
-  #known(file: SnapshotFile): SnapshotFile {
+  #noteLatest(file: SnapshotFile): SnapshotFile {
     if (file.metadata.index >= (this.#latest?.metadata.index ?? 0)) this.#latest = file;
     return file;
   }
@@ -166,7 +166,7 @@ export class SnapshotStore {
     await this.#disk.rename(from, to);
     await this.#disk.syncDirectory(this.#directory);
     const names = await this.#names();
-    for (const name of names.slice(0, -kept)) await this.#disk.remove(`${this.#directory}/${name}`);
+    for (const name of names.slice(0, -snapshotsKept)) await this.#disk.remove(`${this.#directory}/${name}`);
   }
 
   #path(index: number): string {

@@ -16,9 +16,9 @@ const version = 2;
 const headerBytes = 24;
 const segmentBytesMax = 16 * 2 ** 20;
 /**
- * Zeros that are written after a frame whenever the file has to grow; the next frames overwrite them. If a
- * file grows, fdatasync must commit the file system's journal, and waits for all other writes in that
- * journal.
+ * Zeros that are written after a frame whenever the file has to grow; the next frames overwrite them. This
+ * keeps most syncs cheap: if a file grows, fdatasync must commit the file system's journal, and waits for all
+ * other writes in that journal.
  */
 const zerosAhead = new Uint8Array(60 * 1024);
 const nameForm = /^[0-9a-f]{16}\.wal$/;
@@ -343,8 +343,8 @@ function readSegment(path: string, bytes: Uint8Array, isLast: boolean, replay: R
         throw new WalCorruptionError(path, position, 'a synced record does not match its checksum');
       return position;
     }
-    // Entries are views of the segment's bytes, not copies. The oldest entry that is kept keeps its
-    // segment in memory, but nothing more.
+    // Entries are views of the segment's bytes, not copies. A segment's bytes stay in memory while the log
+    // has one of its entries.
     replay.add(decodeWhole(path, position, payload));
     position += headerBytes + payload.byteLength;
   }

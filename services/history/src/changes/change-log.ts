@@ -70,8 +70,8 @@ export class ChangeLog implements LaneSink {
   }
 
   /**
-   * Yields the records of the period and the revisions, the last stored first. Callers apply all other
-   * filters.
+   * Yields the records within the search's period and range of revisions, the last stored first. Callers
+   * apply all other filters.
    */
   async *search(search: ChangeSearch): AsyncGenerator<FoundChange> {
     const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = search;

@@ -8,7 +8,10 @@ import { visibility } from './permissions.js';
 
 const eventsMax = 1_000;
 
-/** Returns the last state of each matching Event. Its expiry is a deletion, and does not count as a state. */
+/**
+ * Returns the last state of each matching Event. Skips deletions, so an Event that has expired is still
+ * listed.
+ */
 export async function listEvents(log: ChangeLog, { fields, reader, signal }: Question): Promise<EventList> {
   const namespace = textIn(fields, 'namespace');
   const about = { uid: textIn(fields, 'uid'), kind: textIn(fields, 'kind'), name: textIn(fields, 'name') };

@@ -7,8 +7,8 @@ const collectionsMax = 1_000;
 
 /** Throws `permissionDenied` unless the reader may list the object's collection or get the object. */
 export async function requireObject(reader: Reader, place: ObjectPlace): Promise<void> {
-  if (await reader.may(listing(place))) return;
-  await reader.require({ ...listing(place), verb: 'get', name: place.name });
+  if (await reader.may(listPermission(place))) return;
+  await reader.require({ ...listPermission(place), verb: 'get', name: place.name });
 }
 
 /**
@@ -21,18 +21,18 @@ export async function visibility(
 ): Promise<(place: ObjectPlace) => Promise<boolean>> {
   const { group, resource, namespace, name } = asked;
   if (group !== undefined && resource !== undefined && namespace !== undefined) {
-    if (name === undefined) await reader.require(listing({ group, resource, namespace }));
+    if (name === undefined) await reader.require(listPermission({ group, resource, namespace }));
     else await requireObject(reader, { group, resource, namespace, name });
   }
   const verdicts = new Map<string, boolean>();
   let reviewed = 0;
   const judge = async (place: ObjectPlace) => {
-    if (await reader.may(listing({ ...place, namespace: '' }))) return true;
+    if (await reader.may(listPermission({ ...place, namespace: '' }))) return true;
     reviewed += 1;
     if (reviewed > collectionsMax)
       throw new WireError('resourceExhausted', 'too many permissions to check: choose a namespace or a kind');
-    if (await reader.may(listing(place))) return true;
-    return name !== undefined && reader.may({ ...listing(place), verb: 'get', name });
+    if (await reader.may(listPermission(place))) return true;
+    return name !== undefined && reader.may({ ...listPermission(place), verb: 'get', name });
   };
   return async (place) => {
     const key = `${place.group}/${place.resource}/${place.namespace}`;
@@ -42,6 +42,6 @@ export async function visibility(
   };
 }
 
-function listing({ group, resource, namespace }: Omit<ObjectPlace, 'name'>): Permission {
+function listPermission({ group, resource, namespace }: Omit<ObjectPlace, 'name'>): Permission {
   return { verb: 'list', group, resource, namespace: namespace === '' ? undefined : namespace };
 }

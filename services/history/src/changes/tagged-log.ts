@@ -63,7 +63,7 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     const hashes = search.tags && new Set(tagHashes(search.tags));
     const isInPeriod = ({ fromMs, toMs }: BlockHead) =>
       fromMs <= untilMs && toMs >= Math.max(sinceMs, cutoffMs?.() ?? 0);
-    let restedMs = clock.monotonicMs();
+    let yieldedAtMs = clock.monotonicMs();
     for (const segment of this.#log.segments(search).toReversed()) {
       if (segment.number < (after?.segment ?? 0)) return;
       if (!isInPeriod(segment) || this.#lacks(segment, hashes)) continue;
@@ -72,9 +72,9 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
       for (const block of blocks.reverse()) {
         if (!isInPeriod(block.head) || (hashes && !block.head.tags.some((tag) => hashes.has(tag)))) continue;
         yield block;
-        if (clock.monotonicMs() - restedMs < turnMs) continue;
+        if (clock.monotonicMs() - yieldedAtMs < turnMs) continue;
         await timers.sleep(0, signal);
-        restedMs = clock.monotonicMs();
+        yieldedAtMs = clock.monotonicMs();
       }
     }
   }

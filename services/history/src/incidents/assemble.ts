@@ -31,10 +31,13 @@ const symptoms: ReadonlySet<StepKind> = new Set([
 
 /** Symptoms are ignored this long after a component's start. They are left over from the last shutdown. */
 const startingMs = 30_000;
-/** Elections are normal, and no incident, if `crowd` components have started within `crowdMs`. */
-const crowd = 4;
-const crowdMs = 8_000;
-/** A component that stops within this time of history-0 counts as part of a cluster shutdown. */
+/**
+ * If `clusterStartCount` components have started within `clusterStartMs`, the cluster is starting, and an
+ * election is no incident.
+ */
+const clusterStartCount = 4;
+const clusterStartMs = 8_000;
+/** A component that stops within this time of history-0's own stop counts as part of a cluster shutdown. */
 const shutdownMs = 10_000;
 /** Failures within `togetherMs` form one incident. On the same machine, the window is `sameMachineMs`. */
 const togetherMs = 500;
@@ -105,7 +108,7 @@ class Assembly {
     for (const cause of step.causes)
       for (const story of this.#storiesOf.get(cause.step) ?? [])
         joined.set(story, [...(joined.get(story) ?? []), cause]);
-    const home = joined.size === 0 ? this.#homeOf(step) : undefined;
+    const home = joined.size === 0 ? this.#storyForRoot(step) : undefined;
     if (home !== undefined) joined.set(home, []);
     const outages = this.#outages.take(record);
     const ended = [...problemsEndedBy(record), ...outages.ended, ...moot];
@@ -121,7 +124,10 @@ class Assembly {
     if (joined.size > 0) this.#storiesOf.set(step, [...joined.keys()]);
   }
 
-  /** Returns the stories that wait for the end of these problems, each with the problem's first step. */
+  /**
+   * Removes these problems from `#waiting`. Returns the stories that waited for their end, each with the
+   * problem's first step.
+   */
   #end(keys: readonly string[]): (readonly [Story, LinkedStep])[] {
     return keys.flatMap((key) => {
       const stories = [...(this.#waiting.get(key) ?? [])];
@@ -136,7 +142,7 @@ class Assembly {
   /**
    * Returns the story for a step whose causes are in no story, or undefined if the step begins no incident.
    */
-  #homeOf(step: LinkedStep): Story | undefined {
+  #storyForRoot(step: LinkedStep): Story | undefined {
     const { record, timeMs } = step;
     if (!beginsIncident(record)) return undefined;
     if (symptoms.has(record.kind) && this.#isStarting(step)) return undefined;
@@ -154,7 +160,8 @@ class Assembly {
   #isStarting({ record, timeMs }: LinkedStep): boolean {
     if (record.kind.startsWith('raft.'))
       return (
-        [...this.#startedMs.values()].filter((startedMs) => timeMs - startedMs < crowdMs).length >= crowd
+        [...this.#startedMs.values()].filter((startedMs) => timeMs - startedMs < clusterStartMs).length >=
+        clusterStartCount
       );
     return timeMs - (this.#startedMs.get(record.instance) ?? Number.NEGATIVE_INFINITY) < startingMs;
   }
@@ -169,6 +176,8 @@ function cameTogether(earlier: LinkedStep, later: LinkedStep): boolean {
     const instance = instanceNamed(subject.slice('component/'.length));
     return instance && machineOf(instance);
   });
-  const isVague = first.kind === 'component.silent' && second.kind === 'component.silent';
-  return apartMs < (isVague || (machine !== undefined && machine === other) ? sameMachineMs : togetherMs);
+  const areBothSilent = first.kind === 'component.silent' && second.kind === 'component.silent';
+  return (
+    apartMs < (areBothSilent || (machine !== undefined && machine === other) ? sameMachineMs : togetherMs)
+  );
 }

@@ -61,15 +61,16 @@ function isNoticedLate({ record: { kind } }: LinkedStep): boolean {
 }
 
 /**
- * Removes duplicates: a restarted kubelet reports old crashes again, and every client of the verdict reports
+ * Removes duplicates: a restarted kubelet reports old crashes again, and each store client of chaos-0 reports
  * the loss of a member.
  */
 function withoutRepeats(records: readonly StepRecord[]): StepRecord[] {
   const lastMs = new Map<string, number>();
   return records.filter(({ kind, subject, text, timeMs }) => {
-    const isOfVerdict = subject === 'link/chaos-0/etcd-raft';
-    if (kind !== 'container.crashed' && !isOfVerdict) return true;
-    const isRepeat = Math.abs(timeMs - (lastMs.get(text) ?? 0)) < (isOfVerdict ? noticeMs : clockErrorMs);
+    const isFromChaosClient = subject === 'link/chaos-0/etcd-raft';
+    if (kind !== 'container.crashed' && !isFromChaosClient) return true;
+    const isRepeat =
+      Math.abs(timeMs - (lastMs.get(text) ?? 0)) < (isFromChaosClient ? noticeMs : clockErrorMs);
     lastMs.set(text, timeMs);
     return !isRepeat;
   });
@@ -138,8 +139,8 @@ class StepIndex {
   }
 
   /**
-   * Finds out why a component was missed. Prefers its own failure, then commands and faults, then a failure
-   * of the observer.
+   * Finds out why an observer could not reach a component. Prefers that component's own failure, then
+   * commands and faults, then a failure of the observer.
    */
   #failure({ subject, inferred }: StepCause, effect: LinkedStep): Link | undefined {
     const observer = `component/${effect.record.instance}`;
@@ -150,14 +151,14 @@ class StepIndex {
     const step =
       this.#command(subject, effect) ??
       this.#fault(subject, effect) ??
-      (inferred === true ? this.#troubleOf(observer, effect) : undefined);
+      (inferred === true ? this.#observerFailure(observer, effect) : undefined);
     return step && { step, inferred: true };
   }
 
   /**
    * Finds a failure of the observer itself. To a partitioned or paused component, the others appear silent.
    */
-  #troubleOf(observer: string, effect: LinkedStep): LinkedStep | undefined {
+  #observerFailure(observer: string, effect: LinkedStep): LinkedStep | undefined {
     const command = this.#command(observer, effect);
     const pause = command?.record.subject === 'command/pause' ? command : undefined;
     return this.#fault(observer, effect) ?? this.#ownFailure(observer, effect) ?? pause;
@@ -170,7 +171,11 @@ class StepIndex {
       const aheadMs = lateKinds.has(kind) ? noticeMs : 0;
       const step = this.#latest(kind, subject, effect, aheadMs);
       // Ignore failures from before the component's own latest start.
-      if (step === undefined || step.timeMs < ownStartMs || !this.#lasts(step, step.record.subject, effect))
+      if (
+        step === undefined ||
+        step.timeMs < ownStartMs ||
+        !this.#isStillInEffect(step, step.record.subject, effect)
+      )
         return [];
       if (step.timeMs <= effect.timeMs) return [step];
       // An exit that was recorded later is not the cause if it is the observer's own, or followed an orderly
@@ -195,7 +200,7 @@ class StepIndex {
   /** Finds the command that hit the subject. A short pause leaves no other record. */
   #command(subject: string, effect: LinkedStep): LinkedStep | undefined {
     const step = this.#latest('command.given', subject, effect);
-    return step !== undefined && this.#lasts(step, subject, effect) ? step : undefined;
+    return step !== undefined && this.#isStillInEffect(step, subject, effect) ? step : undefined;
   }
 
   #fault(subject: string, effect: LinkedStep): LinkedStep | undefined {
@@ -207,7 +212,7 @@ class StepIndex {
     });
   }
 
-  #lasts(failure: LinkedStep, subject: string, effect: LinkedStep): boolean {
+  #isStillInEffect(failure: LinkedStep, subject: string, effect: LinkedStep): boolean {
     // Starts, exits and commands are never delayed reactions, so they get no grace period.
     const graceMs = /^(component|command)\./.test(effect.record.kind) ? 0 : aftermathMs;
     return !this.#isOver(failure, subject, effect.timeMs - graceMs);
@@ -223,7 +228,10 @@ class StepIndex {
     });
   }
 
-  /** Returns the last such step. Those of other components may seem up to `aheadMs` later than the effect. */
+  /**
+   * Returns the last step of this kind and subject before the effect. A step of another component may be
+   * dated up to `aheadMs` later than the effect.
+   */
   #latest(
     kind: StepKind,
     subject: string,

@@ -16,7 +16,10 @@ const quietMs = 900_000;
 const leadMs = 60_000;
 /** After an assembly, queries trigger no new one for this multiple of its duration. */
 const restFactor = 5;
-/** Without readers the pause is longer still, so that an incident that stays open costs little. */
+/**
+ * The timer of `saveAfterMs` waits at least this multiple of the last assembly's duration, so that an
+ * incident that stays open costs little.
+ */
 const saveFactor = 200;
 /** Limit of history-0's own steps that are kept in memory while the disk is full. */
 const unsavedMax = 1_000;
@@ -130,11 +133,11 @@ export class Chronicle {
     this.#tookMs = world.clock.monotonicMs() - startedMs;
     this.#restUntilMs = world.clock.monotonicMs() + restFactor * this.#tookMs;
     // Leave older incidents alone: their first steps have expired, so they cannot be assembled again.
-    await this.#file(stories, Math.max(fromMs, steps.status().oldestMs ?? 0) - 1, nowMs);
+    await this.#replaceIncidents(stories, Math.max(fromMs, steps.status().oldestMs ?? 0) - 1, nowMs);
   }
 
   /** Replaces the incidents that began after `fromMs`. */
-  async #file(stories: readonly Story[], fromMs: number, nowMs: number): Promise<void> {
+  async #replaceIncidents(stories: readonly Story[], fromMs: number, nowMs: number): Promise<void> {
     const { archive, folder } = this.#parts;
     const known = archive.entries();
     const byMark = new Map(known.flatMap((entry) => entry.marks.map((mark) => [mark, entry] as const)));
@@ -172,7 +175,10 @@ export function isOpen({ state }: Entry['summary']): boolean {
   return state === 'ongoing' || state === 'recovered';
 }
 
-/** Returns the first failures. Steps that arrive late may add earlier ones. */
+/**
+ * Identifies a story by its first failures. One would not do, because steps that arrive late may add earlier
+ * ones.
+ */
 function marksOf({ steps }: Story): string[] {
   const failures = [...steps.keys()].filter(({ record }) => beginsIncident(record));
   return failures.slice(0, 20).map(({ record }) => `${record.kind} ${record.subject} ${record.timeMs}`);

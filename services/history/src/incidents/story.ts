@@ -6,7 +6,7 @@ import { titleOf } from './title.js';
 
 /** Limit of steps. A longer story keeps its beginning, its end and its main chain. */
 const stepsMax = 500;
-/** The time within which other components notice an exit (below: a silence or a fault). */
+/** The times within which other components notice an exit, and a silence or a fault. */
 const endNoticedMs = 1_500;
 const silenceNoticedMs = 60_000;
 /** The state of an incident can change without a step until this long after its last one. */
@@ -67,7 +67,7 @@ export class Story {
     const begun = [...this.#problemsFrom(step), ...outages].filter(({ key }) => !moot.has(key));
     for (const problem of begun) this.#open.set(problem.key, { ...problem, since: step });
     if ((wasBlocked && !this.#isBlocked()) || this.#extendsRecovery(step)) this.#recovery = step;
-    // A workload that fails for good has not recovered, even if it was ready for a moment.
+    // A workload that crashes again has not recovered, even if it was ready for a moment.
     if (kind === 'container.crashed' && this.roots[0]?.record.group !== undefined) this.#recovery = undefined;
     if (kind === 'raft.committed') this.#committedMs = step.timeMs;
     if (wasOpen && !this.isOpen) this.#repair = step;

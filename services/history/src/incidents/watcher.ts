@@ -45,14 +45,14 @@ export async function watchSources(
   const record: RecordStep = (instance, step) =>
     store({ ...step, instance, timeMs: step.timeMs ?? tracer.nowMs() });
   const subject = `component/${self}`;
-  const mark = `${folder.path}/running`;
-  if (await world.disk.exists(mark)) {
+  const runningMarkerPath = `${folder.path}/running`;
+  if (await world.disk.exists(runningMarkerPath)) {
     const text = 'had ended before this time without stopping; components have kept their records for it';
     const causes = signalsTo(self);
     const timeMs = telemetry.journal.run - 1;
     await record(self, { kind: 'component.ended', subject, text, causes, timeMs, inferred: true });
   }
-  await folder.attempt(() => world.disk.writeFileAtomic(mark, ''));
+  await folder.attempt(() => world.disk.writeFileAtomic(runningMarkerPath, ''));
   const present = sources.list().map(({ name }) => name);
   for (const [, name = ''] of [...new Set(awaited)].map((text) => /^component\/(.+)$/.exec(text) ?? []))
     if (name !== '' && !present.includes(name)) await record(name, removal(name));
@@ -82,7 +82,7 @@ export async function watchSources(
       looking.cancel();
       await watching;
       await record(self, { kind: 'history.stopped', subject, text: 'stops together with the whole cluster' });
-      await folder.attempt(() => world.disk.remove(mark));
+      await folder.attempt(() => world.disk.remove(runningMarkerPath));
     },
   };
 }

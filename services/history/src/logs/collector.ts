@@ -30,7 +30,10 @@ export async function collectContainers(context: KeeperContext, store: LogStore,
   }
 }
 
-/** Returns when the disk refuses lines. They stay in the node's files. */
+/**
+ * Returns when the disk refuses lines. The lines stay in the node's files, so the next stream gets them
+ * again.
+ */
 async function receive({ folder, gaps }: KeeperContext, store: LogStore, node: string, stream: WireStream) {
   const answer = (head: HistoryMessage) => stream.send({ head, payload: noBytes });
   for await (const { head, payload } of stream) {

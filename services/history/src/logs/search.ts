@@ -17,7 +17,9 @@ const linesMax = 10_000;
 const answerBytesMax = 4 * 2 ** 20;
 const bucketsMax = 240;
 
-/** The gap of a container has its origin, so that filters and permissions apply to it. */
+/**
+ * A gap in a container's log carries that container's origin, so that filters and permissions apply to it.
+ */
 export interface LogGap extends Gap {
   readonly origin?: PodOrigin;
 }

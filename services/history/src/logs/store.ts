@@ -26,7 +26,7 @@ export interface LogPart {
   readonly log: SegmentLog<LinesHead>;
 }
 
-/** A place in a part: the block at `block` in a segment, and the byte offset `line` in its body. */
+/** A place in a part: `block` is a block's byte offset in the segment, `line` a byte offset in its body. */
 export interface Place {
   readonly segment: number;
   readonly block: number;

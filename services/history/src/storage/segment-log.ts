@@ -8,7 +8,10 @@ const segmentBytesMax = 4 * 2 ** 20;
 const segmentsMin = 8;
 /** Segments are removed as a whole, so this is also how much longer than its limit a record may stay. */
 const segmentAgeMaxMs = 3_600_000;
-/** A new segment requires this much free disk space. The store may be on the same disk, and needs it more. */
+/**
+ * A new segment requires this much free disk space. etcd-raft may be on the same disk, and must not run out
+ * of space.
+ */
 const reserveBytes = 256 * 2 ** 20;
 /** Limit of cursors. Those of the sources that wrote least recently are dropped first. */
 const cursorsMax = 10_000;
@@ -85,7 +88,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
       const parts = encodeBlock(head, body);
       // After a failed write the next one starts at the same place.
       await file.write(segment.bytes, parts);
-      this.#note(segment, head, segment.bytes + parts.reduce((sum, part) => sum + part.length, 0));
+      this.#recordBlock(segment, head, segment.bytes + parts.reduce((sum, part) => sum + part.length, 0));
       await this.#removeOld();
     });
   }
@@ -168,12 +171,13 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   async #reopen(path: string, number: number): Promise<void> {
     const { disk } = this.#world;
     const segment = emptySegment(number);
-    for (const { head, end } of decodeBlocks(await disk.readFile(path))) this.#note(segment, head, end);
+    for (const { head, end } of decodeBlocks(await disk.readFile(path)))
+      this.#recordBlock(segment, head, end);
     this.#segments.push(segment);
     this.#file = await disk.open(path);
   }
 
-  #note(segment: Segment, { fromMs, toMs, cursor }: BlockHead, bytes: number): void {
+  #recordBlock(segment: Segment, { fromMs, toMs, cursor }: BlockHead, bytes: number): void {
     segment.fromMs = Math.min(segment.fromMs, Math.max(0, Math.floor(fromMs)));
     segment.toMs = Math.max(segment.toMs, Math.ceil(toMs));
     segment.bytes = bytes;

@@ -89,7 +89,7 @@ function workloadOf({ row }: Entry): string {
   return row[2] === '' ? `Pod/${row[0]}` : row[2];
 }
 
-/** `NAMESPACE NAME`. A namespace has no blank. */
+/** Returns `NAMESPACE NAME`. Namespaces contain no spaces, so seriesOf() can split at the first one. */
 function keyOf(by: PodGrouping, entry: Entry): string {
   const { row } = entry;
   if (by === 'namespace') return ` ${row[1]}`;

@@ -115,7 +115,10 @@ export class UsageStore implements LaneSink {
     return this.#updating;
   }
 
-  /** Late samples make a further row for their step, and readers merge the rows. */
+  /**
+   * Summarizes each tier's new blocks into the next tier. Late samples add a second row for their step, and
+   * readers merge the rows.
+   */
   async #update(): Promise<void> {
     const nowMs = this.#clock.nowMs();
     for (const [source, tier] of this.#pairs()) {

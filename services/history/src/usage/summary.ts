@@ -37,8 +37,8 @@ export class Merged {
   }
 
   /**
-   * The samples of a group are added up where they have the same time. So a pod that replaces another in the
-   * middle of the step does not double the group's value.
+   * A group's mean is its sum divided by the number of sample times, not the sum of its pods' means. So a pod
+   * that replaces another in the middle of the step does not double the group's value.
    */
   value(figure: FigureName, of: 'single' | 'group'): number | undefined {
     const known = this.#figures.get(figure);

@@ -17,8 +17,8 @@ export interface PacketFaultsOptions extends LossNotice {
 
 /**
  * Applies faults to the packets that the kernel forwards between pods. nftables drops those of partitions.
- * Not every kernel has netem, and a redirection would miss established connections. So delayed packets make a
- * detour through this process:
+ * Delays cannot use netem, which some kernels lack, or NAT to a proxy, which would miss established
+ * connections. So delayed packets make a detour through this process:
  *
  *     mark -> route -> VXLAN device -> UDP -> relay, which waits -> UDP -> VXLAN device -> pod's interface
  */

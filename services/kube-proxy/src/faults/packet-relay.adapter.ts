@@ -31,16 +31,16 @@ export async function openPacketRelay(
 ): Promise<PacketRelay> {
   // Finds a free port for the device. The relay's own port is taken on all addresses, so that no other
   // program can send from it.
-  const probe = await bound();
+  const probe = await bindFreePort();
   const device = probe.address().port;
-  const socket = await bound().finally(() => probe.close());
+  const socket = await bindFreePort().finally(() => probe.close());
   let isClosed = false;
   socket.on('error', (error) => log.warn({ error }, 'a delayed packet was lost'));
   socket.on('message', (data, { address }) => {
     if (address !== loopback || data.byteLength <= sourceMacEnd) return;
     const slot = data.readUInt16BE(markOffset) & slotMask;
     data.writeUInt32BE(plainFlags);
-    // Change the source MAC address, because the device drops frames that come from its own.
+    // Change the source MAC address, because the device drops frames that come from its own address.
     data.writeUInt8(data.readUInt8(sourceMacEnd) ^ 1, sourceMacEnd);
     hold({ slot, bytes: data.byteLength }, () => isClosed || socket.send(data, device, loopback));
   });
@@ -53,7 +53,7 @@ export async function openPacketRelay(
   };
 }
 
-async function bound(): Promise<Socket> {
+async function bindFreePort(): Promise<Socket> {
   const socket = createSocket({ type: 'udp4', recvBufferSize: receiveBufferBytes });
   socket.bind({ port: 0, exclusive: true });
   await once(socket, 'listening');

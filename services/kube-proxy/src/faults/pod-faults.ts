@@ -79,7 +79,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     };
     // The first sync also removes the rules of a kube-proxy that was killed.
     nodes.handle({
-      changed: (node) => void (this.#packets === undefined && hasPodNetworks(node) && this.#soon()),
+      changed: (node) => void (this.#packets === undefined && hasPodNetworks(node) && this.#scheduleSync()),
     });
   }
 
@@ -145,8 +145,8 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     if (this.#pods === undefined) {
       this.#pods = this.#options.followPods();
       this.#pods.handle({
-        changed: (pod, old) => void (factsOf(pod) !== (old && factsOf(old)) && this.#soon()),
-        deleted: () => this.#soon(),
+        changed: (pod, old) => void (factsOf(pod) !== (old && factsOf(old)) && this.#scheduleSync()),
+        deleted: () => this.#scheduleSync(),
       });
       this.#pods.start();
     }
@@ -157,7 +157,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     });
   }
 
-  #soon(): void {
+  #scheduleSync(): void {
     if (this.#isStopped) return;
     this.#pending ??= this.#options.world.timers.setTimeout(() => {
       this.#pending = undefined;
@@ -171,9 +171,9 @@ export class PodFaults implements FaultList<PodNetworkFault> {
    */
   #sync(): Promise<void> {
     const pods = this.#pods?.list().filter((pod) => !isOver(pod)) ?? [];
-    const separate = pods.filter(hasOwnNetwork);
-    this.#addresses = new Set(separate.flatMap(addressesOf));
-    this.#localAddresses = separate
+    const withOwnNetwork = pods.filter(hasOwnNetwork);
+    this.#addresses = new Set(withOwnNetwork.flatMap(addressesOf));
+    this.#localAddresses = withOwnNetwork
       .filter(({ spec }) => spec?.nodeName === this.#options.nodeName)
       .flatMap(addressesOf);
     for (const side of this.#faults.flatMap(({ from, to }) => [from, to])) side.update(pods);
@@ -197,7 +197,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
         podCidrs,
         datagrams,
         watch,
-        lost: () => this.#soon(),
+        lost: () => this.#scheduleSync(),
       });
     if (this.#packets === undefined) return;
     try {

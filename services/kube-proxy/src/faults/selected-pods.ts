@@ -26,9 +26,9 @@ export class SelectedPods {
   /** `pods` are those of the cluster that have not ended. */
   update(pods: readonly Pod[]): void {
     this.#pods = pods.filter(this.#selects);
-    const separate = this.#pods.filter(hasOwnNetwork);
-    this.addresses = new Set(separate.flatMap(addressesOf));
-    this.hasStartingPod = separate.some(
+    const withOwnNetwork = this.#pods.filter(hasOwnNetwork);
+    this.addresses = new Set(withOwnNetwork.flatMap(addressesOf));
+    this.hasStartingPod = withOwnNetwork.some(
       (pod) => Boolean(pod.spec?.nodeName) && addressesOf(pod).length === 0,
     );
   }

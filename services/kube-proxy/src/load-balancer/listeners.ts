@@ -32,7 +32,7 @@ export interface ListenersInput {
 
 /**
  * Returns a listener for each published NodePort of a Service. Its backends are the nodes that serve the
- * port. Nodes with endpoints are preferred, once for each endpoint, so that all pods get the same share.
+ * port. A node is listed in `preferred` once for each of its endpoints, so that all pods get the same share.
  */
 export function balancerListeners(input: ListenersInput): DesiredListener[] {
   const { host, nodes, published } = input;

@@ -135,7 +135,7 @@ export class KernelServices {
     this.#clearedFor = endpoints;
   }
 
-  /** The exit code is 1 if there is no such entry (any more). */
+  /** Ignores the exit code, which is 1 if there is no such entry (any more). */
   async #conntrack(args: readonly string[]): Promise<string> {
     const { stdout } = await this.#options.world.processes.run({
       command: 'conntrack',

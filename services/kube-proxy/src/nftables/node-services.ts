@@ -73,7 +73,7 @@ export class NodeServices {
         ...(node === undefined ? [] : cidrsOf(node)).flatMap((text) => parseCidr(text) ?? []),
       ],
     });
-    if (node !== undefined) this.#checkPolicies(node);
+    if (node !== undefined) this.#warnIfUnfiltered(node);
     const others = all.filter(({ metadata }) => metadata.name !== nodeName);
     for (const [nodeIp, kernel] of this.#kernels) {
       const isOfFamily = (address: string) => isIP(address.replace(/\/.*/, '')) === isIP(nodeIp);
@@ -89,7 +89,7 @@ export class NodeServices {
   }
 
   /** The rules for NetworkPolicies only exist where the kubelet reports that nftables can filter its pods. */
-  #checkPolicies({ status }: Node): void {
+  #warnIfUnfiltered({ status }: Node): void {
     const conditions = status?.conditions ?? [];
     const isTrue = (type: string) =>
       conditions.some((condition) => condition.type === type && condition.status === 'True');

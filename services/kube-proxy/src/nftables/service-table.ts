@@ -100,8 +100,8 @@ export function isInKernel({ host, backends, serving = backends }: DesiredListen
 }
 
 /**
- * The API accepts any text as an address in the status of Services and pods. Unchecked text could inject nft
- * commands.
+ * False for loopback, and for text that is no IP address. The API accepts any text as an address in the
+ * status of Services and pods. Unchecked text could inject nft commands.
  */
 const isRoutable = (host: string) => {
   const ip = parseIp(host);
@@ -169,7 +169,7 @@ interface Parts {
   readonly sets: Map<string, NftSet>;
 }
 
-/** Returns the chain that chooses an endpoint. Undefined: no client has one. */
+/** Returns the chain that chooses an endpoint. Undefined if there is no endpoint for any client. */
 function serviceChain(parts: Parts, listener: DesiredListener): string | undefined {
   const { backends, bySource = [] } = listener;
   const inside = bySource.flatMap((group) => {
@@ -216,7 +216,7 @@ function endpointChain(
       elements: new Map(),
     });
   const chain = addChain(parts, 'endpoint', name, [
-    ...marked(parts, backend).map((clients) => `${clients}${mark}`),
+    ...masqueradeMatches(parts, backend).map((clients) => `${clients}${mark}`),
     ...(affinity === undefined ? [] : [`update @${affinity} { ${ip} saddr }`]),
     `meta l4proto ${protocolOf(listener)} dnat to ${version === 6 ? `[${host}]` : host}:${port}`,
   ]);
@@ -227,7 +227,10 @@ function endpointChain(
  * Returns matches for the clients that need masquerading, because the endpoint's replies would bypass this
  * node.
  */
-function marked({ input: { nodeName, neighbours }, family: { ip } }: Parts, backend: Backend): string[] {
+function masqueradeMatches(
+  { input: { nodeName, neighbours }, family: { ip } }: Parts,
+  backend: Backend,
+): string[] {
   if (backend.nodeName === undefined) return [''];
   if (backend.nodeName === nodeName || neighbours.has(backend.nodeName))
     return [`${ip} saddr ${backend.host} `, 'fib saddr type local '];

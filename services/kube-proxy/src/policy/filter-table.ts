@@ -46,7 +46,7 @@ const hooks = new Map([
 
 /**
  * The chain through which every packet between pods passes.
- * - Nodes may open any connection: their kube-proxies have checked those of other pods.
+ * - Nodes may open any connection: kube-proxy has already checked those that it forwards for pods.
  * - A pod of this node that is not in `pods` has just started. It has no
  *   connections until its policies are known.
  */
@@ -61,8 +61,8 @@ const baseRules = (podCidr: string, { ip }: Family): readonly string[] => [
 ];
 
 /**
- * The chain for connections of the node's own processes to Services with pods on other nodes. Forwarded
- * packets are recognized by their input interface (`iif`).
+ * The chain for connections of the node's own processes to Services with pods on other nodes. `iif 0` (no
+ * input interface) excludes forwarded packets.
  */
 const ownRules = ({ ip }: Family): readonly string[] => [
   `iif 0 ct state new ct status dnat ${ip} daddr != @pods ${ip} daddr vmap @ingress`,
@@ -131,8 +131,8 @@ function ruleLines(input: RuleInput): string[] {
 }
 
 /**
- * Returns a match for each protocol. Named ports belong to the target pod, so they are resolved here only for
- * ingress.
+ * Returns a match for each port or range. Named ports belong to the target pod, so they are resolved here
+ * only for ingress.
  */
 function portMatches(ports: readonly Ports[], direction: Direction, pod: PodFacts): string[] {
   const ranges = new Map<string, Set<string>>();
@@ -150,7 +150,7 @@ function portMatches(ports: readonly Ports[], direction: Direction, pod: PodFact
   return [...ranges].flatMap(([protocol, texts]) => {
     if (texts.size === 0) return [];
     const name = protocol.toLowerCase();
-    // Overlapping ranges are not allowed within braces.
+    // One match per range instead of a set in braces, where nft rejects overlapping ranges.
     return [...texts].map((text) =>
       text === '0-65535' ? `meta l4proto ${name} ` : `${name} dport ${text} `,
     );

@@ -22,8 +22,9 @@ const searchesPerSecondMax = 50;
 const recentMax = 16;
 
 /**
- * Finds out which pod opened a connection, if pods are processes of this machine: most programs connect from
- * the machine's address. Needs Linux, and sees only processes of the same user and pid namespace.
+ * Finds out which pod opened a connection, if pods are processes of this machine. The source address does not
+ * tell, because most programs connect from the machine's address. Needs Linux, and sees only processes of the
+ * same user and pid namespace.
  */
 export class SocketOwners {
   readonly #clock: Clock;

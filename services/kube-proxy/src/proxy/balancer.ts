@@ -26,18 +26,18 @@ export class Balancer {
       const backend = backends.find((candidate) => keyOf(candidate) === known.backend);
       if (backend !== undefined && !isRefused(backend)) return backend;
     }
-    let last: Backend | undefined;
+    let fallback: Backend | undefined;
     const first = this.#next;
     for (let step = 0; step < backends.length; step += 1) {
       const at = (first + step) % backends.length;
       const backend = backends[at];
       if (backend === undefined || (refused.length > 0 && isRefused(backend))) continue;
-      last ??= backend;
+      fallback ??= backend;
       if (this.#isDown(backend, nowMs)) continue;
       this.#next = at + 1;
       return backend;
     }
-    return last;
+    return fallback;
   }
 
   #isDown(backend: Backend, nowMs: number): boolean {

@@ -47,17 +47,17 @@ export class DataPlane {
     return this.#neighbours?.isFirst ?? true;
   }
 
-  /** `others` changes the rules of the kernel at the same time. */
+  /** `applyKernelRules` runs within the same spans as the change of the sockets. */
   apply(
     listeners: readonly DesiredListener[],
     checks: readonly HealthCheck[],
-    others?: () => Promise<void>,
+    applyKernelRules?: () => Promise<void>,
   ): void {
     for (const server of this.#health) server.apply(checks);
     this.#spans.rules(() => {
       this.#tcp.apply(listeners.filter(({ protocol }) => protocol !== 'UDP'));
       this.#udp.apply(listeners.filter(({ protocol }) => protocol === 'UDP'));
-      return others?.();
+      return applyKernelRules?.();
     });
   }
 

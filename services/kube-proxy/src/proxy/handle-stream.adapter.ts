@@ -112,8 +112,8 @@ export class HandleStream implements TcpStream {
   }
 
   /**
-   * Defers the error. A server may reject an upload with a response and a reset, and the response must still
-   * be read.
+   * Defers a reset until the remaining bytes are read. A server may reject an upload with a response and a
+   * reset, and the response must still be read.
    */
   #writeFailed(error: number): void {
     if (resetErrors.has(error) && !this.#isPaused && !this.#isOver) this.#isReset = true;

@@ -7,7 +7,7 @@ const states = { TCP: '0A', UDP: '07' } as const;
 
 /**
  * With `afterBackend`, rejects with EAGAIN while nothing listens at the first backend. It reads /proc/net
- * (Linux), because the program would not expect a test connection.
+ * (Linux), because a test connection could disturb the pod's program.
  */
 export async function backendListens({
   afterBackend,
@@ -25,9 +25,7 @@ export async function backendListens({
   if (!isListening) throw Object.assign(new Error('the pod does not listen yet'), { code: 'EAGAIN' });
 }
 
-/**
- * Pods with a network of their own have addresses that no interface of this network namespace has. IPv4 only.
- */
+/** False for a pod with a network of its own, whose sockets this /proc/net does not show. IPv4 only. */
 function isOfThisMachine(host: string): boolean {
   if (host.startsWith('127.')) return true;
   const interfaces = Object.values(networkInterfaces());

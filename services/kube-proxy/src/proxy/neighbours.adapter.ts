@@ -3,7 +3,7 @@ import type { Address, Timer, World } from '@kubelab/world';
 import type { Neighbours } from './neighbours.js';
 
 const retryMs = 250;
-/** Signals within this time lead to one call. */
+/** Signals within this time lead to one call of the watchers. */
 const gatherMs = 5;
 const neighboursMax = 1_024;
 const signal = Buffer.from('.');
@@ -86,13 +86,13 @@ export class LocalNeighbours implements Neighbours {
     peer.on('error', () => peer.destroy());
     peer.on('data', () => {
       if (this.#server !== undefined) this.#passOn(peer);
-      this.#call();
+      this.#notifyWatchers();
     });
     peer.once('close', () => {
       this.#peers.delete(peer);
       if (this.#closed) return;
       ended();
-      this.#call();
+      this.#notifyWatchers();
     });
   }
 
@@ -100,7 +100,7 @@ export class LocalNeighbours implements Neighbours {
     for (const peer of this.#peers) if (peer !== except) peer.write(signal);
   }
 
-  #call(): void {
+  #notifyWatchers(): void {
     this.#pending ??= this.#world.timers.setTimeout(() => {
       this.#pending = undefined;
       for (const watcher of [...this.#watchers]) watcher();

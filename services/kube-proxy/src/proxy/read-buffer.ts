@@ -26,7 +26,7 @@ export class ReadBuffer {
 
   /** Call it once. If `isInUse`, the bytes may still be read, so the buffer is not reused. */
   release({ isInUse }: { readonly isInUse: boolean }): void {
-    if (!isInUse) keep(this.bytes);
+    if (!isInUse) returnToPool(this.bytes);
     used -= 1;
     if (used > 0) return;
     free.small = [];
@@ -34,7 +34,7 @@ export class ReadBuffer {
   }
 
   #replace(bytes: Buffer): void {
-    keep(this.bytes);
+    returnToPool(this.bytes);
     this.bytes = bytes;
   }
 }
@@ -43,7 +43,7 @@ function take(from: Buffer[], length: number): Buffer {
   return from.pop() ?? Buffer.allocUnsafeSlow(length);
 }
 
-function keep(bytes: Buffer): void {
+function returnToPool(bytes: Buffer): void {
   const [list, max] = bytes.length === smallBytes ? [free.small, freeSmallMax] : [free.large, freeLargeMax];
   if (list.length < max) list.push(bytes);
 }

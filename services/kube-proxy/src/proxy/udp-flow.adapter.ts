@@ -90,7 +90,7 @@ export class UdpFlow {
   leaveBackend(): boolean {
     const sinceMs = this.#options.clock.monotonicMs() - refusalMs;
     if (this.#socket === undefined || !this.#kept.some(({ atMs }) => atMs >= sinceMs)) return false;
-    this.#refuse(this.#socket);
+    this.#switchBackend(this.#socket);
     return true;
   }
 
@@ -117,7 +117,7 @@ export class UdpFlow {
     });
     this.#socket = socket;
     this.#connected = false;
-    socket.on('error', () => this.#refuse(socket));
+    socket.on('error', () => this.#switchBackend(socket));
     socket.on('message', (data) => {
       this.#lastMs = this.#options.clock.monotonicMs();
       // A reply settles only one datagram. Several may be pending, such as a resolver's A and AAAA queries.
@@ -155,12 +155,12 @@ export class UdpFlow {
     socket?.send(data, (error) => {
       // The system reports the refusal of an earlier datagram here, and does not send this one. Other errors
       // concern only this datagram, like one that is too long.
-      if ((error as NodeJS.ErrnoException | null)?.code === 'ECONNREFUSED') this.#refuse(socket);
+      if ((error as NodeJS.ErrnoException | null)?.code === 'ECONNREFUSED') this.#switchBackend(socket);
     });
   }
 
-  /** The backend does not listen, or cannot be reached. */
-  #refuse(socket: Socket): void {
+  /** Moves to another backend, because this one does not listen, cannot be reached, or no longer serves. */
+  #switchBackend(socket: Socket): void {
     if (this.#socket !== socket) return;
     socket.close();
     this.#socket = undefined;

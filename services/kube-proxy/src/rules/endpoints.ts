@@ -55,14 +55,16 @@ export function portEndpoints(
         ? []
         : (slice.endpoints ?? []).map((endpoint) => ({ endpoint, port: target }));
     });
-  const readyOrLast = (of: readonly Candidate[], near = (ready: readonly Candidate[]) => ready) => {
+  const readyOrTerminating = (of: readonly Candidate[], near = (ready: readonly Candidate[]) => ready) => {
     const ready = near(of.filter(isReady));
-    return backendsOf(ready.length > 0 ? ready : of.filter(isServingToTheEnd));
+    return backendsOf(ready.length > 0 ? ready : of.filter(isServingWhileTerminating));
   };
   return {
-    cluster: readyOrLast(candidates, (ready) => hinted(ready, node)),
-    local: readyOrLast(candidates.filter(({ endpoint }) => endpoint.nodeName === node.nodeName)),
-    serving: backendsOf(candidates.filter((candidate) => isReady(candidate) || isServingToTheEnd(candidate))),
+    cluster: readyOrTerminating(candidates, (ready) => hinted(ready, node)),
+    local: readyOrTerminating(candidates.filter(({ endpoint }) => endpoint.nodeName === node.nodeName)),
+    serving: backendsOf(
+      candidates.filter((candidate) => isReady(candidate) || isServingWhileTerminating(candidate)),
+    ),
   };
 }
 
@@ -88,13 +90,13 @@ function backendsOf(candidates: readonly Candidate[]): Backend[] {
  * this node or zone, returns all.
  */
 function hinted(ready: readonly Candidate[], { nodeName, zone }: NodePlace): readonly Candidate[] {
-  const meant = (kind: 'forNodes' | 'forZones', name: string | undefined) => {
+  const hintedFor = (kind: 'forNodes' | 'forZones', name: string | undefined) => {
     if (name === undefined || ready.some(({ endpoint }) => (endpoint.hints?.[kind] ?? []).length === 0))
       return [];
     return ready.filter(({ endpoint }) => endpoint.hints?.[kind]?.some((hint) => hint.name === name));
   };
-  const onNode = meant('forNodes', nodeName);
-  const inZone = onNode.length > 0 ? onNode : meant('forZones', zone);
+  const onNode = hintedFor('forNodes', nodeName);
+  const inZone = onNode.length > 0 ? onNode : hintedFor('forZones', zone);
   return inZone.length > 0 ? inZone : ready;
 }
 
@@ -102,6 +104,6 @@ export function isReady({ endpoint }: { readonly endpoint: Endpoint }): boolean 
   return endpoint.conditions?.ready !== false;
 }
 
-function isServingToTheEnd({ endpoint: { conditions } }: Candidate): boolean {
+function isServingWhileTerminating({ endpoint: { conditions } }: Candidate): boolean {
   return conditions?.serving === true && conditions.terminating === true;
 }

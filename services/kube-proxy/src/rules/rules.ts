@@ -243,12 +243,15 @@ function backendsAt(
   }
   if (spec.externalTrafficPolicy !== 'Local' || isShared)
     return { backends: cluster, bySource, sourceRanges };
-  const sources = [...(input.insideSources ?? []), ...(input.ownHosts === undefined ? itselfAt(host) : [])];
+  const sources = [
+    ...(input.insideSources ?? []),
+    ...(input.ownHosts === undefined ? nodeSourcesFor(host) : []),
+  ];
   return { backends: local, bySource: [{ sources, backends: cluster }], sourceRanges };
 }
 
 /** A process of the node connects from a loopback address, or from the address that it connects to. */
-function itselfAt(host: string): Cidr[] {
+function nodeSourcesFor(host: string): Cidr[] {
   const ranges = host.includes(':') ? ['::1/128', `${host}/128`] : ['127.0.0.0/8', `${host}/32`];
   return ranges.flatMap((text) => parseCidr(text) ?? []);
 }

@@ -24,21 +24,21 @@ export function packFolder(folder: string, name: string): AsyncGenerator<Buffer>
 
 /** `linked` maps each file with several hard links to the first path under which it was packed. */
 async function* pack(source: Buffer, path: string, linked: Map<string, string>): AsyncGenerator<Buffer> {
-  const unlessChanged = (error: unknown) => {
+  const ignoreChanged = (error: unknown) => {
     if (!changedCodes.includes(codeOf(error)))
       throw new Error(`cannot read ${shown(path)}: ${codeOf(error)}`);
     return undefined;
   };
   if (path.length > pathBytesMax)
     throw new Error(`a path is longer than ${pathBytesMax} bytes: ${shown(path.slice(0, 200))}...`);
-  const found = await lstat(source).catch(unlessChanged);
+  const found = await lstat(source).catch(ignoreChanged);
   if (found?.isSymbolicLink() === true) {
-    const target = await readlink(source, 'latin1').catch(unlessChanged);
+    const target = await readlink(source, 'latin1').catch(ignoreChanged);
     if (target !== undefined) yield tarHeader({ ...headerOf(path, found), type: 'symlink', target });
     return;
   }
   if (found === undefined || !(found.isFile() || found.isDirectory())) return;
-  const handle = await open(source, openFlags).catch(unlessChanged);
+  const handle = await open(source, openFlags).catch(ignoreChanged);
   if (handle === undefined) return;
   try {
     const stats = await handle.stat();
@@ -48,7 +48,7 @@ async function* pack(source: Buffer, path: string, linked: Map<string, string>):
     // Read through the open descriptor. A pod could replace the folder with a link that leads out of the
     // volume.
     const inside = process.platform === 'linux' ? Buffer.from(`/proc/self/fd/${handle.fd}`) : source;
-    for await (const { name } of (await opendir(inside, { encoding: 'latin1' }).catch(unlessChanged)) ?? [])
+    for await (const { name } of (await opendir(inside, { encoding: 'latin1' }).catch(ignoreChanged)) ?? [])
       yield* pack(Buffer.concat([inside, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, linked);
   } finally {
     await handle.close();

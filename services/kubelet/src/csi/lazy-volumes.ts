@@ -5,7 +5,7 @@ import type { CsiOptions, OpenVolumes } from './open.js';
 import { csiPaths } from './paths.js';
 
 /** The polling interval, for systems on which a folder cannot be watched. */
-const lookEveryMs = 5_000;
+const pollIntervalMs = 5_000;
 
 /**
  * Watches `plugins_registry`, and loads the code for CSI when the node first has a plugin or a CSI volume.
@@ -25,7 +25,7 @@ export class LazyVolumes implements CsiVolumes {
     await world.disk.makeDirectory(registry, { private: true });
     await world.disk.makeDirectory(pods, { private: true });
     if ((await world.disk.list(pods)).length > 0) await this.#load();
-    await this.#look();
+    await this.#watchRegistry();
   }
 
   async stop(): Promise<void> {
@@ -55,12 +55,12 @@ export class LazyVolumes implements CsiVolumes {
     return this.#open;
   }
 
-  async #look(): Promise<void> {
+  async #watchRegistry(): Promise<void> {
     const { world, log, dataDirectory } = this.#options;
     const { registry } = csiPaths(dataDirectory);
-    const again = () => void this.#look();
+    const again = () => void this.#watchRegistry();
     const cancel = watchOnce(registry, again);
-    this.#watch = cancel === undefined ? world.timers.setTimeout(again, lookEveryMs) : { cancel };
+    this.#watch = cancel === undefined ? world.timers.setTimeout(again, pollIntervalMs) : { cancel };
     try {
       if (this.#open !== undefined || (await world.disk.list(registry)).length > 0)
         (await this.#load()).rescan();

@@ -65,7 +65,7 @@ export async function publishDrivers(
   }
 }
 
-/** Writes `volumesInUse`, and returns the resourceVersion of the updated Node. */
+/** Writes `volumesInUse`, and returns the updated Node. */
 export function reportInUse(client: Client, name: string, volumes: readonly string[]): Promise<Node> {
   const status = { volumesInUse: volumes.length === 0 ? null : volumes };
   return client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', { status });

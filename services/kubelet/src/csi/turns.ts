@@ -1,6 +1,6 @@
 /**
- * Runs the operations of each key one after the other. Only pod workers call it, so their number bounds the
- * queues.
+ * Runs the operations of each key one after the other. Only the workers of pods and of the volume manager
+ * call it, so their number bounds the queues.
  */
 export class Turns {
   readonly #last = new Map<string, Promise<unknown>>();

@@ -104,7 +104,7 @@ export class VolumeManager implements CsiVolumes {
     this.#node.start();
     this.#settings.start();
     const reconcile = async (key: string) =>
-      key === 'use' ? void (await this.#report()) : this.#keepDrivers();
+      key === 'use' ? void (await this.#report()) : this.#syncDrivers();
     void runWorkers(this.#queue, reconcile, { workers: 2, log, name: 'volume-manager' });
     // Reconcile the pods of all recorded mounts. They may have been deleted while the kubelet was down.
     for (const { podKey } of this.#records.list()) wake(podKey);
@@ -127,7 +127,7 @@ export class VolumeManager implements CsiVolumes {
     const source = sourceOf(request);
     const settings = this.#settings.get(source.driver)?.spec;
     const isPersistent = source.mode === 'Persistent';
-    const driver = await explained(
+    const driver = await withEventText(
       isPersistent ? 'MountVolume.MountDevice' : 'MountVolume.SetUp',
       source.title,
       () => {
@@ -182,7 +182,7 @@ export class VolumeManager implements CsiVolumes {
     const publishContext = record.isAttached ? await this.#claimAttachment(mounting) : {};
     const stagingTargetPath = this.#stagingOf(record);
     if (stagingTargetPath !== undefined)
-      await explained('MountVolume.MountDevice', source.title, async () => {
+      await withEventText('MountVolume.MountDevice', source.title, async () => {
         await world.disk.makeDirectory(stagingTargetPath);
         await driver.client.nodeStageVolume({
           volumeId: source.volumeHandle,
@@ -225,7 +225,7 @@ export class VolumeManager implements CsiVolumes {
 
   #publish(mounting: Mounting, publishContext: Readonly<Record<string, string>>): Promise<unknown> {
     const { request, source, settings, driver, record } = mounting;
-    return explained('MountVolume.SetUp', source.title, async () =>
+    return withEventText('MountVolume.SetUp', source.title, async () =>
       driver.client.nodePublishVolume({
         volumeId: source.volumeHandle,
         publishContext,
@@ -242,14 +242,16 @@ export class VolumeManager implements CsiVolumes {
     const { volumeHandle: volumeId, name } = record;
     const targetPath = this.#records.targetOf(record);
     this.#published.delete(targetPath);
-    const { client } = await explained('UnmountVolume.TearDown', name, () => this.#driver(record.driver));
-    await explained('UnmountVolume.TearDown', name, () =>
+    const { client } = await withEventText('UnmountVolume.TearDown', name, () => this.#driver(record.driver));
+    await withEventText('UnmountVolume.TearDown', name, () =>
       client.nodeUnpublishVolume({ volumeId, targetPath }),
     );
     const stagingTargetPath = this.#stagingOf(record);
     const users = this.#records.list().filter((other) => this.#stagingOf(other) === stagingTargetPath);
     if (stagingTargetPath !== undefined && users.length === 1) {
-      await explained('UnmountDevice', name, () => client.nodeUnstageVolume({ volumeId, stagingTargetPath }));
+      await withEventText('UnmountDevice', name, () =>
+        client.nodeUnstageVolume({ volumeId, stagingTargetPath }),
+      );
       await removeUnmounted(this.#options.world, stagingTargetPath);
     }
     await this.#records.remove(record);
@@ -284,7 +286,7 @@ export class VolumeManager implements CsiVolumes {
     );
   }
 
-  #keepDrivers(): Promise<{ requeueAfterMs: number } | undefined> {
+  #syncDrivers(): Promise<{ requeueAfterMs: number } | undefined> {
     const { client, nodeName } = this.#options;
     return this.#turns.take('drivers', async () => {
       const isComplete = await this.#drivers.scan();
@@ -309,7 +311,7 @@ function assertMode({ driver, mode }: CsiSource, settings: CSIDriverSpec | undef
 }
 
 /** Turns the failure of a step into a ConfigError with the text of Kubernetes' Event. */
-async function explained<T>(step: string, volume: string, work: () => Promise<T>): Promise<T> {
+async function withEventText<T>(step: string, volume: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {

@@ -2,8 +2,8 @@ import type { ApiTransport } from '@kubelab/client';
 
 /**
  * Limits a transport to `callsMax` concurrent requests. Further ones wait in order; the callers limit their
- * number. Streams do not count. The apiserver rejects requests beyond its limit of concurrent ones, so the
- * pods of a thousand nodes must leave room for the renewal of their leases.
+ * number. Streams do not count. The apiserver rejects requests beyond its limit of concurrent ones, so
+ * requests for the pods of a thousand nodes must leave room for the renewal of the nodes' leases.
  */
 export function boundedTransport(transport: ApiTransport, callsMax: number): ApiTransport {
   const waiting: (() => void)[] = [];

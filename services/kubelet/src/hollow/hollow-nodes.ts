@@ -74,7 +74,7 @@ export class HollowNodes {
     this.#informer = new Informer<Node>(client, nodeKind, { world, log, ...selector });
     this.#informer.handle({
       changed: (node) => {
-        if (this.#own.has(node.metadata.name) && !this.#isFresh(node) && !isSilent(node))
+        if (this.#own.has(node.metadata.name) && !this.#isReadyOrNew(node) && !isSilent(node))
           this.#call(() => this.#reportStatus(node.metadata.name));
       },
       deleted: (node) => void this.#gone.add(node.metadata.name),
@@ -98,7 +98,7 @@ export class HollowNodes {
   }
 
   /** Returns false if the Node is not Ready, which the node lifecycle controller may have written. */
-  #isFresh(node: Node): boolean {
+  #isReadyOrNew(node: Node): boolean {
     const conditions = node.status?.conditions ?? [];
     // A Node without conditions is new, and its first status is about to be written.
     return (
@@ -229,7 +229,8 @@ function hollowNodeStatus(
     const since = known?.status === status ? (known.lastTransitionTime ?? now) : now;
     return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
   };
-  const fine = (type: string, reason: string, message: string) => condition(type, 'False', reason, message);
+  const noPressure = (type: string, reason: string, message: string) =>
+    condition(type, 'False', reason, message);
   return {
     addresses: [
       { type: 'InternalIP', address: host },
@@ -251,9 +252,9 @@ function hollowNodeStatus(
       operatingSystem: 'linux',
     },
     conditions: [
-      fine('MemoryPressure', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
-      fine('DiskPressure', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
-      fine('PIDPressure', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
+      noPressure('MemoryPressure', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
+      noPressure('DiskPressure', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
+      noPressure('PIDPressure', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
       condition('Ready', 'True', 'KubeletReady', 'kubelet is posting ready status'),
     ],
   };

@@ -8,26 +8,26 @@ import {
 } from '../runtime/hollow/life.js';
 import { annotationsWithRules, type ParsedRule } from './pod-rules.js';
 
-const runMsOfJobs = '1s';
+const defaultRunDuration = '1s';
 
 /**
  * Prepares a pod for a hollow node. Removes everything that needs a disk, process or network (volumes,
- * environment, hooks, probes) and the RuntimeClass, whose handler no hollow node has. Adds annotations with
- * the rules and the defaults of the containers' life. `ready` and `ready-delay` become a readiness probe,
- * which the runtime answers. Pure.
+ * environment, hooks, probes) and the RuntimeClass, whose handler no hollow node has. Adds annotations for
+ * the pod rules, and a default `run-duration` for containers that are meant to exit. `ready` and
+ * `ready-delay` become a readiness probe, which the runtime answers. Pure.
  */
 export function hollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
   const { spec } = pod;
   if (spec === undefined) return pod;
   const annotations = annotationsWithRules(pod, rules);
-  const endsByItself = (name: string) => {
+  const setDefaultRunDuration = (name: string) => {
     if (hollowSetting(annotations, 'run-duration', name) === undefined)
-      annotations[`${name}.${hollowDomain}/run-duration`] = runMsOfJobs;
+      annotations[`${name}.${hollowDomain}/run-duration`] = defaultRunDuration;
   };
   for (const container of spec.initContainers ?? [])
-    if (container.restartPolicy !== 'Always') endsByItself(container.name);
+    if (container.restartPolicy !== 'Always') setDefaultRunDuration(container.name);
   if ((spec.restartPolicy ?? 'Always') !== 'Always')
-    for (const container of spec.containers) endsByItself(container.name);
+    for (const container of spec.containers) setDefaultRunDuration(container.name);
   const missing = [...(spec.initContainers ?? []), ...spec.containers].filter(({ name }) =>
     pullFails(annotations, name),
   );
@@ -51,7 +51,7 @@ function pullFails(annotations: Annotations, container: string): boolean {
 
 function bareContainer(container: Container, annotations: Readonly<Record<string, string>>): Container {
   const { name, image, restartPolicy, resources, resizePolicy } = container;
-  // A hollow node has every image, so only this policy leads to a pull.
+  // A hollow node has every image, so only the policy Always leads to a pull that can fail.
   const imagePullPolicy = pullFails(annotations, name) ? 'Always' : container.imagePullPolicy;
   const waits = readyMsOf(annotations, name) > 0;
   return {

@@ -69,9 +69,9 @@ export class HollowPods {
     this.#pods.handle({
       changed: (pod, old, trace) => {
         const node = this.#nodes.get(pod.spec?.nodeName ?? '');
-        if (node?.manager.concerns(pod, old) === true) this.#take(pod, trace);
+        if (node?.manager.concerns(pod, old) === true) this.#enqueue(pod, trace);
       },
-      deleted: (pod, trace) => this.#take(pod, trace),
+      deleted: (pod, trace) => this.#enqueue(pod, trace),
     });
   }
 
@@ -131,7 +131,7 @@ export class HollowPods {
     return { manager, runtime };
   }
 
-  #take(pod: Pod, trace: Traceparent | undefined): void {
+  #enqueue(pod: Pod, trace: Traceparent | undefined): void {
     const node = this.#nodes.get(pod.spec?.nodeName ?? '');
     if (node === undefined) return;
     const key = keyOf(pod);
@@ -155,7 +155,10 @@ export class HollowPods {
     return undefined;
   }
 
-  /** Returns the remaining start delay of a pod. Restores pods that were started earlier. */
+  /**
+   * Returns the remaining start delay of a pod. A pod that a previous kubelet started is adopted, and has no
+   * delay.
+   */
   #delayMs(pod: Pod, runtime: HollowRuntime): number {
     const { uid = '', deletionTimestamp } = pod.metadata;
     const { rules } = this.#ruleSource;

@@ -141,8 +141,8 @@ export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Re
   const annotations = { ...own };
   const ofPod = rules.filter(
     ({ match }) =>
-      fits(match.namespace, namespace) &&
-      fits(match.name, name) &&
+      matchesGlob(match.namespace, namespace) &&
+      matchesGlob(match.name, name) &&
       matchesSelector({ matchLabels: match.labels ?? {} }, labels),
   );
   if (ofPod.length === 0) return annotations;
@@ -162,14 +162,18 @@ export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Re
 function settingsOf({ name, image = '' }: Container, rules: readonly ParsedRule[]): Annotations {
   const merged: Record<string, string> = {};
   for (const { match, settings } of rules)
-    if (fits(match.container, name) && fits(match.image, image)) Object.assign(merged, settings);
-  // The annotation `exit-code` alone does not end a container that would run forever.
+    if (matchesGlob(match.container, name) && matchesGlob(match.image, image))
+      Object.assign(merged, settings);
+  // The annotation `exit-code` alone does not end a container that would run forever, so add a duration.
   if (merged['exit-code'] !== undefined && merged.failures === undefined) merged['run-duration'] ??= '1s';
   return merged;
 }
 
-/** In a pattern, `*` stands for any text. A regular expression could take exponential time. */
-function fits(pattern: string | undefined, text: string): boolean {
+/**
+ * In a pattern, `*` stands for any text. Matched by hand, because a regular expression could take exponential
+ * time.
+ */
+function matchesGlob(pattern: string | undefined, text: string): boolean {
   if (pattern === undefined) return true;
   const [first = '', ...middle] = pattern.split('*');
   const last = middle.pop();

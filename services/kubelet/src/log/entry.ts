@@ -89,7 +89,10 @@ export function parseEntries(data: Uint8Array): { readonly entries: LogEntry[]; 
   }
 }
 
-/** Counts the entries that end a line. `bytes` ends with the last complete entry, or with the data. */
+/**
+ * Counts the entries that end a line. `bytes` is the size of the complete entries, or of all data if none is
+ * complete.
+ */
 export function countLines(data: Uint8Array): { readonly lines: number; readonly bytes: number } {
   let lines = 0;
   let from = 0;

@@ -120,7 +120,7 @@ export class LogWriter {
     const control = `${this.#dataDirectory}/logs/control`;
     // Search before opening `control`, so that shims that wait for a writer can end, and again afterwards for
     // shims that wrote to `control` while no writer was reading it.
-    this.#look();
+    this.#scanContainers();
     // Opened for reading and writing, the pipe does not reach its end when a shim closes it.
     const fd = openSync(control, O_RDWR | O_NONBLOCK);
     let text = '';
@@ -129,13 +129,13 @@ export class LogWriter {
       text = lines.pop() ?? '';
       for (const directory of lines) this.#take(directory);
     });
-    this.#look();
+    this.#scanContainers();
     setInterval(() => {
       if (!existsSync(control)) ended();
     }, lookEveryMs);
   }
 
-  #look(): void {
+  #scanContainers(): void {
     const pods = `${this.#dataDirectory}/pods`;
     const list = (folder: string) => (existsSync(folder) ? readdirSync(folder) : []);
     for (const uid of list(pods))
@@ -153,8 +153,8 @@ export class LogWriter {
         const ino = statSync(path, { throwIfNoEntry: false })?.ino;
         if (ino === undefined || this.#taken.has(`${path} ${ino}`)) continue;
         pipes.push({ stream, path, key: `${path} ${ino}`, fd: openSync(path, O_RDONLY | O_NONBLOCK) });
-        // Linux reports EOF on a pipe only after it has had a writer. The container may be gone, so open it
-        // once here.
+        // Linux reports EOF on a pipe only after it has had a writer. The container may be gone, so open the
+        // pipe for writing once here.
         closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
       }
       if (pipes.length === 0) return; // The pipes are already being read, or have been read to their end.
@@ -171,7 +171,7 @@ export class LogWriter {
     for (const { stream, path, key, fd } of pipes) {
       this.#taken.add(key);
       const socket = new Socket({ fd, readable: true, writable: false });
-      socket.on('data', (chunk: Buffer) => keep(log, stream, chunk));
+      socket.on('data', (chunk: Buffer) => appendOutput(log, stream, chunk));
       socket.on('error', () => socket.destroy());
       socket.on('close', () => {
         const ino = statSync(path, { throwIfNoEntry: false })?.ino;
@@ -192,7 +192,7 @@ function isAbsent(error: unknown): boolean {
  * Appends output to the log. If the disk does not accept it, the output is lost and the container
  * continues, as with other runtimes.
  */
-function keep(log: LogParts, stream: LogStream, chunk: Buffer): void {
+function appendOutput(log: LogParts, stream: LogStream, chunk: Buffer): void {
   try {
     log.append(encodeEntries(stream, logTime(Date.now()), chunk));
   } catch (error) {

@@ -6,7 +6,7 @@ import type { PodUse } from '../stats/snapshot.js';
 import { total } from '../stats/snapshot.js';
 
 /** Kubernetes' housekeeping interval. Each check evicts at most one pod. */
-const lookEveryMs = 10_000;
+const checkIntervalMs = 10_000;
 
 export type Signal = 'memory.available' | 'nodefs.available';
 
@@ -114,7 +114,7 @@ export interface EvictionParts {
 /** Evicts pods, one at a time, while the node is short of a resource. */
 export class EvictionManager {
   readonly #parts: EvictionParts;
-  #looking = false;
+  #isChecking = false;
   #timer: Timer | undefined;
 
   constructor(parts: EvictionParts) {
@@ -123,16 +123,16 @@ export class EvictionManager {
 
   start(): void {
     if (this.#parts.thresholds.length === 0) return;
-    this.#timer = this.#parts.world.timers.setInterval(() => void this.#look(), lookEveryMs);
+    this.#timer = this.#parts.world.timers.setInterval(() => void this.#check(), checkIntervalMs);
   }
 
   stop(): void {
     this.#timer?.cancel();
   }
 
-  async #look(): Promise<void> {
-    if (this.#looking) return;
-    this.#looking = true;
+  async #check(): Promise<void> {
+    if (this.#isChecking) return;
+    this.#isChecking = true;
     const { thresholds, available, candidates, evict, log } = this.#parts;
     try {
       for (const threshold of thresholds) {
@@ -148,7 +148,7 @@ export class EvictionManager {
     } catch (error) {
       log.error({ error }, 'the check for resource pressure failed; it is retried');
     } finally {
-      this.#looking = false;
+      this.#isChecking = false;
     }
   }
 }

@@ -49,7 +49,7 @@ const renewEveryMs = 10_000;
 const statusEveryMs = 60_000;
 const retryMs = 500;
 /** A node that shuts down waits only this long for apiservers, which may be shutting down too. */
-const farewellDeadlineMs = 5_000;
+const shutdownDeadlineMs = 5_000;
 
 /**
  * Registers the Node, then renews its Lease every 10 s and its status every 60 s. It also watches the Node,
@@ -85,7 +85,7 @@ export class Heartbeat {
   async shutDown(): Promise<void> {
     this.#shuttingDown = true;
     try {
-      const call = { deadlineMs: farewellDeadlineMs };
+      const call = { deadlineMs: shutdownDeadlineMs };
       await this.#reportStatus(await this.#register(call), call);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;

@@ -15,7 +15,7 @@ import { LocalStorageManager, type LocalUse } from './local-storage.js';
 import { freeDisk } from './pressure.js';
 
 /** The longest time for which a container may exceed its memory limit, or its log may lack a writer. */
-const lookMs = 1_000;
+const checkIntervalMs = 1_000;
 
 export interface HousekeepingParts {
   readonly world: World;
@@ -39,7 +39,7 @@ export class Housekeeping {
   readonly #localStorage: LocalStorageManager;
   readonly #images: ImageCollector;
   #timers: readonly Timer[] = [];
-  #limiting = false;
+  #isChecking = false;
 
   constructor(parts: HousekeepingParts) {
     const { world, log, pods, runtime } = parts;
@@ -65,16 +65,16 @@ export class Housekeeping {
     this.#images.start();
     this.#timers = [
       world.timers.setInterval(() => {
-        if (this.#limiting) return; // On a busy machine a check may take longer than the interval.
-        this.#limiting = true;
+        if (this.#isChecking) return; // On a busy machine a check may take longer than the interval.
+        this.#isChecking = true;
         Promise.all([runtime.endOverMemoryLimit?.(), runtime.ensureLogWriter?.()])
           .catch((error: unknown) =>
             log.error({ error }, 'memory limits or logs could not be checked; this is retried'),
           )
           .finally(() => {
-            this.#limiting = false;
+            this.#isChecking = false;
           });
-      }, lookMs),
+      }, checkIntervalMs),
     ];
   }
 

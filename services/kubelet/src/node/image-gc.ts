@@ -4,7 +4,8 @@ import { readDiskSize } from '../machine/machine.adapter.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
 
 /**
- * Percentages of the disk in use: from `high` on, unused images are removed until the usage is below `low`.
+ * Percentages of the disk in use: from `highPercent` on, unused images are removed until the usage is down to
+ * `lowPercent`.
  */
 export interface ImageGcThresholds {
   readonly highPercent: number;

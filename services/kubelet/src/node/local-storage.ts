@@ -4,7 +4,7 @@ import type { Timer, World } from '@kubelab/world';
 import { isEvictable } from './eviction.js';
 
 /** The same interval as in Kubernetes. */
-const lookEveryMs = 10_000;
+const checkIntervalMs = 10_000;
 
 /** The bytes that a pod uses on the node's disk. */
 export interface LocalUse {
@@ -68,7 +68,7 @@ export interface LocalStorageParts {
  */
 export class LocalStorageManager {
   readonly #parts: LocalStorageParts;
-  #looking = false;
+  #isChecking = false;
   #timer: Timer | undefined;
 
   constructor(parts: LocalStorageParts) {
@@ -76,16 +76,16 @@ export class LocalStorageManager {
   }
 
   start(): void {
-    this.#timer = this.#parts.world.timers.setInterval(() => void this.#look(), lookEveryMs);
+    this.#timer = this.#parts.world.timers.setInterval(() => void this.#check(), checkIntervalMs);
   }
 
   stop(): void {
     this.#timer?.cancel();
   }
 
-  async #look(): Promise<void> {
-    if (this.#looking) return;
-    this.#looking = true;
+  async #check(): Promise<void> {
+    if (this.#isChecking) return;
+    this.#isChecking = true;
     const { pods, measure, evict, log } = this.#parts;
     try {
       for (const pod of pods().filter((candidate) => isEvictable(candidate) && hasLocalLimits(candidate))) {
@@ -97,7 +97,7 @@ export class LocalStorageManager {
     } catch (error) {
       log.error({ error }, "the check of the pods' disk usage failed; it is retried");
     } finally {
-      this.#looking = false;
+      this.#isChecking = false;
     }
   }
 }

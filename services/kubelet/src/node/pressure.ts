@@ -56,7 +56,12 @@ export async function freeDisk(world: World, directory: string): Promise<number 
   }
 }
 
-function pressure(type: Pressure['type'], holds: boolean | undefined, what: string, well: string): Pressure {
+function pressure(
+  type: Pressure['type'],
+  holds: boolean | undefined,
+  what: string,
+  healthyText: string,
+): Pressure {
   if (holds === undefined)
     return {
       type,
@@ -64,10 +69,10 @@ function pressure(type: Pressure['type'], holds: boolean | undefined, what: stri
       reason: `Kubelet${what}NotMeasured`,
       message: 'kubelet cannot measure it here',
     };
-  const fine = what === 'Disk' ? 'KubeletHasNoDiskPressure' : `KubeletHasSufficient${what}`;
-  if (!holds) return { type, status: 'False', reason: fine, message: `kubelet has ${well}` };
+  const healthyReason = what === 'Disk' ? 'KubeletHasNoDiskPressure' : `KubeletHasSufficient${what}`;
+  if (!holds) return { type, status: 'False', reason: healthyReason, message: `kubelet has ${healthyText}` };
   if (what === 'Disk')
     return { type, status: 'True', reason: 'KubeletHasDiskPressure', message: 'kubelet has disk pressure' };
-  const message = `kubelet has ${well.replace('sufficient', 'insufficient')}`;
+  const message = `kubelet has ${healthyText.replace('sufficient', 'insufficient')}`;
   return { type, status: 'True', reason: `KubeletHasInsufficient${what}`, message };
 }

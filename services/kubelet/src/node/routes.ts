@@ -15,7 +15,8 @@ export interface NodeRoutesOptions {
   readonly nodeName: string;
   /**
    * Set if kubelab's nodes share the network of this machine: the range of the cluster's pods. Then only
-   * nodes with another kubelet get routes, within this range, and stop() removes them from the machine.
+   * nodes whose kubelet is not kubelab's get routes, within this range, and stop() removes them from the
+   * machine.
    */
   readonly sharedRange?: string | undefined;
 }
@@ -39,7 +40,7 @@ export class NodeRoutes {
    * The routes that were set. They are needed for removal, because a Node that was deleted or
    * changed no longer has the old CIDR.
    */
-  readonly #set = new Map<string, Route>();
+  readonly #installed = new Map<string, Route>();
   /** The nodes whose routes were set, but are no longer in the kernel. */
   readonly #lost = new Set<string>();
   #timer: Timer | undefined;
@@ -69,14 +70,14 @@ export class NodeRoutes {
     this.#timer?.cancel();
     const { world, log, sharedRange } = this.#options;
     if (sharedRange === undefined) return;
-    for (const { cidr } of this.#set.values())
+    for (const { cidr } of this.#installed.values())
       await removeRoute(world, cidr).catch((error: unknown) =>
         log.warn({ error, cidr }, 'a route could not be removed'),
       );
   }
 
   async #findLost(): Promise<void> {
-    const known = [...this.#set];
+    const known = [...this.#installed];
     const present = routesIn((await readText(this.#options.world, '/proc/net/route')) ?? '');
     for (const [name, { cidr, via }] of known) {
       if (present.some((route) => route.cidr === cidr && route.via === via)) continue;
@@ -90,18 +91,19 @@ export class NodeRoutes {
     const { world, nodeName, sharedRange } = this.#options;
     if (name === nodeName) return undefined;
     const node = this.#nodes.get(name);
-    const wanted = sharedRange === undefined || hasJoined(node, sharedRange) ? routeOf(node) : undefined;
-    const known = this.#set.get(name);
+    const wanted =
+      sharedRange === undefined || isForeignNodeIn(node, sharedRange) ? routeOf(node) : undefined;
+    const known = this.#installed.get(name);
     const isSame = wanted?.cidr === known?.cidr && wanted?.via === known?.via;
     if (isSame && !this.#lost.has(name)) return undefined;
     if (known !== undefined && known.cidr !== wanted?.cidr) {
       await removeRoute(world, known.cidr);
-      this.#set.delete(name);
+      this.#installed.delete(name);
       this.#lost.delete(name);
     }
     if (wanted === undefined) return undefined;
     await runIp(world, ['route', 'replace', wanted.cidr, 'via', wanted.via]);
-    this.#set.set(name, wanted);
+    this.#installed.set(name, wanted);
     this.#lost.delete(name);
     return undefined;
   }
@@ -129,7 +131,7 @@ async function removeRoute(world: World, cidr: string): Promise<void> {
   }
 }
 
-function hasJoined(node: Node | undefined, range: string): boolean {
+function isForeignNodeIn(node: Node | undefined, range: string): boolean {
   const [outer, inner] = [range, node?.spec?.podCIDR ?? ''].map(parseCidr);
   if (node === undefined || outer === undefined || inner === undefined) return false;
   return hasForeignKubelet(node) && containsCidr(outer, inner);

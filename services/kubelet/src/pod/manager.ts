@@ -116,7 +116,7 @@ export class PodManager {
     for (const sandbox of sandboxes) if (sandbox.uid !== pod?.metadata.uid) await this.#takeDown(sandbox);
     await csi?.tearDown(key, pod?.metadata.uid);
     if (pod?.metadata.uid === undefined) return undefined;
-    const memory = this.#remember(pod.metadata.uid);
+    const memory = this.#memoryOf(pod.metadata.uid);
     followTrace(memory, context.trace, pod, this.#options.world.clock.monotonicMs());
     const sandbox = sandboxes.find(({ uid }) => uid === pod.metadata.uid);
     if (pod.metadata.deletionTimestamp !== undefined) return this.#end(pod, memory, sandbox);
@@ -173,7 +173,7 @@ export class PodManager {
   }
 
   #giveUp(pod: Pod, failed: NonNullable<PodMemory['failed']>): void {
-    const memory = this.#remember(pod.metadata.uid ?? '');
+    const memory = this.#memoryOf(pod.metadata.uid ?? '');
     if (memory.failed !== undefined) return;
     memory.failed = failed;
     if (failed.reason === 'Evicted') this.#event(pod, 'Warning', 'Evicted', failed.message);
@@ -191,7 +191,7 @@ export class PodManager {
     return undefined;
   }
 
-  #remember(uid: string): PodMemory {
+  #memoryOf(uid: string): PodMemory {
     const known = this.#memory.get(uid);
     if (known !== undefined) return known;
     const knownSinceMs = this.#options.world.clock.monotonicMs();
@@ -253,7 +253,7 @@ export class PodManager {
     }
     let volumes: MountedVolumes;
     try {
-      volumes = await this.#starts.run(() => this.#mounted(withUsedVolumes(pod), memory, sandbox));
+      volumes = await this.#starts.run(() => this.#ensureMounted(withUsedVolumes(pod), memory, sandbox));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       if (!(error instanceof VolumePending)) this.#event(pod, 'Warning', 'FailedMount', error.message);
@@ -284,7 +284,7 @@ export class PodManager {
     return waitMs;
   }
 
-  async #mounted(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<MountedVolumes> {
+  async #ensureMounted(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<MountedVolumes> {
     const { world, localVolumeDirectory, csi, simulatedVolumes } = this.#options;
     const { labels, annotations } = pod.metadata;
     const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);

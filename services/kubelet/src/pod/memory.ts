@@ -15,7 +15,7 @@ export interface PodMemory extends PodTrace {
   /** Termination messages of ended runs, by container id. */
   readonly messages: Map<string, string>;
   written?: string;
-  /** The pod's resourceVersion after that write. */
+  /** The pod's resourceVersion after the kubelet's last status write, whose content is `written`. */
   writtenVersion?: string | undefined;
   /** The condition Ready in that write. */
   wroteReady?: boolean;
@@ -39,11 +39,11 @@ export interface MountedVolumes {
   readonly inputs: string;
 }
 
-/** A pull that has not been reported yet. It continues when its pod is handled again, or deleted. */
+/** An image pull whose outcome is not reported yet. It spans reconciliations and is never cancelled. */
 export interface RunningPull {
   readonly image: string;
   readonly startedMs: number;
-  /** The number of times in `progressAtMs` that have been reported. */
+  /** The number of progress events so far, which is the next index into `progressAtMs` (image-puller.ts). */
   progressEvents: number;
   outcome?: { readonly image: Image; readonly endedMs: number } | { readonly error: unknown };
   readonly ended: Promise<void>;

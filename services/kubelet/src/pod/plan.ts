@@ -3,10 +3,7 @@ import { type ContainerStatus, sandboxAttemptAnnotation } from '../runtime/cri.j
 import { isSidecar, restarts } from './containers/restart-policy.js';
 import { type ContainerView, unfinishedInitContainer } from './status/status.js';
 
-/**
- * The number of ended runs kept per container: the latest, and the one before it
- * for `kubectl logs --previous`.
- */
+/** The number of runs kept per container: the latest, and the one before it for `kubectl logs --previous`. */
 const runsKept = 2;
 
 /** An action that brings a pod closer to its spec. */
@@ -45,8 +42,8 @@ export function planPod(
   const ephemeral = plan(ephemeralContainers);
   const isComplete = containers.every((container) => hasEnded(pod, container, runsOf(container)[0]));
   // A new sandbox runs all init containers again, unless no regular container will start in it.
-  const isOver = isComplete || pod.spec?.restartPolicy === 'Never';
-  const current = isOver ? views : withoutEarlierSandboxes(views, sandboxAttempt);
+  const skipsReinit = isComplete || pod.spec?.restartPolicy === 'Never';
+  const current = skipsReinit ? views : withoutEarlierSandboxes(views, sandboxAttempt);
   const next = unfinishedInitContainer(pod, current);
   if (next !== undefined) {
     const earlier = initContainers.slice(0, initContainers.indexOf(next));

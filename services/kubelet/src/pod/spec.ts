@@ -91,8 +91,8 @@ function subPathOf(
   { name, subPath = '', subPathExpr = '' }: VolumeMount,
   envs: Readonly<Record<string, string>>,
 ): string {
-  // Reject unset variables. With an empty value, the pod would get its parent folder, which holds the files
-  // of other pods.
+  // Reject unset variables. With an empty value, a subPathExpr such as `logs/$(POD_NAME)` would mount `logs`,
+  // which holds the files of other pods.
   const missing = variablesIn(subPathExpr).filter(
     (variable) => !Object.hasOwn(envs, variable) || envs[variable] === '',
   );

@@ -3,7 +3,7 @@ import type { Probe } from '@kubelab/api';
 /** Changes a probe's verdict only after the threshold of equal results in a row. */
 export class ProbeCounter {
   readonly #probe: Probe;
-  #row = 0;
+  #streak = 0;
   #last: boolean | undefined;
   verdict: boolean | undefined;
 
@@ -12,9 +12,9 @@ export class ProbeCounter {
   }
 
   take(ok: boolean): void {
-    this.#row = this.#last === ok ? this.#row + 1 : 1;
+    this.#streak = this.#last === ok ? this.#streak + 1 : 1;
     this.#last = ok;
     const threshold = ok ? (this.#probe.successThreshold ?? 1) : (this.#probe.failureThreshold ?? 3);
-    if (this.#row >= threshold) this.verdict = ok;
+    if (this.#streak >= threshold) this.verdict = ok;
   }
 }

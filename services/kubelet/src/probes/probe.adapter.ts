@@ -4,14 +4,14 @@ import { connect } from 'node:net';
 import { createRealWorld, headerValue, observedTimeout } from '@kubelab/world';
 
 /** This file uses real sockets and therefore real time. */
-const here = createRealWorld({ host: 'probes' });
+const realWorld = createRealWorld({ host: 'probes' });
 
 /**
  * Starts a timeout that does not count time in which the kubelet itself was not running, so that a delayed
  * kubelet does not fail the container's probe.
  */
 export function probeTimeout(timeoutMs: number, expired: () => void): () => void {
-  const timer = observedTimeout(here, timeoutMs, expired);
+  const timer = observedTimeout(realWorld, timeoutMs, expired);
   return () => timer.cancel();
 }
 
@@ -44,10 +44,10 @@ const bodyBytesMax = 10 * 1024;
  * with a line break) is a failure.
  */
 export async function httpProbe(target: HttpTarget, timeoutMs: number): Promise<ProbeResult> {
-  const late = new AbortController();
-  const cancel = probeTimeout(timeoutMs, () => late.abort());
+  const timeout = new AbortController();
+  const cancel = probeTimeout(timeoutMs, () => timeout.abort());
   try {
-    return await getAndFollow(target, late.signal);
+    return await getAndFollow(target, timeout.signal);
   } finally {
     cancel();
   }
@@ -107,11 +107,11 @@ function getOnce(
         answer.destroy();
       });
     };
-    const how = { path: options.path, headers, agent: false, signal: options.signal } as const;
+    const requestOptions = { path: options.path, headers, agent: false, signal: options.signal } as const;
     const call =
       url.protocol === 'https:'
-        ? requestSecure(url, { ...how, rejectUnauthorized: false }, answered)
-        : requestPlain(url, how, answered);
+        ? requestSecure(url, { ...requestOptions, rejectUnauthorized: false }, answered)
+        : requestPlain(url, requestOptions, answered);
     call.on('error', reject).end();
   });
 }

@@ -10,7 +10,7 @@ import type { ProbeResult } from './probe.adapter.js';
 import { probeOnce } from './probe-once.js';
 
 /** The shortest delay until the next check while a probe is running. */
-const lookMinMs = 10;
+const checkMinMs = 10;
 const retryMinMs = 10;
 /** The retry delay grows slowly, so that it adds only about a tenth to a server's startup time. */
 const retryGrowth = 1.2;
@@ -32,7 +32,9 @@ export interface ProberParts {
   readonly runtime: ContainerRuntime;
   readonly probeClient?: ProbeClient;
   readonly unhealthy: (message: string) => void;
-  /** Starts a span for an attempt that may change the verdict. The span ends only if the verdict changes. */
+  /**
+   * Starts a span for an attempt of a probe that is not passing. The span ends only if the verdict changes.
+   */
   readonly span?: () => Span | undefined;
   /** Called when a verdict has changed, so that the pod is reconciled. */
   readonly changed: (trace?: Traceparent) => void;
@@ -53,7 +55,8 @@ export type ProbeOutcome =
 export function runProbes(parts: ProberParts, target: HookTarget, run: ProbeRun): ProbeOutcome {
   const { container } = target;
   const nowMs = parts.world.clock.monotonicMs();
-  const begun = container.startupProbe === undefined || run.counters.get('startup')?.counter.verdict === true;
+  const hasStartedUp =
+    container.startupProbe === undefined || run.counters.get('startup')?.counter.verdict === true;
   let waitMs = Number.POSITIVE_INFINITY;
   for (const [kind, probe] of probesOf(container)) {
     const initialDelayMs = (probe.initialDelaySeconds ?? 0) * 1000;
@@ -63,14 +66,14 @@ export function runProbes(parts: ProberParts, target: HookTarget, run: ProbeRun)
       busy: false,
     };
     run.counters.set(kind, state);
-    if (kind === 'startup' ? state.counter.verdict === true : !begun) continue;
+    if (kind === 'startup' ? state.counter.verdict === true : !hasStartedUp) continue;
     if (kind !== 'readiness' && state.counter.verdict === false) return { failed: kind, probe };
     if (!state.busy && state.dueMs <= nowMs) {
       state.busy = true;
       state.dueMs = nowMs + (probe.periodSeconds ?? 10) * 1000;
       void tryProbe(parts, kind, probe, target, state);
     }
-    waitMs = Math.min(waitMs, Math.max(lookMinMs, state.dueMs - nowMs));
+    waitMs = Math.min(waitMs, Math.max(checkMinMs, state.dueMs - nowMs));
   }
   return { failed: undefined, waitMs };
 }

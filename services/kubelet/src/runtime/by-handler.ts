@@ -59,13 +59,13 @@ export class RuntimeByHandler implements LocalRuntime {
   }
 
   /** Falls back to the default runtime for unknown sandboxes. */
-  #owner(podSandboxId: string): LocalRuntime {
+  #sandboxOwner(podSandboxId: string): LocalRuntime {
     return this.#owners.get(podSandboxId) ?? this.#handler();
   }
 
   /** A container's id begins with that of its sandbox. */
-  #ownerOf(containerId: string): LocalRuntime {
-    return this.#owner(containerId.slice(0, containerId.indexOf('_')));
+  #containerOwner(containerId: string): LocalRuntime {
+    return this.#sandboxOwner(containerId.slice(0, containerId.indexOf('_')));
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
@@ -82,11 +82,11 @@ export class RuntimeByHandler implements LocalRuntime {
   }
 
   StopPodSandbox(podSandboxId: string): Promise<void> {
-    return this.#owner(podSandboxId).StopPodSandbox(podSandboxId);
+    return this.#sandboxOwner(podSandboxId).StopPodSandbox(podSandboxId);
   }
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
-    await this.#owner(podSandboxId).RemovePodSandbox(podSandboxId);
+    await this.#sandboxOwner(podSandboxId).RemovePodSandbox(podSandboxId);
     this.#owners.delete(podSandboxId);
   }
 
@@ -95,29 +95,29 @@ export class RuntimeByHandler implements LocalRuntime {
   }
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
-    return this.#owner(podSandboxId).CreateContainer(podSandboxId, config);
+    return this.#sandboxOwner(podSandboxId).CreateContainer(podSandboxId, config);
   }
 
   StartContainer(containerId: string): Promise<void> {
-    return this.#ownerOf(containerId).StartContainer(containerId);
+    return this.#containerOwner(containerId).StartContainer(containerId);
   }
 
   StopContainer(containerId: string, timeoutMs: number): Promise<void> {
-    return this.#ownerOf(containerId).StopContainer(containerId, timeoutMs);
+    return this.#containerOwner(containerId).StopContainer(containerId, timeoutMs);
   }
 
   RemoveContainer(containerId: string): Promise<void> {
-    return this.#ownerOf(containerId).RemoveContainer(containerId);
+    return this.#containerOwner(containerId).RemoveContainer(containerId);
   }
 
   async UpdateContainerResources(containerId: string, resources: LinuxContainerResources): Promise<void> {
-    await this.#ownerOf(containerId).UpdateContainerResources?.(containerId, resources);
+    await this.#containerOwner(containerId).UpdateContainerResources?.(containerId, resources);
   }
 
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
     return podSandboxId === undefined
       ? this.#all((runtime) => runtime.ListContainers())
-      : this.#owner(podSandboxId).ListContainers(podSandboxId);
+      : this.#sandboxOwner(podSandboxId).ListContainers(podSandboxId);
   }
 
   ListContainerStats(request?: StatsRequest): Promise<ContainerStats[]> {
@@ -129,7 +129,7 @@ export class RuntimeByHandler implements LocalRuntime {
   }
 
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined> {
-    return this.#ownerOf(containerId).ContainerStatus(containerId);
+    return this.#containerOwner(containerId).ContainerStatus(containerId);
   }
 
   GetContainerEvents(ended: (sandbox: PodSandbox) => void): void {
@@ -137,7 +137,7 @@ export class RuntimeByHandler implements LocalRuntime {
   }
 
   ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-    return this.#ownerOf(containerId).ExecSync(containerId, command, timeoutMs);
+    return this.#containerOwner(containerId).ExecSync(containerId, command, timeoutMs);
   }
 
   Exec(
@@ -145,15 +145,15 @@ export class RuntimeByHandler implements LocalRuntime {
     command: readonly string[],
     options: { readonly tty: boolean },
   ): Promise<CommandStreams> {
-    return this.#ownerOf(containerId).Exec(containerId, command, options);
+    return this.#containerOwner(containerId).Exec(containerId, command, options);
   }
 
   Attach(containerId: string): Promise<CommandStreams> {
-    return this.#ownerOf(containerId).Attach(containerId);
+    return this.#containerOwner(containerId).Attach(containerId);
   }
 
   PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {
-    return this.#owner(podSandboxId).PortForward(podSandboxId, port);
+    return this.#sandboxOwner(podSandboxId).PortForward(podSandboxId, port);
   }
 
   async ImageStatus(image: string, runtimeHandler?: string): Promise<Image | undefined> {

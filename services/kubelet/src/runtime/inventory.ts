@@ -210,8 +210,8 @@ export class Inventory<Sandbox extends KnownSandbox> {
 
   /**
    * Runs `start` and records its failure. A container that cannot be started counts as ended, as with
-   * containerd, so the pod's restartPolicy applies. Errors with another reason are configuration errors,
-   * which leave the container waiting. Rejects with the error of `start`.
+   * containerd, so the pod's restartPolicy applies. Errors with a reason other than RunContainerError are
+   * configuration errors, which leave the container waiting. Rejects with the error of `start`.
    */
   async starting(id: string, start: () => Promise<void>): Promise<void> {
     try {

@@ -106,8 +106,9 @@ export async function logBegun({ disk, clock, timers }: World, logPath: string):
  */
 export async function logDrained({ disk, clock, timers }: World, directory: string): Promise<void> {
   const untilMs = clock.monotonicMs() + drainedWaitMs;
-  const left = async () => (await disk.exists(`${directory}/stdout`)) || disk.exists(`${directory}/stderr`);
-  while ((await left()) && clock.monotonicMs() < untilMs) await timers.sleep(drainedPollMs);
+  const hasPipes = async () =>
+    (await disk.exists(`${directory}/stdout`)) || disk.exists(`${directory}/stderr`);
+  while ((await hasPipes()) && clock.monotonicMs() < untilMs) await timers.sleep(drainedPollMs);
 }
 
 /** Creates a named pipe that only its owner can use. */

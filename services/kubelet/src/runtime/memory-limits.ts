@@ -27,9 +27,9 @@ export async function endOverMemoryLimit<Sandbox extends PodSandbox>(
     const pids = membersOf(table, await leaders(id, file)).map(({ pid }) => pid);
     if ((await anonymousBytes(pids)) <= limitOf(file)) continue;
     if ((await anonymousBytesOnce(pids)) <= limitOf(file)) continue;
-    const now = known.findContainer(id);
-    if (now === undefined || now.exitCode !== undefined) continue;
-    await known.save(id, { ...now, oomKilled: true });
+    const current = known.findContainer(id);
+    if (current === undefined || current.exitCode !== undefined) continue;
+    await known.save(id, { ...current, oomKilled: true });
     await kill(id, file);
   }
 }

@@ -26,8 +26,8 @@ export async function runMountTool(
 }
 
 /**
- * Unmounts everything below a folder and removes the folder, so that no files of volumes are deleted. Rejects
- * with RuntimeError if a mount remains. Idempotent.
+ * Removes a folder. Unmounts everything below it first, so that no files of volumes are deleted. Rejects with
+ * RuntimeError if a mount remains. Idempotent.
  */
 export async function removeWithMounts(world: World, directory: string): Promise<void> {
   await unmountBelow(world, directory);
@@ -36,10 +36,10 @@ export async function removeWithMounts(world: World, directory: string): Promise
 
 /** Rejects with RuntimeError if a mount remains. */
 export async function unmountBelow(world: World, directory: string): Promise<void> {
-  if ((await lstat(directory).catch(unlessAbsent)) === undefined) return;
+  if ((await lstat(directory).catch(ignoreMissing)) === undefined) return;
   // Resolve only the parent, so that a symlink in place of the folder is not followed.
   const root = join(await realpath(dirname(directory)), basename(directory));
-  // The last one is on top, if there are several at one place.
+  // Unmount in reverse order: of several mounts at one path, the last in the table is on top.
   const lastMount = async () => (await mountPoints()).filter((path) => path.startsWith(`${root}/`)).at(-1);
   for (let last = await lastMount(); last !== undefined; last = await lastMount()) {
     try {
@@ -53,6 +53,6 @@ export async function unmountBelow(world: World, directory: string): Promise<voi
 
 const mountPoints = async () => (await mountTable()).map(({ path }) => path);
 
-function unlessAbsent(error: unknown): undefined {
+function ignoreMissing(error: unknown): undefined {
   if (Reflect.get(Object(error), 'code') !== 'ENOENT') throw error;
 }

@@ -78,7 +78,10 @@ export interface OpenRuntime {
 const noRegistriesInContainers =
   "pods of this cluster are processes, without images from registries; in docker compose, 'KUBELAB_RUNTIME=namespace docker compose up' makes them containers";
 
-/** containerd's name for its default runtime. Manifests for other clusters get the default here, too. */
+/**
+ * containerd's name for its default runtime. It selects the default here too, so that RuntimeClasses written
+ * for other clusters work.
+ */
 const usualHandler = 'runc';
 
 /**

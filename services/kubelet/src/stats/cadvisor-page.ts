@@ -107,7 +107,7 @@ export function cadvisorMetrics(all: CadvisorFigures): string {
 
 function containerMetrics(all: CadvisorFigures): string[] {
   const { device } = all.machine.disk;
-  const more: Readonly<Record<string, Labels>> = {
+  const extraLabels: Readonly<Record<string, Labels>> = {
     cpu_usage_seconds_total: { cpu: 'total' },
     fs_limit_bytes: { device },
     fs_usage_bytes: { device },
@@ -115,19 +115,19 @@ function containerMetrics(all: CadvisorFigures): string[] {
     fs_reads_bytes_total: { device: '' },
     fs_writes_bytes_total: { device: '' },
   };
-  const each = (extra: Labels | undefined, value: keyof ContainerDetails | Value) =>
+  const samplesOf = (extra: Labels | undefined, value: keyof ContainerDetails | Value) =>
     all.containers.flatMap((container) => {
       const { id, name, image, namespace, pod } = container;
       const labels = { container: name, id: `/${id}`, image, name: id, namespace, pod, ...extra };
       return measured(labels, typeof value === 'string' ? container[value] : value(container, all));
     });
   const faults = ['container', 'hierarchy'].flatMap((scope) => [
-    ...each({ failure_type: 'pgfault', scope }, 'pageFaults'),
-    ...each({ failure_type: 'pgmajfault', scope }, 'majorPageFaults'),
+    ...samplesOf({ failure_type: 'pgfault', scope }, 'pageFaults'),
+    ...samplesOf({ failure_type: 'pgmajfault', scope }, 'majorPageFaults'),
   ]);
   return [
     ...containerSeries.flatMap(([name, help, value]) =>
-      metric(`container_${name}`, help, each(more[name], value)),
+      metric(`container_${name}`, help, samplesOf(extraLabels[name], value)),
     ),
     ...metric('container_memory_failures_total', 'Page faults.', faults),
   ];

@@ -16,7 +16,7 @@ export interface CadvisorParts extends NetworkParts {
   readonly dataDirectory: string;
 }
 
-/** Measures for `/metrics/cadvisor` when the page is read, so it costs nothing in other clusters. */
+/** Measures for `/metrics/cadvisor` only when the page is read, so it costs nothing if nobody scrapes it. */
 export class Cadvisor {
   readonly #parts: CadvisorParts;
   readonly #podNetworks;

@@ -30,11 +30,11 @@ export interface StatsParts {
 /** Measures resource use every 10 s, which is needed for CPU rates, and serves the latest measurement. */
 export class StatsCollector {
   readonly #parts: StatsParts;
-  readonly #looks = new Map<string, Look>();
+  readonly #cpuSamples = new Map<string, Look>();
   readonly #startedAtMs: number;
   #latest: StatsSnapshot | undefined;
   #isBusy = false;
-  #looking: Promise<StatsSnapshot> | undefined;
+  #measuring: Promise<StatsSnapshot> | undefined;
   #timer: { cancel(): void } | undefined;
 
   constructor(parts: StatsParts) {
@@ -69,10 +69,10 @@ export class StatsCollector {
   }
 
   #look(): Promise<StatsSnapshot> {
-    this.#looking ??= this.#take().finally(() => {
-      this.#looking = undefined;
+    this.#measuring ??= this.#take().finally(() => {
+      this.#measuring = undefined;
     });
-    return this.#looking;
+    return this.#measuring;
   }
 
   async #take(): Promise<StatsSnapshot> {
@@ -82,7 +82,7 @@ export class StatsCollector {
     const statuses = new Map((await runtime.ListContainers()).map((status) => [status.id, status]));
     const self = isSimulated ? { cpuNanoSeconds: 0, memoryBytes: 0 } : readSelf();
     const present = new Set(['', ...stats.map(({ id }) => id)]);
-    for (const id of this.#looks.keys()) if (!present.has(id)) this.#looks.delete(id);
+    for (const id of this.#cpuSamples.keys()) if (!present.has(id)) this.#cpuSamples.delete(id);
     const pods = sandboxes.map(({ id: uid, namespace, name, createdAtMs }): PodUse => {
       const containers = stats
         .filter(({ podSandboxId }) => podSandboxId === uid)
@@ -115,7 +115,7 @@ export class StatsCollector {
 
   #rate(id: string, cpuNanoSeconds: number): number | undefined {
     const nowMs = this.#parts.world.clock.monotonicMs();
-    const before = this.#looks.get(id);
+    const before = this.#cpuSamples.get(id);
     const tookMs = nowMs - (before?.atMs ?? nowMs);
     if (before !== undefined && tookMs < windowMinMs) return before.cpuNanoCores;
     // The difference may be negative: the CPU time of an exited process is lost unless its parent waited for
@@ -124,7 +124,7 @@ export class StatsCollector {
       before === undefined
         ? undefined
         : Math.max(0, Math.round(((cpuNanoSeconds - before.cpuNanoSeconds) * 1000) / tookMs));
-    this.#looks.set(id, { atMs: nowMs, cpuNanoSeconds, cpuNanoCores });
+    this.#cpuSamples.set(id, { atMs: nowMs, cpuNanoSeconds, cpuNanoCores });
     return cpuNanoCores;
   }
 

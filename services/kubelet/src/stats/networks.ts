@@ -11,8 +11,9 @@ export interface NetworkParts {
 }
 
 /**
- * Returns a function that measures the traffic of pods, or returns undefined if the runtime fails. CPU and
- * memory are still worth having then. Only the first of consecutive failures is logged.
+ * Returns a function that measures the traffic of pods. If the runtime fails, the function resolves to
+ * undefined instead of rejecting, so that CPU and memory are still reported. Only the first of consecutive
+ * failures is logged.
  */
 export function podNetworks({ runtime, log }: NetworkParts): () => Promise<PodSandboxStats[] | undefined> {
   let hasFailed = false;

@@ -81,28 +81,33 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
 export function kubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): string {
   const running = pods.filter(({ containers }) => containers.length > 0).length;
   const containers = pods.reduce((sum, pod) => sum + pod.containers.length, 0);
-  const alone = (value: number, labels = {}) => [{ labels, value }];
+  const single = (value: number, labels = {}) => [{ labels, value }];
   return [
-    ...family('kubelet_node_name', 'gauge', "The node's name.", alone(1, { node: nodeName })),
-    ...family('kubelet_running_pods', 'gauge', 'Pods with a running container.', alone(running)),
+    ...family('kubelet_node_name', 'gauge', "The node's name.", single(1, { node: nodeName })),
+    ...family('kubelet_running_pods', 'gauge', 'Pods with a running container.', single(running)),
     ...family(
       'kubelet_running_containers',
       'gauge',
       'Containers by state.',
-      alone(containers, { container_state: 'running' }),
+      single(containers, { container_state: 'running' }),
     ),
     ...family(
       'process_cpu_seconds_total',
       'counter',
       'CPU time of the kubelet.',
-      alone(seconds(kubelet.cpuNanoSeconds)),
+      single(seconds(kubelet.cpuNanoSeconds)),
     ),
-    ...family('process_resident_memory_bytes', 'gauge', 'Memory of the kubelet.', alone(kubelet.memoryBytes)),
+    ...family(
+      'process_resident_memory_bytes',
+      'gauge',
+      'Memory of the kubelet.',
+      single(kubelet.memoryBytes),
+    ),
     ...family(
       'process_start_time_seconds',
       'gauge',
       'When the kubelet started.',
-      alone(kubelet.startedAtMs / 1000),
+      single(kubelet.startedAtMs / 1000),
     ),
     '',
   ].join('\n');

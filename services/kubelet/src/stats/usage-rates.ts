@@ -69,10 +69,10 @@ export function ratesOf(input: RatesInput): { readonly pods: Measured[]; readonl
   const all = new Map([...firstLooks.map(({ pod }) => pod), ...input.names].map((pod) => [pod.uid, pod]));
   const pods = [...all.values()].flatMap(({ uid, ...names }): Measured[] => {
     const running = now.snapshot.pods.find((pod) => pod.uid === uid)?.containers ?? [];
-    const brief = firstLooks.filter(
+    const shortLived = firstLooks.filter(
       ({ id, pod }) => pod.uid === uid && !running.some((use) => use.id === id),
     );
-    const used = [...running, ...brief];
+    const used = [...running, ...shortLived];
     const restarted = restarts.get(uid) ?? 0;
     const hasRun = now.containers.some(
       ({ podSandboxId, startedAtMs }) => podSandboxId === uid && startedAtMs > 0,
@@ -92,7 +92,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measured[]; readonl
       memory:
         running.length > 0
           ? sum(running.map(({ memoryBytes }) => memoryBytes))
-          : (brief.at(-1)?.memoryBytes ?? 0),
+          : (shortLived.at(-1)?.memoryBytes ?? 0),
       restarts: restarted,
       pods: used.length > 0 ? 1 : 0,
       ...trafficOf(known, interfacesOf(now), seconds),
@@ -167,8 +167,8 @@ function restartsOf(before: Counters | undefined, now: Counters): Map<string, nu
   const earlier = attemptsOf(before?.containers ?? []);
   const restarts = new Map<string, number>();
   for (const [key, { podSandboxId, attempt, createdAtMs }] of attemptsOf(now.containers)) {
-    const isOwn = attempt > 0 && createdAtMs >= now.snapshot.kubelet.startedAtMs;
-    const count = before === undefined ? Number(isOwn) : attempt - (earlier.get(key)?.attempt ?? 0);
+    const isByThisKubelet = attempt > 0 && createdAtMs >= now.snapshot.kubelet.startedAtMs;
+    const count = before === undefined ? Number(isByThisKubelet) : attempt - (earlier.get(key)?.attempt ?? 0);
     restarts.set(podSandboxId, (restarts.get(podSandboxId) ?? 0) + Math.max(0, count));
   }
   return restarts;

@@ -37,12 +37,12 @@ export class UsageSampler {
   async started(ids: readonly string[]): Promise<void> {
     const { journal, log } = this.#parts;
     if (!journal.isKept || this.#firstLooks.length >= firstLooksMax) return;
-    await this.#lookAt(ids).catch((error: unknown) =>
+    await this.#measureStarted(ids).catch((error: unknown) =>
       log.warn({ error }, 'new containers could not be measured'),
     );
   }
 
-  async #lookAt(ids: readonly string[]): Promise<void> {
+  async #measureStarted(ids: readonly string[]): Promise<void> {
     const { runtime } = this.#parts;
     const stats = await runtime.ListContainerStats({ ids });
     const names = this.#namesOf(await runtime.ListPodSandbox());

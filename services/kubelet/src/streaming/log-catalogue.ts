@@ -31,15 +31,15 @@ export class LogCatalogue {
   readonly #present = new Map<string, ContainerLog>();
   readonly #removed: RemovedLogs;
   readonly #listeners = new Set<(log: ContainerLog) => void>();
-  /** `#turn` serializes changes of the catalogue, and `#trimming` the enforcement of its limits. */
-  #turn: Promise<void> = Promise.resolve();
+  /** `#changes` serializes changes of the catalogue, and `#trimming` the enforcement of its limits. */
+  #changes: Promise<void> = Promise.resolve();
   #trimming: Promise<void> = Promise.resolve();
 
   constructor(options: LogCatalogueOptions) {
     const { world, log, runtime, dataDirectory } = options;
     this.#options = options;
     this.#removed = new RemovedLogs(world, log, `${dataDirectory}/logs/removed`);
-    void this.#inTurn(async () => {
+    void this.#enqueue(async () => {
       await this.#removed.load();
       for (const removed of this.#removed.list()) this.#notify(removed);
     });
@@ -75,10 +75,10 @@ export class LogCatalogue {
 
   /** Returns the origin with the labels that the pod has, or had last. */
   originOf(log: ContainerLog): ContainerOrigin {
-    const origin = this.#described(log.origin);
+    const origin = this.#withPodMetadata(log.origin);
     if (JSON.stringify(origin) === JSON.stringify(log.origin)) return origin;
     log.origin = origin;
-    void this.#inTurn(async () => {
+    void this.#enqueue(async () => {
       if (log.state !== 'removed') await writeRecord(this.#options.world, originPath(log.path), origin);
     });
     return origin;
@@ -91,7 +91,7 @@ export class LogCatalogue {
 
   /** Resolves when the work in progress has finished. */
   async close(): Promise<void> {
-    await this.#turn;
+    await this.#changes;
     await this.#trimming;
   }
 
@@ -102,7 +102,7 @@ export class LogCatalogue {
       log.state = 'ended';
       this.#notify(log);
     }
-    if (runs.some((run) => this.#isNew(run))) void this.#inTurn(() => this.#add(runs));
+    if (runs.some((run) => this.#isNew(run))) void this.#enqueue(() => this.#add(runs));
   }
 
   #isNew({ id, state, logPath }: ContainerStatus): boolean {
@@ -117,7 +117,8 @@ export class LogCatalogue {
       const sandbox = sandboxes.find(({ id }) => id === run.podSandboxId);
       // Skip a container that was removed after it was listed.
       if (sandbox === undefined || !(await world.disk.exists(dirname(run.logPath)))) continue;
-      // A static pod that is created again has the same uid, and its containers have the same ids.
+      // The log's id includes the creation time, because a static pod that is created again has the same uid
+      // and container ids.
       const id = createHash('sha256')
         .update(`${nodeName} ${run.id} ${run.createdAtMs}`)
         .digest('hex')
@@ -151,7 +152,7 @@ export class LogCatalogue {
     remove: () => Promise<void>,
   ): Promise<void> {
     const removed = () => [...this.#present].filter(([id]) => isRemoved(id));
-    await this.#inTurn(async () => {
+    await this.#enqueue(async () => {
       await this.#add(runs);
       for (const [, log] of removed()) if (log.state !== 'removed') await this.#removed.add(log);
     });
@@ -164,7 +165,7 @@ export class LogCatalogue {
     for (const [id] of removed()) this.#present.delete(id);
   }
 
-  #described(origin: ContainerOrigin): ContainerOrigin {
+  #withPodMetadata(origin: ContainerOrigin): ContainerOrigin {
     const pod = this.#options.podOf(`${origin.namespace}/${origin.pod}`);
     return pod?.metadata.uid === origin.uid ? { ...origin, ...describePod(pod) } : origin;
   }
@@ -173,9 +174,9 @@ export class LogCatalogue {
     for (const listener of this.#listeners) listener(log);
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    this.#turn = this.#turn.then(() => this.#guarded(work));
-    return this.#turn;
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    this.#changes = this.#changes.then(() => this.#guarded(work));
+    return this.#changes;
   }
 
   /** Logs errors instead of throwing, because a full disk must not prevent the removal of pods. */

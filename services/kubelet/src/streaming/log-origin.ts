@@ -15,8 +15,8 @@ export function describePod({ metadata }: Pod): Pick<ContainerOrigin, 'labels' |
 }
 
 /**
- * A kubelet may not read ReplicaSets. A Deployment's ReplicaSet is named after the Deployment and the
- * template's hash.
+ * Derives the Deployment from its ReplicaSet's name, `DEPLOYMENT-TEMPLATEHASH`, because a kubelet may not
+ * read ReplicaSets.
  */
 function ownersOf({ ownerReferences = [], labels = {} }: Pod['metadata']): string[] {
   const controller = ownerReferences.find((owner) => owner.controller === true);

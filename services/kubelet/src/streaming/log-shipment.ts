@@ -61,14 +61,14 @@ class Shipment {
   }
 
   async run(): Promise<void> {
-    const leave = this.#parts.catalogue.follow((log) => this.#changed(log));
+    const unfollow = this.#parts.catalogue.follow((log) => this.#changed(log));
     try {
       await Promise.race([this.#receive(), this.#sendTurns()]);
     } finally {
-      leave();
+      unfollow();
       this.#isOver = true;
       this.#wake();
-      for (const tail of this.#tails.values()) rest(tail);
+      for (const tail of this.#tails.values()) stopWatching(tail);
     }
   }
 
@@ -117,7 +117,7 @@ class Shipment {
           this.#due.delete(tail);
           if (await this.#tryStep(tail)) finished.add(tail);
           else this.#due.add(tail);
-          if (this.#isOver) rest(tail);
+          if (this.#isOver) stopWatching(tail);
         }
     }
   }
@@ -128,7 +128,7 @@ class Shipment {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#parts.log.warn({ error }, 'a log cannot be read for history-0; this is retried');
-      rest(tail);
+      stopWatching(tail);
       this.#markDueIn(tail, retryMs);
       return true;
     }
@@ -138,7 +138,7 @@ class Shipment {
   async #step(tail: Tail, joiner: LineJoiner): Promise<boolean> {
     const { world, catalogue, watchOnce } = this.#parts;
     const { id, path, state } = tail.log;
-    rest(tail);
+    stopWatching(tail);
     // The watch begins before the read, so no write is missed.
     if (state !== 'removed') tail.unwatch = watchOnce(path, () => this.#markDue(tail));
     const { isAtEnd, dropped } = await readStep(world, path, joiner);
@@ -171,7 +171,7 @@ class Shipment {
   }
 }
 
-function rest(tail: Tail): void {
+function stopWatching(tail: Tail): void {
   tail.unwatch?.();
   tail.timer?.cancel();
   tail.unwatch = undefined;

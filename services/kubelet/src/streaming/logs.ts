@@ -109,21 +109,21 @@ export function containerLogs(parts: LogParts): StreamHandler {
       // Like in Kubernetes, take the last lines first, then leave out those before `since`.
       if (options.tailLines !== undefined) await reader.seekTail(options.tailLines);
       const text = new LogText(options);
-      let left = options.limitBytes;
-      let over = false;
-      while (!signal.aborted && left > 0) {
+      let bytesLeft = options.limitBytes;
+      let hasEnded = false;
+      while (!signal.aborted && bytesLeft > 0) {
         const entries = await reader.next();
         if (entries.length > 0) {
-          const payload = text.of(entries).subarray(0, left);
-          left -= payload.length;
+          const payload = text.of(entries).subarray(0, bytesLeft);
+          bytesLeft -= payload.length;
           if (payload.length > 0 && !stream.send({ head: {}, payload })) return;
           await stream.writable();
           continue;
         }
-        if (!options.follow || over) return;
+        if (!options.follow || hasEnded) return;
         // Read the state first, so that the last read of the log includes everything written before the exit.
-        over = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
-        if (!over) await world.timers.sleep(followPollMs);
+        hasEnded = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
+        if (!hasEnded) await world.timers.sleep(followPollMs);
       }
     } finally {
       await reader.close();

@@ -15,7 +15,10 @@ export interface SessionOptions {
   readonly stderr: boolean;
 }
 
-/** After an attachment the status reports success; the container's exit code is in the pod's status. */
+/**
+ * Decides the final Status: `command` reports the exit code. `attachment` always reports success; the
+ * container's exit code is in the pod's status.
+ */
 export type EndOf = 'command' | 'attachment';
 
 /**

@@ -29,7 +29,7 @@ interface ProfileConfiguration {
 }
 
 const apiVersion = 'kubescheduler.config.k8s.io/v1';
-const withoutMeaning = [
+const ignoredFields = [
   'parallelism',
   'leaderElection',
   'clientConnection',
@@ -58,7 +58,7 @@ export function parseConfiguration(text: string): Configuration {
     root.field('apiVersion').fail(`must be ${apiVersion}`);
   root.field('kind').oneOf(['KubeSchedulerConfiguration']);
   const own = ['percentageOfNodesToScore', 'podInitialBackoffSeconds', 'podMaxBackoffSeconds', 'profiles'];
-  root.allow('apiVersion', 'kind', ...own, ...withoutMeaning);
+  root.allow('apiVersion', 'kind', ...own, ...ignoredFields);
   const seconds = (name: string, fallback: number) =>
     (root.field(name).optional((field) => field.int(1, 3_600)) ?? fallback) * 1_000;
   const backoffInitialMs = seconds('podInitialBackoffSeconds', 1);
@@ -77,7 +77,7 @@ export function parseConfiguration(text: string): Configuration {
   return { backoffInitialMs, backoffMaxMs, profiles: profiles.length === 0 ? defaults : profiles };
 }
 
-/** 0 selects Kubernetes' formula. */
+/** 0 counts as unset. Without any percentage, Kubernetes' formula applies. */
 function percentageOf(reader: Reader): number | undefined {
   const value = reader.field('percentageOfNodesToScore').optional((field) => field.int(0, 100));
   return value === 0 ? undefined : value;

@@ -57,12 +57,12 @@ export class DeviceSearch {
     if (request === undefined) return true;
     return request.some((alternative) => {
       const count = this.#countOf(alternative);
-      if (count < 1 || this.#choicesBeside(alternative).length + count > claimDevicesMax) return false;
+      if (count < 1 || this.#choicesOfClaim(alternative).length + count > claimDevicesMax) return false;
       return this.#choose(alternative, { count, from: 0 }, () => this.#fulfilFrom(index + 1));
     });
   }
 
-  /** Chooses `count` of the candidates after `from`, so that `rest` succeeds too. */
+  /** Chooses `count` of the candidates from index `from` on, so that `rest` succeeds too. */
   #choose(
     alternative: Alternative,
     { count, from }: { count: number; from: number },
@@ -83,7 +83,7 @@ export class DeviceSearch {
   }
 
   #allows({ alternative, offered }: Choice): boolean {
-    const siblings = this.#choicesBeside(alternative);
+    const siblings = this.#choicesOfClaim(alternative);
     const rivals = alternative.adminAccess ? siblings : this.#choices;
     if (!this.#isFree(alternative, offered) || rivals.some((choice) => choice.offered === offered))
       return false;
@@ -100,7 +100,7 @@ export class DeviceSearch {
     return adminAccess || !this.#inUse.has(id);
   }
 
-  #choicesBeside({ claim }: Alternative): Choice[] {
+  #choicesOfClaim({ claim }: Alternative): Choice[] {
     return this.#choices.filter(({ alternative }) => alternative.claim === claim);
   }
 

@@ -101,17 +101,17 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
  */
 export function podRequests(pod: Pod, options: { readonly withDefaults: boolean }): Amounts {
   const { spec } = pod;
-  const whole = spec?.resources?.requests;
+  const podLevel = spec?.resources?.requests;
   const total: Sum = new Map();
   const merge = (target: Sum, other: ReadonlyMap<string, number>) => {
     for (const [name, value] of other) target.set(name, (target.get(name) ?? 0) + value);
   };
   for (const container of spec?.containers ?? [])
-    merge(total, containerRequests(pod, container, options.withDefaults && whole === undefined));
+    merge(total, containerRequests(pod, container, options.withDefaults && podLevel === undefined));
   const sidecars: Sum = new Map();
   const peak: Sum = new Map();
   for (const container of spec?.initContainers ?? []) {
-    const wanted = containerRequests(pod, container, options.withDefaults && whole === undefined);
+    const wanted = containerRequests(pod, container, options.withDefaults && podLevel === undefined);
     if (container.restartPolicy === 'Always') {
       merge(total, wanted);
       merge(sidecars, wanted);
@@ -122,7 +122,7 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
     }
   }
   raise(total, peak);
-  for (const name in whole) total.set(name, quantityOf(name, whole[name] ?? '0'));
+  for (const name in podLevel) total.set(name, quantityOf(name, podLevel[name] ?? '0'));
   add(total, spec?.overhead);
   return toAmounts(total);
 }

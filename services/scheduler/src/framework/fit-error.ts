@@ -2,7 +2,7 @@ import { countStatuses, type Refused, type Status } from './status.js';
 
 /** The maximum length of messages in Events and conditions (truncateMessage of kube-scheduler). */
 const messageMax = 1_024;
-const cut = ' ...';
+const ellipsis = ' ...';
 
 export interface Diagnosis {
   readonly nodes: number;
@@ -30,5 +30,7 @@ export function fitMessage(diagnosis: Diagnosis): string {
 }
 
 export function truncated(message: string): string {
-  return message.length <= messageMax ? message : `${message.slice(0, messageMax - cut.length)}${cut}`;
+  return message.length <= messageMax
+    ? message
+    : `${message.slice(0, messageMax - ellipsis.length)}${ellipsis}`;
 }

@@ -217,10 +217,10 @@ class Search {
         : feasibleNodesWanted(nodes.length, profile.percentageOfNodesToScore);
     const feasible: NodeInfo[] = [];
     const from = nodes.length === 0 ? 0 : start.index % nodes.length;
-    let looked = 0;
-    while (looked < nodes.length && feasible.length < wanted) {
-      const node = nodes[(from + looked) % nodes.length];
-      looked += 1;
+    let checked = 0;
+    while (checked < nodes.length && feasible.length < wanted) {
+      const node = nodes[(from + checked) % nodes.length];
+      checked += 1;
       if (node === undefined) continue;
       const status = this.filter(node);
       if (status === undefined) feasible.push(node);
@@ -229,7 +229,7 @@ class Search {
         return [];
       } else this.refusals.push({ node: node.name, status });
     }
-    if (only === undefined && nodes.length > 0) start.index = (from + looked) % nodes.length;
+    if (only === undefined && nodes.length > 0) start.index = (from + checked) % nodes.length;
     return feasible;
   }
 
@@ -239,21 +239,21 @@ class Search {
    */
   filter(node: NodeInfo): Status | undefined {
     const { nominations } = this.#context;
-    if (nominations.size === 0) return this.#plain(node);
+    if (nominations.size === 0) return this.#runFilters(node);
     const nominated = nominations.on(node.name);
-    if (nominated.length === 0) return this.#plain(node);
+    if (nominated.length === 0) return this.#runFilters(node);
     const others = nominated.filter(
       (other) => other.key !== this.#pod.key && other.priority >= this.#pod.priority,
     );
-    if (others.length === 0) return this.#plain(node);
-    const full = node.clone();
-    for (const other of others) this.addPod(other, full);
-    const status = this.#plain(full);
-    for (const other of others) this.removePod(other, full);
-    return status ?? this.#plain(node);
+    if (others.length === 0) return this.#runFilters(node);
+    const withNominated = node.clone();
+    for (const other of others) this.addPod(other, withNominated);
+    const status = this.#runFilters(withNominated);
+    for (const other of others) this.removePod(other, withNominated);
+    return status ?? this.#runFilters(node);
   }
 
-  #plain(node: NodeInfo): Status | undefined {
+  #runFilters(node: NodeInfo): Status | undefined {
     for (const { filter } of this.#filters) {
       const status = filter.filter(node);
       if (status !== undefined) return status;

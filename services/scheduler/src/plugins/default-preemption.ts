@@ -23,8 +23,8 @@ const busy = unresolvable(name, 'waiting for the preemption for this pod to be f
 
 export interface PreemptionArgs {
   /**
-   * The minimum share of the nodes on which preemption may help that are tried, and their minimum
-   * number. The larger one applies.
+   * The search stops once it has enough candidates: this percentage of the nodes on which preemption may
+   * help, or the absolute number below, whichever is larger.
    */
   readonly minCandidateNodesPercentage?: number;
   readonly minCandidateNodesAbsolute?: number;
@@ -72,14 +72,16 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
 function notEligible({ pod, snapshot, refusals }: FailedCycle, { nominations }: Handle): string | undefined {
   if (pod.pod.spec?.preemptionPolicy === 'Never') return 'not eligible due to preemptionPolicy=Never.';
   const nominated = nominations.nodeOf(pod.key) ?? pod.pod.status?.nominatedNodeName ?? '';
-  if (nominated === '' || isFinal(refusals, nominated)) return undefined;
-  const going = snapshot
+  if (nominated === '' || isUnresolvableOn(refusals, nominated)) return undefined;
+  const hasTerminatingVictim = snapshot
     .node(nominated)
     ?.pods.some((other) => other.priority < pod.priority && isBeingPreempted(other));
-  return going === true ? 'not eligible due to a terminating pod on the nominated node.' : undefined;
+  return hasTerminatingVictim === true
+    ? 'not eligible due to a terminating pod on the nominated node.'
+    : undefined;
 }
 
-function isFinal(refusals: readonly Refused[], nodeName: string): boolean {
+function isUnresolvableOn(refusals: readonly Refused[], nodeName: string): boolean {
   return refusals.some(({ node, status }) => node === nodeName && status.code === 'unresolvable');
 }
 
@@ -115,10 +117,10 @@ function findCandidates(
   const wanted = Math.min(names.length, Math.max(share, minCandidateNodesAbsolute));
   const offset = handle.random.int(names.length);
   const budgets = compileBudgets(handle.listers.disruptionBudgets.list());
-  let harmless = 0;
+  let withoutViolations = 0;
   for (let at = 0; at < names.length; at += 1) {
     // Continue until there is a candidate that violates no disruption budget.
-    if (candidates.length >= wanted && harmless > 0) break;
+    if (candidates.length >= wanted && withoutViolations > 0) break;
     const node = failed.snapshot.node(names[(offset + at) % names.length] ?? '');
     if (node === undefined) continue;
     const victims = selectVictims(failed, node, budgets);
@@ -127,7 +129,7 @@ function findCandidates(
       continue;
     }
     candidates.push({ node, ...victims });
-    if (victims.violations === 0) harmless += 1;
+    if (victims.violations === 0) withoutViolations += 1;
   }
   return { candidates, refusals };
 }
@@ -145,14 +147,14 @@ function selectVictims(
   const potential = original.pods.filter(({ priority }) => priority < pod.priority);
   if (potential.length === 0) return noVictims;
   const node = original.clone();
-  const away = new Set<PodInfo>();
+  const removed = new Set<PodInfo>();
   const remove = (victim: PodInfo) => {
     failed.removePod(victim, node);
-    away.add(victim);
+    removed.add(victim);
   };
   const putBack = (victim: PodInfo) => {
     failed.addPod(victim, node);
-    away.delete(victim);
+    removed.delete(victim);
   };
   for (const victim of potential) remove(victim);
   try {
@@ -171,7 +173,7 @@ function selectVictims(
     return { victims: victims.sort(victimOrder), violations };
   } finally {
     // Restore the cycle's counts.
-    for (const victim of [...away]) putBack(victim);
+    for (const victim of [...removed]) putBack(victim);
   }
 }
 
@@ -180,8 +182,10 @@ async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: H
   handle.preempted?.(victims.length);
   try {
     // Pods of lower priority that were nominated to this node look for another one immediately.
-    const outdone = handle.nominations.on(node.name).filter(({ priority }) => priority < preemptor.priority);
-    for (const other of outdone) await handle.actions.clearNomination(other);
+    const displaced = handle.nominations
+      .on(node.name)
+      .filter(({ priority }) => priority < preemptor.priority);
+    for (const other of displaced) await handle.actions.clearNomination(other);
     const waiting = [...victims];
     const deleteNext = async (): Promise<void> => {
       for (let victim = waiting.shift(); victim !== undefined; victim = waiting.shift())

@@ -110,10 +110,10 @@ function isAllocated(claim: KubeObject | undefined): boolean {
 function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): Attempt | string {
   const claims = resourceClaimsOf(pod, listers);
   if (typeof claims === 'string') return claims;
-  const open = claims.filter((claim) => !isAllocated(claim));
-  const busy = open.find((claim) => assumed.has(claim));
+  const unallocated = claims.filter((claim) => !isAllocated(claim));
+  const busy = unallocated.find((claim) => assumed.has(claim));
   if (busy !== undefined) return `resource claim ${keyOf(busy)} is in the process of being allocated`;
-  const requests = requestsOf(open, listers.deviceClasses);
+  const requests = requestsOf(unallocated, listers.deviceClasses);
   if (typeof requests === 'string') return requests;
   const poolsOn = poolFinder(listers.resourceSlices.list());
   const inUse = assumed.devicesInUse();
@@ -122,9 +122,9 @@ function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): 
     try {
       const choices = new DeviceSearch(requests, poolsOn(node), inUse).run();
       if (typeof choices === 'string') return refusals[choices];
-      const distant = claims.filter((claim) => !reaches(node, claim));
-      for (const claim of distant) obstacles.add(claim);
-      return distant.length > 0 ? elsewhere : choices;
+      const unreachableClaims = claims.filter((claim) => !reaches(node, claim));
+      for (const claim of unreachableClaims) obstacles.add(claim);
+      return unreachableClaims.length > 0 ? elsewhere : choices;
     } catch (error) {
       if (!(error instanceof AllocationError)) throw error;
       return failure(name, error.message);

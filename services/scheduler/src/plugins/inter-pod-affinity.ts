@@ -9,9 +9,9 @@ import { type Status, unresolvable, unschedulable } from '../framework/status.js
 import { changesDomain } from '../queue/cluster-event.js';
 
 const name = 'InterPodAffinity';
-const noFriend = unresolvable(name, "node(s) didn't match pod affinity rules");
-const foe = unschedulable(name, "node(s) didn't match pod anti-affinity rules");
-const objection = unschedulable(name, "node(s) didn't satisfy existing pods anti-affinity rules");
+const affinityMismatch = unresolvable(name, "node(s) didn't match pod affinity rules");
+const antiAffinityConflict = unschedulable(name, "node(s) didn't match pod anti-affinity rules");
+const existingPodConflict = unschedulable(name, "node(s) didn't satisfy existing pods anti-affinity rules");
 
 export interface InterPodAffinityArgs {
   /** The weight of required affinity terms of existing pods that match the new pod. */
@@ -119,9 +119,9 @@ interface Watched {
 }
 
 class AffinityFilter implements NodeFilter {
-  readonly #friends: readonly Watched[];
-  readonly #foes: readonly Watched[];
-  readonly #objections: readonly Watched[];
+  readonly #affinity: readonly Watched[];
+  readonly #antiAffinity: readonly Watched[];
+  readonly #existingAntiAffinity: readonly Watched[];
   /**
    * Whether the pod matches its own terms and no other pod does. Such a pod, the first
    * of its group, may run anywhere.
@@ -132,26 +132,26 @@ class AffinityFilter implements NodeFilter {
     const { required, requiredAnti } = info.affinities;
     const { labelsOf } = counter;
     const keys = [...new Set(required.map(({ topologyKey }) => topologyKey))];
-    const friends = keys.map((topologyKey) => ({
+    const affinity = keys.map((topologyKey) => ({
       topologyKey,
       counts: countMatching(required, topologyKey, snapshot, counter),
       added: new Map<string, number>(),
     }));
-    const isFriend = (other: PodInfo) => required.every((term) => termMatches(term, other, labelsOf));
-    this.#friends = friends.map(({ topologyKey, counts, added }) => ({
+    const matchesAffinity = (other: PodInfo) => required.every((term) => termMatches(term, other, labelsOf));
+    this.#affinity = affinity.map(({ topologyKey, counts, added }) => ({
       topologyKey,
       in: (value) => counts.in(value),
       added,
-      counts: isFriend,
+      counts: matchesAffinity,
     }));
     this.#isFirst = () =>
-      isFriend(info) &&
-      friends.every(({ counts, added }) => {
+      matchesAffinity(info) &&
+      affinity.every(({ counts, added }) => {
         let pods = counts.pods;
         for (const simulated of added.values()) pods += simulated;
         return pods === 0;
       });
-    this.#foes = requiredAnti.map((term) => {
+    this.#antiAffinity = requiredAnti.map((term) => {
       const counts = countMatching([term], term.topologyKey, snapshot, counter);
       const matches = (other: PodInfo) => termMatches(term, other, labelsOf);
       return {
@@ -161,42 +161,42 @@ class AffinityFilter implements NodeFilter {
         counts: matches,
       };
     });
-    const objections: Watched[] = [];
+    const existingAntiAffinity: Watched[] = [];
     for (const { term, domains } of snapshot.terms.held.requiredAnti.values()) {
       if (!termMatches(term, info, labelsOf)) continue;
       const holds = (other: PodInfo) => other.affinities.requiredAnti.some(({ text }) => text === term.text);
       const { topologyKey } = term;
-      objections.push({
+      existingAntiAffinity.push({
         topologyKey,
         in: (value) => domains.get(value) ?? 0,
         added: new Map(),
         counts: holds,
       });
     }
-    this.#objections = objections;
+    this.#existingAntiAffinity = existingAntiAffinity;
   }
 
   get isEmpty(): boolean {
-    return this.#friends.length + this.#foes.length + this.#objections.length === 0;
+    return this.#affinity.length + this.#antiAffinity.length + this.#existingAntiAffinity.length === 0;
   }
 
   filter({ labels }: NodeInfo): Status | undefined {
-    if (this.#friends.length > 0) {
-      let alone = false;
-      for (const watched of this.#friends) {
+    if (this.#affinity.length > 0) {
+      let lacksMatch = false;
+      for (const watched of this.#affinity) {
         const value = getField(labels, watched.topologyKey);
-        if (value === undefined) return noFriend;
-        if (present(watched, value) <= 0) alone = true;
+        if (value === undefined) return affinityMismatch;
+        if (podsInDomain(watched, value) <= 0) lacksMatch = true;
       }
-      if (alone && !this.#isFirst()) return noFriend;
+      if (lacksMatch && !this.#isFirst()) return affinityMismatch;
     }
-    for (const watched of this.#foes) {
+    for (const watched of this.#antiAffinity) {
       const value = getField(labels, watched.topologyKey);
-      if (value !== undefined && present(watched, value) > 0) return foe;
+      if (value !== undefined && podsInDomain(watched, value) > 0) return antiAffinityConflict;
     }
-    for (const watched of this.#objections) {
+    for (const watched of this.#existingAntiAffinity) {
       const value = getField(labels, watched.topologyKey);
-      if (value !== undefined && present(watched, value) > 0) return objection;
+      if (value !== undefined && podsInDomain(watched, value) > 0) return existingPodConflict;
     }
     return undefined;
   }
@@ -210,7 +210,7 @@ class AffinityFilter implements NodeFilter {
   }
 
   #count(other: PodInfo, { labels }: NodeInfo, sign: 1 | -1): void {
-    for (const list of [this.#friends, this.#foes, this.#objections]) {
+    for (const list of [this.#affinity, this.#antiAffinity, this.#existingAntiAffinity]) {
       for (const watched of list) {
         const value = getField(labels, watched.topologyKey);
         if (value === undefined || !watched.counts(other)) continue;
@@ -222,7 +222,7 @@ class AffinityFilter implements NodeFilter {
   }
 }
 
-function present({ in: counted, added }: Watched, value: string): number {
+function podsInDomain({ in: counted, added }: Watched, value: string): number {
   return counted(value) + (added.size === 0 ? 0 : (added.get(value) ?? 0));
 }
 
@@ -239,7 +239,7 @@ function affinityScorer(
   const { preferred, preferredAnti } = info.affinities;
   const hardWeight = args.hardPodAffinityWeight ?? 1;
   const parts: { topologyKey: string; weight: number; in: (value: string) => number }[] = [];
-  const own = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
+  const addOwnTerms = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
     for (const term of terms) {
       const counts = countMatching([term], term.topologyKey, snapshot, counter);
       if (counts.pods > 0)
@@ -250,11 +250,11 @@ function affinityScorer(
         });
     }
   };
-  own(preferred, 1);
-  own(preferredAnti, -1);
+  addOwnTerms(preferred, 1);
+  addOwnTerms(preferredAnti, -1);
   const hasOwn = preferred.length + preferredAnti.length > 0;
   const { held } = snapshot.terms;
-  const theirs = (kind: keyof typeof held, weightOf: (term: AffinityTerm) => number) => {
+  const addExistingTerms = (kind: keyof typeof held, weightOf: (term: AffinityTerm) => number) => {
     for (const { term, domains } of held[kind].values()) {
       const weight = weightOf(term);
       if (weight !== 0 && termMatches(term, info, counter.labelsOf))
@@ -262,9 +262,9 @@ function affinityScorer(
     }
   };
   if (hasOwn || args.ignorePreferredTermsOfExistingPods !== true) {
-    theirs('required', () => hardWeight);
-    theirs('preferred', ({ weight }) => weight);
-    theirs('preferredAnti', ({ weight }) => -weight);
+    addExistingTerms('required', () => hardWeight);
+    addExistingTerms('preferred', ({ weight }) => weight);
+    addExistingTerms('preferredAnti', ({ weight }) => -weight);
   }
   if (parts.length === 0) return undefined;
   return {

@@ -55,32 +55,32 @@ function combined(reasons: readonly string[], isFinal: boolean): Status {
  * cannot help, so the status is `unresolvable`.
  */
 function check(wanted: Amounts, node: NodeInfo, ignored: (resource: string) => boolean): Status | undefined {
-  const noPlace = node.podCount + 1 > node.podsMax;
+  const noPodSlot = node.podCount + 1 > node.podsMax;
   const noCpu = wanted.milliCpu > 0 && wanted.milliCpu > node.allocatableMilliCpu - node.milliCpu;
   const noMemory =
     wanted.memoryBytes > 0 && wanted.memoryBytes > node.allocatableMemoryBytes - node.memoryBytes;
   const noDisk =
     wanted.ephemeralBytes > 0 &&
     wanted.ephemeralBytes > node.allocatable.ephemeralBytes - node.ephemeralBytes;
-  if (wanted.scalars === undefined && !noDisk && !noMemory && !noPlace) {
+  if (wanted.scalars === undefined && !noDisk && !noMemory && !noPodSlot) {
     if (!noCpu) return undefined;
-    return wanted.milliCpu > node.allocatableMilliCpu ? neverCpu : tooLittleCpu;
+    return wanted.milliCpu > node.allocatableMilliCpu ? cpuAboveCapacity : tooLittleCpu;
   }
   const { allocatable } = node;
   const reasons: string[] = [];
   let isFinal = false;
-  const short = (resource: string, amount: number, all: number) => {
+  const addShortage = (resource: string, amount: number, all: number) => {
     reasons.push(`Insufficient ${resource}`);
     isFinal ||= amount > all;
   };
-  if (noPlace) reasons.push('Too many pods');
-  if (noCpu) short('cpu', wanted.milliCpu, allocatable.milliCpu);
-  if (noMemory) short('memory', wanted.memoryBytes, allocatable.memoryBytes);
-  if (noDisk) short('ephemeral-storage', wanted.ephemeralBytes, allocatable.ephemeralBytes);
+  if (noPodSlot) reasons.push('Too many pods');
+  if (noCpu) addShortage('cpu', wanted.milliCpu, allocatable.milliCpu);
+  if (noMemory) addShortage('memory', wanted.memoryBytes, allocatable.memoryBytes);
+  if (noDisk) addShortage('ephemeral-storage', wanted.ephemeralBytes, allocatable.ephemeralBytes);
   for (const [resource, amount] of wanted.scalars ?? []) {
     if (amount === 0 || ignored(resource)) continue;
     const all = allocatable.scalars?.get(resource) ?? 0;
-    if (amount > all - (node.scalars?.get(resource) ?? 0)) short(resource, amount, all);
+    if (amount > all - (node.scalars?.get(resource) ?? 0)) addShortage(resource, amount, all);
   }
   return reasons.length === 0 ? undefined : refusal(reasons, isFinal);
 }
@@ -100,7 +100,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
   return {
     name,
     preFilter: ({ requests }): PreFilterResult => {
-      if (asksForNothing(requests)) return { filter: { filter: fullNode } };
+      if (asksForNothing(requests)) return { filter: { filter: checkPodCount } };
       return { filter: { filter: (node) => check(requests, node, ignored) } };
     },
     preScore: (info) => ({ score: (node) => rate(shares(info, node, scored, 'withDefaults')) }),
@@ -120,14 +120,14 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
         helps: ({ requests }, event) => {
           if (!('node' in event) || event.node.after === undefined) return false;
           const { amounts, podsMax } = nodeAmounts(event.node.after);
-          const large = (resource: string, amount: number) =>
+          const isLargeEnough = (resource: string, amount: number) =>
             ignored(resource) || amount <= amountOf(amounts, resource);
           return (
             podsMax > 0 &&
             requests.milliCpu <= amounts.milliCpu &&
             requests.memoryBytes <= amounts.memoryBytes &&
             requests.ephemeralBytes <= amounts.ephemeralBytes &&
-            [...(requests.scalars ?? [])].every(([resource, amount]) => large(resource, amount))
+            [...(requests.scalars ?? [])].every(([resource, amount]) => isLargeEnough(resource, amount))
           );
         },
       },
@@ -137,9 +137,9 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
 
 const tooMany = refusal(['Too many pods'], false);
 const tooLittleCpu = refusal(['Insufficient cpu'], false);
-const neverCpu = refusal(['Insufficient cpu'], true);
+const cpuAboveCapacity = refusal(['Insufficient cpu'], true);
 
-function fullNode(node: NodeInfo): Status | undefined {
+function checkPodCount(node: NodeInfo): Status | undefined {
   return node.podCount + 1 > node.podsMax ? tooMany : undefined;
 }
 

@@ -21,7 +21,10 @@ function refusal({ key, value, effect }: Taint): Status {
   return status;
 }
 
-function disliked(tolerations: readonly Toleration[], taints: readonly Taint[] | undefined): number {
+function countUntoleratedSoft(
+  tolerations: readonly Toleration[],
+  taints: readonly Taint[] | undefined,
+): number {
   if (taints === undefined) return 0;
   let count = 0;
   for (const taint of taints) {
@@ -54,7 +57,7 @@ export function taintToleration(): Plugin {
       if (nodes.every(({ softTaints }) => softTaints === undefined)) return undefined;
       const tolerations = pod.spec?.tolerations ?? [];
       return {
-        score: ({ softTaints }) => disliked(tolerations, softTaints),
+        score: ({ softTaints }) => countUntoleratedSoft(tolerations, softTaints),
         normalize: (scores) => normalizeToMax(scores, true),
       };
     },

@@ -47,7 +47,8 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
     preScore: (info, nodes, snapshot) => {
       const constraints = constraintsOf(info.pod, 'ScheduleAnyway');
       if (constraints.length === 0) return undefined;
-      // The default constraints also apply in a cluster without zones, where they spread pods over hosts.
+      // With the system's default constraints, a node need not have every topology key, so that pods are
+      // spread over hosts in a cluster without zones.
       const everyKey = !isSystem || (info.pod.spec?.topologySpreadConstraints ?? []).length > 0;
       return spreadScorer(info, constraints, { nodes, snapshot, everyKey });
     },
@@ -114,8 +115,8 @@ class SpreadFilter implements NodeFilter {
       const value = getField(labels, constraint.topologyKey);
       if (value === undefined) return noLabel;
       const pods = counts.in(value) + (added.size === 0 ? 0 : (added.get(value) ?? 0));
-      const enough = counts.domains >= constraint.minDomains;
-      const lowest = enough ? (added.size === 0 ? counts.lowest() : counts.lowest(value, pods)) : 0;
+      const hasMinDomains = counts.domains >= constraint.minDomains;
+      const lowest = hasMinDomains ? (added.size === 0 ? counts.lowest() : counts.lowest(value, pods)) : 0;
       if (pods + self - lowest > constraint.maxSkew) return tooSkewed;
     }
     return undefined;

@@ -7,8 +7,8 @@ const name = 'NodeVolumeLimits';
 const exceeded = unschedulable(name, 'node(s) exceed max volume count');
 
 /**
- * Enforces the maximum number of volumes per driver, which CSINode defines. A volume
- * that several pods use counts once. So does one that no pod uses, but that is still attached.
+ * Enforces the maximum number of volumes per driver, which CSINode defines. A volume that several pods use
+ * counts once. A volume that is still attached counts even if no pod uses it.
  */
 export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
   const volumeOf = (claim: PersistentVolumeClaim | undefined) => {

@@ -6,7 +6,7 @@ import { ownClaimHint } from './volume-claims.js';
 
 const name = 'VolumeRestrictions';
 const diskTaken = unschedulable(name, 'node(s) had no available disk');
-const podTaken = unschedulable(
+const claimTaken = unschedulable(
   name,
   'node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
 );
@@ -61,11 +61,11 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
         filter: {
           filter: (node) => {
             const conflict = (other: PodInfo) =>
-              disksOf(other).some((there) =>
-                disks.some((mine) => mine.id === there.id && !(mine.readOnly && there.readOnly)),
+              disksOf(other).some((theirs) =>
+                disks.some((mine) => mine.id === theirs.id && !(mine.readOnly && theirs.readOnly)),
               );
             if (disks.length > 0 && node.pods.some(conflict)) return diskTaken;
-            return users > 0 ? podTaken : undefined;
+            return users > 0 ? claimTaken : undefined;
           },
           addPod: (added) => {
             users += uses(added);

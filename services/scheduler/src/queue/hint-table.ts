@@ -7,13 +7,13 @@ import type { ClusterEvent, EventKind } from './cluster-event.js';
 export class HintTable {
   readonly #hints = new Map<string, Map<EventKind, QueueingHint[]>>();
   /** Plugins without hints, for which every event may help. */
-  readonly #silent = new Set<string>();
+  readonly #withoutHints = new Set<string>();
 
   constructor({ plugins }: Profile) {
     const all = new Set<Plugin>(Object.values(plugins).flat());
     for (const { name, hints } of all) {
       if (hints === undefined) {
-        this.#silent.add(name);
+        this.#withoutHints.add(name);
         continue;
       }
       const byKind = new Map<EventKind, QueueingHint[]>();
@@ -25,11 +25,11 @@ export class HintTable {
 
   /** Returns whether the plugin handles this kind of event at all, which avoids checking each pod. */
   listens(plugin: string, kind: EventKind): boolean {
-    return this.#silent.has(plugin) || this.#hints.get(plugin)?.has(kind) === true;
+    return this.#withoutHints.has(plugin) || this.#hints.get(plugin)?.has(kind) === true;
   }
 
   helps(plugin: string, info: PodInfo, event: ClusterEvent): boolean {
-    if (this.#silent.has(plugin)) return true;
+    if (this.#withoutHints.has(plugin)) return true;
     const hints = this.#hints.get(plugin)?.get(event.kind) ?? [];
     return hints.some((hint) => hint.helps?.(info, event) ?? true);
   }

@@ -49,7 +49,7 @@ export interface QueueSizes {
 
 interface InFlight {
   readonly queued: QueuedPod;
-  /** The number of the first event after the pod was taken. */
+  /** The number of the first event after the pod was taken. -1 forces a retry if the attempt fails. */
   readonly from: number;
 }
 
@@ -82,8 +82,8 @@ export class SchedulingQueue {
   constructor(options: QueueOptions) {
     this.#options = options;
     this.#active = new KeyedHeap<Waiting>(options.compare);
-    const second = (waiting: Waiting) => Math.floor(this.#readyMs(waiting) / 1_000);
-    this.#early = new KeyedHeap<Waiting>((a, b) => second(a) - second(b) || options.compare(a, b));
+    const readySecond = (waiting: Waiting) => Math.floor(this.#readyMs(waiting) / 1_000);
+    this.#early = new KeyedHeap<Waiting>((a, b) => readySecond(a) - readySecond(b) || options.compare(a, b));
   }
 
   start(): void {
@@ -135,7 +135,7 @@ export class SchedulingQueue {
   remove(key: string): void {
     this.#active.remove(key);
     this.#endBackoff(key);
-    this.#forget(key);
+    this.#removeUnschedulable(key);
     this.#inFlight.delete(key);
   }
 
@@ -162,7 +162,7 @@ export class SchedulingQueue {
   activate(key: string): void {
     const waiting = this.#unschedulable.get(key) ?? this.#backoff.get(key);
     if (waiting === undefined) return;
-    this.#forget(key);
+    this.#removeUnschedulable(key);
     this.#endBackoff(key);
     this.#enqueue(waiting);
   }
@@ -206,9 +206,9 @@ export class SchedulingQueue {
   }
 
   /**
-   * Returns a pod that was not scheduled. It waits for the events of `plugins`, which rejected it,
-   * including events during the attempt. If `plugins` is empty, an error occurred, and the pod is
-   * tried again after its backoff.
+   * Takes back a pod that was not scheduled. It waits for the events of `plugins`, which rejected it,
+   * including events during the attempt. If `plugins` is empty, an error occurred, and the pod is tried again
+   * after its backoff.
    */
   unschedulable(queued: QueuedPod, info: PodInfo, plugins: ReadonlySet<string>): void {
     const flight = this.#inFlight.get(info.key);
@@ -216,10 +216,10 @@ export class SchedulingQueue {
     if (flight === undefined || flight.queued.info.uid !== info.uid) return;
     const waiting: Waiting = { ...queued, info, triedMs: this.#nowMs, plugins };
     const missed = flight.from < this.#eventsStart;
-    const since = this.#events.slice(Math.max(0, flight.from - this.#eventsStart));
+    const eventsDuringAttempt = this.#events.slice(Math.max(0, flight.from - this.#eventsStart));
     this.done(info);
     this.#wait(waiting);
-    if (plugins.size === 0 || missed || since.some((event) => this.#helps(waiting, event)))
+    if (plugins.size === 0 || missed || eventsDuringAttempt.some((event) => this.#helps(waiting, event)))
       this.#requeue(waiting);
   }
 
@@ -251,7 +251,7 @@ export class SchedulingQueue {
 
   /** Moves a pod from unschedulable to backoff or, if its backoff is over, to active. */
   #requeue(waiting: Waiting): void {
-    this.#forget(waiting.info.key);
+    this.#removeUnschedulable(waiting.info.key);
     if (this.#readyMs(waiting) > this.#nowMs) this.#backOff(waiting);
     else this.#enqueue(waiting);
   }
@@ -291,7 +291,7 @@ export class SchedulingQueue {
     }
   }
 
-  #forget(key: string): void {
+  #removeUnschedulable(key: string): void {
     const waiting = this.#unschedulable.get(key);
     if (waiting === undefined) return;
     this.#unschedulable.delete(key);

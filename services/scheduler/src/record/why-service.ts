@@ -30,7 +30,7 @@ export interface DecisionsAnswer {
  */
 export function whyService(source: WhySource): WireService {
   const answer = (head: unknown) => ({ head, payload: noBytes });
-  const leading = () => {
+  const requireLeader = () => {
     if (!source.leads)
       throw new WireError('failedPrecondition', 'this scheduler stands by: ask the one that leads');
   };
@@ -44,7 +44,7 @@ export function whyService(source: WhySource): WireService {
     },
     unary: {
       'debug.decisions': ({ head }) => {
-        leading();
+        requireLeader();
         const pod = fieldOf(head, 'pod');
         if (typeof pod !== 'string')
           throw new WireError('invalidArgument', 'expected { pod: NAMESPACE/NAME }');
@@ -59,7 +59,7 @@ export function whyService(source: WhySource): WireService {
         return answer(decisions);
       },
       'debug.whatIf': ({ head }) => {
-        leading();
+        requireLeader();
         return answer(source.whatIf(podOf(fieldOf(head, 'pod'))));
       },
     },

@@ -16,7 +16,7 @@ export interface SimulatedImage extends Image {
 }
 
 interface Entry extends Partial<Pick<SimulatedImage, 'entrypoint' | 'cmd' | 'optionsTo' | 'files' | 'user'>> {
-  /** In addition to the common ones. */
+  /** The programs that the image has besides `commonPrograms`. */
   readonly programs?: Readonly<Record<string, Program>>;
   readonly memoryMi?: number;
   /** The variable that holds the version of the tag, and the version of `latest`. */

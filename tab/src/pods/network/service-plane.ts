@@ -80,7 +80,7 @@ export class SimulatedPlane implements ServicePlane {
         if (target.protocol === 'UDP') return dropped();
         throw new ConnectError('reset', target);
       }
-      await passed(openLink(connection));
+      await awaitLinkDelay(openLink(connection));
       const server = serverAt(endpoint);
       if (server !== undefined) {
         balancer.connected(rule, client, backend, nowMs);
@@ -103,7 +103,7 @@ export class SimulatedPlane implements ServicePlane {
 
   /** Resolves when the faults between pods let a connection to a pod's own address pass. */
   pass(client: string, target: Target): Promise<void> {
-    return passed(this.#options.openLink(() => connectionOf(client, target, target)));
+    return awaitLinkDelay(this.#options.openLink(() => connectionOf(client, target, target)));
   }
 
   #record({ service, protocol = 'TCP' }: DesiredListener, from: string, to: Backend, outcome: string): void {
@@ -132,7 +132,7 @@ function connectionOf(client: string, service: Target, backend: Target) {
 }
 
 /** Waits for the delays of a request and its answer. Never resolves across a partition. */
-async function passed(link: Link | undefined): Promise<void> {
+async function awaitLinkDelay(link: Link | undefined): Promise<void> {
   if (link === undefined) return;
   const startedMs = link.monotonicMs();
   for (;;) {

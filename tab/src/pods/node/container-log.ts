@@ -1,7 +1,7 @@
 import type { SimulatedLog, SimulatedLogLine } from '@kubelab/kubelet/machine';
 import type { Clock } from '@kubelab/world';
 
-/** The oldest lines are dropped, and the rest of a longer line is cut off. */
+/** Beyond these limits, the oldest lines are dropped and long lines are cut off. */
 const linesMax = 1_000;
 const lineLengthMax = 2_048;
 

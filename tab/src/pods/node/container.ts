@@ -23,7 +23,10 @@ const startErrorCode = 128;
 const messageLengthMax = 4_096;
 const replayedLinesMax = 200;
 const idleCores = 0.001;
-/** One loop of requests, at 20 a second, takes a fifth of a core. Probes cost nothing. */
+/**
+ * The CPU time of one request. A client that sends 20 a second makes the server use a fifth of a core. Probes
+ * cost nothing.
+ */
 const requestCpuMs = 10;
 /** Further requests are reset. This also ends the chain of a server that is its own upstream. */
 const openRequestsMax = 64;

@@ -4,7 +4,7 @@ import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { pathOf } from '../system/task.js';
 
-/** The real programs wait for minutes. */
+/** Much shorter than in the real curl and wget, which wait for minutes. */
 const timeoutSecondsDefault = 10;
 const reasons = new Map([
   [200, 'OK'],

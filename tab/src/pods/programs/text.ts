@@ -13,7 +13,10 @@ async function allLines(task: Task, names: readonly string[]): Promise<string[]>
   return text === '' ? [] : text.replace(/\n$/, '').split('\n');
 }
 
-/** In a basic expression, `|`, `+`, `?` and brackets are operators only after a backslash. */
+/**
+ * Converts a basic regular expression to an extended one. In a basic one, `|`, `+`, `?`, parentheses and
+ * braces are operators only after a backslash.
+ */
 function extended(basic: string): string {
   return basic.replace(/\\.|[|+?(){}]/g, (token) =>
     token.length === 1 ? `\\${token}` : token.replace(/\\(?=[|+?(){}])/, ''),

@@ -9,7 +9,7 @@ import { redirected } from './redirect.js';
 import type { ChainLink, Command, Redirect, Word } from './syntax.js';
 
 /** A loop iteration takes at least this long, so that `while true` does not occupy the browser. */
-const turnMinMs = 50;
+const iterationMinMs = 50;
 const brokenPipeCode = 141;
 const randomLimit = 32_768;
 
@@ -39,7 +39,7 @@ export class Interpreter {
     task.signal.throwIfAborted();
     const code = await this.#dispatch(task, command);
     this.state.lastCode = code;
-    return ['simple', 'pipeline', 'subshell'].includes(command.kind) ? this.#checked(code) : code;
+    return ['simple', 'pipeline', 'subshell'].includes(command.kind) ? this.#exitIfFailed(code) : code;
   }
 
   async #dispatch(task: Task, command: Command): Promise<number> {
@@ -117,11 +117,11 @@ export class Interpreter {
         own = redirected(own, operator, await textOf(target, this.#expansions(task)));
       return 0;
     });
-    return code === 0 ? this.#run(own, command) : this.#checked(code);
+    return code === 0 ? this.#run(own, command) : this.#exitIfFailed(code);
   }
 
   /** Applies `set -e`. */
-  #checked(code: number): number {
+  #exitIfFailed(code: number): number {
     if (code !== 0 && this.#conditions === 0 && this.state.exitsOnError) throw new Jump('exit', code);
     return code;
   }
@@ -166,7 +166,7 @@ export class Interpreter {
     const { jobs } = this.state;
     const job: Promise<unknown> = this.#subshell({ ...task, stdin: Pipe.of('') }, command)
       .catch(ifKilled(task.signal, 0))
-      // The job's own error could not be written, for example to a full disk.
+      // A ProgramError arrives here if the job could not print it, for example to a full disk.
       .catch(codeOfJump)
       .finally(() => jobs.delete(job));
     jobs.add(job);
@@ -183,7 +183,7 @@ export class Interpreter {
         if (!(error instanceof Jump) || error.kind === 'exit') throw error;
         if (error.kind === 'break') return 0;
       }
-      const restMs = startedMs + turnMinMs - world.clock.monotonicMs();
+      const restMs = startedMs + iterationMinMs - world.clock.monotonicMs();
       if (restMs <= 0) continue;
       // Counts the delay as CPU time, because a real shell would have kept looping.
       container?.work(restMs);

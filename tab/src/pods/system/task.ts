@@ -71,7 +71,9 @@ export function ifKilled(signal: AbortSignal, exitCode: number): (error: unknown
   };
 }
 
-/** Runs `work` with a signal that `killer` can abort, too. Then the result is `exitCode`. */
+/**
+ * Runs `work` with a signal that `killer` can abort, too. If `killer` aborts it, the result is `exitCode`.
+ */
 export async function killable(
   parent: Task,
   killer: AbortController,
@@ -123,7 +125,7 @@ export function containerOf({ system }: Task): ContainerControl {
   return system.container;
 }
 
-/** Returns the exit code 0, for programs that end with their output. */
+/** Returns the exit code 0, so that a program can end with `return printLines(...)`. */
 export function printLines(task: Task, lines: readonly string[]): number {
   if (lines.length > 0) task.stdout(`${lines.join('\n')}\n`);
   return 0;

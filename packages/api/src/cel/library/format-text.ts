@@ -87,7 +87,7 @@ function fixed(value: number, precision: number): string {
 }
 
 const verbs: Readonly<Record<string, Verb>> = {
-  s: (value) => shown(value),
+  s: (value) => formatValue(value),
   d: (value) => {
     const number = integerOf(value);
     if (number === undefined) throw wrong('decimal', 'integers', value);
@@ -112,7 +112,7 @@ function superscript(sign: string, value: number): string {
 }
 
 /** Formats a value like `%s`. */
-function shown(value: Value): string {
+function formatValue(value: Value): string {
   if (typeof value === 'number') return formatDouble(value);
   if (value === null || typeof value !== 'object') return String(value);
   if (value instanceof Uint) return value.value.toString();
@@ -120,26 +120,28 @@ function shown(value: Value): string {
   if (value instanceof Timestamp) return formatTimestamp(value);
   if (value instanceof Duration) return formatDuration(value);
   if (value instanceof TypeValue) return value.name;
-  if (isList(value)) return `[${value.map(inner).join(', ')}]`;
+  if (isList(value)) return `[${value.map(formatElement).join(', ')}]`;
   if (!(value instanceof MapValue))
     throw wrong(
       'string',
       'strings, bools, bytes, ints, doubles, maps, lists, types, durations, and timestamps',
       value,
     );
-  const entries = [...value.keys()].map((key) => [inner(key), inner(value.get(key) ?? null)] as const);
+  const entries = [...value.keys()].map(
+    (key) => [formatElement(key), formatElement(value.get(key) ?? null)] as const,
+  );
   entries.sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
   return `{${entries.map(([key, item]) => `${key}:${item}`).join(', ')}}`;
 }
 
 /** Formats an element of a list or map. */
-function inner(value: Value): string {
+function formatElement(value: Value): string {
   visit(1);
   if (typeof value === 'string') return JSON.stringify(value);
-  if (value instanceof Uint8Array) return `b${JSON.stringify(shown(value))}`;
+  if (value instanceof Uint8Array) return `b${JSON.stringify(formatValue(value))}`;
   if (typeof value === 'number')
     return Number.isFinite(value) ? value.toFixed(precisionDefault) : JSON.stringify(formatDouble(value));
-  if (value instanceof Timestamp) return `timestamp(${JSON.stringify(shown(value))})`;
-  if (value instanceof Duration) return `duration(${JSON.stringify(shown(value))})`;
-  return shown(value);
+  if (value instanceof Timestamp) return `timestamp(${JSON.stringify(formatValue(value))})`;
+  if (value instanceof Duration) return `duration(${JSON.stringify(formatValue(value))})`;
+  return formatValue(value);
 }

@@ -4,7 +4,7 @@ import { EvaluationError, Uint, type Value } from '../values.js';
 import { int, isLess, uint } from './standard.js';
 
 const numbers = ['int', 'uint', 'double'];
-const most = 2n ** 64n - 1n;
+const uintMax = 2n ** 64n - 1n;
 
 function best(name: string, isBetter: (a: Value, b: Value) => boolean): Library {
   const among = (list: readonly Value[]) => {
@@ -74,7 +74,7 @@ export const mathLibrary: Library = [
     declare(`math.${name}(uint, uint): uint`, (a: Uint, b: Uint) => unsigned(combine(a.value, b.value))),
   ]),
   declare('math.bitNot(int): int', (value: bigint) => signed(~value)),
-  declare('math.bitNot(uint): uint', ({ value }: Uint) => unsigned(value ^ most)),
+  declare('math.bitNot(uint): uint', ({ value }: Uint) => unsigned(value ^ uintMax)),
   declare('math.bitShiftLeft(int, int): int', (value: bigint, by: bigint) => signed(left(value, by))),
   declare('math.bitShiftLeft(uint, int): uint', ({ value }: Uint, by: bigint) => unsigned(left(value, by))),
   declare('math.bitShiftRight(int, int): int', (value: bigint, by: bigint) => signed(right(value, by))),

@@ -62,7 +62,7 @@ function cidrOf(text: string): Network {
   return new Network(cidr);
 }
 
-/** Whether a text can be parsed. */
+/** Whether `attempt` finishes without an EvaluationError. */
 export function works(attempt: () => unknown): boolean {
   try {
     attempt();
@@ -104,8 +104,8 @@ const ipFunctions: Library = [
   ),
 ];
 
-/** Addresses are compared byte by byte. */
-const containing = constantCost(5);
+/** A constant approximates the cost of comparing two addresses byte by byte. */
+const containsCost = constantCost(5);
 
 const cidrFunctions: Library = [
   declare('cidr(string): net.CIDR', cidrOf, parsingCost),
@@ -117,21 +117,25 @@ const cidrFunctions: Library = [
     'net.CIDR->masked(): net.CIDR',
     (cidr: Network) => new Network({ address: networkOf(cidr), prefix: cidr.prefix }),
   ),
-  declare('net.CIDR->containsIP(net.IP): bool', (cidr: Network, ip: Ip) => containsIp(cidr, ip), containing),
+  declare(
+    'net.CIDR->containsIP(net.IP): bool',
+    (cidr: Network, ip: Ip) => containsIp(cidr, ip),
+    containsCost,
+  ),
   declare(
     'net.CIDR->containsIP(string): bool',
     (cidr: Network, text: string) => containsIp(cidr, ipOf(text)),
-    containing,
+    containsCost,
   ),
   declare(
     'net.CIDR->containsCIDR(net.CIDR): bool',
     (a: Network, b: Network) => containsCidr(a, b),
-    containing,
+    containsCost,
   ),
   declare(
     'net.CIDR->containsCIDR(string): bool',
     (a: Network, text: string) => containsCidr(a, cidrOf(text)),
-    containing,
+    containsCost,
   ),
 ];
 

@@ -46,7 +46,7 @@ function bytesOf(data: Texts | undefined, encoding: 'utf8' | 'base64'): number {
 
 function checkSecretType(secret: Cursor<Secret>): void {
   const data = secret.at('data');
-  // The value of these keys may be empty.
+  // Unlike need(), this accepts a key with an empty value.
   const needKey = (key: string) => data.given(key) ?? data.need(key);
   switch (secret.fields.type) {
     case 'kubernetes.io/service-account-token':
@@ -74,7 +74,7 @@ function checkJsonObject(encoded: Cursor<string>): void {
   if (error !== undefined) encoded.invalid(error, '<secret contents redacted>');
 }
 
-/** The parser's own message would quote the secret. */
+/** Imitates Go's messages, because those of JSON.parse would quote the secret. */
 function jsonObjectError(text: string): string | undefined {
   try {
     const value: unknown = JSON.parse(text);

@@ -22,7 +22,7 @@ export const coreEventValidator: Validator<Event> = {
   check: (event) => checkEvent(event, 'reportingComponent'),
 };
 
-/** Events in events.k8s.io have stricter rules: only their series changes (KEP-383). */
+/** Events in events.k8s.io have stricter rules: an update may only change the series (KEP-383). */
 export const eventValidator: Validator<Event> = {
   strictFinalizers: true,
   check(event, old) {

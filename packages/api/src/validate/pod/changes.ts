@@ -61,9 +61,9 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
 }
 
 function checkKeptTolerations(tolerations: Cursor<Toleration[]>, old: readonly Toleration[] = []): void {
-  const timeless = (toleration: Toleration) => equalityText({ ...toleration, tolerationSeconds: undefined });
-  const kept = new Set(tolerations.value?.map(timeless));
-  if (!old.every((toleration) => kept.has(timeless(toleration))))
+  const identity = (toleration: Toleration) => equalityText({ ...toleration, tolerationSeconds: undefined });
+  const kept = new Set(tolerations.value?.map(identity));
+  if (!old.every((toleration) => kept.has(identity(toleration))))
     tolerations.forbidden('existing toleration can not be modified except its tolerationSeconds');
 }
 
@@ -116,7 +116,7 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   const qosOf = (pod: PodSpec | undefined) => qosClass({ containers: [], ...pod });
   if (qosOf(spec.value) !== qosOf(old.spec))
     spec.invalid('Pod QOS Class may not change as a result of resizing', qosOf(old.spec));
-  // validate() also checks the old pod against itself, and tolerates the errors of that check.
+  // Skipped when validate() checks the old pod against itself, or it would excuse this error as an old one.
   if (spec.value !== old.spec && !canNodeResize(old))
     spec.forbidden('Pod running on node without support for resize');
   const pairs = (['initContainers', 'containers'] as const).flatMap((list) =>
@@ -147,7 +147,10 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   }
 }
 
-/** A kubelet that can resize reports the resources of running containers. Ours leaves out empty ones. */
+/**
+ * A kubelet that can resize reports the resources of running containers. Ours omits empty resources, so a
+ * container without requests passes too.
+ */
 function canNodeResize({ spec, status }: Pod): boolean {
   const running = status?.containerStatuses?.find(({ state }) => state?.running !== undefined);
   const container = spec?.containers.find(({ name }) => name === running?.name);

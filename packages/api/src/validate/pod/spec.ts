@@ -49,7 +49,7 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
   spec.given('schedulingGates')?.check(checkGates);
   spec.given('topologySpreadConstraints')?.check(checkSpread);
   checkHostProcesses(spec, containers);
-  if (spec.fields.hostUsers === false) checkOwnUsers(spec, containers);
+  if (spec.fields.hostUsers === false) checkUserNamespace(spec, containers);
   spec.given('hostnameOverride')?.maxBytes(64);
   spec.given('hostnameOverride')?.format(dnsSubdomain);
   spec.given('serviceAccountName')?.format(dnsSubdomain);
@@ -151,7 +151,7 @@ function checkGates(gates: Cursor<PodSchedulingGate[]>): void {
 }
 
 /** A pod with a user namespace shares no other namespace with its node. */
-function checkOwnUsers(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
+function checkUserNamespace(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
   const fields = [
     spec.given('hostNetwork'),
     spec.given('hostPID')?.reportedAt(spec, '.HostPID'),

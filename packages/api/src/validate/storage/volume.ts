@@ -111,11 +111,11 @@ export const volumeValidator: Validator<PersistentVolume> = {
 function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
   const names = Object.keys(sourceChecks);
   // Kubernetes accepts a flexVolume beside a source that it checks earlier.
-  const isBeside = names.slice(0, names.indexOf('flexVolume')).some((name) => name in spec.fields);
+  const hasEarlierSource = names.slice(0, names.indexOf('flexVolume')).some((name) => name in spec.fields);
   const { flexVolume: _flexVolume, ...others } = spec.fields;
 
-  checkSource(isBeside ? spec.holding(others) : spec);
-  if (isBeside) spec.given('flexVolume')?.check(sharedSources.flexVolume);
+  checkSource(hasEarlierSource ? spec.holding(others) : spec);
+  if (hasEarlierSource) spec.given('flexVolume')?.check(sharedSources.flexVolume);
 }
 
 function checkCapacity(capacity: Cursor<Texts>): void {

@@ -6,7 +6,7 @@ const irregularWords = `
   .trim()
   .split(/\s+/);
 
-/** Returns undefined for the name of a time zone. */
+/** Returns undefined if `name` is a valid time zone. */
 export function timeZoneError(name: string): string | undefined {
   if (name === '') return 'timeZone must be nil or non-empty string';
   if (name.toLowerCase() === 'local')
@@ -14,19 +14,20 @@ export function timeZoneError(name: string): string | undefined {
   return isTimeZone(name) ? undefined : `unknown time zone ${name}`;
 }
 
-/** Kubernetes opens a file of this name, so the case matters. Intl ignores it, and also accepts offsets. */
+/** Kubernetes opens a file of this name, so the case matters. Intl ignores case, and also accepts offsets. */
 function isTimeZone(name: string): boolean {
   if (!/^[A-Z]/.test(name)) return false;
   try {
     const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions();
-    // Intl resolves an alias to another name, so it does not reveal the alias's spelling.
-    return timeZone === name || name.replace(/[a-z\d]+/gi, spelled) === name;
+    // Intl resolves an alias to another name, so an alias is checked against the usual capitalization
+    // instead.
+    return timeZone === name || name.replace(/[a-z\d]+/gi, inIanaCase) === name;
   } catch {
     return false; // Not in the database.
   }
 }
 
-function spelled(word: string): string {
+function inIanaCase(word: string): string {
   const small = word.toLowerCase();
   const irregular = irregularWords.find((known) => known.toLowerCase() === small);
   return irregular ?? small.charAt(0).toUpperCase() + small.slice(1);

@@ -99,12 +99,12 @@ function mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): FieldError[] {
 }
 
 /** Deletions cannot be mutated. */
-function operationErrors(resources: MatchResources | undefined, of: string): FieldError[] {
+function operationErrors(resources: MatchResources | undefined, parentField: string): FieldError[] {
   return (resources?.resourceRules ?? [])
     .flatMap(({ operations = [] }) => operations)
     .filter((operation) => operation === 'DELETE')
     .map((operation) =>
-      fieldErrors.notSupported(`${of}.resourceRules.operations`, operation, [
+      fieldErrors.notSupported(`${parentField}.resourceRules.operations`, operation, [
         '*',
         'CONNECT',
         'CREATE',
@@ -118,12 +118,12 @@ const patchFields = {
   JSONPatch: { own: 'jsonPatch', other: 'applyConfiguration', wanted: 'list(JSONPatch)' },
 } as const;
 
-function mutationErrors(mutation: Mutation, of: string): FieldError[] {
+function mutationErrors(mutation: Mutation, parentField: string): FieldError[] {
   const { patchType } = mutation;
   // The schema allows no other types.
   const { own, other, wanted } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
   const { expression = '' } = mutation[own] ?? {};
-  const field = `${of}.${own}`;
+  const field = `${parentField}.${own}`;
   const errors =
     mutation[own] === undefined
       ? [fieldErrors.required(field, `must be specified when patchType is ${patchType}`)]
@@ -132,13 +132,17 @@ function mutationErrors(mutation: Mutation, of: string): FieldError[] {
         : expressionErrors(mutationExpressions, { field: `${field}.expression`, text: expression, wanted });
   if (mutation[other] === undefined) return errors;
   const why = `must not be specified when patchType is ${patchType}`;
-  return [...errors, fieldErrors.invalid(`${of}.${other}`, `{${other}}`, why)];
+  return [...errors, fieldErrors.invalid(`${parentField}.${other}`, `{${other}}`, why)];
 }
 
-function conditionErrors(by: Expressions, conditions: readonly MatchCondition[], of: string): FieldError[] {
+function conditionErrors(
+  expressions: Expressions,
+  conditions: readonly MatchCondition[],
+  parentField: string,
+): FieldError[] {
   return conditions.flatMap(({ expression }, at) =>
-    expressionErrors(by, {
-      field: `${of}.matchConditions[${at}].expression`,
+    expressionErrors(expressions, {
+      field: `${parentField}.matchConditions[${at}].expression`,
       text: expression,
       wanted: 'bool',
     }),
@@ -146,11 +150,11 @@ function conditionErrors(by: Expressions, conditions: readonly MatchCondition[],
 }
 
 function expressionErrors(
-  by: Expressions,
+  expressions: Expressions,
   { field, text, wanted }: { readonly field: string; readonly text: string; readonly wanted: ResultType },
 ): FieldError[] {
   try {
-    by.checkNew(text, wanted);
+    expressions.checkNew(text, wanted);
     return [];
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;

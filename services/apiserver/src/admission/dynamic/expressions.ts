@@ -65,10 +65,13 @@ export function authorizerValues(
   { scope, subresource, object, kind }: ReviewedAttributes,
   { group, resource }: KindInfo,
 ): Names {
-  const by = new AuthorizerValue((...of) => authorizer.authorize(...of), scope.user);
+  const authorizerValue = new AuthorizerValue((...args) => authorizer.authorize(...args), scope.user);
   const { name, namespace = '' } = object.metadata;
   const target = { group, resource, subresource, name, namespace: kind.namespaced ? namespace : '' };
-  return { authorizer: by, 'authorizer.requestResource': new ResourceCheck(by, target) };
+  return {
+    authorizer: authorizerValue,
+    'authorizer.requestResource': new ResourceCheck(authorizerValue, target),
+  };
 }
 
 /**
@@ -89,7 +92,10 @@ export class Expressions {
     });
   }
 
-  /** Like check(), but also checks the fields of `request`. Stored expressions may not pass that. */
+  /**
+   * Like check(), but also checks the fields of `request`. It is only for new expressions, because stored
+   * ones might fail it.
+   */
   checkNew(text: string, wanted: ResultType): void {
     this.#parse(text, this.#strictEnvironment);
     this.check(text, wanted);

@@ -41,13 +41,13 @@ export interface Known {
  */
 export async function selectedKind(
   attributes: ReviewedAttributes,
-  by: Selecting,
+  criteria: Selecting,
   { labelsOf, equivalents }: Known,
 ): Promise<KindInfo | undefined> {
   const matched = (rules: readonly AnyRule[]): KindInfo | undefined => {
     const { kind } = attributes;
     if (rules.some((rule) => matchesRule(attributes, kind, rule))) return kind;
-    if (by.matchPolicy === 'Exact' || rules.length === 0) return undefined;
+    if (criteria.matchPolicy === 'Exact' || rules.length === 0) return undefined;
     const others = equivalents.of(kind);
     for (const rule of rules) {
       const found = others.find((other) => matchesRule(attributes, other, rule));
@@ -55,10 +55,10 @@ export async function selectedKind(
     }
     return undefined;
   };
-  const kind = matched(by.rules);
-  if (kind === undefined || matched(by.excluded ?? []) !== undefined) return undefined;
-  if (!matchesObject(attributes, by.objectSelector)) return undefined;
-  return (await matchesNamespace(attributes, by.namespaceSelector, labelsOf)) ? kind : undefined;
+  const kind = matched(criteria.rules);
+  if (kind === undefined || matched(criteria.excluded ?? []) !== undefined) return undefined;
+  if (!matchesObject(attributes, criteria.objectSelector)) return undefined;
+  return (await matchesNamespace(attributes, criteria.namespaceSelector, labelsOf)) ? kind : undefined;
 }
 
 type AnyRule = RuleWithOperations | NamedRuleWithOperations;
@@ -90,9 +90,9 @@ function matchesObject(
   if (isEmpty(selector)) return true;
   // Options of connections have no labels.
   if (operation === 'CONNECT') return false;
-  const of = (candidate: KubeObject | undefined) =>
+  const hasLabels = (candidate: KubeObject | undefined) =>
     candidate !== undefined && matchesSelector(selector, candidate.metadata.labels ?? {});
-  return of(object) || of(old);
+  return hasLabels(object) || hasLabels(old);
 }
 
 async function matchesNamespace(

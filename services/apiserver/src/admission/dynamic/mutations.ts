@@ -75,7 +75,7 @@ function configured(kind: KindInfo, object: KubeObject, result: Value): unknown 
     throw failed(
       `invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomic.join(', ')}`,
     );
-  // Keep the object's name, because decoding always sets this field.
+  // Decoding gives a patch without a name an empty one, which must not replace the object's name.
   const metadata = { ...typed.metadata, name: object.metadata.name };
   return mergeIntent(kind.schema, object, { ...typed, metadata });
 }

@@ -184,14 +184,14 @@ function denial(
 ): Denial {
   const known = reasons.find((candidate) => candidate === reason) ?? 'Invalid';
   const plain = message.trim() === '' ? `failed expression: ${expression.trim()}` : message.trim();
-  return { reason: known, message: madeMessage(messageExpression, values, budget) ?? plain };
+  return { reason: known, message: evaluateMessage(messageExpression, values, budget) ?? plain };
 }
 
 /**
  * Returns undefined if the expression fails or returns no valid message. The
  * policy's fixed message is used then.
  */
-function madeMessage(expression: string | undefined, values: Names, budget: Budget): string | undefined {
+function evaluateMessage(expression: string | undefined, values: Names, budget: Budget): string | undefined {
   if (expression === undefined || expression === '') return undefined;
   try {
     const text = policyExpressions.evaluate(expression, values, budget);

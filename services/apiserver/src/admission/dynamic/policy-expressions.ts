@@ -54,8 +54,8 @@ function evaluatedOnce(name: string, evaluate: () => Value): () => Value {
 }
 
 /**
- * Like in Kubernetes, operators such as `||` ignore the error of a variable if the
- * other operand decides the result.
+ * Returns a variable's failure as an EvaluationError, so that operators such as `||` can ignore it if the
+ * other operand decides the result, like in Kubernetes.
  */
 function outcomeOf(name: string, evaluate: () => Value): Value | EvaluationError {
   try {
@@ -67,9 +67,14 @@ function outcomeOf(name: string, evaluate: () => Value): Value | EvaluationError
 }
 
 /** Evaluates an expression. An error names the expression, like in Kubernetes. */
-export function evaluateNamed(by: Expressions, expression: string, values: Names, budget: Budget): Value {
+export function evaluateNamed(
+  expressions: Expressions,
+  expression: string,
+  values: Names,
+  budget: Budget,
+): Value {
   try {
-    return by.evaluate(expression, values, budget);
+    return expressions.evaluate(expression, values, budget);
   } catch (error) {
     throw new ExpressionError(`expression '${expression}' resulted in error: ${errorOfOne(error).message}`);
   }
@@ -82,14 +87,14 @@ export function evaluateNamed(by: Expressions, expression: string, values: Names
 export function meetsConditions(
   conditions: readonly MatchCondition[],
   namesWithin: NamesWithin,
-  by = policyExpressions,
+  expressions = policyExpressions,
 ): boolean {
   const errors: string[] = [];
   const budget = budgetOf(conditionsCostMax);
   const values = namesWithin(budget);
   for (const { expression } of conditions)
     try {
-      if (evaluateNamed(by, expression, values, budget) === false) return false;
+      if (evaluateNamed(expressions, expression, values, budget) === false) return false;
     } catch (error) {
       errors.push(errorOfOne(error).message);
     }

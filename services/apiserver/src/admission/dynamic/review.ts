@@ -109,7 +109,7 @@ export async function reviewOf(attributes: ReviewedAttributes, as: KindInfo, uid
   return jsonText({ kind: 'AdmissionReview', apiVersion, request });
 }
 
-/** Mutating webhooks run before a name is generated. */
+/** Omits an empty name. It occurs because mutating webhooks run before a name is generated. */
 function withoutEmptyName(object: object | null): object | null {
   if (!isKubeObject(object) || object.metadata.name !== '') return object;
   return { ...object, metadata: { ...object.metadata, name: undefined } };
@@ -132,15 +132,15 @@ export interface ReviewAnswer {
 /** Parses the response to the review `uid`. Throws an Error with the reason if it is invalid. */
 export function parseAnswer(text: string, uid: string): ReviewAnswer {
   const body: unknown = JSON.parse(text);
-  const of = (value: unknown, key: string): unknown => (isObject(value) ? value[key] : undefined);
-  const received = `${String(of(body, 'apiVersion') ?? '')}, Kind=${String(of(body, 'kind') ?? '')}`;
+  const fieldOf = (value: unknown, key: string): unknown => (isObject(value) ? value[key] : undefined);
+  const received = `${String(fieldOf(body, 'apiVersion') ?? '')}, Kind=${String(fieldOf(body, 'kind') ?? '')}`;
   if (received !== `${apiVersion}, Kind=AdmissionReview`)
     throw new Error(`expected webhook response of ${apiVersion}, Kind=AdmissionReview, got ${received}`);
-  const response = of(body, 'response');
+  const response = fieldOf(body, 'response');
   if (!isObject(response)) throw new Error('webhook response was absent');
   if (response.uid !== uid)
     throw new Error(`expected response.uid="${uid}", got "${String(response.uid ?? '')}"`);
-  const status = of(response, 'status');
+  const status = fieldOf(response, 'status');
   const { code, message, reason, details } = isObject(status) ? status : {};
   const warnings = Array.isArray(response.warnings) ? response.warnings.map(String) : [];
   return {

@@ -60,7 +60,7 @@ class Webhooks {
     this.#authorizer = parts.authorizer;
     this.#caller = {
       callWebhook: parts.callWebhook,
-      findService: (...of) => this.#lookup.get<Service>(serviceKind, ...of),
+      findService: (...args) => this.#lookup.get<Service>(serviceKind, ...args),
     };
     this.#kind = kind;
     this.#observer = parts.observer;
@@ -80,7 +80,7 @@ class Webhooks {
       webhooks.map((hook) => ({ hook, configuration: metadata.name })),
     );
     for (const [position, { hook, configuration }] of hooks.entries()) {
-      const as = await this.#concernedAs(attributes, hook);
+      const as = await this.#matchedKind(attributes, hook);
       // Kubernetes numbers all mutating webhooks, but only those validating ones that it calls.
       const index = this.#kind === mutatingWebhookKind ? position : found.length;
       if (as !== undefined)
@@ -94,7 +94,7 @@ class Webhooks {
     return found;
   }
 
-  async #concernedAs(attributes: ReviewedAttributes, hook: Webhook): Promise<KindInfo | undefined> {
+  async #matchedKind(attributes: ReviewedAttributes, hook: Webhook): Promise<KindInfo | undefined> {
     const { rules = [], matchPolicy, namespaceSelector, objectSelector } = hook;
     const selecting = { rules, matchPolicy, namespaceSelector, objectSelector };
     const labelsOf = async (name: string) =>

@@ -59,13 +59,13 @@ function fillIn(pod: Pod, limits: readonly LimitRangeItem[]): void {
   const ofContainers = limits.filter(({ type }) => type === 'Container');
   if (spec === undefined || ofContainers.length === 0) return;
   const requests = Object.assign({}, ...ofContainers.map((item) => item.defaultRequest ?? {}));
-  const maxima = Object.assign({}, ...ofContainers.map((item) => item.default ?? {}));
+  const defaultLimits = Object.assign({}, ...ofContainers.map((item) => item.default ?? {}));
   // The pod is not validated yet, so `containers` may be missing.
   const { containers = [] } = spec;
   const changes = [
-    ...containers.flatMap((container) => filled(container, requests, maxima, 'container')),
+    ...containers.flatMap((container) => addDefaults(container, requests, defaultLimits, 'container')),
     ...(spec.initContainers ?? []).flatMap((container) =>
-      filled(container, requests, maxima, 'init container'),
+      addDefaults(container, requests, defaultLimits, 'init container'),
     ),
   ];
   if (changes.length === 0) return;
@@ -73,7 +73,7 @@ function fillIn(pod: Pod, limits: readonly LimitRangeItem[]): void {
   metadata.annotations = { ...metadata.annotations, [annotation]: text };
 }
 
-function filled(container: Container, requests: Resources, limits: Resources, what: string): string[] {
+function addDefaults(container: Container, requests: Resources, limits: Resources, what: string): string[] {
   const resources = { ...container.resources };
   const changes: string[] = [];
   for (const [list, word, defaults] of [

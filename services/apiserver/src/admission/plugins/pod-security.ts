@@ -49,7 +49,7 @@ export function podSecurity({ storage }: PluginParts): AdmissionPlugin {
     validate: async (attributes) => {
       const { operation, kind, object, subresource, scope } = attributes;
       if (operation === 'DELETE') return;
-      if (kind === namespaceKind) return namespaceLabels(attributes, lookup);
+      if (kind === namespaceKind) return validateNamespaceLabels(attributes, lookup);
       const path = templates[`${kind.group}/${kind.kind}`];
       if (kind !== podKind && path === undefined) return;
       if (kind === podKind ? !isSignificant(attributes) : subresource !== '') return;
@@ -78,8 +78,9 @@ export function podSecurity({ storage }: PluginParts): AdmissionPlugin {
 }
 
 /**
- * A RuntimeClass can run a pod as a process of the node, with the kubelet's user and files. As for Windows'
- * host processes, only the level `privileged` allows that.
+ * Evaluates the policy, plus one rule of kubelab: only the level `privileged` allows a RuntimeClass that runs
+ * the pod as a process of the node, with the kubelet's user and files. Windows' host processes have the same
+ * rule.
  */
 async function violations(
   lookup: Lookup,
@@ -125,7 +126,7 @@ function isSignificant({ operation, object, old, subresource }: Attributes): boo
   return !deepEqual(images(next), images(before)) || !deepEqual(profiles(next), profiles(before));
 }
 
-async function namespaceLabels(
+async function validateNamespaceLabels(
   { kind, object, old, subresource, scope, operation }: Attributes,
   lookup: Lookup,
 ): Promise<void> {

@@ -112,7 +112,7 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
     old === undefined || !matchesQuotaScopes(quota, kind, old)
       ? charged
       : subtractResources(charged, only(quotaUsage(kind, old), names));
-  // The quota controller subtracts the amounts that an update releases.
+  // Only increases are charged. The quota controller subtracts the amounts that an update releases.
   const asked = positive(delta);
   if (Object.keys(asked).length === 0) return undefined;
   const unknown = Object.keys(asked)

@@ -17,14 +17,14 @@ const fieldRef = { apiVersion: 'v1', fieldPath: 'metadata.namespace' };
 export function mountToken(spec: PodSpec, account: ServiceAccount, random: Random): void {
   if ((spec.automountServiceAccountToken ?? account.automountServiceAccountToken) === false) return;
   const { containers = [], initContainers = [] } = spec;
-  const without = [...containers, ...initContainers].filter(
+  const needingMount = [...containers, ...initContainers].filter(
     ({ volumeMounts = [] }) => !volumeMounts.some((mount) => mount.mountPath === mountPath),
   );
-  if (without.length === 0) return;
+  if (needingMount.length === 0) return;
   // A sidecar that a webhook has added shares the volume of the other containers.
   const existing = spec.volumes?.find(({ name = '' }) => name.startsWith(namePrefix));
   const name = existing?.name ?? generateName(namePrefix, random);
-  for (const container of without)
+  for (const container of needingMount)
     container.volumeMounts = [...(container.volumeMounts ?? []), { name, readOnly: true, mountPath }];
   if (existing !== undefined) return;
   const volume: Volume = {

@@ -47,9 +47,12 @@ function unique(values: readonly string[]): string[] {
   return [...new Set(values)].sort();
 }
 
-function violating(spec: PodSpec, is: (context: Context, container: AnyContainer) => boolean): string[] {
+function violating(
+  spec: PodSpec,
+  violates: (context: Context, container: AnyContainer) => boolean,
+): string[] {
   return containersOf(spec)
-    .filter((container) => is(container.securityContext ?? {}, container))
+    .filter((container) => violates(container.securityContext ?? {}, container))
     .map(({ name }) => name);
 }
 
@@ -59,7 +62,7 @@ function setters(pod: boolean, names: readonly string[]): string | undefined {
   return all.length === 0 ? undefined : all.join(' and ');
 }
 
-/** These fields have no effect on Windows. Pods can declare their operating system since 1.25 (KEP-2802). */
+/** Windows pods are exempt from the checks of Linux-only fields, from version 1.25 on (KEP-2802). */
 function isForWindows({ spec, minor }: CheckedPod): boolean {
   return minor >= 25 && spec.os?.name === 'windows';
 }
@@ -182,12 +185,14 @@ const privileged: Check = ({ spec }) => {
 const procMount: Check = ({ spec, minor }) => {
   // With its own user namespace, a pod may have an unmasked /proc (KEP-4265).
   if (minor >= 35 && spec.hostUsers === false) return undefined;
-  const is = ({ procMount: mount = 'Default' }: Context) => mount !== 'Default';
-  const names = violating(spec, is);
+  const violates = ({ procMount: mount = 'Default' }: Context) => mount !== 'Default';
+  const names = violating(spec, violates);
   if (names.length === 0) return undefined;
   const mounts = unique(
     containersOf(spec).flatMap(({ securityContext }) =>
-      securityContext?.procMount !== undefined && is(securityContext) ? [securityContext.procMount] : [],
+      securityContext?.procMount !== undefined && violates(securityContext)
+        ? [securityContext.procMount]
+        : [],
     ),
   );
   return {
@@ -200,12 +205,12 @@ const seLinuxTypes = ['', 'container_t', 'container_init_t', 'container_kvm_t'];
 
 const seLinuxOptions: Check = ({ spec, minor }) => {
   const allowed = minor >= 31 ? [...seLinuxTypes, 'container_engine_t'] : seLinuxTypes;
-  const is = (context: { seLinuxOptions?: Context['seLinuxOptions'] }) => {
+  const violates = (context: { seLinuxOptions?: Context['seLinuxOptions'] }) => {
     const { type = '', user = '', role = '' } = context.seLinuxOptions ?? {};
     return !allowed.includes(type) || user !== '' || role !== '';
   };
   const pod = spec.securityContext ?? {};
-  const who = setters(is(pod), violating(spec, is));
+  const who = setters(violates(pod), violating(spec, violates));
   if (who === undefined) return undefined;
   const options = [pod, ...containersOf(spec).map((container) => container.securityContext ?? {})].map(
     (context) => context.seLinuxOptions ?? {},
@@ -222,17 +227,17 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
 
 /** Finds seccomp profiles that neither standard allows. */
 function badSeccomp({ spec }: CheckedPod): Violation | undefined {
-  const is = (type: string | undefined) =>
+  const violates = (type: string | undefined) =>
     type !== undefined && !['RuntimeDefault', 'Localhost'].includes(type);
   const podType = spec.securityContext?.seccompProfile?.type;
-  const names = violating(spec, (context) => is(context.seccompProfile?.type));
-  const who = setters(is(podType), names);
+  const names = violating(spec, (context) => violates(context.seccompProfile?.type));
+  const who = setters(violates(podType), names);
   if (who === undefined) return undefined;
   const types = [
     podType,
     ...containersOf(spec).map((container) => container.securityContext?.seccompProfile?.type),
   ];
-  const values = unique(types.flatMap((type) => (type !== undefined && is(type) ? [type] : [])));
+  const values = unique(types.flatMap((type) => (type !== undefined && violates(type) ? [type] : [])));
   const detail = `${who} must not set securityContext.seccompProfile.type to ${quoted(values)}`;
   return { reason: 'seccompProfile', detail };
 }
@@ -353,7 +358,9 @@ export const baselineChecks: readonly Check[] = [
   windowsHostProcess,
 ];
 
-/** The checks of the level restricted. They replace those of baseline that have a stricter version. */
+/**
+ * The checks of the level restricted. They include baseline's, except those that a stricter check replaces.
+ */
 export const restrictedChecks: readonly Check[] = [
   ...baselineChecks.filter(
     (check) => ![capabilitiesBaseline, hostPathVolumes, seccompBaseline].includes(check),

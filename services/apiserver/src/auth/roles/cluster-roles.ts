@@ -16,7 +16,7 @@ export const leads = (name: string) => [
   'create | coordination.k8s.io | leases',
   `get update | coordination.k8s.io | leases | ${name}`,
 ];
-const asksWho = [
+const reviewRules = [
   'create | authentication.k8s.io | tokenreviews',
   'create | authorization.k8s.io | subjectaccessreviews',
 ];
@@ -107,7 +107,7 @@ export const nodeRules = [
 
 export const clusterRoles: RoleTable = {
   'cluster-admin': ['* | * | *', '* | *'],
-  'system:auth-delegator': asksWho,
+  'system:auth-delegator': reviewRules,
   'system:basic-user': [
     'create | authorization.k8s.io | selfsubjectaccessreviews selfsubjectrulesreviews',
     'create | authentication.k8s.io | selfsubjectreviews',
@@ -140,7 +140,7 @@ export const clusterRoles: RoleTable = {
     'delete | - | secrets',
     'get | - | configmaps namespaces secrets serviceaccounts',
     'update | - | secrets serviceaccounts',
-    ...asksWho,
+    ...reviewRules,
     'list watch | * | *',
     'create | - | serviceaccounts/token',
   ],
@@ -159,7 +159,7 @@ export const clusterRoles: RoleTable = {
     'read | apps | statefulsets',
     'read | policy | poddisruptionbudgets',
     'read | - | persistentvolumeclaims persistentvolumes',
-    ...asksWho,
+    ...reviewRules,
     'read | storage.k8s.io | csinodes volumeattachments',
     'read | - | namespaces',
     'read | storage.k8s.io | csidrivers',

@@ -47,7 +47,7 @@ const verifiedMax = 1_024;
  * terminating pod can finish its work.
  */
 const deletionLeewayMs = 60_000;
-const credentialId = 'authentication.kubernetes.io';
+const extraKeyDomain = 'authentication.kubernetes.io';
 
 /**
  * Tokens of service accounts. A valid token is signed by a key of the cluster, has not expired, is intended
@@ -171,7 +171,7 @@ function boundUser(claims: TokenClaims): UserInfo {
     'pod-uid': pod?.uid,
   };
   const extra = Object.entries(facts).flatMap(([key, value]): [string, string[]][] =>
-    value === undefined ? [] : [[`${credentialId}/${key}`, [value]]],
+    value === undefined ? [] : [[`${extraKeyDomain}/${key}`, [value]]],
   );
   const user = accountUser(namespace, serviceAccount);
   return extra.length === 0 ? user : { ...user, extra: Object.fromEntries(extra) };

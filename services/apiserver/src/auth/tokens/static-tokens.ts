@@ -8,9 +8,9 @@ export type StaticTokens = ReadonlyMap<string, UserInfo>;
 
 /**
  * Parses the file of `--token-auth-file`, with lines of `token,user,uid,"group1,group2"` and optional groups
- * (https://kubernetes.io/docs/reference/access-authn-authz/authentication/#static-token-file).
- * Throws UserFileError for lines without a token or user. It contains only the line's number,
- * because its text may contain a token.
+ * (https://kubernetes.io/docs/reference/access-authn-authz/authentication/#static-token-file). Throws
+ * UserFileError for lines without a token or user. The error has only the line's number, because the line may
+ * contain a token.
  */
 export function readStaticTokens(text: string): StaticTokens {
   const found = new Map<string, UserInfo>();

@@ -4,7 +4,7 @@ import { requestBytesMax } from './schema-type.js';
 /** Kubernetes' limits for the estimated cost of an expression, and of all expressions in a schema. */
 const expressionCostMax = 10_000_000;
 const schemaCostMax = 100_000_000;
-const most = 2 ** 64;
+const saturationLimit = 2 ** 64;
 /** Number of expensive rules that an error names. */
 const namedMax = 4;
 
@@ -31,7 +31,7 @@ export function childCount(schema: Schema, count: number | undefined): number | 
           ? 1
           : schema.maxProperties
         : 0;
-  return count === undefined || own === undefined ? undefined : Math.min(most, count * own);
+  return count === undefined || own === undefined ? undefined : Math.min(saturationLimit, count * own);
 }
 
 /** Adds up the estimated costs of a schema's rules, and rejects rules that could take too long. */
@@ -59,12 +59,12 @@ export class RuleCosts {
     },
   ): void {
     const times = count ?? Math.floor(requestBytesMax / (bytesMin + 1));
-    const all = Math.min(most, cost * times);
+    const all = Math.min(saturationLimit, cost * times);
     if (all > expressionCostMax)
       this.errors.push(
         fieldErrors.forbidden(field, exceeds(`estimated ${what} cost`, all, expressionCostMax)),
       );
-    this.#total = Math.min(most, this.#total + all);
+    this.#total = Math.min(saturationLimit, this.#total + all);
     if (all >= schemaCostMax / 100) this.#costly.push({ field, cost: all });
   }
 

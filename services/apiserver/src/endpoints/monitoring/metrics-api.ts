@@ -66,7 +66,7 @@ interface Usage {
   readonly memoryBytes: number;
 }
 
-/** The report of one kubelet; see stats/snapshot.ts there. */
+/** The report of one kubelet; see the kubelet's stats/snapshot.ts. */
 interface Report {
   readonly timeMs: number;
   readonly windowMs: number;
@@ -92,9 +92,9 @@ export class MetricsApi {
     info: RequestInfo & { readonly resource: true },
   ): Promise<ApiReply | undefined> {
     if (info.group !== group || info.version !== version || info.subresource !== '') return undefined;
-    const of = metricsGroupVersion.kinds.find(({ resource }) => resource === info.resourceName);
-    if (of === undefined || !of.verbs.includes(info.verb)) return undefined;
-    const isPods = of.kind === 'PodMetrics';
+    const metricsKind = metricsGroupVersion.kinds.find(({ resource }) => resource === info.resourceName);
+    if (metricsKind === undefined || !metricsKind.verbs.includes(info.verb)) return undefined;
+    const isPods = metricsKind.kind === 'PodMetrics';
     const reports = await this.#reports(apiObjects);
     const found = isPods ? podMetrics(apiObjects, info, reports) : nodeMetrics(apiObjects, reports);
     const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
@@ -104,7 +104,7 @@ export class MetricsApi {
     );
     const apiVersion = `${group}/${version}`;
     if (info.verb === 'list')
-      return reply(call, 200, { kind: of.listKind, apiVersion, metadata: {}, items }, jsonForm);
+      return reply(call, 200, { kind: metricsKind.listKind, apiVersion, metadata: {}, items }, jsonForm);
     const [item] = items;
     if (item !== undefined) return reply(call, 200, item, jsonForm);
     const resource = isPods ? 'podmetrics' : 'nodemetrics';
@@ -122,8 +122,8 @@ export class MetricsApi {
     for (const key of this.#kept.keys()) if (!byAddress.has(key)) this.#kept.delete(key);
     const all: (Report | undefined)[] = [];
     const waiting = [...byAddress];
-    for (let some = waiting.splice(0, asksMax); some.length > 0; some = waiting.splice(0, asksMax))
-      all.push(...(await Promise.all(some.map(([key, node]) => this.#ask(key, node)))));
+    for (let batch = waiting.splice(0, asksMax); batch.length > 0; batch = waiting.splice(0, asksMax))
+      all.push(...(await Promise.all(batch.map(([key, node]) => this.#ask(key, node)))));
     return all.filter((report) => report !== undefined);
   }
 

@@ -12,8 +12,17 @@ const requestBuckets = [
   0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60,
 ];
 const sizeBuckets = [1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
-const what = ['verb', 'dry_run', 'group', 'version', 'resource', 'subresource', 'scope', 'component'];
-const ofReads = what.filter((label) => label !== 'dry_run');
+const requestLabels = [
+  'verb',
+  'dry_run',
+  'group',
+  'version',
+  'resource',
+  'subresource',
+  'scope',
+  'component',
+];
+const readLabels = requestLabels.filter((label) => label !== 'dry_run');
 const storeStatusMs = 1_000;
 
 interface MeasuredRequest {
@@ -41,24 +50,24 @@ export class ApiMetrics {
     this.#requests = metrics.counter(
       'apiserver_request_total',
       'Number of requests by verb, resource and response code.',
-      [...what, 'code'],
+      [...requestLabels, 'code'],
     );
     this.#durations = metrics.histogram(
       'apiserver_request_duration_seconds',
       'Response time of requests, without streams.',
-      what,
+      requestLabels,
       requestBuckets,
     );
     this.#sizes = metrics.histogram(
       'apiserver_response_sizes',
       'Size of the responses to gets and lists in bytes, before compression.',
-      ofReads,
+      readLabels,
       sizeBuckets,
     );
     this.#running = metrics.gauge(
       'apiserver_longrunning_requests',
       'Open watches and other streams.',
-      ofReads,
+      readLabels,
     );
     this.#deprecated = metrics.gauge(
       'apiserver_requested_deprecated_apis',

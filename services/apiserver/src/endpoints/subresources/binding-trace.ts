@@ -12,7 +12,7 @@ export async function continuePodTrace(request: ObjectCall, name: string): Promi
   if (call.parent !== undefined) return undefined;
   const key = objectKeyText(podKind, namespace, name);
   const { storage } = apiObjects;
-  // The scheduler may have received the pod from another apiserver.
+  // If the pod is missing, waits for the cache: the scheduler may have got it from another apiserver.
   const pod = storage.cache(podKind).get(key) ?? (await storage.fresh(podKind, call.signal)).get(key);
   const span = scope.tracer?.start('POST pods/binding', 'server', pod?.trace);
   if (span === undefined) return undefined;

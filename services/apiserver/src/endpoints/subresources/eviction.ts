@@ -53,18 +53,24 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const ref = { kind: podKind, namespace, name };
   const pod = (await apiObjects.get(ref)) as Pod;
   const evicting = { ...request, scope: { ...scope, dryRun } };
-  const spared = await takeFromBudget(evicting, pod);
+  const unchargedBudget = await takeFromBudget(evicting, pod);
   const { resourceVersion } = pod.metadata;
-  const isPinned = spared !== undefined && options.preconditions?.resourceVersion === undefined;
-  const held = isPinned
+  const isPinned = unchargedBudget !== undefined && options.preconditions?.resourceVersion === undefined;
+  const pinnedOptions = isPinned
     ? { ...options, preconditions: { ...options.preconditions, resourceVersion } }
     : options;
   try {
-    await apiObjects.delete(evicting.scope, ref, dryRun ? held : await announce(evicting, ref, held));
+    await apiObjects.delete(
+      evicting.scope,
+      ref,
+      dryRun ? pinnedOptions : await markDisrupted(evicting, ref, pinnedOptions),
+    );
   } catch (error) {
     // The pod may have become ready. So turn the conflict into 429: clients such as `kubectl drain` repeat a
     // request after 429 only.
-    throw isPinned && error instanceof ApiError && error.reason === 'Conflict' ? notProcessed(spared) : error;
+    throw isPinned && error instanceof ApiError && error.reason === 'Conflict'
+      ? notProcessed(unchargedBudget)
+      : error;
   }
   const success = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
   return reply(request.call, 201, success, request.form);
@@ -75,7 +81,7 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
  * to it (KEP-3329). The preconditions of the deletion are checked first, and the returned ones refer
  * to the pod with that condition.
  */
-async function announce(
+async function markDisrupted(
   { apiObjects, scope, world }: ObjectCall,
   ref: ObjectRef,
   options: DeleteOptions,
@@ -106,8 +112,8 @@ async function announce(
  */
 async function takeFromBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptionBudget | undefined> {
   const phase = pod.status?.phase;
-  const gone = phase !== 'Running' && phase !== 'Unknown';
-  if (gone || pod.metadata.deletionTimestamp !== undefined) return undefined;
+  const isNotRunning = phase !== 'Running' && phase !== 'Unknown';
+  if (isNotRunning || pod.metadata.deletionTimestamp !== undefined) return undefined;
   const all = await new Lookup(request.apiObjects.storage).all<PodDisruptionBudget>(
     disruptionBudgetKind,
     pod.metadata.namespace ?? '',

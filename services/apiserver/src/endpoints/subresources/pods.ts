@@ -73,7 +73,7 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
     throw apiError('', `target.kind: ${message}`);
   }
   if (node === '') throw apiError('', 'target.name: Required value');
-  // A request to the resource `bindings` has no subresource.
+  // Treats a request to the resource `bindings`, which has no subresource, like one to pods/binding.
   const asBinding = { ...scope, request: { verb: 'create', subresource: 'binding' } };
   const ref = { kind: podKind, namespace, name };
   const assign = (pod: Pod) => {

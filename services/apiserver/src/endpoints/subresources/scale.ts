@@ -59,7 +59,7 @@ function writeScale(request: ObjectCall, paths: ScalePaths): Promise<KubeObject>
     checkNamed(request, sent);
     checkPreconditions(request, object, sent.metadata);
     const owners = ownersFromScale(object, paths.spec, sent);
-    // Webhooks see a Scale as a client does.
+    // Webhooks see a Scale as a client does: without managedFields.
     for (const { metadata } of [sent, old]) delete metadata.managedFields;
     const { body } = await apiObjects.review(scope, request, { bodyKind: scaleKind, body: sent, old });
     const replicas = Number(at(body, builtInPaths.spec) ?? 0);

@@ -11,7 +11,7 @@ export const claimStrategy: Strategy = {
     completeSources(spec);
   },
   prepareUpdate: ({ spec = {} }: PersistentVolumeClaim, { spec: old = {} }: PersistentVolumeClaim) => {
-    // Earlier releases stored only the field that the client had set.
+    // Leaves unchanged sources alone, because earlier releases stored only the field that the client had set.
     if (deepEqual([spec.dataSource, spec.dataSourceRef], [old.dataSource, old.dataSourceRef])) return;
     if (!old.dataSource && !old.dataSourceRef) dropUnusedSources(spec);
     completeSources(spec);

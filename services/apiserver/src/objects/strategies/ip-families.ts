@@ -16,8 +16,8 @@ const multiple = "must be 'RequireDualStack' or 'PreferDualStack' when multiple"
  */
 export function completeFamilies(spec: ServiceSpec, { before, families }: FamilyContext): FieldError[] {
   if (spec.type === 'ExternalName' || isSettled(spec, before)) return [];
-  const isFree = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
-  spec.ipFamilyPolicy ??= before?.ipFamilyPolicy ?? (isFree ? 'RequireDualStack' : 'SingleStack');
+  const allowsAnyFamily = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
+  spec.ipFamilyPolicy ??= before?.ipFamilyPolicy ?? (allowsAnyFamily ? 'RequireDualStack' : 'SingleStack');
   const errors = [
     ...(before === undefined ? [] : release(spec, before)),
     ...policyErrors(spec),
@@ -26,12 +26,12 @@ export function completeFamilies(spec: ServiceSpec, { before, families }: Family
   if (errors.length > 0) return errors;
   const chosen = spec.ipFamilies ?? [];
   // A headless Service without a selector may have any family, because users write its endpoints.
-  if (!isFree) {
+  if (!allowsAnyFamily) {
     errors.push(...missingFamilies(spec, families));
     if (errors.length > 0) return errors;
   }
   const first = chosen[0] ?? families[0] ?? 'IPv4';
-  const isDual = spec.ipFamilyPolicy !== 'SingleStack' && (isFree || families.length === 2);
+  const isDual = spec.ipFamilyPolicy !== 'SingleStack' && (allowsAnyFamily || families.length === 2);
   spec.ipFamilies = chosen.length < 2 && isDual ? [first, otherFamily(first)] : [first, ...chosen.slice(1)];
   return [];
 }

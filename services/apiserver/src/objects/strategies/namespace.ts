@@ -7,7 +7,7 @@ import type { Strategy } from '../strategy.js';
  */
 export const namespaceStrategy: Strategy = {
   prepareCreate: ({ metadata, spec }) => {
-    // A generated name is not known yet when the defaults are applied.
+    // Sets the label here, because a generated name is not known yet when the defaults are applied.
     metadata.labels = { ...metadata.labels, 'kubernetes.io/metadata.name': metadata.name };
     if (!isObject(spec)) return;
     const finalizers: unknown[] = Array.isArray(spec.finalizers) ? spec.finalizers : [];

@@ -10,7 +10,7 @@ import {
   sizeOfCidr,
 } from '@kubelab/api';
 
-/** Services that request no address get one of the first addresses of a range (like in Kubernetes). */
+/** Services that request no address get one among this many at the start of a range (like in Kubernetes). */
 const automaticMax = 65_536;
 /** The lowest addresses are reserved for Services that request a specific one (KEP-3070). */
 const staticBand = 16;

@@ -102,12 +102,14 @@ export class ServiceAllocator {
     after: KubeObject | undefined,
     scope?: { readonly dryRun: boolean },
   ): Promise<Companions> {
-    const old = claims(before as Service | undefined);
+    const old = allocationKeys(before as Service | undefined);
     // Like in Kubernetes, a dry run does not check the range of NodePorts.
-    const unchecked = scope?.dryRun ? [...claims(after)].filter((key) => this.#isOutOfRange(key)) : [];
+    const unchecked = scope?.dryRun
+      ? [...allocationKeys(after)].filter((key) => this.#isOutOfRange(key))
+      : [];
     if (scope?.dryRun && after !== undefined) await this.#checkDryRun(after, old);
     if (after !== undefined) await this.#allocate(after as Service, new Set([...old, ...unchecked]));
-    const now = claims(after as Service | undefined);
+    const now = allocationKeys(after as Service | undefined);
     const owner = bytesOf(`${after?.metadata.namespace ?? ''}/${after?.metadata.name ?? ''}`);
     const added = [...now].filter((key) => !old.has(key)).map(bytesOf);
     const dropped = [...old].filter((key) => !now.has(key)).map(bytesOf);
@@ -338,7 +340,7 @@ function isPreferable(ports: readonly ServicePort[], number: number): boolean {
 const addressKey = (address: string) => `${ipPrefix}${canonicalAddress(address)}`;
 
 /** The keys of the addresses and ports that are allocated to a Service. */
-function claims(service: Service | undefined): Set<string> {
+function allocationKeys(service: Service | undefined): Set<string> {
   const { ports, healthCheckNodePort = 0 } = service?.spec ?? {};
   const addresses = clusterAddresses(service);
   const nodePorts = (ports ?? []).flatMap((port) =>

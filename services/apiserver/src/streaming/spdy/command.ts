@@ -23,7 +23,7 @@ export async function commandOverSpdy(
 ): Promise<void> {
   const { stream: kubelet, wanted } = upgrade;
   const open = new Map<number, SpdyStream>();
-  const channelsOpen = new Map<number, number>();
+  const channelByStreamId = new Map<number, number>();
   const expected = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => wanted[name])]
     .map((name) => channelOf[name])
     .concat(wanted.tty ? [channels.resize] : []);
@@ -36,16 +36,16 @@ export async function commandOverSpdy(
       const channel = getField(channelOf, stream.headers.get('streamtype') ?? '');
       if (channel === undefined) return;
       open.set(channel, stream);
-      channelsOpen.set(stream.id, channel);
+      channelByStreamId.set(stream.id, channel);
       if (expected.every((streamType) => streamType !== undefined && open.has(streamType))) complete();
     },
     data: async ({ id }, payload) => {
-      const channel = channelsOpen.get(id);
+      const channel = channelByStreamId.get(id);
       if (channel !== undefined) kubelet.send({ head: { channel }, payload });
       if (kubelet.queuedBytes > queuedBytesMax) await kubelet.writable();
     },
     ended: ({ id }) => {
-      const channel = channelsOpen.get(id);
+      const channel = channelByStreamId.get(id);
       if (channel === channels.stdin) kubelet.send({ head: { channel, end: true }, payload: noBytes });
     },
     reset: () => {},

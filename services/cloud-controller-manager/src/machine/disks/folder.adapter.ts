@@ -6,7 +6,10 @@ import { ignoring, type World, writeToPipe } from '@kubelab/world';
 
 const copyTimeoutMs = 3_600_000;
 const guardPollMs = 25;
-/** If a guard has not killed its pod after this time, its node is considered frozen. */
+/**
+ * A guard is a process on the node that kills a pod when its disk is detached. If it has not done so after
+ * this time, the node is considered frozen.
+ */
 const guardWaitMs = 10_000;
 
 export interface DiskRecord {

@@ -79,7 +79,7 @@ function nodeRefusal(
     return `${otherNames.some((name) => name.includes('@')) ? 'Email' : 'URI'} subjectAltNames are not allowed`;
   if (!commonName.startsWith('system:node:')) return 'subject common name does not begin with system:node:';
   const allowed = ['digital signature', 'key encipherment', isServer ? 'server auth' : 'client auth'].sort();
-  // Only RSA keys need `key encipherment`.
+  // `key encipherment` is optional, because only RSA keys need it. So add it before the comparison.
   const given = [...new Set([...usages, 'key encipherment'])].sort();
   return given.join() === allowed.join() ? undefined : `usages did not match [${allowed.join(' ')}]`;
 }
@@ -168,19 +168,19 @@ export const certificateSigner: Controller = {
   workers: 1,
   start: (context, queue) => {
     const requests = context.informer<Request>(certificateRequestKind);
-    const waits = ({ spec, status }: Request) =>
+    const needsSigning = ({ spec, status }: Request) =>
       [clientSigner, kubeletClientSigner, servingSigner].includes(spec?.signerName ?? '') &&
       isTrue(status?.conditions, 'Approved') &&
       !isTrue(status?.conditions, 'Denied') &&
       !isTrue(status?.conditions, 'Failed') &&
       (status?.certificate ?? '') === '';
     requests.handle({
-      changed: (request, _old, trace) => waits(request) && queue.add(keyOf(request), trace),
+      changed: (request, _old, trace) => needsSigning(request) && queue.add(keyOf(request), trace),
     });
     return async (key, call) => {
       const request = requests.get(key);
       const { signer } = context.options;
-      if (request?.spec === undefined || signer === undefined || !waits(request)) return undefined;
+      if (request?.spec === undefined || signer === undefined || !needsSigning(request)) return undefined;
       const { usages = [], signerName, expirationSeconds } = request.spec;
       const { world } = context;
       const nowMs = world.clock.nowMs();

@@ -53,7 +53,8 @@ async function makeClaims(
   call: CallContext,
 ): Promise<void> {
   const { namespace, name, uid } = pod.metadata;
-  // An earlier attempt may have made claims that neither the informer nor the pod's status has yet.
+  // Ask the apiserver: an earlier attempt may have made claims that neither the informer nor the pod's status
+  // has yet.
   const { items } = await context.client.for(resourceClaimKind).list({ namespace }, call);
   const own = items.filter((claim) => isOwnedBy(claim, pod));
   const statuses = new Map(pod.status?.resourceClaimStatuses?.map((known) => [known.name, known]));

@@ -157,7 +157,7 @@ function observe(
     const { name, uid, annotations } = job.metadata;
     const type = finishedType(job);
     const listed = before.active?.find((reference) => reference.uid === uid);
-    // If a controller exited before it wrote the status, its run can be recognized by this annotation.
+    // A run is missing from the status if the controller exited before the write. The annotation marks it.
     const isRun = listed !== undefined || annotations?.[scheduledAnnotation] !== undefined;
     if (type === undefined && isRun) active.push(listed ?? referenceTo(job));
     else if (type === undefined) unexpected.push(job);
@@ -197,7 +197,7 @@ interface Due {
   readonly schedule: Schedule;
 }
 
-/** Returns the last run that should have started, and the number of missed runs until now. */
+/** Returns the last run that should have started, and the number of missed runs, up to `missedMax` + 1. */
 export function lastDue(
   cronJob: CronJob,
   schedule: Schedule,

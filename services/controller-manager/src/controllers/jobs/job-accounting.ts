@@ -34,8 +34,8 @@ export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.include
 /**
  * The first part of counting each pod exactly once (KEP-2307). The uids of ended pods are added to
  * status.uncountedTerminatedPods, and the status is written. Then their finalizers are removed. Finally, the
- * uids of pods without a finalizer are replaced by an increased number. After a crash at any point, either
- * the finalizer or the uid still exists. Pure.
+ * uids of pods without a finalizer are removed from the list and added to the counts. After a crash at any
+ * point, either the finalizer or the uid still exists. Pure.
  */
 export function countPods(job: Job, pods: readonly Pod[], ending?: Ending): Counted {
   const before = job.status ?? {};
@@ -76,12 +76,12 @@ export function hasValidIndex({ spec }: Job, pod: Pod): boolean {
   return !isIndexed(spec) || (indexOf(pod) ?? Number.POSITIVE_INFINITY) < (spec?.completions ?? 0);
 }
 
-/** Returns a number of the status, including the pods that are still listed by uid. */
+/** Returns the number of succeeded or failed pods, including those that are still listed by uid. */
 export function totalOf(status: JobStatus, field: 'succeeded' | 'failed'): number {
   return (status[field] ?? 0) + (status.uncountedTerminatedPods?.[field]?.length ?? 0);
 }
 
-/** Sets of indexes need no uids: adding an index twice does no harm. */
+/** Updates the completed and failed indexes. Adding an index twice does no harm, so no uids are needed. */
 function countIndexes(
   job: Job,
   ended: readonly Pod[],

@@ -48,7 +48,7 @@ export function verdictOf(
   const restarts = template?.spec?.restartPolicy === 'OnFailure' ? restartsOf(pods) : 0;
   if (totalOf(status, 'failed') > backoffLimit || restarts >= Math.max(1, backoffLimit))
     return failure('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
-  // A job that is being resumed gets a new startTime.
+  // withSuspension() resets the startTime of a job that is being resumed, so its deadline starts again.
   if ((deadlineInMs(job, withSuspension(job, status, nowMs), nowMs) ?? 1) <= 0)
     return failure('DeadlineExceeded', 'Job was active longer than specified deadline');
   const completed = parseIndexes(status.completedIndexes, completions ?? 0);

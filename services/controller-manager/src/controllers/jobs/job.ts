@@ -71,7 +71,7 @@ class JobManager {
     this.#pods = context.informer<Pod>(podKind);
   }
 
-  /** A key without a name stands for the abandoned pods of a namespace. */
+  /** The queue key `NAMESPACE/` stands for the abandoned pods of a namespace. */
   watch(): void {
     const queue = this.#queue;
     this.#jobs.handle({
@@ -150,7 +150,7 @@ class JobManager {
     const mayChange = settled && job.metadata.deletionTimestamp === undefined;
     const plan = mayChange ? planPods(job, seen, counted, { nowMs, backoffEndMs: backoff.endMs }) : {};
     const removed = new Set(plan.remove);
-    // These pods do not count as failures: the job was suspended or scaled down.
+    // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
     await releasePods(this.#context, [...removed].filter(isTracked), call);
     const { created, failure } = await this.#carryOut(job, plan, call);
     const staying = active.filter((pod) => !removed.has(pod));

@@ -57,8 +57,8 @@ async function reconcile(
   if (!namespace.spec?.finalizers?.length) return undefined;
   const left: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
   // A create that was admitted before the deletion may arrive late, so the last round must find nothing.
-  let deleted = await emptyAll(context, name, left, call);
-  while (deleted > 0 && isEmpty(left)) deleted = await emptyAll(context, name, left, call);
+  let deleted = await deleteContent(context, name, left, call);
+  while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, left, call);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   const reported = left.kinds.has('pods.')
     ? whilePodsRemain(name, hasOverduePods(context, name, left, waitedMs))
@@ -92,22 +92,22 @@ function hasOverduePods(
 }
 
 /** Returns the number of deleted objects. */
-async function emptyAll(
+async function deleteContent(
   context: ControllerContext,
   namespace: string,
   left: NamespaceContent,
   call: CallContext,
 ): Promise<number> {
   // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
-  let deleted = await empty(context, namespace, podKind, left, call);
+  let deleted = await deleteKind(context, namespace, podKind, left, call);
   if (!isEmpty(left)) return deleted;
   const others = [...kinds, ...customKinds(context)].filter((kind) => kind.namespaced && kind !== podKind);
-  for (const kind of others) deleted += await empty(context, namespace, kind, left, call);
+  for (const kind of others) deleted += await deleteKind(context, namespace, kind, left, call);
   return deleted;
 }
 
 /** Deletes the objects of one kind. Errors are recorded, so that the other kinds are still deleted. */
-async function empty(
+async function deleteKind(
   context: ControllerContext,
   namespace: string,
   kind: KindInfo,

@@ -165,7 +165,7 @@ function statusOf(node: Node, type: string): string | undefined {
   return node.status?.conditions?.find((condition) => condition.type === type)?.status;
 }
 
-/** Returns the beta labels for OS and architecture that differ from the current ones. */
+/** Returns the beta labels for OS and architecture that must be updated to match the stable labels. */
 function outdatedLabels({ metadata: { labels = {} } }: Node): [string, string][] {
   return ['kubernetes.io/os', 'kubernetes.io/arch'].flatMap((key) => {
     const value = labels[key];

@@ -22,7 +22,10 @@ export interface NodeLimits {
   readonly restartMs: number;
 }
 
-/** If only the limit for heartbeats is set, it applies to both, so no node is considered lost earlier. */
+/**
+ * If the user sets only the limit for heartbeats, it also applies to a kubelet's restart, so no node counts
+ * as lost before that limit.
+ */
 export function nodeLimits({ nodeMonitorGraceMs, nodeRestartGraceMs }: ControllerOptions): NodeLimits {
   const isDefault = nodeMonitorGraceMs === nodeMonitorGraceMsDefault;
   const restartMs = nodeRestartGraceMs ?? (isDefault ? nodeRestartGraceMsDefault : nodeMonitorGraceMs);
@@ -32,7 +35,7 @@ export function nodeLimits({ nodeMonitorGraceMs, nodeRestartGraceMs }: Controlle
 interface Heartbeat {
   /** Time of this controller's monotonic clock. */
   readonly atMs: number;
-  /** The amount of time during which this controller was able to observe nodes. */
+  /** The same moment in ObservedTime, which leaves out periods in which this process did not run. */
   readonly observedMs: number;
 }
 

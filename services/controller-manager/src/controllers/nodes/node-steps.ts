@@ -18,7 +18,9 @@ export class NodeSteps {
     this.#limits = limits;
   }
 
-  /** Returns the time for a step that is recorded after its write. */
+  /**
+   * A step is recorded after its write succeeds, with the time that the caller read here before the write.
+   */
   nowMs(): number | undefined {
     return this.#tracer?.nowMs();
   }

@@ -19,10 +19,10 @@ export const nodeTtlController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const nodes = context.informer<Node>(nodeKind);
-    nodes.handle({ changed: (node, _old, trace) => wanted(node) && queue.add(node.metadata.name, trace) });
+    nodes.handle({ changed: (node, _old, trace) => newTtlOf(node) && queue.add(node.metadata.name, trace) });
     return async (name, call) => {
       const node = nodes.get(name);
-      const seconds = node && wanted(node);
+      const seconds = node && newTtlOf(node);
       if (seconds === undefined) return undefined;
       const patch = { metadata: { annotations: { [ttlAnnotation]: seconds } } };
       await unlessGone(context.client.for(nodeKind).patch({ name }, 'merge', patch, call));
@@ -30,7 +30,7 @@ export const nodeTtlController: Controller = {
     };
 
     /** Returns undefined if the node's value can stay. */
-    function wanted({ metadata }: Node): string | undefined {
+    function newTtlOf({ metadata }: Node): string | undefined {
       const fitting = ranges.filter(
         ({ nodesMin, nodesMax }) => nodesMin <= nodes.size && nodes.size <= nodesMax,
       );

@@ -27,10 +27,11 @@ export const podGarbageCollector: Controller = {
     const nodes = context.informer<Node>(nodeKind);
     const byNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
     const nodeOf = (pod: Pod) => nodes.get(pod.spec?.nodeName ?? '');
-    const isAbandoned = (pod: Pod) => pod.metadata.deletionTimestamp !== undefined && isOut(nodeOf(pod));
+    const isAbandoned = (pod: Pod) =>
+      pod.metadata.deletionTimestamp !== undefined && isOutOfService(nodeOf(pod));
     nodes.handle({
       changed: (node) => {
-        if (isOut(node)) for (const pod of byNode.get(node.metadata.name)) queue.add(keyOf(pod));
+        if (isOutOfService(node)) for (const pod of byNode.get(node.metadata.name)) queue.add(keyOf(pod));
       },
       deleted: (node) => {
         for (const pod of byNode.get(node.metadata.name)) queue.addAfter(keyOf(pod), orphanGraceMs);
@@ -59,14 +60,14 @@ export const podGarbageCollector: Controller = {
 };
 
 /**
- * Whether a finalizer holds the deleted pod. Without a node, no kubelet gives it the final phase that a Job
- * waits for.
+ * Whether an unscheduled pod is being deleted but is still Pending. Without a node, no kubelet gives it the
+ * final phase that a Job waits for.
  */
 function isStranded({ metadata, status }: Pod): boolean {
   return metadata.deletionTimestamp !== undefined && status?.phase === 'Pending';
 }
 
-function isOut(node: Node | undefined): boolean {
+function isOutOfService(node: Node | undefined): boolean {
   const isTainted = node?.spec?.taints?.some(({ key }) => key === outOfServiceTaint) === true;
   return isTainted && !isTrue(node.status?.conditions, 'Ready');
 }

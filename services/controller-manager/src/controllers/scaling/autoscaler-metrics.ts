@@ -186,7 +186,7 @@ function isUnsettled(pod: Pod, usage: PodUsage | undefined, nowMs: number): bool
  * Returns the containers that run as long as the pod, or only the one with the given name. Sidecars are
  * included, because they are part of the usage.
  */
-function lastingContainers({ spec }: Pod, name: string | undefined): Container[] {
+function longRunningContainers({ spec }: Pod, name: string | undefined): Container[] {
   const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   return [...(spec?.containers ?? []), ...sidecars].filter(
     (container) => name === undefined || container.name === name,
@@ -197,7 +197,9 @@ function requestOf(pod: Pod, resource: string, container: string | undefined): n
   const whole = podRequestOf(pod, resource, container);
   if (whole !== undefined) return quantityValue(whole);
   return sum(
-    lastingContainers(pod, container).map(({ resources }) => quantityValue(resources?.requests?.[resource])),
+    longRunningContainers(pod, container).map(({ resources }) =>
+      quantityValue(resources?.requests?.[resource]),
+    ),
   );
 }
 
@@ -213,7 +215,7 @@ function missingRequest(
 ): string | undefined {
   for (const pod of pods) {
     if (podRequestOf(pod, resource, container) !== undefined) continue;
-    const containers = lastingContainers(pod, container);
+    const containers = longRunningContainers(pod, container);
     const silent = containers.find(({ resources }) => resources?.requests?.[resource] === undefined);
     if (silent !== undefined)
       return `missing request for ${resource} in container ${silent.name} of Pod ${pod.metadata.name}`;
@@ -247,9 +249,9 @@ function replicasFor(
   if (isWithin(careful, tolerance) || (ratio < 1 && careful > 1) || (ratio > 1 && careful < 1))
     return currentReplicas;
   const replicas = Math.ceil(careful * all.length);
-  const turnsRound =
+  const reversesDirection =
     (careful < 1 && replicas > currentReplicas) || (careful > 1 && replicas < currentReplicas);
-  return turnsRound ? currentReplicas : replicas;
+  return reversesDirection ? currentReplicas : replicas;
 }
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

@@ -108,12 +108,12 @@ class Reconciliation {
     const task = "to get the target's current scale";
     try {
       const target = await getScale(this.#context, { namespace, ...scaleTargetRef }, this.#call);
-      this.#set('AbleToScale', 'True', 'SucceededGetScale', `the HPA controller was able ${task}`);
+      this.#setCondition('AbleToScale', 'True', 'SucceededGetScale', `the HPA controller was able ${task}`);
       return target;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       this.#record('Warning', 'FailedGetScale', error.message);
-      this.#set(
+      this.#setCondition(
         'AbleToScale',
         'False',
         'FailedGetScale',
@@ -126,7 +126,7 @@ class Reconciliation {
   #sizeByBounds({ minReplicas = 1, maxReplicas }: Spec, { replicas }: ScaleTarget): Size | undefined {
     if (replicas === 0 && minReplicas !== 0) {
       const reason = 'scaling is disabled since the replica count of the target is zero';
-      this.#set('ScalingActive', 'False', 'ScalingDisabled', reason);
+      this.#setCondition('ScalingActive', 'False', 'ScalingDisabled', reason);
       return { replicas, reason };
     }
     if (replicas > maxReplicas)
@@ -143,7 +143,7 @@ class Reconciliation {
       this.#record('Warning', 'FailedComputeMetricsReplicas', best);
       return undefined;
     }
-    this.#set(
+    this.#setCondition(
       'ScalingActive',
       'True',
       'ValidMetricFound',
@@ -155,19 +155,28 @@ class Reconciliation {
       desired: best.replicas,
       nowMs: this.#nowMs,
     });
-    this.#set('AbleToScale', 'True', ...(stabilized ?? readyForScale));
-    this.#set('ScalingLimited', limited === undefined ? 'False' : 'True', ...(limited ?? withinRange));
+    this.#setCondition('AbleToScale', 'True', ...(stabilized ?? readyForScale));
+    this.#setCondition(
+      'ScalingLimited',
+      limited === undefined ? 'False' : 'True',
+      ...(limited ?? withinRange),
+    );
     return {
       replicas,
       reason: best.replicas > current ? `${best.what} above target` : 'All metrics below target',
     };
   }
 
-  /** Returns an error message if the target selects no pods, or pods of another autoscaler. */
+  /** Returns an error message if the target has no selector, or selects pods of another autoscaler. */
   #podsOf({ selector, scale }: ScaleTarget, selectors: Selectors): Pod[] | string {
     if (selector === undefined) {
       this.#record('Warning', 'SelectorRequired', 'selector is required');
-      this.#set('ScalingActive', 'False', 'InvalidSelector', "the HPA target's scale is missing a selector");
+      this.#setCondition(
+        'ScalingActive',
+        'False',
+        'InvalidSelector',
+        "the HPA target's scale is missing a selector",
+      );
       return 'selector is required';
     }
     selectors.set(keyOf(this.#autoscaler), selector);
@@ -187,12 +196,13 @@ class Reconciliation {
     const names = rivals.map(keyOf).join(' ');
     const message = `pods by selector ${scale.status?.selector} are controlled by multiple HPAs: [${names}]`;
     this.#record('Warning', 'AmbiguousSelector', message);
-    this.#set('ScalingActive', 'False', 'AmbiguousSelector', message);
+    this.#setCondition('ScalingActive', 'False', 'AmbiguousSelector', message);
     return message;
   }
 
   /**
-   * Returns an error message if too many metrics are missing: the known ones may scale up, but never down.
+   * Returns an error message if a metric fails and no other recommends at least the current size: incomplete
+   * metrics may scale up, but never down.
    */
   async #highestProposal(
     { metrics = [], behavior }: Spec,
@@ -227,7 +237,7 @@ class Reconciliation {
     const [first] = failures;
     if (first === undefined) return best ?? 'the autoscaler has no metrics';
     if (best !== undefined && best.replicas >= target.replicas) return best;
-    this.#set(
+    this.#setCondition(
       'ScalingActive',
       'False',
       first.reason,
@@ -250,7 +260,7 @@ class Reconciliation {
       } catch (error) {
         if (!(error instanceof ApiError) || isConflict(error)) throw error;
         this.#record('Warning', 'FailedRescale', `${change}; error: ${error.message}`);
-        this.#set(
+        this.#setCondition(
           'AbleToScale',
           'False',
           'FailedUpdateScale',
@@ -259,7 +269,7 @@ class Reconciliation {
         return;
       }
       noteScaling(this.#history, target.replicas, replicas, this.#nowMs);
-      this.#set(
+      this.#setCondition(
         'AbleToScale',
         'True',
         'SucceededRescale',
@@ -271,7 +281,7 @@ class Reconciliation {
     this.#status.desiredReplicas = replicas;
   }
 
-  #set(type: string, status: string, reason: string, message: string): void {
+  #setCondition(type: string, status: string, reason: string, message: string): void {
     this.#status.conditions = withCondition(
       this.#status.conditions,
       { type, status, reason, message },

@@ -121,7 +121,7 @@ function recordProblems(
   }
 }
 
-/** Returns the pods whose eviction was granted but that still exist. */
+/** Returns the pods whose eviction was granted recently, but whose deletion has not begun. */
 function stillDisrupted(budget: Budget, pods: readonly Pod[], nowMs: number): Record<string, string> {
   const names = new Set(
     pods.filter((pod) => pod.metadata.deletionTimestamp === undefined).map((pod) => pod.metadata.name),

@@ -16,7 +16,7 @@ export interface ScaleTarget {
   readonly kind: KindInfo;
   readonly scale: Scale;
   readonly replicas: number;
-  /** Undefined if the selector is invalid. */
+  /** Undefined if the selector is missing or invalid. */
   readonly selector: Requirement[] | undefined;
 }
 

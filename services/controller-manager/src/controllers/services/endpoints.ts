@@ -176,13 +176,14 @@ export const endpointsController: Controller = {
         const hasService = services.get(keyOf(endpoints)) !== undefined;
         // React to changed subsets, even after the controller's own writes. If the watch was behind, the
         // previous comparison used an old state and must be repeated.
-        const isOther = hasService && old !== undefined && !deepEqual(old.subsets, endpoints.subsets);
+        const hasNewSubsets = hasService && old !== undefined && !deepEqual(old.subsets, endpoints.subsets);
         // Endpoints without a Service remain if the Service was deleted while no controller ran, or during a
-        // write. Endpoints of other owners are kept, because they may be waiting for their Service.
+        // write. At the start, all Endpoints except locks are checked. Later only this controller's own are,
+        // because others may be waiting for their Service.
         const isLock = endpoints.metadata.annotations?.[leaderAnnotation] !== undefined;
-        const isLeft =
+        const mayBeLeftover =
           (endpoints.metadata.labels?.[managedBy] === ownName && !hasService) || (!all.synced && !isLock);
-        if (isOther || isLeft) queue.add(keyOf(endpoints));
+        if (hasNewSubsets || mayBeLeftover) queue.add(keyOf(endpoints));
       },
       deleted: (endpoints) => queue.add(keyOf(endpoints)),
     });

@@ -144,7 +144,8 @@ export class SliceWriter {
     };
     for (const group of deletionTimestamp === undefined ? create : []) await save(undefined, group);
     for (const { slice, group } of update) await save(slice, group);
-    // A deletion with the policy Orphan takes the owner from the slices, so that they stay.
+    // Slices of another owner, or of none, are deleted. But not while the owner is being deleted: the policy
+    // Orphan removes its reference from slices that must stay.
     const foreign = deletionTimestamp === undefined ? existing.filter((slice) => !owned.includes(slice)) : [];
     await this.remove(key, [...remove, ...foreign], call);
   }
@@ -153,7 +154,7 @@ export class SliceWriter {
     const client = this.#context.client.for(endpointSliceKind);
     for (const { metadata, endpoints } of slices) {
       const record = prepareSteps(this.#context, key, call);
-      // The slice may have been orphaned since the informer saw it.
+      // The preconditions protect a slice that was orphaned after the informer saw it.
       const { uid, resourceVersion } = metadata;
       await unlessGone(client.delete(metadata, { preconditions: { uid, resourceVersion } }, call));
       record(endpoints ?? [], []);

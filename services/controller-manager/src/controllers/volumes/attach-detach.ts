@@ -109,15 +109,15 @@ class AttachDetach {
       for (const volume of volumes.list())
         if (volume.spec?.csi?.driver === metadata.name) ofVolume(volume, trace);
     };
-    const always = <T>(handle: (object: T, trace: Trace) => void) => ({
+    const onAnyEvent = <T>(handle: (object: T, trace: Trace) => void) => ({
       changed: (object: T, _old: T | undefined, trace: Trace) => handle(object, trace),
       deleted: handle,
     });
-    volumes.handle(always(ofVolume));
-    context.informer<Pod>(podKind).handle(always(ofPod));
-    context.informer<Node>(nodeKind).handle(always(ofNode));
-    context.informer<CSIDriver>(csiDriverKind).handle(always(ofDriver));
-    context.informer<VolumeAttachment>(volumeAttachmentKind).handle(always(ofAttachment));
+    volumes.handle(onAnyEvent(ofVolume));
+    context.informer<Pod>(podKind).handle(onAnyEvent(ofPod));
+    context.informer<Node>(nodeKind).handle(onAnyEvent(ofNode));
+    context.informer<CSIDriver>(csiDriverKind).handle(onAnyEvent(ofDriver));
+    context.informer<VolumeAttachment>(volumeAttachmentKind).handle(onAnyEvent(ofAttachment));
     context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
       changed: (claim, _old, trace) => {
         for (const pod of this.#podsByClaim.get(keyOf(claim))) ofPod(pod, trace);
@@ -139,7 +139,7 @@ class AttachDetach {
     const memory = { unwantedSinceMs, warnings: before?.warnings ?? new Set<string>() };
     if (wanted.size + attachments.length === 0) this.#memory.delete(nodeName);
     else this.#memory.set(nodeName, memory);
-    // The informer may not yet know that the kubelet uses a volume.
+    // Before a detach, ask the apiserver: the informer may not yet know that the kubelet uses the volume.
     const node =
       unwanted.length === 0
         ? this.#context.informer<Node>(nodeKind).get(nodeName)
@@ -276,7 +276,7 @@ class AttachDetach {
         .filter((holder) => holder !== nodeName);
     if (!allowsSeveralNodes(volume)) {
       const known = holdersIn(this.#attachmentsByVolume.get(persistentVolumeName));
-      // The informer may not yet have an attachment that was just created for another node.
+      // If the informer knows no holder, ask the apiserver: an attachment may just have been created.
       const holders = known.length > 0 ? known : holdersIn((await client.list({}, call)).items);
       if (holders.length > 0) return holders;
     }

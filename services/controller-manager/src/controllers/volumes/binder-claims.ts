@@ -103,7 +103,8 @@ class ClaimBinder {
       const lost = spec?.volumeName ? 'its PersistentVolume' : 'reference to PersistentVolume';
       return this.#lose('ClaimLost', `Bound claim has lost ${lost}. Data on the volume is lost!`);
     }
-    // A reference without a uid may be the informer's state from before the binding.
+    // isFor() also accepts a claimRef without a uid: the informer may have the volume from before the
+    // binding.
     if (
       volume.spec?.claimRef === undefined ||
       volume.spec.claimRef.uid === metadata.uid ||

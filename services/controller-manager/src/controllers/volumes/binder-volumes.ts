@@ -54,7 +54,7 @@ async function claimOf(context: ControllerContext, volume: PersistentVolume, cal
   const { namespace, name = '', uid } = volume.spec?.claimRef ?? {};
   const known = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(claimKeyOf(volume));
   if (known?.metadata.uid === uid) return known;
-  // The watch may be behind.
+  // Ask the apiserver before the volume is reclaimed, because the watch may be behind.
   const live = await unlessGone(
     context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).get(namespace, name, call),
   );

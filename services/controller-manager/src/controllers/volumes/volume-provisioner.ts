@@ -109,9 +109,9 @@ export async function provision(
 }
 
 /**
- * Deletes the data of a released volume. Only deletes folders that this provisioner created,
- * below its own root, which works only if the nodes share this machine (docs/divergence.md).
- * Returns the reason if it is not possible.
+ * Deletes the data of a released volume. Only deletes a folder that is named after the volume, as this
+ * provisioner names them. It works only if the nodes share this machine (docs/divergence.md). Returns the
+ * reason if it is not possible.
  */
 export async function removeData(
   context: ControllerContext,

@@ -31,7 +31,7 @@ function withDaemonTolerations(pod: Pod): Toleration[] {
 }
 
 /**
- * Binds the pod to one node with node affinity. The pod's own required affinity has
+ * Binds the pod to one node with node affinity. This replaces the pod's own required node affinity, which has
  * already been checked for this node.
  */
 export function pinned(pod: Pod, nodeName: string): Pod {

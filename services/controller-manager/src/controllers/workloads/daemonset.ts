@@ -128,7 +128,9 @@ class DaemonManager {
 
   #plan(key: string, daemons: Daemons, call: CallContext): DaemonPlan {
     const { create, remove, ended } = planDaemons(daemons);
-    const due = ended.filter((pod) => pod.status?.phase !== 'Failed' || !this.#holds(key, daemons.set, pod));
+    const due = ended.filter(
+      (pod) => pod.status?.phase !== 'Failed' || !this.#isBackingOff(key, daemons.set, pod),
+    );
     for (const pod of due)
       this.#context.events.record(daemons.set, { trace: call.trace, ...endedEvent(pod) });
     if (create.length + remove.length + due.length === 0) return planDaemonUpdate(daemons);
@@ -157,7 +159,7 @@ class DaemonManager {
   }
 
   /** Returns whether the replacement of a failed pod must wait. A changed spec ends the wait. */
-  #holds(key: string, { metadata: { generation } }: DaemonSet, pod: Pod): boolean {
+  #isBackingOff(key: string, { metadata: { generation } }: DaemonSet, pod: Pod): boolean {
     const slot = `${key} ${pod.spec?.nodeName}`;
     const nowMs = this.#context.world.clock.monotonicMs();
     if (this.#failures.get(slot)?.generation !== generation) this.#failures.delete(slot);

@@ -81,7 +81,7 @@ export function missingAnnotations(
   return missing;
 }
 
-/** Returns the Deployment's metadata with the revision of the set: the same object if it has it already. */
+/** Returns the Deployment's metadata with the revision of the set: the same object if nothing changes. */
 export function revisedMetadata(
   { metadata }: Deployment,
   current: ReplicaSet | undefined,

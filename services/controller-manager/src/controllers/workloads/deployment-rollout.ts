@@ -104,10 +104,7 @@ export function scaleProportionally(
   }));
 }
 
-/**
- * Returns whether the new set had reached its full size before the number changed,
- * and all its pods are available.
- */
+/** Returns whether the new set was last sized for the desired replicas, and has that many available pods. */
 function isSaturated(deployment: Deployment, current: ReplicaSet): boolean {
   const desired = deployment.spec?.replicas ?? 1;
   const wanted = Number(current.metadata.annotations?.[desiredAnnotation] ?? Number.NaN);

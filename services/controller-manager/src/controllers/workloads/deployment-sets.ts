@@ -103,7 +103,7 @@ export async function scale(
   try {
     await context.client.for<ReplicaSet>(replicaSetKind).patch({ namespace, name }, 'json', patch, call);
   } catch (error) {
-    // A validation error has causes, a failed test of the patch has none.
+    // Report a failed `test` of the patch as a conflict. Unlike a validation error, it has no causes.
     if (error instanceof ApiError && error.reason === 'Invalid' && error.status.details?.causes === undefined)
       throw statusErrors.modified(replicaSetKind, name);
     throw error;

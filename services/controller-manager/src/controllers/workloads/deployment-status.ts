@@ -108,7 +108,10 @@ export function countedStatus(deployment: Deployment, sets: Sets, nowMs: number)
   return ensure(counts, isEnough ? available : unavailable, nowMs);
 }
 
-/** Also computes ReplicaFailure, and Progressing, which `kubectl rollout status` reads. */
+/**
+ * Like countedStatus(), but also computes ReplicaFailure, and Progressing, which `kubectl rollout status`
+ * reads.
+ */
 export function rolloutStatus(deployment: Deployment, sets: Sets, nowMs: number): DeploymentStatus {
   const status = judgeProgress(deployment, sets.current, countedStatus(deployment, sets, nowMs), nowMs);
   const failure = allOf(sets)

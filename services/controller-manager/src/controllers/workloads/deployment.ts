@@ -74,8 +74,8 @@ async function reconcile(
         metadata: revisedMetadata(deployment, sets.current),
         status: countedStatus(deployment, sets, nowMs),
       };
-  // The revision is written with the status, because an annotation that changes there does not increase the
-  // generation.
+  // The revision is written with the status, because changing the annotation through the status subresource
+  // does not increase the generation.
   if (next.metadata !== stored.metadata || !sameStatus(deploymentKind, next.status, stored.status))
     await context.client.for<Deployment>(deploymentKind).updateStatus(next, call);
   const leftMs = mayRoll ? deadlineInMs(next, nowMs) : undefined;

@@ -83,7 +83,7 @@ async function createClaim(
   try {
     await context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).create(claim, call);
   } catch (error) {
-    // The claim exists, but the watch has not reported it yet. The next reconciliation finds it.
+    // AlreadyExists needs no Event: the watch is behind, and the next reconciliation finds the claim.
     if (!(error instanceof ApiError) || error.reason === 'AlreadyExists') throw error;
     const message = `create Claim ${claim.metadata.name} for ${inSet} failed error: ${error.message}`;
     context.events.record(set, { type: 'Warning', reason: 'FailedCreate', message, trace });

@@ -61,7 +61,7 @@ async function withEvent(
   try {
     await action();
   } catch (error) {
-    // These two reasons usually mean that the watch is behind.
+    // AlreadyExists and NotFound get no Event: they usually mean that the watch is behind.
     if (!(error instanceof ApiError) || error.reason === 'AlreadyExists' || error.reason === 'NotFound')
       throw error;
     const message = `${subject} failed error: ${error.message}`;

@@ -158,7 +158,7 @@ async function carryOut(
   );
   const deleted = steps.flatMap((step) => (step.do === 'delete' ? (step.pod.metadata.uid ?? '') : []));
   expectations.expect(key, steps.length - deleted.length, deleted, context.world.clock.monotonicMs());
-  // The status may still count the pod that the update has deleted.
+  // Count the pods here: status.currentReplicas may still include one that the update has deleted.
   const currentReplicas = countOfRevision(pods, current.metadata.name);
   for (const step of steps) {
     if (step.do === 'delete') {

@@ -91,8 +91,8 @@ export async function perform(action: ExerciseAction, name: string): Promise<voi
 }
 
 /**
- * Yields the latest message of a stream each time. After a reload, a tab replays all events of a set-up, and
- * only the last one can be a task that is still to do.
+ * Yields the latest message of a stream, and skips those that it has superseded. After a reload, a tab
+ * replays all events of a set-up, and only the last one can be a task that is still to do.
  */
 async function* headsOf<Head>(method: string, head: object): AsyncGenerator<Head> {
   const inbox: { latest?: Head | undefined; end?: { error: string | undefined } } = {};

@@ -10,7 +10,7 @@ const guides = new Map<string, Lazy>([
   ['labs', { title: 'Labs', load: () => import('./lab-guide.js') }],
 ]);
 
-/** The open guide. A phone has no room for both, so a link switches between guide and cluster. */
+/** The open guide. A phone has no room for the guide and the cluster, so a link switches between them. */
 export default function Guide() {
   const [kind = ''] = guideParts.value;
   const guide = guides.get(kind);

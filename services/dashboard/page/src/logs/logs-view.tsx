@@ -15,8 +15,8 @@ import { useLog } from './use-log.js';
 const followsLog = ({ paused, untilMs }: LogAddress) => paused === undefined && untilMs === undefined;
 
 /**
- * Each change is a new address, so the browser's Back undoes it. Two changes may happen before the view is
- * redrawn.
+ * Each change is a new address, so the browser's Back undoes it. Reads location.hash instead of the route,
+ * because two changes may happen before the view is redrawn.
  */
 function change(changes: LogAddress): void {
   go(logsLink(changed(addressOf(new URLSearchParams(location.hash.split('?')[1])), changes)));
@@ -104,7 +104,7 @@ function Results({ address }: { readonly address: LogAddress }) {
 }
 
 function NoLines({ address }: { readonly address: LogAddress }) {
-  const everywhen = logsLink({ ...address, sinceMs: undefined, untilMs: undefined });
+  const allTimesLink = logsLink({ ...address, sinceMs: undefined, untilMs: undefined });
   return (
     <Notice title="No line matches">
       {followsLog(address) ? <p>New lines appear here.</p> : null}
@@ -118,10 +118,10 @@ function NoLines({ address }: { readonly address: LogAddress }) {
           You see the pods whose <code>pods/log</code> you may read.
         </p>
       )}
-      {everywhen === logsLink(address) ? (
+      {allTimesLink === logsLink(address) ? (
         <a href="#/logs">Show all lines</a>
       ) : (
-        <a href={everywhen}>Search all times</a>
+        <a href={allTimesLink}>Search all times</a>
       )}
     </Notice>
   );

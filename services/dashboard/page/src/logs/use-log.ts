@@ -9,8 +9,8 @@ import { LogReader } from './model/log-reader.js';
 const pollMs = 1_000;
 
 /**
- * Reads the lines of a filter, which must not change, and with `follows` the new ones. After a temporary
- * failure, it tries again.
+ * Reads the lines of a filter, which must stay the same. With `follows`, it also polls for new lines. After a
+ * temporary failure, it tries again.
  */
 export function useLog(filter: LogFilter, follows: boolean) {
   const gone = useMemo(() => new AbortController(), []);

@@ -46,7 +46,7 @@ export function cardOf(name: string, state: Reported | undefined, members: reado
   if (name === clientName)
     return { title: 'clients', words: 'kubectl and others', look: 'client', leads: false, restarts: 0 };
   const { words, look, leads = false } = conditionOf(name, state, members);
-  // The instance of a kubelet has the name of its node, which the box around the card shows.
+  // A kubelet is named after its node. The box around the card already shows that name.
   const title = instanceNamed(name)?.description.kind === 'kubelet' ? 'kubelet' : name;
   return { title, words, look, leads, restarts: state?.restarts ?? 0 };
 }

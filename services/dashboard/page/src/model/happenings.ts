@@ -1,14 +1,13 @@
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import { durationText } from './format.js';
 
-/**
- * Describes events of components, such as a crash and the recovery from it, as they happen. They are sorted
- * by the cluster's time, not by their arrival. Limited to the latest `happeningsMax`.
- */
 const happeningsMax = 100;
 /** The page sees a change at most this long after the component has recorded it as a step. */
 const lagMsMax = 3_000;
-/** The loser of an election, or a member that was restarted, hears from the leader sooner than this. */
+/**
+ * A member that asks for votes this long counts as cut off. One that merely lost an election or restarted
+ * hears from the leader sooner.
+ */
 const cutOffMs = 1_500;
 const replacementsMs = 10_000;
 /** A stop at most this long before a component's removal counts as part of the removal. */
@@ -39,6 +38,10 @@ interface Member {
   readonly voters?: readonly string[] | undefined;
 }
 
+/**
+ * Describes events of components, such as a crash and the recovery from it, as they happen. They are sorted
+ * by the cluster's time, not by their arrival. Limited to the latest `happeningsMax`.
+ */
 export class Happenings {
   #looks: ReadonlyMap<string, Look> = new Map();
   readonly #absences = new Map<string, Happening>();
@@ -82,7 +85,7 @@ export class Happenings {
     }
   }
 
-  /** Takes Raft's changes. A term has one leader, so a claim for an earlier term is stale. */
+  /** Records the members' Raft reports. A term has one leader, so a claim for an earlier term is stale. */
   raft(members: readonly Member[], atMs: number): void {
     for (const { name, role, term } of members.toSorted((a, b) => a.term - b.term)) {
       if (role !== 'leader' || term <= this.#term) continue;

@@ -30,10 +30,7 @@ export class Playback {
   readonly #messages: readonly Timed<MessageRecord>[];
   readonly #statuses: readonly Timed<readonly RecordedStatus[]>[];
   readonly #faults: readonly Timed<RecordedFault>[];
-  /**
-   * Each message is used once: as recorded by its sender or, if the sender is
-   * not a component, by its receiver.
-   */
+  /** The names of the recorded components. */
   readonly #names: ReadonlySet<string>;
 
   constructor(recording: Recording) {
@@ -41,7 +38,7 @@ export class Playback {
     const { entries, header } = recording;
     this.#names = new Set(header.components.map(({ name }) => name));
     this.#messages = picked(entries, (entry) => ('message' in entry ? entry.message : undefined)).filter(
-      ({ value }) => this.#counts(value),
+      ({ value }) => this.#isCounted(value),
     );
     this.#statuses = merged(picked(entries, (entry) => ('status' in entry ? entry.status : undefined)));
     this.#faults = picked(entries, (entry) => ('fault' in entry ? entry.fault : undefined));
@@ -112,7 +109,8 @@ export class Playback {
     return this.#names.has(name) ? name : 'client';
   }
 
-  #counts({ direction, from }: MessageRecord): boolean {
+  /** Counts each message once: as its sender recorded it or, if that is no component, as its receiver did. */
+  #isCounted({ direction, from }: MessageRecord): boolean {
     return direction === 'send' || !this.#names.has(from);
   }
 }

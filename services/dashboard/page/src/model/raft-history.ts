@@ -1,10 +1,6 @@
 import type { RaftElectionTimer, RaftMemberStatus } from '@kubelab/telemetry/recording';
 import { ElectionTimers } from './election-timers.js';
 
-/**
- * The states that the store's members reported over time. Returns the latest state of each at any stored
- * moment. Limited to the latest `samplesMax` changes per member.
- */
 const samplesMax = 6_000;
 const eventsMax = 500;
 
@@ -36,6 +32,10 @@ export interface RoleSpan {
   readonly term: number;
 }
 
+/**
+ * The states that the store's members reported over time. Returns the latest state of each at any stored
+ * moment. Limited to the latest `samplesMax` changes per member.
+ */
 export class RaftHistory {
   readonly #members = new Map<string, RaftSample[]>();
   readonly #timers = new Map<string, ElectionTimers>();
@@ -58,7 +58,10 @@ export class RaftHistory {
     else if (before !== undefined) this.#note(eventOf(atMs, name, before.status, status));
   }
 
-  /** Records that all other members have left the cluster. Returns whether any member was removed. */
+  /**
+   * Records that the members which are not in `names` have left the cluster. Returns whether any member was
+   * removed.
+   */
   keepOnly(timeMs: number, names: readonly string[]): boolean {
     const left = [...this.#members].filter(
       ([name, samples]) => !names.includes(name) && samples.at(-1)?.isRemoved !== true,

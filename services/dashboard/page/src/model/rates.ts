@@ -1,7 +1,3 @@
-/**
- * The messages per second on each link, in both directions, over the last seconds. Old
- * counts are dropped second by second.
- */
 const windowSeconds = 3;
 
 export interface LinkRate {
@@ -21,6 +17,10 @@ export function linkKey(end: string, otherEnd: string): string {
   return end < otherEnd ? `${end}|${otherEnd}` : `${otherEnd}|${end}`;
 }
 
+/**
+ * The messages per second on each link, in both directions, over the last seconds. Old
+ * counts are dropped second by second.
+ */
 export class Rates {
   readonly #links = new Map<string, Slot[]>();
   #second = 0;

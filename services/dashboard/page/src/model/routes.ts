@@ -28,7 +28,7 @@ export function plannedLinks(names: readonly string[]): Set<string> {
   const keys = new Set<string>();
   for (const name of [clientName, ...names]) {
     const calls = instanceNamed(name)?.description.calls ?? [];
-    // Components that declare no calls use the API too, by HTTPS or without waiting for it.
+    // A component that declares no calls still uses the API, so it gets links to the apiservers.
     const kinds = calls.length > 0 ? calls : ['apiserver'];
     for (const other of names)
       if (other !== name && kinds.includes(instanceNamed(other)?.description.kind ?? ''))

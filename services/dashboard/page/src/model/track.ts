@@ -1,11 +1,11 @@
 import type { Route } from './routes.js';
 
+const spacing = 6;
+
 /**
  * A route as points at equal distances, so that the position after a number of pixels can
  * be looked up without a search.
  */
-const spacing = 6;
-
 export interface Track {
   readonly length: number;
   readonly points: Route;
@@ -16,15 +16,15 @@ export function trackOf(route: Route): Track {
   if (first === undefined) throw new Error('a route has two points at least');
   const points = [first];
   let length = 0;
-  let owed = spacing;
+  let untilNextPoint = spacing;
   route.slice(1).forEach((to, at) => {
     const from = route[at] ?? to;
     const part = Math.hypot(to.x - from.x, to.y - from.y);
-    for (; owed <= part; owed += spacing) {
-      const done = owed / part;
+    for (; untilNextPoint <= part; untilNextPoint += spacing) {
+      const done = untilNextPoint / part;
       points.push({ x: from.x + (to.x - from.x) * done, y: from.y + (to.y - from.y) * done });
     }
-    owed -= part;
+    untilNextPoint -= part;
     length += part;
   });
   return { length, points: [...points, route.at(-1) ?? first] };

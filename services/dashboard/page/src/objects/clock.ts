@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { clusterNowMs } from '../cluster-clock.js';
 
-/** Timers for the views of objects. Ages follow the cluster's clock, and polls the browser's. */
+/** Timers for the views of objects. Ages use the cluster's clock; polling uses the browser's clock. */
 const tickMs = 1_000;
 const drawMs = 100;
 
@@ -22,15 +22,15 @@ export function later(work: () => void, delayMs: number): () => void {
  * call waits for the previous one.
  */
 export function poll(work: () => Promise<void>, periodMs: number): () => void {
-  let over = false;
+  let isStopped = false;
   let cancel = () => {};
-  const turn = async () => {
+  const runOnce = async () => {
     if (!document.hidden) await work();
-    if (!over) cancel = later(() => void turn(), periodMs);
+    if (!isStopped) cancel = later(() => void runOnce(), periodMs);
   };
-  void turn();
+  void runOnce();
   return () => {
-    over = true;
+    isStopped = true;
     cancel();
   };
 }

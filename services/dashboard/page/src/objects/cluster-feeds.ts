@@ -99,7 +99,7 @@ export function useNodeMetrics(): NodeUse {
   const [use, setUse] = useState<NodeUse>({ byNode: new Map(), missing: '' });
   useEffect(() => {
     const gone = new AbortController();
-    const turn = async () => {
+    const refresh = async () => {
       try {
         const { items } = await list('/apis/metrics.k8s.io/v1beta1/nodes', {}, gone.signal);
         const byNode = new Map(items.map(({ metadata, usage }) => [metadata.name, amountsOf(usage)]));
@@ -114,7 +114,7 @@ export function useNodeMetrics(): NodeUse {
         }));
       }
     };
-    const stop = poll(turn, metricsMs);
+    const stop = poll(refresh, metricsMs);
     return () => {
       gone.abort();
       stop();

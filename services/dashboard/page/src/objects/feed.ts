@@ -80,7 +80,7 @@ export class Feed<Item extends { readonly key: string }> {
     const isRead = await this.#read();
     if (this.#gone.signal.aborted) return;
     if (isRead) this.#watch();
-    else this.#again(() => void this.#begin());
+    else this.#retryLater(() => void this.#begin());
   }
 
   async #readOnce(): Promise<void> {
@@ -150,8 +150,8 @@ export class Feed<Item extends { readonly key: string }> {
     });
     socket.addEventListener('close', () => {
       if (this.#gone.signal.aborted) return;
-      if (opened && !expired) this.#again(() => this.#watch());
-      else this.#again(() => void this.#begin());
+      if (opened && !expired) this.#retryLater(() => this.#watch());
+      else this.#retryLater(() => void this.#begin());
     });
   }
 
@@ -185,7 +185,7 @@ export class Feed<Item extends { readonly key: string }> {
     return this.#columns.value;
   }
 
-  #again(work: () => void): void {
+  #retryLater(work: () => void): void {
     this.#cancel = later(work, this.#retryMs);
     this.#retryMs = Math.min(retryMaxMs, 2 * this.#retryMs);
   }

@@ -70,7 +70,7 @@ export function KindPicker(props: {
               id={`${id}-${index}`}
               role="option"
               aria-selected={index === at}
-              // React before the input loses the focus, which closes the list.
+              // A click would come too late: the input loses the focus first, which closes the list.
               onPointerDown={(event) => {
                 event.preventDefault();
                 pick(kind);

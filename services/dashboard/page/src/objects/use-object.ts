@@ -47,7 +47,7 @@ export function useObject(
   return { object, error: state.kind === 'broken' ? state.error : undefined, deleted: isGone };
 }
 
-/** The object in a Table's row includes kind and apiVersion. The key is that of the row. */
+/** Keeps the row's whole object, which includes kind and apiVersion, under the row's key. */
 function wholeOf(row: RawRow): Whole {
   return { key: rowOf(row).key, object: isObject(row.object) ? row.object : {} };
 }

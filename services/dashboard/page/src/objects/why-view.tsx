@@ -67,13 +67,13 @@ function PodPicker({ namespace, name }: { readonly namespace: string; readonly n
 
 function Decisions({ pod }: { readonly pod: string }) {
   const [decisions, setDecisions] = useState<readonly Decision[] | undefined>(undefined);
-  const [question, setQuestion] = useState<Decision | undefined>(undefined);
+  const [whatIf, setWhatIf] = useState<Decision | undefined>(undefined);
   const [error, setError] = useState('');
   const [at, setAt] = useState(0);
   const names = schedulerNames();
   const fail = (failure: unknown) => setError(failure instanceof Error ? failure.message : String(failure));
   useEffect(() => {
-    setQuestion(undefined);
+    setWhatIf(undefined);
     setAt(0);
     setError('');
     readDecisions(names, pod).then(setDecisions, fail);
@@ -87,7 +87,7 @@ function Decisions({ pod }: { readonly pod: string }) {
     if (current === undefined) throw new Error(`the pod ${pod} does not exist any more`);
     const spec = { ...Object(current.spec), nodeName: undefined };
     const answer = await askLeader(names, 'debug.whatIf', { pod: { ...current, spec, status: undefined } });
-    if (isDecision(answer)) setQuestion(answer);
+    if (isDecision(answer)) setWhatIf(answer);
   };
   if (error !== '')
     return (
@@ -96,7 +96,7 @@ function Decisions({ pod }: { readonly pod: string }) {
       </Notice>
     );
   if (decisions === undefined) return <Spinner what="decisions" />;
-  const shown = question ?? decisions[at];
+  const shown = whatIf ?? decisions[at];
   return (
     <>
       <div class="o-bar">
@@ -108,7 +108,7 @@ function Decisions({ pod }: { readonly pod: string }) {
               value={at}
               onChange={(event) => {
                 setAt(Number(event.currentTarget.value));
-                setQuestion(undefined);
+                setWhatIf(undefined);
               }}
             >
               {decisions.map((decision, index) => (
@@ -131,7 +131,7 @@ function Decisions({ pod }: { readonly pod: string }) {
           decide at the moment.
         </Notice>
       ) : (
-        <DecisionCard decision={shown} isQuestion={question !== undefined} />
+        <DecisionCard decision={shown} isQuestion={whatIf !== undefined} />
       )}
     </>
   );

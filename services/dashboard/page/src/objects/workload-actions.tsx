@@ -36,7 +36,7 @@ export function WorkloadActions(props: {
     setError('');
     setTraceId(trace.traceId);
   };
-  const now = (patch: Patch) => {
+  const sendNow = (patch: Patch) => {
     send(patch).catch((failure: unknown) =>
       setError(failure instanceof Error ? failure.message : String(failure)),
     );
@@ -65,7 +65,7 @@ export function WorkloadActions(props: {
         <Action
           text={pauseWord(kind, paused)}
           workload={workload}
-          onClick={() => now(pausePatch(kind, !paused))}
+          onClick={() => sendNow(pausePatch(kind, !paused))}
         />
       ) : null}
       {open === 'scale' ? (

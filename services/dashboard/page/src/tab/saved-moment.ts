@@ -1,7 +1,10 @@
 import { route } from '../router.js';
 import type { Beginning } from './protocol.js';
 
-/** sessionStorage belongs to one tab, and survives a reload. A server may have several sites. */
+/**
+ * sessionStorage belongs to one tab, and survives a reload. The key includes the path, because one origin may
+ * serve several sites.
+ */
 const storageKey = `kubelab-moment:${location.pathname}`;
 let isLeaving = false;
 
@@ -20,7 +23,7 @@ export function newCluster(): Beginning {
   return { seed: Math.floor(Math.random() * 1e6) };
 }
 
-/** Returns false if the browser does not allow it. */
+/** Saves the state for a reload. Returns false if the browser denies access to sessionStorage. */
 export function save(beginning: Beginning): boolean {
   if (isLeaving) return true;
   const store = () => {

@@ -32,7 +32,7 @@ function pointOf({ startMs, stepMs, points }: UsageAnswer, timeMs: number): numb
   return Math.min(points - 1, Math.max(0, Math.round((timeMs - startMs) / stepMs)));
 }
 
-/** Returns the place of a time on the axis, from 0 to 100. */
+/** Returns the position of a time on the axis, from 0 to 100. */
 function percentOf(answer: UsageAnswer, timeMs: number): number {
   const { sinceMs, untilMs } = axisOf(answer);
   return Math.min(100, Math.max(0, (100 * (timeMs - sinceMs)) / (untilMs - sinceMs)));

@@ -13,7 +13,7 @@ const dashes = [[], [6, 4], [2, 3]];
 const binarySteps = Array.from({ length: 50 }, (_, power) => 2 ** power);
 const wholeSteps = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]);
 
-/** Returns the classes of a series' sample in a legend. */
+/** Returns the CSS classes of a series' colour swatch in a legend. */
 export function swatchOf(series: number): string {
   return `g-swatch g-colour-${series % colours} g-dash-${Math.floor(series / colours) % dashes.length}`;
 }

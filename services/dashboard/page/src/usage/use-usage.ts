@@ -22,7 +22,7 @@ export interface Usage {
   readonly marksProblem: string;
 }
 
-function expected(error: unknown): ApiError | TypeError {
+function asRequestError(error: unknown): ApiError | TypeError {
   if (error instanceof ApiError || error instanceof TypeError) return error;
   throw error;
 }
@@ -31,21 +31,21 @@ async function load(address: Address, signal: AbortSignal): Promise<Usage> {
   const period = periodOf(address, clusterNowMs());
   const namespace = (address.scope === 'pods' && address.namespace) || undefined;
   let marksProblem = '';
-  const without = (error: unknown) => {
-    if (!signal.aborted) marksProblem = expected(error).message;
+  const noteMarksProblem = (error: unknown) => {
+    if (!signal.aborted) marksProblem = asRequestError(error).message;
   };
   const [answer, incidents, rollouts] = await Promise.all([
     askHistory<UsageAnswer>('usage', { ...queryOf(address), ...period }, signal),
     session.peek()?.operator
-      ? askHistory<IncidentList>('incidents', period, signal).catch(without)
+      ? askHistory<IncidentList>('incidents', period, signal).catch(noteMarksProblem)
       : undefined,
-    askHistory<RolloutList>('rollouts', { namespace, ...period }, signal).catch(without),
+    askHistory<RolloutList>('rollouts', { namespace, ...period }, signal).catch(noteMarksProblem),
   ]);
   const marks = marksOf(incidents?.incidents ?? [], rollouts?.rollouts ?? [], period);
   return { address, answer, marks, marksProblem };
 }
 
-/** Keeps the curves of an address up to date. They stay while history-0 is down. */
+/** Keeps the curves of an address up to date. The last curves remain visible while history-0 is down. */
 export function useUsage(address: Address): {
   usage: Usage | undefined;
   error: ApiError | TypeError | undefined;
@@ -54,19 +54,19 @@ export function useUsage(address: Address): {
   const error = useSignal<ApiError | TypeError | undefined>(undefined);
   useEffect(() => {
     const gone = new AbortController();
-    const turn = async () => {
+    const refresh = async () => {
       try {
         usage.value = await load(address, gone.signal);
         error.value = undefined;
       } catch (failure) {
         if (gone.signal.aborted) return;
-        error.value = expected(failure);
+        error.value = asRequestError(failure);
         if (JSON.stringify(usage.peek()?.address) !== JSON.stringify(address)) usage.value = undefined;
       }
     };
-    // A period of the past changes too, when a source catches up.
+    // Polls even if the period has ended, because samples may reach history-0 late.
     const { sinceMs } = periodOf(address, clusterNowMs());
-    const stop = poll(turn, clusterNowMs() - sinceMs < 2 * lengths['1h'] ? sampleStepMs : slowRefreshMs);
+    const stop = poll(refresh, clusterNowMs() - sinceMs < 2 * lengths['1h'] ? sampleStepMs : slowRefreshMs);
     return () => {
       gone.abort();
       stop();

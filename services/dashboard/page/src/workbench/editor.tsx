@@ -39,7 +39,7 @@ export function Editor() {
   );
 }
 
-/** The changes of a waiting command's text, which stay while another pane is shown. */
+/** Unsaved text of `kubectl edit` and the like. Kept outside the component to survive a change of pane. */
 const changes = new WeakMap<object, string>();
 
 function CommandEditor(props: {

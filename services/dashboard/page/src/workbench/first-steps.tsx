@@ -28,11 +28,11 @@ export default function FirstSteps() {
   );
   const { title = '', Text = Welcome } = pages[page] ?? {};
   const last = pages.length - 1;
-  const turn = (by: number) => () => turnTo(link('/start', String(page + by)));
+  const turnPageBy = (by: number) => () => turnTo(link('/start', String(page + by)));
   const foot = (
     <Pager
-      back={page === 0 ? undefined : turn(-1)}
-      next={page === last ? () => go('#/course') : turn(1)}
+      back={page === 0 ? undefined : turnPageBy(-1)}
+      next={page === last ? () => go('#/course') : turnPageBy(1)}
       nextLabel={page === 0 ? 'Take the first steps' : page === last ? 'The course' : 'Next'}
     >
       {page === 0 ? '' : `${page} / ${last}`}

@@ -21,7 +21,7 @@ export function followShell(): () => void {
   });
 }
 
-/** Runs a command after the earlier ones. It interrupts a watch, which would never end. */
+/** Runs a command after the earlier ones. A running watch is interrupted, because it would never end. */
 export function runCommand(line: string): void {
   showPane('Terminal');
   commandHistory.value = [...commandHistory.value.filter((earlier) => earlier !== line), line].slice(

@@ -2,7 +2,7 @@ import { computed, signal } from '@preact/signals';
 import { type Tab, tab } from '../tab/tab.js';
 import { storedList } from '../ui/stored.js';
 
-/** The cluster of this tab. The page loads this folder only if it has one. */
+/** The cluster of this tab. The page loads this folder only if the cluster runs in the tab. */
 export function cluster(): Tab {
   if (tab.value === undefined) throw new Error('the workbench needs a cluster in this tab');
   return tab.value;

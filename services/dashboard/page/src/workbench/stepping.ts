@@ -16,7 +16,7 @@ export const isStepping = signal(false);
 /** Keeps `nextMessage` up to date when the cluster is paused or resumed, or the filter changes. */
 export function followPauses(): () => void {
   return effect(() => {
-    if (isPaused.value) attempt(look(filter.value));
+    if (isPaused.value) attempt(refreshNextMessage(filter.value));
     else {
       nextMessage.value = undefined;
       passed.value = [];
@@ -24,10 +24,10 @@ export function followPauses(): () => void {
   });
 }
 
-async function look(wanted: MessageFilter): Promise<void> {
+async function refreshNextMessage(wanted: MessageFilter): Promise<void> {
   const [first] = await cluster().pending(wanted);
   if (isPaused.value) nextMessage.value = first;
-  // A link can lead into the middle of an election.
+  // A shared link can open in the middle of an election, so show the pending message.
   if (first !== undefined && pane.value === undefined) showPane('Messages');
 }
 
@@ -36,7 +36,7 @@ function remember(messages: readonly PendingMessage[], isDropped: boolean): void
   passed.value = [...latest, ...passed.value].slice(0, passedMax);
 }
 
-/** A key that is held down must not pile up steps. */
+/** Skips `work` while another step runs, so that a key that is held down does not pile up steps. */
 function exclusively(work: () => Promise<void>): void {
   showPane('Messages');
   if (isStepping.value) return;
@@ -60,7 +60,7 @@ export function dropNext(): void {
   exclusively(async () => {
     await cluster().drop(message.id);
     remember([message], true);
-    await look(filter.value);
+    await refreshNextMessage(filter.value);
     if (nextMessage.value === undefined) await advance();
   });
 }
@@ -72,7 +72,7 @@ export function stepIntoElection(): void {
     await cluster().pause();
     // Not awaited: the answer arrives only when the cluster's time advances.
     attempt(inject({ kind: 'kill', target: 'leader' }, 'Kill the leader'));
-    await look('election');
+    await refreshNextMessage('election');
     await advance();
   });
 }

@@ -33,8 +33,8 @@ export interface InitialMember {
 
 /**
  * Records the member as owner of the folder, or checks that it is. A member that used another's log could
- * vote twice in one term. The write also proves that the folder is writable before the member promises
- * anything. Returns the record of the first start. Rejects with an Error that says what to do.
+ * vote twice in one term. The write also proves that the folder is writable before the member votes or
+ * acknowledges entries. Returns the record of the first start. Rejects with an Error that says what to do.
  */
 export async function claimDataDirectory(
   world: World,

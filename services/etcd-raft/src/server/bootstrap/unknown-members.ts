@@ -8,7 +8,7 @@ import type { InitialMember } from './data-directory.js';
 const askDeadlineMs = 1_000;
 /**
  * Shortest interval between lookups. A removed member that still sends messages is unknown too, and must not
- * cause more of them.
+ * cause a lookup with each message.
  */
 const askEveryMs = 1_000;
 

@@ -9,7 +9,7 @@ import type { RaftTransport } from '../peers/raft-transport.js';
  */
 const trafficMs = 5;
 /** How long the commit index waits for such entries. */
-const patienceMs = 2;
+const holdMs = 2;
 
 /**
  * Delays messages that only report a new commit index (`commit`); passes all others on. A single write is
@@ -32,10 +32,10 @@ export class CommitNews {
   send(message: RaftMessage): void {
     if (message.type === 'commit') {
       this.#held.set(message.to, message);
-      this.#timer ??= this.#soon();
+      this.#timer ??= this.#scheduleFlush();
       return;
     }
-    if (this.#held.size > 0) this.#overtake(message);
+    if (this.#held.size > 0) this.#dropOrSendHeld(message);
     this.#transport.send(message);
   }
 
@@ -44,8 +44,11 @@ export class CommitNews {
     this.#held.clear();
   }
 
-  /** Entries and heartbeats carry a commit index that is at least as high. */
-  #overtake(message: RaftMessage): void {
+  /**
+   * Drops the held commit message if `message` carries the commit index anyway. Sends it ahead of a ReadIndex
+   * reply.
+   */
+  #dropOrSendHeld(message: RaftMessage): void {
     const held = this.#held.get(message.to);
     if (held === undefined) return;
     const carriesCommit = message.type === 'appendEntries' || message.type === 'heartbeat';
@@ -57,13 +60,13 @@ export class CommitNews {
     this.#timer = undefined;
   }
 
-  #soon(): Timer {
+  #scheduleFlush(): Timer {
     const nowMs = this.#world.clock.monotonicMs();
     const traffic = nowMs - this.#latestMs < trafficMs;
     this.#latestMs = nowMs;
     const { timers } = this.#world;
     const flush = () => this.#flush();
-    return traffic ? timers.setTimeout(flush, patienceMs) : timers.setImmediate(flush);
+    return traffic ? timers.setTimeout(flush, holdMs) : timers.setImmediate(flush);
   }
 
   #flush(): void {

@@ -9,7 +9,7 @@ import type { RaftMessage, Ready, Role } from '../../raft/types.js';
  * cause.
  */
 const electionAgeMaxMs = 5_000;
-const startMs = 60_000;
+const startAgeMaxMs = 60_000;
 
 export interface ElectionStepsParts {
   readonly telemetry: Pick<Telemetry, 'tracer' | 'instance'>;
@@ -26,7 +26,7 @@ export class ElectionSteps {
   #term: number;
   #leader: MemberId | undefined;
   /** The step that recorded this member's loss of its leader. */
-  #trouble: StepCause | undefined;
+  #leaderLossStep: StepCause | undefined;
   /** The grants that have arrived in the current round of pre-votes or votes. */
   #grants: StepCause[] = [];
   /** The subject of the last pre-vote. It avoids duplicate steps when a candidate keeps retrying. */
@@ -81,7 +81,7 @@ export class ElectionSteps {
   #leaderLost(leader: MemberId, isRefused: boolean): void {
     const name = this.#parts.nameOf(leader);
     const kubernetes = 'etcd always waits for its election timeout, 1 to 2 s';
-    this.#trouble = { kind: 'raft.leaderLost', subject: this.#self() };
+    this.#leaderLossStep = { kind: 'raft.leaderLost', subject: this.#self() };
     this.#parts.telemetry.tracer.step({
       kind: 'raft.leaderLost',
       subject: this.#self(),
@@ -98,7 +98,7 @@ export class ElectionSteps {
     const { raft, nameOf, disk } = this.#parts;
     const suspects = isOutdated || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
     this.#firstIndex = undefined;
-    this.#trouble = { kind: 'raft.steppedDown', subject: this.#self() };
+    this.#leaderLossStep = { kind: 'raft.steppedDown', subject: this.#self() };
     tracer.step({
       kind: 'raft.steppedDown',
       subject: this.#self(),
@@ -118,7 +118,7 @@ export class ElectionSteps {
       kind: 'raft.preCampaign',
       subject,
       text: `asks the others whether they would elect it in term ${this.#term + 1} (pre-vote)`,
-      causes: [this.#trouble ?? this.#start()],
+      causes: [this.#leaderLossStep ?? this.#startCause()],
     });
   }
 
@@ -133,7 +133,7 @@ export class ElectionSteps {
 
   #elected(): void {
     const causes = this.#grants.splice(0);
-    this.#trouble = undefined;
+    this.#leaderLossStep = undefined;
     this.#hasFollowed = true;
     this.#firstIndex = this.#parts.raft.log.lastIndex;
     const text = `has ${causes.length + 1} votes, a majority, and is the leader of term ${this.#term}`;
@@ -159,13 +159,15 @@ export class ElectionSteps {
       subject,
       text: `follows ${this.#parts.nameOf(leader)} in term ${this.#term}`,
       causes: [
-        ...(this.#hasFollowed ? [] : [this.#start()]),
+        ...(this.#hasFollowed ? [] : [this.#startCause()]),
         { kind: 'raft.elected', subject, withinMs: electionAgeMaxMs, otherwise: true },
-        ...(this.#trouble === undefined ? [] : [{ ...this.#trouble, otherwise: true } as const]),
+        ...(this.#leaderLossStep === undefined
+          ? []
+          : [{ ...this.#leaderLossStep, otherwise: true } as const]),
       ],
     });
     this.#hasFollowed = true;
-    this.#trouble = undefined;
+    this.#leaderLossStep = undefined;
     this.#lastPreVote = '';
   }
 
@@ -192,8 +194,8 @@ export class ElectionSteps {
     return { setting: '--election-timeout', value, kubernetes: '1 s to 2 s in etcd' };
   }
 
-  #start(): StepCause {
-    return { kind: 'component.started', subject: this.#self(), withinMs: startMs };
+  #startCause(): StepCause {
+    return { kind: 'component.started', subject: this.#self(), withinMs: startAgeMaxMs };
   }
 
   #self(): string {

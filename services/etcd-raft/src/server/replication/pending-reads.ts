@@ -16,9 +16,7 @@ export class PendingReads {
   readonly #raft: Raft;
   #queued: Read[] = [];
   #context: number;
-  /**
-   * Requested barriers, by context. The next field has those whose index is known but not yet applied here.
-   */
+  /** Requested barriers, by context. `#confirmed` has those whose index is known but not yet applied here. */
   readonly #asked = new Map<number, { readonly reads: Read[]; readonly askedAtMs: number }>();
   #confirmed: { readonly index: number; readonly reads: Read[] }[] = [];
   #size = 0;

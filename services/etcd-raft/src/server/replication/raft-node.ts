@@ -46,7 +46,7 @@ export interface RaftNodeOptions extends CompactionOptions {
   readonly stateMachine: StateMachine;
   readonly transport: RaftTransport;
   readonly telemetry: Telemetry;
-  /** For the stories of incidents. Default: the id. */
+  /** Returns a member's name, for the steps that ElectionSteps records. Default: the id. */
   readonly nameOf?: ((member: MemberId) => string) | undefined;
   /** A follower waits for a leader between one and two times this long. */
   readonly electionTimeoutMs: number;
@@ -119,7 +119,7 @@ class Node implements RaftNode, RaftReceiver {
   readonly #spans: RaftSpans;
   readonly #steps: ElectionSteps;
   /** Sends the core's messages to `#spares`. May delay messages that only report a commit index. */
-  readonly #news: CommitNews;
+  readonly #commitNews: CommitNews;
   /** Sends messages to the transport. May delay those to followers that are not needed for a majority. */
   readonly #spares: SpareFollowers;
   readonly #fsynced: (tookMs: number) => void;
@@ -163,7 +163,7 @@ class Node implements RaftNode, RaftReceiver {
       electionTimeoutMs,
     });
     this.#spares = new SpareFollowers(world, options.transport, (member) => this.#raft.isSpare(member));
-    this.#news = new CommitNews(world, this.#spares);
+    this.#commitNews = new CommitNews(world, this.#spares);
     this.#fsynced = fsyncMetric(options.telemetry.metrics);
     this.#snapshots = new Snapshots({
       raft: this.#raft,
@@ -252,7 +252,7 @@ class Node implements RaftNode, RaftReceiver {
     this.#steps.look();
     // Most messages of an idle group, such as answers to heartbeats, leave nothing to do.
     if (this.#raft.hasReady(this.#disk.isFree)) this.#schedule();
-    else this.#rest();
+    else this.#announceAndSleep();
   }
 
   async snapshot(transfer: SnapshotTransfer): Promise<SnapshotSink> {
@@ -326,10 +326,10 @@ class Node implements RaftNode, RaftReceiver {
       if (!this.#raft.hasReady(isFree)) break;
       this.#pass(this.#raft.takeReady(isFree));
     }
-    this.#rest();
+    this.#announceAndSleep();
   }
 
-  #rest(): void {
+  #announceAndSleep(): void {
     this.#announce();
     this.#clock.sleep(Math.min(this.#reads.retryAtMs, this.#disk.checkAtMs));
   }
@@ -337,7 +337,7 @@ class Node implements RaftNode, RaftReceiver {
   /** Carries out one Ready of the core: sends, writes to disk, applies. */
   #pass(ready: Ready): void {
     this.#steps.passed(ready);
-    for (const message of ready.messages) this.#news.send(message);
+    for (const message of ready.messages) this.#commitNews.send(message);
     for (const to of ready.snapshotsWanted) this.#snapshots.send(to);
     this.#persist(ready);
     this.#apply(ready.committed);
@@ -406,7 +406,7 @@ class Node implements RaftNode, RaftReceiver {
     const { term, leader } = this.#raft;
     const before = this.#lastStatus;
     this.#transfer.check();
-    // Check this first, because it runs in each pass of the loop.
+    // Compare before calling status(), which allocates: this runs in each pass of the loop.
     if (this.#role() === before.role && term === before.term && leader === before.leader) return;
     this.#steps.look();
     const status = this.status();
@@ -437,7 +437,7 @@ class Node implements RaftNode, RaftReceiver {
     if (this.#stopped !== undefined) return;
     this.#stopped = reason;
     this.#clock.stop();
-    this.#news.stop();
+    this.#commitNews.stop();
     this.#spares.stop();
     this.#transfer.fail(reason);
     this.#reads.fail(reason);

@@ -53,7 +53,7 @@ export class RaftSpans {
     const nowMs = this.#clock.monotonicMs();
     for (const { trace, index, term } of sampled) {
       const facts = { 'raft.index': index, 'raft.term': term };
-      // If the quorum had the entry before this member's own disk, there was no wait.
+      // Without a recorded time of the fsync, as after a restart or beyond followedMax, the span is empty.
       this.#tracer.record('raft commit', trace, this.#durableMs.get(index) ?? nowMs, facts);
       this.#durableMs.delete(index);
     }

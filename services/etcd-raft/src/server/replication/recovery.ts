@@ -59,7 +59,7 @@ export async function recover(parts: {
     (known.index === bootstrapIndex ? bootstrapTerm : undefined);
   if (term === undefined || beginOf(contents) > known.index) throw missing;
   const metadata = { ...known, term };
-  if (termAt.get(known.index) === term) return continued(contents, metadata);
+  if (termAt.get(known.index) === term) return recoverWholeLog(contents, metadata);
   if (contents.snapshot?.index === known.index)
     return {
       hardState: contents.hardState,
@@ -114,10 +114,10 @@ function begin(stateMachine: StateMachine, { configuration, context }: Bootstrap
 }
 
 /**
- * The log contains the entry of the current state. Earlier entries are kept too, for
- * followers that are slightly behind.
+ * For a log that contains the state's last applied entry. Earlier entries are kept too, for followers that
+ * are slightly behind.
  */
-function continued(
+function recoverWholeLog(
   { hardState, entries }: WalContents,
   { index, configuration }: SnapshotMetadata,
 ): Recovered {

@@ -14,7 +14,7 @@ export interface CompactionOptions {
   /** Entries to keep behind a snapshot, for followers that are slightly behind. At least 1. */
   readonly snapshotKeepEntries: number;
   /**
-   * Limit of the log's size in memory, however few entries it has. With a large snapshot, half of the
+   * Limit of the log's size in memory, however few entries it has. The limit rises to half of the newest
    * snapshot's size if that is more.
    */
   readonly logBytesMax: number;
@@ -107,7 +107,7 @@ export class Snapshots {
   /**
    * Size of the newest snapshot, or of the state if that has shrunk since then: the next snapshot will be
    * small, so there is no reason to keep a long log in memory. If the state is on disk, the log can be
-   * shortened without a snapshot, so it counts as 0.
+   * shortened without a snapshot, so the size counts as 0.
    */
   get #imageBytes(): number {
     const { stateMachine, store } = this.#parts;
@@ -154,7 +154,7 @@ export class Snapshots {
     void this.#background(async () => {
       let index: number | undefined;
       try {
-        const file = await this.#fresh();
+        const file = await this.#snapshotToSend();
         if (file === undefined) return;
         const { metadata, bytes, checksum } = file;
         log.info({ to, index: metadata.index, bytes }, 'sending a snapshot');
@@ -171,10 +171,10 @@ export class Snapshots {
   }
 
   /** Returns a snapshot from which the follower can continue with this member's log. */
-  async #fresh(): Promise<SnapshotFile | undefined> {
+  async #snapshotToSend(): Promise<SnapshotFile | undefined> {
     const { raft, store } = this.#parts;
-    const under = await this.#making;
-    const newest = under ?? (await store.newest());
+    const justMade = await this.#making;
+    const newest = justMade ?? (await store.newest());
     if (newest !== undefined && newest.metadata.index >= raft.log.snapshot.index) return newest;
     return this.#making ?? this.#make(async () => undefined);
   }

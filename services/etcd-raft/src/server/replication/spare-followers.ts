@@ -7,7 +7,7 @@ import type { RaftTransport } from '../peers/raft-transport.js';
 /** Messages that follow each other within this time count as a series. */
 const trafficMs = 5;
 /** How long messages to a spare follower are held. */
-const patienceMs = 2;
+const holdMs = 2;
 /** Larger messages are sent at once, because little is saved by combining them. */
 const heldBytesMax = 64 * 1024;
 
@@ -40,10 +40,10 @@ export class SpareFollowers {
 
   send(message: RaftMessage): void {
     const held = this.#held.get(message.to);
-    if (mayWait(message) && this.#isSpare(message.to) && this.#isTraffic(message.to)) {
+    if (mayWait(message) && this.#isSpare(message.to) && this.#continuesSeries(message.to)) {
       if (held === undefined) this.#held.set(message.to, [message]);
       else join(held, message);
-      this.#timer ??= this.#world.timers.setTimeout(() => this.#flush(), patienceMs);
+      this.#timer ??= this.#world.timers.setTimeout(() => this.#flush(), holdMs);
       return;
     }
     if (held !== undefined) this.#release(message.to, held);
@@ -55,7 +55,7 @@ export class SpareFollowers {
     this.#held.clear();
   }
 
-  #isTraffic(member: MemberId): boolean {
+  #continuesSeries(member: MemberId): boolean {
     const nowMs = this.#world.clock.monotonicMs();
     const sinceMs = nowMs - (this.#latestMs.get(member) ?? Number.NEGATIVE_INFINITY);
     this.#latestMs.set(member, nowMs);

@@ -47,8 +47,8 @@ export class AutoCompactor {
     forwardInternal(this.#parts, { type: 'compact', revision }).then(
       () => telemetry.log.info({ revision }, 'history was compacted'),
       (error: unknown) => {
-        const late = error instanceof StoreError && error.code === 'compacted';
-        if (!late)
+        const isAlreadyCompacted = error instanceof StoreError && error.code === 'compacted';
+        if (!isAlreadyCompacted)
           telemetry.log.warn(
             { error, revision },
             'automatic compaction failed; it is retried at the next interval',

@@ -288,20 +288,20 @@ class Publisher {
   readonly #parts: ServerParts;
   readonly #clientUrls: readonly string[];
   readonly #ticker: Timer;
-  readonly #leave: () => void;
+  readonly #unsubscribe: () => void;
   #underWay = false;
 
   constructor(parts: ServerParts, clientUrls: readonly string[]) {
     this.#parts = parts;
     this.#clientUrls = clientUrls;
     this.#ticker = parts.world.timers.setInterval(() => this.#publish(), publishRetryMs);
-    this.#leave = parts.node.onStatusChange(() => this.#publish());
+    this.#unsubscribe = parts.node.onStatusChange(() => this.#publish());
     this.#publish();
   }
 
   close(): void {
     this.#ticker.cancel();
-    this.#leave();
+    this.#unsubscribe();
   }
 
   #publish(): void {

@@ -39,19 +39,19 @@ export class Forwarder {
   /** The leader, if it is another member. */
   #leaderElsewhere: MemberId | undefined;
   readonly #leaderWaiters = new Set<() => void>();
-  readonly #leave: readonly (() => void)[];
+  readonly #unsubscribers: readonly (() => void)[];
 
   constructor(options: ForwarderOptions) {
     const { node, state, leases } = options;
     this.#options = options;
     this.#own = {
-      enqueue: async (entry) => appliedOf(await this.#inTime(node.enqueue(entry))),
+      enqueue: async (entry) => appliedOf(await this.#withTimeout(node.enqueue(entry))),
       changeMembership: async (changes, context) =>
-        appliedOf(await this.#inTime(node.changeMembership(changes, context))),
+        appliedOf(await this.#withTimeout(node.changeMembership(changes, context))),
       leaseKeepAlive: (id) => leases.leaseKeepAlive(id),
       leaseTimeToLive: (id) => leases.leaseTimeToLive(id),
     };
-    this.#leave = [
+    this.#unsubscribers = [
       state.onApplied((index) => this.#releaseWaiting(index)),
       node.onStatusChange((status) => this.#follow(status)),
     ];
@@ -60,7 +60,7 @@ export class Forwarder {
 
   /** Serves requests from other members, which consider this one the leader. It does not forward them. */
   get asLeader(): PeerCalls {
-    const once = async <T>(run: () => Promise<T>): Promise<T> => {
+    const withStoreErrors = async <T>(run: () => Promise<T>): Promise<T> => {
       try {
         return await run();
       } catch (error) {
@@ -68,10 +68,11 @@ export class Forwarder {
       }
     };
     return {
-      enqueue: (entry) => once(() => this.#own.enqueue(entry)),
-      changeMembership: (changes, context) => once(() => this.#own.changeMembership(changes, context)),
-      leaseKeepAlive: (id) => once(() => this.#own.leaseKeepAlive(id)),
-      leaseTimeToLive: (id) => once(() => this.#own.leaseTimeToLive(id)),
+      enqueue: (entry) => withStoreErrors(() => this.#own.enqueue(entry)),
+      changeMembership: (changes, context) =>
+        withStoreErrors(() => this.#own.changeMembership(changes, context)),
+      leaseKeepAlive: (id) => withStoreErrors(() => this.#own.leaseKeepAlive(id)),
+      leaseTimeToLive: (id) => withStoreErrors(() => this.#own.leaseTimeToLive(id)),
     };
   }
 
@@ -113,7 +114,7 @@ export class Forwarder {
   }
 
   close(): void {
-    for (const leave of this.#leave) leave();
+    for (const unsubscribe of this.#unsubscribers) unsubscribe();
     for (const { resolve } of this.#waiting) resolve();
     this.#waiting = [];
     this.#wakeLeaderWaiters();
@@ -149,7 +150,7 @@ export class Forwarder {
    * Limits the time of a proposal. A leader whose followers answer but have stalled disks
    * stays leader and commits nothing.
    */
-  #inTime<T>(work: Promise<T>): Promise<T> {
+  #withTimeout<T>(work: Promise<T>): Promise<T> {
     const { world, requestTimeoutMs } = this.#options;
     return new Promise((resolve, reject) => {
       const late = () => reject(storeError('timeout', { mayHaveExecuted: true }));
@@ -188,13 +189,13 @@ export class Forwarder {
     return new Promise((resolve) => {
       const delayMs = leaderKnown ? Math.min(retryDelayMs, leftMs) : leftMs;
       let timer: Timer | undefined;
-      const over = () => {
+      const wake = () => {
         timer?.cancel();
-        this.#leaderWaiters.delete(over);
+        this.#leaderWaiters.delete(wake);
         resolve();
       };
-      timer = this.#options.world.timers.setTimeout(over, delayMs);
-      this.#leaderWaiters.add(over);
+      timer = this.#options.world.timers.setTimeout(wake, delayMs);
+      this.#leaderWaiters.add(wake);
     });
   }
 
@@ -205,7 +206,7 @@ export class Forwarder {
   }
 
   #wakeLeaderWaiters(): void {
-    for (const over of [...this.#leaderWaiters]) over();
+    for (const wake of [...this.#leaderWaiters]) wake();
   }
 
   /**

@@ -12,21 +12,25 @@ const lostElections = 3;
 export class LeaderMonitor implements KnownLeader {
   readonly #node: RaftNode;
   readonly #streams = new Set<() => void>();
-  readonly #leave: () => void;
+  readonly #unsubscribe: () => void;
   /** Runs while there is no leader. */
-  #patience: Timer | undefined;
+  #lostTimer: Timer | undefined;
   #lost = false;
 
   constructor(world: World, node: RaftNode, electionTimeoutMs: number) {
     this.#node = node;
     const look = () => {
       if (this.known) {
-        this.#patience?.cancel();
-        this.#patience = undefined;
+        this.#lostTimer?.cancel();
+        this.#lostTimer = undefined;
         this.#lost = false;
-      } else this.#patience ??= world.timers.setTimeout(() => this.#end(), lostElections * electionTimeoutMs);
+      } else
+        this.#lostTimer ??= world.timers.setTimeout(
+          () => this.#reportLost(),
+          lostElections * electionTimeoutMs,
+        );
     };
-    this.#leave = node.onStatusChange(look);
+    this.#unsubscribe = node.onStatusChange(look);
     look();
   }
 
@@ -41,12 +45,12 @@ export class LeaderMonitor implements KnownLeader {
   }
 
   close(): void {
-    this.#leave();
-    this.#patience?.cancel();
+    this.#unsubscribe();
+    this.#lostTimer?.cancel();
     this.#streams.clear();
   }
 
-  #end(): void {
+  #reportLost(): void {
     this.#lost = true;
     const streams = [...this.#streams];
     this.#streams.clear();

@@ -11,7 +11,7 @@ import { isMisdirected } from './raft-errors.js';
 const checkMs = 500;
 const readyRetryMs = 50;
 
-const own: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: true };
+const internalOrigin: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: true };
 
 export interface LeaseKeeperOptions {
   readonly world: World;
@@ -43,7 +43,7 @@ export class LeaseKeeper {
 
   /** Renews a lease. ttl -1 means that it does not exist. Rejects with RaftUnavailableError or StoreError. */
   async leaseKeepAlive(id: LeaseId): Promise<LeaseTime> {
-    await this.#isReady();
+    await this.#untilReady();
     const { lessor, node } = this.#options;
     for (;;) {
       const renewed = lessor.renew(id, this.#nowMs());
@@ -52,12 +52,12 @@ export class LeaseKeeper {
       // The log has a checkpoint with the time that was left before this renewal. A later leader would use
       // it, so it is cleared before the client gets an answer.
       const checkpoints = [{ id, remainingTtl: 0 }];
-      await node.enqueue(encodeEntry({ type: 'leaseCheckpoint', checkpoints }, own));
+      await node.enqueue(encodeEntry({ type: 'leaseCheckpoint', checkpoints }, internalOrigin));
     }
   }
 
   async leaseTimeToLive(id: LeaseId): Promise<LeaseTime> {
-    await this.#isReady();
+    await this.#untilReady();
     const remainingMs = this.#options.lessor.remainingMs(id, this.#nowMs());
     const lease = this.#options.lessor.get(id);
     return lease === undefined || remainingMs === undefined
@@ -74,12 +74,14 @@ export class LeaseKeeper {
   /**
    * Resolves when this member may handle leases. If it does not lead, it rejects with the error of enqueue().
    */
-  async #isReady(): Promise<void> {
+  async #untilReady(): Promise<void> {
     const ready = this.#ready;
     if (ready !== undefined && (await ready.promoted) && this.#ready === ready) return;
     // Produce the error: if this member does not lead, enqueue() appends nothing and rejects with the
     // leader's id.
-    await this.#options.node.enqueue(encodeEntry({ type: 'leaseCheckpoint', checkpoints: [] }, own));
+    await this.#options.node.enqueue(
+      encodeEntry({ type: 'leaseCheckpoint', checkpoints: [] }, internalOrigin),
+    );
     if (this.#ready === undefined || !(await this.#ready.promoted)) throw storeError('noLeader');
   }
 
@@ -147,7 +149,7 @@ export class LeaseKeeper {
 
   #enqueue(command: Command): void {
     const { node, log } = this.#options;
-    node.enqueue(encodeEntry(command, own)).catch((error: unknown) => {
+    node.enqueue(encodeEntry(command, internalOrigin)).catch((error: unknown) => {
       if (!isMisdirected(error)) log.warn({ error, command: command.type }, 'a lease could not be processed');
     });
   }

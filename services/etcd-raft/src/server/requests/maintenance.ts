@@ -115,7 +115,7 @@ async function snapshot({ state, world, header }: ServerParts): ReturnType<EtcdS
 
 /**
  * Limits the size of the store. When a put or a new lease would exceed the quota, the alarm noSpace is
- * raised, which stops them on every member.
+ * raised, and every member then refuses puts and new leases.
  */
 export class Quota {
   readonly #parts: ServerParts;

@@ -46,17 +46,17 @@ const checkerKeys = mergePermissions([
 ]).write;
 
 /**
- * Only reports whether this member knows a leader. Like `/healthz` it is open to
- * every certificate of the cluster.
+ * The health check only reports whether this member knows a leader. Like `/healthz` it is open to every
+ * certificate of the cluster.
  */
-const open = new Set(['/grpc.health.v1.Health/Check']);
+const publicMethods = new Set(['/grpc.health.v1.Health/Check']);
 
 /**
  * Returns the reason to refuse the method, or undefined if it is allowed. The detail is for people;
  * etcd's clients get only etcd's text.
  */
 export function refuseAccess(identity: Identity | undefined, method: string): StoreError | undefined {
-  if (open.has(method)) return undefined;
+  if (publicMethods.has(method)) return undefined;
   const { commonName, organizations } = identity ?? { commonName: 'nobody', organizations: [] };
   if (!organizations.some((group) => groupsThatMayUse.includes(group)))
     return denied(`${method} is for members of ${groupsThatMayUse.join(' or ')}; this is ${commonName}`);

@@ -24,8 +24,8 @@ function encodeOnce(response: Response): Uint8Array {
 }
 
 /**
- * Serves one watch until its stream ends. Messages from the reader request progress. If this member has lost
- * its leader for good, the stream fails, and the reader continues on another member.
+ * Serves one watch until its stream ends. Messages from the reader request progress. If this member has had
+ * no leader for three election timeouts, the stream fails, and the reader continues on another member.
  */
 export async function serveWatch(options: {
   readonly server: EtcdServer;

@@ -14,8 +14,9 @@ export interface ExportSettings {
  * Reads OpenTelemetry's variables (https://opentelemetry.io/docs/specs/otel/protocol/exporter/). An empty
  * variable counts as absent. Returns undefined if logs are not to be exported.
  *
- * In an SDK, OTEL_LOGS_EXPORTER is `otlp` by default. Here that default needs an endpoint for logs, because
- * the general endpoint is often a store that takes only traces, such as Jaeger.
+ * In an SDK, OTEL_LOGS_EXPORTER is `otlp` by default. Here that default applies only if
+ * OTEL_EXPORTER_OTLP_LOGS_ENDPOINT is set, because the general endpoint is often a store that takes only
+ * traces, such as Jaeger.
  */
 export function exportSettings(otel: KeeperContext['otel'], log: Logger): ExportSettings | undefined {
   const value = (name: string) => otel[name]?.trim() || undefined;
@@ -26,7 +27,8 @@ export function exportSettings(otel: KeeperContext['otel'], log: Logger): Export
   if (!exporters.split(/\s*,\s*/).includes('otlp')) return refuse('OTEL_LOGS_EXPORTER must be otlp or none');
   const url = endpoint ?? otlpUrl(value('OTEL_EXPORTER_OTLP_ENDPOINT') ?? defaultEndpoint, 'logs');
   // The address is not logged, because it may have a password.
-  if (!isPlainHttp(url)) return refuse('the OTLP endpoint must be an http or https URL without a password');
+  if (!isHttpUrlWithoutLogin(url))
+    return refuse('the OTLP endpoint must be an http or https URL without a password');
   const protocol = value('OTEL_EXPORTER_OTLP_LOGS_PROTOCOL')?.toLowerCase() ?? 'http/protobuf';
   if (protocol !== 'http/protobuf' && protocol !== 'http/json')
     return refuse('OTEL_EXPORTER_OTLP_LOGS_PROTOCOL must be http/protobuf or http/json');
@@ -35,7 +37,7 @@ export function exportSettings(otel: KeeperContext['otel'], log: Logger): Export
   return { url, protocol, headers: { variable, value: value(variable) ?? '' } };
 }
 
-function isPlainHttp(text: string): boolean {
+function isHttpUrlWithoutLogin(text: string): boolean {
   if (!URL.canParse(text)) return false;
   const { protocol, username, password } = new URL(text);
   return ['http:', 'https:'].includes(protocol) && username === '' && password === '';

@@ -14,11 +14,11 @@ import type { SimulatedLog, SimulatedRuntime } from '../../runtime/hollow/contra
 import { describePod } from '../../streaming/log-origin.js';
 
 /** The log of a container that is created and removed within this time is not sent. */
-const turnMs = 500;
+const pollIntervalMs = 500;
 
 interface Parts {
   readonly world: World;
-  /** The runtime's logs must stay current, also after the container is removed. */
+  /** A log from logOf() must be a live view that stays readable after its container is removed. */
   readonly runtime: SimulatedRuntime;
   readonly podOf: (key: string) => Pod | undefined;
 }
@@ -41,8 +41,8 @@ export function memoryLogShipment(parts: Parts): WireService {
 async function ship(parts: Parts, stream: WireStream): Promise<void> {
   const tails = new Map<string, Tail>();
   const timer = parts.world.timers.setInterval(
-    () => stream.queuedBytes === 0 && turn(parts, stream, tails),
-    turnMs,
+    () => stream.queuedBytes === 0 && sendNewLines(parts, stream, tails),
+    pollIntervalMs,
   );
   try {
     for await (const { head } of stream) {
@@ -56,7 +56,11 @@ async function ship(parts: Parts, stream: WireStream): Promise<void> {
   }
 }
 
-async function turn({ runtime, podOf }: Parts, stream: WireStream, tails: Map<string, Tail>): Promise<void> {
+async function sendNewLines(
+  { runtime, podOf }: Parts,
+  stream: WireStream,
+  tails: Map<string, Tail>,
+): Promise<void> {
   const send = (head: KubeletMessage, payload = noBytes) => stream.send({ head, payload });
   const present = new Set<string>();
   for (const { id: uid, namespace, name } of await runtime.ListPodSandbox())

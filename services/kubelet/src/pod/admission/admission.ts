@@ -46,7 +46,7 @@ export class Admission {
     this.#parts = parts;
   }
 
-  /** Allocates the amounts of a pod that has no sandbox yet, or sets `memory.failed`. Idempotent. */
+  /** Allocates the resources of a pod that has no sandbox yet, or sets `memory.failed`. Idempotent. */
   async admit(pod: Pod, memory: PodMemory): Promise<void> {
     if (memory.failed !== undefined) return;
     const problem = await this.#problem(pod);
@@ -67,7 +67,7 @@ export class Admission {
         message: "Failed to admit pod as the OS field doesn't match node OS",
       };
     const matches = await this.#matchesNode(pod);
-    // After a restart of the kubelet, these pods run although this kubelet has not admitted them.
+    // Count the pods that a previous kubelet started: they run, but have no allocation yet.
     for (const { namespace, name, uid } of await runtime.ListPodSandbox()) {
       const known = this.#active(`${namespace}/${name}`, uid);
       if (known !== undefined) allocations.adopt(known);
@@ -76,7 +76,7 @@ export class Admission {
     const problem =
       (isCritical(pod) ? undefined : this.#shortage(pod)) ??
       (matches ? undefined : predicateFailed('NodeAffinity')) ??
-      (this.#hasPorts(pod) ? undefined : predicateFailed('NodePorts'));
+      (this.#areHostPortsFree(pod) ? undefined : predicateFailed('NodePorts'));
     if (problem === undefined) allocations.adopt(pod);
     return problem;
   }
@@ -100,7 +100,7 @@ export class Admission {
     return shortageOf(wanted, active, allocatable);
   }
 
-  #hasPorts(pod: Pod): boolean {
+  #areHostPortsFree(pod: Pod): boolean {
     const wanted = hostPortsOf(pod);
     if (wanted.length === 0) return true;
     return ![...this.#parts.allocations.pods()].some(({ key, uid }) => {

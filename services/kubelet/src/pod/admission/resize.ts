@@ -56,7 +56,7 @@ export class Allocations {
   take(pod: Pod): Pod {
     const { uid = '', namespace = 'default', name } = pod.metadata;
     const key = `${namespace}/${name}`;
-    const known = this.#pods.get(uid) ?? this.#first(pod, key);
+    const known = this.#pods.get(uid) ?? this.#initialAllocation(pod, key);
     const differs = ({ name: of, resources = {} }: Container) =>
       !deepEqual(known.containers.get(of) ?? {}, resources);
     if (!resizable(pod).some(differs)) {
@@ -81,7 +81,7 @@ export class Allocations {
   /** Allocates the amounts that a pod has according to its status, or else its spec. Idempotent. */
   adopt(pod: Pod): void {
     const { uid = '', namespace = 'default', name } = pod.metadata;
-    if (!this.#pods.has(uid)) this.#pods.set(uid, this.#first(pod, `${namespace}/${name}`));
+    if (!this.#pods.has(uid)) this.#pods.set(uid, this.#initialAllocation(pod, `${namespace}/${name}`));
   }
 
   has({ metadata }: Pod): boolean {
@@ -102,7 +102,7 @@ export class Allocations {
     if (this.#pods.delete(uid)) this.#retryWaiting(uid);
   }
 
-  #first(pod: Pod, key: string): Allocation {
+  #initialAllocation(pod: Pod, key: string): Allocation {
     const containers = reportedAmounts(pod);
     return { key, containers, used: useOf(withAmounts(pod, containers)), pending: undefined };
   }
@@ -134,10 +134,10 @@ export function resizeProblem(
       capacity: bound('memory'),
     },
   ];
-  // If both cpu and memory are too large, Kubernetes names memory here, but cpu below.
-  const never = rows.filter(({ requested, capacity }) => requested > capacity).at(-1);
-  if (never !== undefined) {
-    const { name, requested, capacity } = never;
+  // If both cpu and memory are too large, Kubernetes names memory for Infeasible, but cpu for Deferred.
+  const tooLarge = rows.filter(({ requested, capacity }) => requested > capacity).at(-1);
+  if (tooLarge !== undefined) {
+    const { name, requested, capacity } = tooLarge;
     return infeasible(
       `Node didn't have enough capacity: ${name}, requested: ${requested}, capacity: ${capacity}`,
     );

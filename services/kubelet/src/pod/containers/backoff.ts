@@ -24,7 +24,7 @@ export class Backoff {
     return this.#entries.get(key)?.delayMs ?? this.#baseMs;
   }
 
-  /** Returns the remaining wait after an end at `sinceMs`, or 0 if the key never failed. */
+  /** Returns the remaining wait after a failure at `sinceMs`, or 0 if the key never failed. */
   remainingMs(key: string, sinceMs: number, nowMs: number): number {
     const entry = this.#entries.get(key);
     return entry === undefined ? 0 : Math.max(0, sinceMs + entry.delayMs - nowMs);

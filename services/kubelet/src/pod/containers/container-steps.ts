@@ -30,7 +30,7 @@ export class ContainerSteps {
     this.#clock = clock;
   }
 
-  /** `run` is about to be stopped because of this probe. */
+  /** Records that `run` is about to be stopped because this probe failed. */
   unhealthy({ pod, container, own }: Target, run: ContainerStatus, kind: string, probe: Probe): void {
     const { failureThreshold = 3, periodSeconds = 10 } = probe;
     own.unhealthyRun = run.id;
@@ -89,7 +89,7 @@ export class ContainerSteps {
     const kind = after === undefined ? 'pod.started' : 'container.restarted';
     own.hasCrashLoop = after !== undefined && own.crashedRun === after.id;
     const node = `component/${pod.spec?.nodeName}`;
-    const again: StepCause = own.hasCrashLoop
+    const restartCause: StepCause = own.hasCrashLoop
       ? { kind: 'container.crashed', subject }
       : { kind: 'component.started', subject: node, withinMs: 60_000 };
     memory.lastStart = { kind, subject };
@@ -97,7 +97,7 @@ export class ContainerSteps {
       kind,
       subject,
       text: `${verb} container ${container.name} of pod ${keyOf(pod)}${after === undefined ? '' : ' again'}`,
-      causes: [after === undefined ? { kind: 'pod.bound', subject } : again],
+      causes: [after === undefined ? { kind: 'pod.bound', subject } : restartCause],
       wait: backOffMs === undefined ? undefined : backOffWait(backOffMs),
       timeMs: own.startMs,
       trace: memory.trace,
@@ -117,8 +117,8 @@ export function recordReadiness(
   const wasReady = isStale ? memory.wroteReady === true : isReady(pod.status);
   memory.wroteReady = isReady(status);
   // After a quick restart the pod is ready without having been reported as unready.
-  const isBack = memory.wroteReady && memory.lastStart !== undefined;
-  if (wasReady === memory.wroteReady && !isBack) return;
+  const isReadyAfterStart = memory.wroteReady && memory.lastStart !== undefined;
+  if (wasReady === memory.wroteReady && !isReadyAfterStart) return;
   const subject = podSubject(pod);
   const step = { subject, timeMs, trace: memory.trace };
   if (!memory.wroteReady) {

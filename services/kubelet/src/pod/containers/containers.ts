@@ -112,7 +112,7 @@ export class ContainerManager {
   async #check(target: Target, run: ContainerStatus): Promise<number> {
     const { own } = target;
     own.waiting = undefined;
-    if (!(await this.#resized(target, run))) return this.#start(target, run.attempt + 1, run);
+    if (!(await this.#applyResize(target, run))) return this.#start(target, run.attempt + 1, run);
     const waitMs = await this.#probe(target, run);
     return own.resizeError === undefined ? waitMs : Math.min(waitMs, failureRetryMs);
   }
@@ -150,7 +150,7 @@ export class ContainerManager {
    * Applies the allocated resources to the running container (KEP-1287). Returns false if the container was
    * stopped in order to restart with the new resources.
    */
-  async #resized(target: Target, run: ContainerStatus): Promise<boolean> {
+  async #applyResize(target: Target, run: ContainerStatus): Promise<boolean> {
     const { runtime, reporter, stopper } = this.#parts;
     const { pod, container, own, memory, sandbox } = target;
     own.actuated ??= actuatedBefore(pod, container);
@@ -207,11 +207,11 @@ export class ContainerManager {
       span?.end(error);
       const reason = error instanceof ConfigError ? 'CreateContainerConfigError' : error.reason;
       if (reason === 'RunContainerError') this.#steps.started(target, after, 'tries to start');
-      const isLast =
+      const isFinalFailure =
         reason === 'RunContainerError' && !restarts(pod, container, { exitCode: startErrorExitCode });
-      own.waiting = isLast ? undefined : { reason, message: error.message };
+      own.waiting = isFinalFailure ? undefined : { reason, message: error.message };
       event('Warning', 'Failed', `Error: ${error.message}`);
-      return isLast ? 1 : failureRetryMs;
+      return isFinalFailure ? 1 : failureRetryMs;
     }
   }
 
@@ -278,16 +278,18 @@ export class ContainerManager {
     const hook = container.lifecycle?.postStart;
     if (hook === undefined) return undefined;
     const hookTarget = { container, containerId, podIp: sandbox.ip };
-    const wrong = await runHook(this.#parts, hook, hookTarget, postStartMsMax);
-    if (wrong === undefined) return undefined;
+    const hookError = await runHook(this.#parts, hook, hookTarget, postStartMsMax);
+    if (hookError === undefined) return undefined;
     this.#event(target, 'Warning', 'FailedPostStartHook', 'PostStartHook failed');
     this.#event(target, 'Normal', 'Killing', 'FailedPostStartHook');
-    own.waiting = { reason: 'PostStartHookError', message: wrong };
+    own.waiting = { reason: 'PostStartHookError', message: hookError };
     await this.#parts.runtime.StopContainer(containerId, graceMsOf(pod));
     return unmetRetryMs;
   }
 
-  /** Probes begin at once, while the pod's status is reported. */
+  /**
+   * Starts the probes without waiting for the next reconciliation. Returns the delay until the next check.
+   */
   async #firstProbe(target: Target, containerId: string): Promise<number> {
     if (probesOf(target.container).length === 0) return Number.POSITIVE_INFINITY;
     try {

@@ -212,10 +212,10 @@ async function finish(
 ): Promise<number | undefined> {
   const { world, event, backoff } = parts;
   const { image } = pull;
-  const over = new AbortController();
-  const pause = world.timers.sleep(pullWaitMs, over.signal).catch(() => undefined);
+  const stopWaiting = new AbortController();
+  const pause = world.timers.sleep(pullWaitMs, stopWaiting.signal).catch(() => undefined);
   await Promise.race([pull.ended, pause]);
-  over.abort();
+  stopWaiting.abort();
   if (pull.outcome === undefined) {
     await reportProgress(parts, pull, own);
     return 1;
@@ -267,12 +267,12 @@ async function reportProgress(
   const message =
     progress === undefined
       ? `Unpacking image "${pull.image}"`
-      : `Still pulling image "${pull.image}"${amount(progress)}`;
+      : `Still pulling image "${pull.image}"${progressText(progress)}`;
   own.waiting = { reason: 'ContainerCreating', message };
   event('Normal', 'Pulling', message);
 }
 
-function amount({
+function progressText({
   doneBytes,
   totalBytes,
 }: {

@@ -72,20 +72,20 @@ function hostNamesOf(
  */
 export function linuxContainer(pod: Pod, container: Container, pidTarget?: string): LinuxContainerConfig {
   const { securityContext: own } = container;
-  const of = pod.spec?.securityContext ?? {};
-  const seccomp = own?.seccompProfile ?? of.seccompProfile;
+  const ofPod = pod.spec?.securityContext ?? {};
+  const seccomp = own?.seccompProfile ?? ofPod.seccompProfile;
   return {
     resources: linuxResources(withPodLimits(pod, container)),
     securityContext: {
       privileged: own?.privileged === true,
-      runAsUser: own?.runAsUser ?? of.runAsUser,
-      runAsGroup: own?.runAsGroup ?? of.runAsGroup,
-      runAsNonRoot: own?.runAsNonRoot ?? of.runAsNonRoot ?? false,
+      runAsUser: own?.runAsUser ?? ofPod.runAsUser,
+      runAsGroup: own?.runAsGroup ?? ofPod.runAsGroup,
+      runAsNonRoot: own?.runAsNonRoot ?? ofPod.runAsNonRoot ?? false,
       supplementalGroups: [
-        ...(of.supplementalGroups ?? []),
-        ...(of.fsGroup === undefined ? [] : [of.fsGroup]),
+        ...(ofPod.supplementalGroups ?? []),
+        ...(ofPod.fsGroup === undefined ? [] : [ofPod.fsGroup]),
       ],
-      ...(of.supplementalGroupsPolicy === 'Strict' ? { strictGroups: true } : {}),
+      ...(ofPod.supplementalGroupsPolicy === 'Strict' ? { strictGroups: true } : {}),
       readonlyRootfs: own?.readOnlyRootFilesystem === true,
       noNewPrivs: own?.allowPrivilegeEscalation === false,
       ...(seccomp?.type === 'RuntimeDefault' ? { seccompDefault: true } : {}),

@@ -66,7 +66,7 @@ export class PodStopper {
       }
     }
     const leftMs = graceMs - (world.clock.monotonicMs() - startedMs);
-    const used = hook !== undefined && graceMs > 0;
-    await runtime.StopContainer(run.id, used ? Math.max(graceLeftMinMs, leftMs) : graceMs);
+    const ranHook = hook !== undefined && graceMs > 0;
+    await runtime.StopContainer(run.id, ranHook ? Math.max(graceLeftMinMs, leftMs) : graceMs);
   }
 }

@@ -28,8 +28,8 @@ const searchesMax = 32;
 const searchLengthMax = 2_048;
 
 /**
- * Returns the content of a pod's resolv.conf. `host` is this machine's. Pure; it follows Kubernetes'
- * pkg/kubelet/network/dns.
+ * Returns the content of a pod's resolv.conf. `host` is the text of this machine's resolv.conf. Pure; it
+ * follows Kubernetes' pkg/kubelet/network/dns.
  */
 export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, host: string): PodDns {
   const { dnsPolicy = 'ClusterFirst', dnsConfig = {}, hostNetwork = false } = spec ?? {};
@@ -50,7 +50,7 @@ export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, host: strin
   return { ...withinLimits(wanted), domain: cluster.domain };
 }
 
-/** As in resolvers, the last `search` line and the last `options` line win. */
+/** The last `search` line and the last `options` line win. */
 function parseResolvConf(text: string): DnsConfig {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/));
   const valuesOf = (word: string) => lines.filter(([first]) => first === word).map(([, ...rest]) => rest);

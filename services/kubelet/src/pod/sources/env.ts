@@ -39,7 +39,7 @@ export interface EnvSources {
   readonly services: readonly Service[];
   readonly podIp: string;
   readonly hostIp: string;
-  /** Default: only the first one. */
+  /** The addresses of all IP families. Default: only `podIp`. */
   readonly podIps?: readonly string[];
   readonly hostIps?: readonly string[];
 }
@@ -82,13 +82,13 @@ export async function containerEnv(
     const value =
       valueFrom === undefined
         ? expandVariables(item.value ?? '', env)
-        : await referenced(pod, container, valueFrom, sources);
+        : await resolveValueFrom(pod, container, valueFrom, sources);
     if (value !== undefined) env[item.name] = value;
   }
   return env;
 }
 
-async function referenced(
+async function resolveValueFrom(
   pod: Pod,
   container: Container,
   from: NonNullable<NonNullable<Container['env']>[number]['valueFrom']>,
@@ -174,13 +174,13 @@ export function resourceValue(
 /** Returns the variables for the services that exist when the container starts (docker-links style). */
 export function serviceEnv(pod: Pod, services: readonly Service[]): Record<string, string> {
   const env: Record<string, string> = {};
-  const seen = services.filter(({ metadata }) => {
+  const linked = services.filter(({ metadata }) => {
     const isMaster = metadata.namespace === 'default' && metadata.name === 'kubernetes';
     return (
       isMaster || (pod.spec?.enableServiceLinks !== false && metadata.namespace === pod.metadata.namespace)
     );
   });
-  for (const { metadata, spec } of seen) {
+  for (const { metadata, spec } of linked) {
     const ip = spec?.clusterIP ?? '';
     const [first] = spec?.ports ?? [];
     if (ip === '' || ip === 'None' || first === undefined) continue;

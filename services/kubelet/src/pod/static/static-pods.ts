@@ -105,8 +105,9 @@ export class StaticPods {
     for (const pod of pods.list()) {
       if (pod.metadata.annotations?.[mirrorAnnotation] === undefined) continue;
       const own = this.#pods.get(keyOf(pod));
-      const holds = own !== undefined && isMirrorOf(pod, own) && pod.metadata.deletionTimestamp === undefined;
-      if (holds || pod.spec?.nodeName !== nodeName) continue;
+      const isCurrent =
+        own !== undefined && isMirrorOf(pod, own) && pod.metadata.deletionTimestamp === undefined;
+      if (isCurrent || pod.spec?.nodeName !== nodeName) continue;
       const { namespace, name, uid } = pod.metadata;
       await api
         .delete({ namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } })

@@ -51,11 +51,11 @@ export class StatusReporter {
       resizePending: this.#parts.resizePending(pod.metadata.uid ?? ''),
     });
     // Ignore the times of conditions in the comparison: they change only together with the conditions.
-    const timeless = status.conditions?.map(({ lastTransitionTime: _time, ...rest }) => rest);
-    const text = JSON.stringify({ ...status, conditions: timeless });
+    const conditionsWithoutTimes = status.conditions?.map(({ lastTransitionTime: _time, ...rest }) => rest);
+    const text = JSON.stringify({ ...status, conditions: conditionsWithoutTimes });
     // The mirror Pod of a static pod was recreated and has no status yet.
-    const unknown = pod.status?.podIP === undefined && memory.written !== undefined && isFromFile(pod);
-    if (memory.written === text && !unknown && isCurrent(pod, status)) return;
+    const isNewMirror = pod.status?.podIP === undefined && memory.written !== undefined && isFromFile(pod);
+    if (memory.written === text && !isNewMirror && isCurrent(pod, status)) return;
     const { namespace, name } = pod.metadata;
     try {
       const target = { namespace, name, subresource: 'status' };

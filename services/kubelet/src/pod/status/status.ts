@@ -81,7 +81,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
         ? { reason: 'PodFailed' }
         : { reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` };
   const ready = unready.length === 0 && !over ? undefined : notReady;
-  const gated = ready ?? gatesNotReady(pod);
+  const podProblem = ready ?? gatesNotReady(pod);
   // Nothing is started in the sandbox of a pod that has ended (KEP-3085).
   const hasSandbox = view.podIp !== undefined && !over;
   const conditions = [
@@ -97,7 +97,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
             message: `containers with incomplete status: [${incomplete.join(' ')}]`,
           },
     ),
-    condition('Ready', gated),
+    condition('Ready', podProblem),
     condition('ContainersReady', ready),
     condition('PodScheduled', undefined),
     ...(view.failed?.reason === 'Evicted' || view.failed?.reason === 'Terminated'
@@ -109,7 +109,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
           }),
         ]
       : []),
-    ...(over ? [] : resizes(view)),
+    ...(over ? [] : resizeConditionsOf(view)),
   ];
   return {
     ...(previous.qosClass === undefined ? {} : { qosClass: previous.qosClass }),
@@ -139,7 +139,7 @@ function addressList(first: string, others: readonly string[] = []): { ip: strin
 export function statusPatch(status: PodStatus): object {
   const { conditions = [], hostIPs = [], podIPs } = status;
   const over = resizeConditions.filter((type) => !conditions.some((wanted) => wanted.type === type));
-  const whole = { $patch: 'replace' };
+  const replaceList = { $patch: 'replace' };
   return {
     ...status,
     '$setElementOrder/conditions': conditions.map(({ type }) => ({ type })),
@@ -148,12 +148,12 @@ export function statusPatch(status: PodStatus): object {
       ...conditions.map((wanted) => ({ reason: null, message: null, ...wanted })),
       ...over.map((type) => ({ type, $patch: 'delete' })),
     ],
-    hostIPs: [...hostIPs, whole],
-    ...(podIPs === undefined ? {} : { podIPs: [...podIPs, whole] }),
+    hostIPs: [...hostIPs, replaceList],
+    ...(podIPs === undefined ? {} : { podIPs: [...podIPs, replaceList] }),
   };
 }
 
-function resizes({ resizePending, containers }: PodView): PodCondition[] {
+function resizeConditionsOf({ resizePending, containers }: PodView): PodCondition[] {
   const underWay = [...containers.values()].filter(({ resizing }) => resizing === true);
   const error = underWay.find(({ resizeError }) => resizeError !== undefined)?.resizeError;
   return [
@@ -191,9 +191,9 @@ function gatesNotReady(pod: Pod): { reason: string; message: string } | undefine
 
 function condition(
   type: string,
-  bad: { status?: string; reason?: string; message?: string } | undefined,
+  problem: { status?: string; reason?: string; message?: string } | undefined,
 ): PodCondition {
-  return { type, status: bad === undefined ? 'True' : 'False', ...bad };
+  return { type, status: problem === undefined ? 'True' : 'False', ...problem };
 }
 
 function withTimes(
@@ -222,8 +222,8 @@ function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
   const exited = runs.filter((run) => run?.state === 'CONTAINER_EXITED');
   // Sidecars end after the other containers, and the phase is final only after them.
   const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(latest);
-  const isAlive = sidecars.some((run) => run?.state === 'CONTAINER_RUNNING');
-  if (isAlive || exited.length < runs.length) return 'Running';
+  const hasRunningSidecar = sidecars.some((run) => run?.state === 'CONTAINER_RUNNING');
+  if (hasRunningSidecar || exited.length < runs.length) return 'Running';
   const isRestarted = (container: Container) => {
     const run = latest(container);
     return run !== undefined && restarts(pod, container, run);

@@ -28,8 +28,8 @@ export async function terminationMessage(
   path: string | undefined,
 ): Promise<string> {
   const written = path === undefined ? '' : await beginningOf(world, path);
-  const falls = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
-  if (written !== '' || !falls || run.logPath === '') return written;
+  const fallsBack = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
+  if (written !== '' || !fallsBack || run.logPath === '') return written;
   const tail = new TextEncoder().encode(await logTail(world, run.logPath, logLinesMax));
   return new TextDecoder().decode(tail.subarray(-logBytesMax));
 }

@@ -85,8 +85,8 @@ async function link(directory: string, files: VolumeFiles): Promise<void> {
 const modeFor = (mode: number, gid: number | undefined) => (gid === undefined ? mode : mode | 0o440);
 
 async function isSame(directory: string, files: VolumeFiles, gid: number | undefined): Promise<boolean> {
-  const there = await readdir(directory, { recursive: true, withFileTypes: true }).catch(absent);
-  if (there === undefined || there.filter((entry) => entry.isFile()).length !== files.size) return false;
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(absent);
+  if (entries === undefined || entries.filter((entry) => entry.isFile()).length !== files.size) return false;
   const folder = await stat(directory);
   for (const [path, { data, mode, uid = folder.uid }] of files) {
     const found = await stat(join(directory, path)).catch(absent);

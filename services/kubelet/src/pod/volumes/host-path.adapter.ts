@@ -15,7 +15,7 @@ export async function checkHostPath(path: string, type: string): Promise<string 
     await chmod(path, 0o644);
   }
   found ??= await stat(path).catch(absent);
-  const is: Readonly<Record<string, readonly [string, boolean | undefined]>> = {
+  const checks: Readonly<Record<string, readonly [string, boolean | undefined]>> = {
     DirectoryOrCreate: ['a directory', found?.isDirectory()],
     Directory: ['a directory', found?.isDirectory()],
     FileOrCreate: ['a file', found?.isFile()],
@@ -24,7 +24,7 @@ export async function checkHostPath(path: string, type: string): Promise<string 
     CharDevice: ['a character device', found?.isCharacterDevice()],
     BlockDevice: ['a block device', found?.isBlockDevice()],
   };
-  const [what, holds] = is[type] ?? ['of a known type', false];
+  const [what, holds] = checks[type] ?? ['of a known type', false];
   return holds === true ? undefined : `hostPath type check failed: ${path} is not ${what}`;
 }
 
@@ -38,7 +38,7 @@ export async function makeProvisionedFolder(path: string, owner: VolumeOwner): P
   else if (await makeFolder(path, owner.gid === undefined ? 0o755 : 0o775)) await giveTo(path, owner);
 }
 
-/** Returns whether only the kubelet's user can enter the folder. */
+/** Closes the folder to other users, if it holds only volumes. Returns whether it is closed. */
 async function closeParent(parent: string): Promise<boolean> {
   await makeFolder(parent, 0o700);
   const { mode, uid } = await stat(parent);
@@ -48,8 +48,8 @@ async function closeParent(parent: string): Promise<boolean> {
   const names = (await readdir(parent)).filter((name) => name !== 'disks');
   if (!names.every((name) => name.startsWith('pvc-'))) return false;
   await chmod(parent, 0o700);
-  // Older kubelets made the parent and the volumes with the same mode. Volumes whose mode a pod has changed
-  // are left alone.
+  // Open the volumes of older kubelets to all users of their pods. Such volumes have the parent's former
+  // mode; any other mode was set by a pod and is kept.
   for (const name of names) {
     const volume = await lstat(join(parent, name)).catch(absent);
     if (volume?.uid === uid && volume.mode === mode) await chmod(join(parent, name), 0o777);

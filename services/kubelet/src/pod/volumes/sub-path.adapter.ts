@@ -39,8 +39,8 @@ export async function makeSubPaths(
       await makeFolders(volume, path).catch((error) => {
         throw fail(error instanceof Error ? error.message : String(error));
       });
-    // A disk's link breaks when the disk is detached, so the path is resolved again when the container
-    // starts.
+    // Pass the unresolved `directory`, which is resolved again when the container starts. It may be the link
+    // to a disk, which breaks if the disk is detached meanwhile.
     made.push({ ...mount, subPath: { volume: directory, path } });
   }
   return made;

@@ -107,20 +107,20 @@ export async function applyGroup(directory: string, gid: number, policy: string)
 async function applyGroupBelow(path: Buffer, gid: number): Promise<void> {
   const file = await open(path, pathOnly | constants.O_NOFOLLOW);
   try {
-    const held = `/proc/self/fd/${file.fd}`;
+    const fdPath = `/proc/self/fd/${file.fd}`;
     const found = await file.stat();
-    if (found.isSymbolicLink()) return await lchown(path, -1, gid).catch(unlessForeign);
-    for (const name of found.isDirectory() ? await readdir(held, { encoding: 'buffer' }) : [])
-      await applyGroupBelow(Buffer.concat([Buffer.from(`${held}/`), name]), gid).catch(unlessForeign);
-    await giveTo(held, { uid: undefined, gid });
-    await chmod(held, (found.mode & 0o7777) | (found.isDirectory() ? 0o2770 : 0o660));
+    if (found.isSymbolicLink()) return await lchown(path, -1, gid).catch(ignoreUnchangeable);
+    for (const name of found.isDirectory() ? await readdir(fdPath, { encoding: 'buffer' }) : [])
+      await applyGroupBelow(Buffer.concat([Buffer.from(`${fdPath}/`), name]), gid).catch(ignoreUnchangeable);
+    await giveTo(fdPath, { uid: undefined, gid });
+    await chmod(fdPath, (found.mode & 0o7777) | (found.isDirectory() ? 0o2770 : 0o660));
   } finally {
     await file.close();
   }
 }
 
 /** As in Kubernetes, a file that cannot be changed, such as root's lost+found, does not stop the pod. */
-function unlessForeign(error: unknown): void {
+function ignoreUnchangeable(error: unknown): void {
   if (!['EPERM', 'EACCES', 'EROFS', 'ENOENT'].includes(codeOf(error) ?? '')) throw error;
 }
 

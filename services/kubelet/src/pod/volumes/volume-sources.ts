@@ -4,8 +4,8 @@ import type { ServiceAccountTokens } from '../sources/service-account-tokens.js'
 
 /**
  * Requests the ConfigMaps, Secrets and tokens of a new pod's volumes, all at once and while its sandbox is
- * created. Volume setup then finds the responses in the cache. It also repeats failed requests and reports
- * their errors.
+ * created. Volume setup then finds the responses in the cache. Errors are ignored here, because volume setup
+ * repeats failed requests and reports them.
  */
 export function requestVolumeSources(
   pod: Pod,

@@ -90,9 +90,9 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
   const directory = `${sandbox.directory}/volumes/${volume.name}`;
   const { hostPath, emptyDir, persistentVolumeClaim, ephemeral } = volume;
   if (hostPath !== undefined)
-    return onHost(await nodePathOf(hostPath.path, sandbox), hostPath.type ?? '', fail);
-  if (persistentVolumeClaim !== undefined || ephemeral !== undefined) return claimed(volume, context);
-  if (volume.csi !== undefined) return ofDriver({ volume }, context);
+    return setUpHostPath(await nodePathOf(hostPath.path, sandbox), hostPath.type ?? '', fail);
+  if (persistentVolumeClaim !== undefined || ephemeral !== undefined) return setUpClaim(volume, context);
+  if (volume.csi !== undefined) return setUpCsi({ volume }, context);
   if (emptyDir !== undefined) return setUpEmptyDir(volume, context);
   const owner = effectiveOwner(volumeOwnerOf(pod));
   const files = await volumeFiles(volume, context);
@@ -105,7 +105,7 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
   return directory;
 }
 
-function ofDriver(volume: Pick<CsiRequest, 'volume' | 'bound'>, context: VolumeContext): Promise<string> {
+function setUpCsi(volume: Pick<CsiRequest, 'volume' | 'bound'>, context: VolumeContext): Promise<string> {
   const { pod, csi, sources, isInUse, fail } = context;
   if (csi === undefined) throw fail('this kind of volume is not supported: csi');
   return csi.setUp({ ...volume, pod, isInUse, token: (source) => sources.serviceAccountToken(source) });
@@ -145,7 +145,7 @@ async function makeNestedMountPoints(
         if (!inner.mountPath.startsWith(top) || below === '' || below.split('/').includes('..')) continue;
         const path = `${directory}/${below}`;
         if (await disk.exists(path)) continue;
-        // A subPath of such a volume is usually one of its files.
+        // A subPath of a volume that the kubelet writes is usually one of its files.
         const isFile = hasSubPath(inner) && files.has(inner.name);
         await makeFolder(isFile ? path.slice(0, path.lastIndexOf('/')) : path);
         if (isFile) await disk.writeFileAtomic(path, '', { mode: 0o644 });
@@ -154,7 +154,11 @@ async function makeNestedMountPoints(
 
 const hasSubPath = ({ subPath = '', subPathExpr = '' }: VolumeMount) => subPath + subPathExpr !== '';
 
-async function onHost(path: string, type: string, fail: (why: string) => ConfigError): Promise<string> {
+async function setUpHostPath(
+  path: string,
+  type: string,
+  fail: (why: string) => ConfigError,
+): Promise<string> {
   const wrong = await checkHostPath(path, type);
   if (wrong !== undefined) throw fail(wrong);
   return path;
@@ -186,26 +190,26 @@ export async function boundClaim(
 }
 
 /** Returns the directory of a claim's volume, which must be bound, and `local`, `hostPath` or `csi`. */
-async function claimed(ofPod: Volume, context: VolumeContext): Promise<string> {
+async function setUpClaim(ofPod: Volume, context: VolumeContext): Promise<string> {
   const { persistentVolumeClaim } = ofPod;
   const { pod, sources, fail, isInUse } = context;
   const { claim, volumeName } = await boundClaim(ofPod, pod, sources);
   const volume: PersistentVolume | undefined = await sources.persistentVolume(volumeName);
   const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
   if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');
-  if (volume?.spec?.csi !== undefined) return ofDriver({ volume: ofPod, bound: { claim, volume } }, context);
+  if (volume?.spec?.csi !== undefined) return setUpCsi({ volume: ofPod, bound: { claim, volume } }, context);
   if (mountOptions.length > 0) throw fail('mountOptions are not supported');
   const owner = effectiveOwner(volumeOwnerOf(pod));
   // fsGroup does not apply to a hostPath, as in Kubernetes.
   if (volume !== undefined && hostPath !== undefined) {
     if (!isLocallyProvisioned(volume))
-      return onHost(hostPath.path, hostPath.type ?? 'DirectoryOrCreate', fail);
+      return setUpHostPath(hostPath.path, hostPath.type ?? 'DirectoryOrCreate', fail);
     const folder = await localVolumeFolder(volume, context.localVolumeDirectory, context.world.disk);
     await makeProvisionedFolder(folder, owner);
-    return onHost(folder, 'Directory', fail);
+    return setUpHostPath(folder, 'Directory', fail);
   }
   if (local === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
-  const path = await onHost(local.path, 'Directory', fail);
+  const path = await setUpHostPath(local.path, 'Directory', fail);
   // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
   // afterwards.
   if (owner.gid !== undefined && persistentVolumeClaim?.readOnly !== true && !(await isInUse?.(path)))

@@ -41,7 +41,7 @@ interface HollowSandbox {
  * Simulates the containers of one hollow node, without processes. The pods' annotations define how the
  * containers behave (life.ts). It stores nothing on disk; after a restart of the kubelet, `adopt` restores
  * the state from the pods' statuses. Every image can be pulled except those whose registry is below
- * `.invalid` (RFC 2606), which allows tests of missing images.
+ * `.invalid` (RFC 2606), and those of containers with `image-pull-fails`.
  */
 export class HollowRuntime implements SimulatedRuntime {
   readonly #options: HollowRuntimeOptions;
@@ -117,7 +117,7 @@ export class HollowRuntime implements SimulatedRuntime {
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const createdAtMs = this.#options.world.clock.nowMs();
     const { name, attempt, image } = config;
-    this.#addContainer({ id, podSandboxId, name, attempt, image, ...fresh, createdAtMs });
+    this.#addContainer({ id, podSandboxId, name, attempt, image, ...createdStatus, createdAtMs });
     return id;
   }
 
@@ -136,14 +136,14 @@ export class HollowRuntime implements SimulatedRuntime {
     this.#continueLife(container, { ...container.status, state: 'CONTAINER_RUNNING', startedAtMs }, 0);
   }
 
-  /** Continues the container's life from `sinceMs` after its start. */
-  #continueLife(container: HollowContainer, status: ContainerStatus, sinceMs: number): void {
+  /** Continues the container's life from `elapsedMs` after its start. */
+  #continueLife(container: HollowContainer, status: ContainerStatus, elapsedMs: number): void {
     const { wheel, world } = this.#options;
     container.status = status;
-    container.startedMs = world.clock.monotonicMs() - sinceMs;
+    container.startedMs = world.clock.monotonicMs() - elapsedMs;
     const { runMs, exitCode, isOomKilled } = container.life;
     if (runMs === Number.POSITIVE_INFINITY) return;
-    container.end = wheel.schedule(runMs - sinceMs, () => {
+    container.end = wheel.schedule(runMs - elapsedMs, () => {
       if (!this.#end(container, exitCode, isOomKilled ? 'OOMKilled' : undefined)) return;
       const sandbox = this.#sandboxes.get(status.podSandboxId)?.sandbox;
       if (sandbox !== undefined) this.#ended(sandbox);
@@ -186,9 +186,11 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   async ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
-    const of =
+    const sandboxes =
       podSandboxId === undefined ? [...this.#sandboxes.values()] : [this.#sandboxes.get(podSandboxId)];
-    return of.flatMap((sandbox) => [...(sandbox?.containers.values() ?? [])].map(({ status }) => status));
+    return sandboxes.flatMap((sandbox) =>
+      [...(sandbox?.containers.values() ?? [])].map(({ status }) => status),
+    );
   }
 
   async ListContainerStats(): Promise<ContainerStats[]> {
@@ -300,17 +302,17 @@ export class HollowRuntime implements SimulatedRuntime {
     const startedAt = state?.running?.startedAt ?? ended?.startedAt;
     if (startedAt === undefined) return;
     const startedAtMs = Date.parse(startedAt);
-    const common = { podSandboxId, name, image, ...fresh, createdAtMs: startedAtMs, startedAtMs };
+    const common = { podSandboxId, name, image, ...createdStatus, createdAtMs: startedAtMs, startedAtMs };
     const id = `${podSandboxId}_${name}_${attempt}`;
     if (state?.running !== undefined) {
       const status: ContainerStatus = { ...common, id, attempt, state: 'CONTAINER_RUNNING' };
-      const sinceMs = Math.max(0, this.#options.world.clock.nowMs() - startedAtMs);
-      this.#continueLife(this.#addContainer(status), status, sinceMs);
+      const elapsedMs = Math.max(0, this.#options.world.clock.nowMs() - startedAtMs);
+      this.#continueLife(this.#addContainer(status), status, elapsedMs);
     } else if (ended !== undefined) {
       const finishedAtMs = Date.parse(ended.finishedAt ?? startedAt);
       const { exitCode = 0, reason = '' } = ended;
-      const over = { state: 'CONTAINER_EXITED', exitCode, reason, finishedAtMs } as const;
-      this.#addContainer({ ...common, id, attempt, ...over });
+      const exited = { state: 'CONTAINER_EXITED', exitCode, reason, finishedAtMs } as const;
+      this.#addContainer({ ...common, id, attempt, ...exited });
     }
   }
 
@@ -330,7 +332,7 @@ export const noProcess = 'the container is hollow: it has no process, because it
 
 const noImage: Image = { entrypoint: [], env: {}, workingDir: '' };
 
-const fresh = {
+const createdStatus = {
   state: 'CONTAINER_CREATED',
   createdAtMs: 0,
   startedAtMs: 0,

@@ -17,24 +17,24 @@ export class TimingWheel {
   readonly #world: World;
   readonly #spokes = new Map<number, Set<() => void>>();
   #timer: Timer | undefined;
-  #reached: number;
+  #lastTick: number;
   #stopped = false;
 
   constructor(world: World) {
     this.#world = world;
-    this.#reached = this.#now();
+    this.#lastTick = this.#currentTick();
   }
 
   schedule(delayMs: number, run: () => void): WheelEntry {
     if (this.#stopped) return { cancel: () => {} };
-    if (this.#spokes.size === 0) this.#reached = this.#now();
+    if (this.#spokes.size === 0) this.#lastTick = this.#currentTick();
     const dueMs = this.#world.clock.monotonicMs() + Math.max(0, delayMs);
-    const tick = Math.max(this.#reached + 1, Math.ceil(dueMs / tickMs));
+    const tick = Math.max(this.#lastTick + 1, Math.ceil(dueMs / tickMs));
     const spoke = this.#spokes.get(tick) ?? new Set();
     this.#spokes.set(tick, spoke);
     const entry = () => run();
     spoke.add(entry);
-    this.#timer ??= this.#world.timers.setInterval(() => this.#turn(), tickMs);
+    this.#timer ??= this.#world.timers.setInterval(() => this.#runDue(), tickMs);
     return { cancel: () => void spoke.delete(entry) };
   }
 
@@ -50,15 +50,15 @@ export class TimingWheel {
     this.#spokes.clear();
   }
 
-  #now(): number {
+  #currentTick(): number {
     return Math.floor(this.#world.clock.monotonicMs() / tickMs);
   }
 
-  #turn(): void {
-    for (const now = this.#now(); this.#reached < now && this.#spokes.size > 0; ) {
-      this.#reached += 1;
-      const spoke = this.#spokes.get(this.#reached);
-      this.#spokes.delete(this.#reached);
+  #runDue(): void {
+    for (const now = this.#currentTick(); this.#lastTick < now && this.#spokes.size > 0; ) {
+      this.#lastTick += 1;
+      const spoke = this.#spokes.get(this.#lastTick);
+      this.#spokes.delete(this.#lastTick);
       for (const run of spoke ?? []) run();
     }
     if (this.#spokes.size > 0) return;

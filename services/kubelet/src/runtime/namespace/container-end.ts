@@ -57,7 +57,8 @@ export async function stopContainer(
 
 /**
  * Checks whether a started container has ended: by the exit file that the shim writes or, if the shim was
- * killed, by its absence. If so, kills the container's remaining processes and records the exit.
+ * killed, by the absence of the shim's process. If so, kills the container's remaining processes and records
+ * the exit.
  */
 export async function observeEnd(
   { world, known, cgroups }: EndParts,
@@ -83,12 +84,12 @@ export async function observeEnd(
   const exitCode = text === undefined || text === '' ? 137 : Number(text);
   const lacksIds =
     exitCode !== 0 && hasSingleId() && idRefusal.test(await logTail(world, `${directory}/log`, logLinesMax));
-  const now = known.findContainer(id) ?? file;
-  if (now.exitCode !== undefined) return now; // A concurrent check has already recorded the end.
+  const current = known.findContainer(id) ?? file;
+  if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the end.
   const ended: ContainerFile = {
-    ...now,
+    ...current,
     exitCode,
-    oomKilled: exitCode !== 0 && (now.oomKilled === true || kills > 0),
+    oomKilled: exitCode !== 0 && (current.oomKilled === true || kills > 0),
     finishedAtMs: world.clock.nowMs(),
     interrupted,
     ...(lacksIds ? { endMessage: singleIdMessage(config) } : {}),

@@ -53,7 +53,10 @@ interface Target {
   readonly targetPid: number | undefined;
 }
 
-/** The content of `runtime.json` beside `config.json`. Later kubelets may prefer another runtime. */
+/**
+ * The content of `runtime.json` beside `config.json`. It records which OCI runtime runs the container,
+ * because a later kubelet may prefer another.
+ */
 interface RuntimeFile extends Pick<Bundle, 'runtime' | 'cgroups'> {
   readonly stopSignal: string;
 }
@@ -168,15 +171,19 @@ async function bundleOf(
   const capabilities = capabilitiesOf(context, node.capabilities);
   // runc restricts devices by a control group. With cgroup v1 it needs write access to all hierarchies, which
   // only real root has.
-  const runcJoins =
+  const runcCanJoin =
     node.ociRuntime.name === 'runc' &&
     cgroups !== undefined &&
     (cgroups.version === 2 || !isInUserNamespace());
   // Without runc's device cgroup, only `nodev` stops a container from opening device nodes that it creates.
   // Only the built-in runtime keeps that option on all mounts.
   const needsNodev =
-    capabilities.includes('CAP_MKNOD') && context?.privileged !== true && !runcJoins && !isInUserNamespace();
-  // The other runtimes mount from within a user namespace, whose root cannot enter the data directory.
+    capabilities.includes('CAP_MKNOD') &&
+    context?.privileged !== true &&
+    !runcCanJoin &&
+    !isInUserNamespace();
+  // A user namespace also needs the built-in runtime: crun and runc mount from within a user namespace, whose
+  // root cannot enter the data directory.
   const hasUserNamespace = firstIdOf(sandbox) !== undefined || needsOwnUser(identity, hasSingleId());
   const runtime: OciRuntime = hasUserNamespace || needsNodev ? { name: 'built-in' } : node.ociRuntime;
   const group = [sandbox.id, cgroupNameOf(config)] as const;
@@ -190,7 +197,7 @@ async function bundleOf(
     seccomp: await seccompProfileOf(node, context, capabilities),
     devices: context?.privileged === true ? await hostDevices() : [],
     cgroups: cgroups?.mounts(...group) ?? {},
-    cgroupsPath: runcJoins && runtime.name === 'runc' ? cgroups.path(...group) : undefined,
+    cgroupsPath: runcCanJoin && runtime.name === 'runc' ? cgroups.path(...group) : undefined,
     needsNodev,
     hasSingleId: hasSingleId(),
     ...files,

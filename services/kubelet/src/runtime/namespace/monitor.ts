@@ -56,7 +56,7 @@ export function runCommand(parts: MonitorParts, bundle: Bundle, stage: Stage): P
   // The monitor has already created a keyring. A runtime's named keyring would count against the user's
   // quota.
   const flags = ['--no-new-keyring', ...(withoutPivotRoot ? ['--no-pivot'] : [])];
-  return explained(spec, async () => {
+  return withRuntimeErrors(spec, async () => {
     assertNoZeroBytes(spec.process);
     const command =
       runtime.name === 'built-in'
@@ -65,7 +65,7 @@ export function runCommand(parts: MonitorParts, bundle: Bundle, stage: Stage): P
             runPlan(spec, { architecture: launcher.architecture, planFile }),
           )
         : commandLine(bundle, runtime.path, spec.process, ['run', ...flags, '--bundle', directory]);
-    return monitored(parts, bundle, {
+    return monitorCommand(parts, bundle, {
       directory,
       stage,
       command,
@@ -100,10 +100,10 @@ export function execCommand(
     await writeScratch(world, `${directory}/${processFile}`, JSON.stringify(process));
     return commandLine(bundle, runtime.path, process, ['exec', '--process', processFile]);
   };
-  return explained(spec, async () => {
+  return withRuntimeErrors(spec, async () => {
     assertNoZeroBytes(process);
     const command = await commandOf();
-    return monitored(
+    return monitorCommand(
       parts,
       { ...bundle, cgroups: await cgroupsOfCommand(world, bundle, pid) },
       {
@@ -146,7 +146,7 @@ function assertNoZeroBytes({ args, env, cwd }: Process): void {
     throw new InvalidBundleError('an argument, a variable or a path contains a zero byte');
 }
 
-async function monitored(
+async function monitorCommand(
   { world, launcher }: MonitorParts,
   bundle: Bundle,
   options: Pick<
@@ -172,15 +172,15 @@ async function cgroupSteps({ disk }: World, { runtime, spec }: Bundle): Promise<
   if (runtime.name === 'crun')
     return (await disk.exists(`${unified}/cgroup.procs`)) ? [{ type: 'hideFolder', at: unified }] : [];
   if (runtime.name === 'built-in' || spec.linux.cgroupsPath !== undefined) return [];
-  // Without a path, runc would make groups of its own wherever it can.
+  // Without a cgroupsPath, runc would make groups of its own. A read-only mount prevents that.
   const isMounted = (await mountTable()).some(({ path }) => path === cgroupMountPoint);
   return isMounted ? [{ type: 'readOnly', at: cgroupMountPoint }] : [];
 }
 
 /**
- * Returns the groups for a command in a container. A privileged container may have made groups below its own,
- * which then cannot have processes in version 2. So a command joins the group of the container's first
- * process.
+ * Returns the groups for a command in a container. A privileged container may have made groups below its own.
+ * In cgroup v2, its own group then cannot hold processes. So a command joins the group of the container's
+ * first process.
  */
 async function cgroupsOfCommand(world: World, { cgroups }: Bundle, pid: number): Promise<readonly string[]> {
   const [own] = cgroups;
@@ -190,7 +190,7 @@ async function cgroupsOfCommand(world: World, { cgroups }: Bundle, pid: number):
   return isWithin(current, own) ? [current] : cgroups;
 }
 
-async function explained<T>({ linux }: Spec, work: () => Promise<T>): Promise<T> {
+async function withRuntimeErrors<T>({ linux }: Spec, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {

@@ -1,7 +1,7 @@
 import type { ChildProcess, World } from '@kubelab/world';
 
 /** The polling interval. It is a fallback, because a terminal in between may swallow a notice. */
-const lookMs = 100;
+const pollMs = 100;
 
 /**
  * Words that a starting process writes to its file descriptor 3. They wake the kubelet at once, which would
@@ -36,7 +36,7 @@ export class Notices {
   async next(word: string, child: Pick<ChildProcess, 'exited'>): Promise<void> {
     if (this.#received.has(word)) return;
     await new Promise<void>((resolve) => {
-      const timer = this.#world.timers.setTimeout(resolve, lookMs);
+      const timer = this.#world.timers.setTimeout(resolve, pollMs);
       const wake = () => {
         timer.cancel();
         resolve();

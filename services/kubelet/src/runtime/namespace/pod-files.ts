@@ -12,12 +12,12 @@ export async function podFiles(
   { hostNetwork, ip, additionalIps = [], name, linux }: PodSandbox,
 ): Promise<Readonly<Record<'etc-hosts' | 'etc-hostname' | 'resolv.conf', string>>> {
   const hostname = linux?.hostname ?? name.slice(0, 63);
-  const host = async (path: string) => (await readText(world, path)) ?? '';
+  const readHostFile = async (path: string) => (await readText(world, path)) ?? '';
   const aliases = (linux?.hostAliases ?? []).map(({ ip: of, hostnames }) => `${of}\t${hostnames.join('\t')}`);
   const hosts = [
     `# Kubernetes-managed hosts file${hostNetwork ? ' (host network)' : ''}.`,
     ...(hostNetwork
-      ? [await host('/etc/hosts')]
+      ? [await readHostFile('/etc/hosts')]
       : [
           '127.0.0.1\tlocalhost',
           '::1\tlocalhost ip6-localhost ip6-loopback',
@@ -30,8 +30,9 @@ export async function podFiles(
   const { dnsConfig } = linux ?? {};
   return {
     'etc-hosts': `${hosts.join('\n')}\n`,
-    'etc-hostname': hostNetwork ? await host('/etc/hostname') : `${hostname}\n`,
-    'resolv.conf': dnsConfig === undefined ? await host('/etc/resolv.conf') : resolvConfText(dnsConfig),
+    'etc-hostname': hostNetwork ? await readHostFile('/etc/hostname') : `${hostname}\n`,
+    'resolv.conf':
+      dnsConfig === undefined ? await readHostFile('/etc/resolv.conf') : resolvConfText(dnsConfig),
   };
 }
 

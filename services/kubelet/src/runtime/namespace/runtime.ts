@@ -270,7 +270,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const sandbox = this.#known.sandbox(file.podSandboxId);
     if (sandbox.pause === undefined) throw new RuntimeError(`sandbox "${sandbox.id}" is not running`);
     const { config } = file;
-    const left = [
+    const leftovers = [
       interruptedFile,
       'exit',
       'shim',
@@ -282,7 +282,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       ...filesOfStart,
     ];
     // Remove the files that a kubelet left when it exited during a start.
-    const found = (await world.disk.list(directory)).filter((name) => left.includes(name));
+    const found = (await world.disk.list(directory)).filter((name) => leftovers.includes(name));
     await Promise.all(found.map((name) => world.disk.remove(`${directory}/${name}`)));
     const target = {
       config,

@@ -77,9 +77,9 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
   const known = new Set(tables.flatMap(({ syscalls }) => [...syscalls.keys()]));
   const has = (capability: string) => capabilities.includes(`CAP_${capability.toUpperCase()}`);
   const split = (names: string) => names.split(' ');
-  const off = new Set(refused.flatMap(([, names]) => split(names)));
+  const denied = new Set(refused.flatMap(([, names]) => split(names)));
   for (const [capability, names] of refused)
-    if (capability !== '' && has(capability)) for (const name of split(names)) off.delete(name);
+    if (capability !== '' && has(capability)) for (const name of split(names)) denied.delete(name);
   const isAdmin = has('sys_admin');
   const limited = ['socket', 'personality', ...(isAdmin ? [] : ['clone', 'clone3'])];
   const withArgument = (name: string, op: string, value: number, valueTwo = 0) => ({
@@ -87,8 +87,9 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
     args: [{ index: 0, op, value, valueTwo }],
   });
   const allowed = [
-    { names: [...known].filter((name) => !off.has(name) && !limited.includes(name)) },
-    // crun and runc cannot combine two conditions on one argument.
+    { names: [...known].filter((name) => !denied.has(name) && !limited.includes(name)) },
+    // crun and runc cannot combine two conditions on one argument, so three rules allow the families below,
+    // between and above the two refused ones.
     withArgument('socket', 'SCMP_CMP_LT', families.alg),
     withArgument('socket', 'SCMP_CMP_EQ', families.alg + 1),
     withArgument('socket', 'SCMP_CMP_GT', families.vsock),
@@ -104,7 +105,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
         ]),
   ];
   const forbidden = [
-    { names: [...off] },
+    { names: [...denied] },
     ...Object.values(families).map((family) => withArgument('socket', 'SCMP_CMP_EQ', family)),
     ...(isAdmin
       ? []

@@ -16,8 +16,8 @@ import { firstIdOf, idsPerPod } from './user-namespace.js';
 type SecurityContext = LinuxContainerConfig['securityContext'];
 
 /**
- * The capabilities of root in a container: those of Docker and containerd without MKNOD. They make MKNOD safe
- * with a device cgroup, which is not available on every node here.
+ * The capabilities of root in a container: those of Docker and containerd without MKNOD. Those two make MKNOD
+ * safe with a device cgroup, which is not available on every node here.
  */
 const defaultCapabilities =
   `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE NET_RAW SETFCAP
@@ -60,7 +60,7 @@ export interface SpecInput {
   readonly cgroupsPath: string | undefined;
   /** No mount may let the container open a device node that it has made. */
   readonly needsNodev: boolean;
-  /** The kubelet has one id only (machine/user-ids.adapter.ts). */
+  /** The kubelet's user namespace has a single user id (machine/user-ids.adapter.ts). */
   readonly hasSingleId: boolean;
 }
 

@@ -27,19 +27,19 @@ export async function untilStarted(
   const startedMs = world.clock.monotonicMs();
   for (;;) {
     await change();
-    const over =
+    const hasEnded =
       shim === undefined ||
       (await world.disk.exists(`${directory}/exit`)) ||
       !(await world.processes.isAlive(shim));
     if (await hasStarted(world, directory)) return;
-    const late = world.clock.monotonicMs() - startedMs > startWaitMs;
-    if (!over && !late) continue;
+    const timedOut = world.clock.monotonicMs() - startedMs > startWaitMs;
+    if (!hasEnded && !timedOut) continue;
     await endRecorded(world, directory);
     await logDrained(world, directory);
     const reason =
       (await startError(world, directory)) || (await logTail(world, `${directory}/log`, logLinesMax)).trim();
     throw new RuntimeError(
-      late ? `not started after ${startWaitMs / 1000} s: ${reason}` : reason || 'it did not start',
+      timedOut ? `not started after ${startWaitMs / 1000} s: ${reason}` : reason || 'it did not start',
     );
   }
 }

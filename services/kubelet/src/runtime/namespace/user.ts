@@ -96,7 +96,7 @@ export async function identityOf(
 
 /** Throws RuntimeError if the container's user namespace, or that of the cluster, lacks one of the ids. */
 export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): void {
-  if (hasSingleId()) return; // The container's own user namespace can map any id.
+  if (hasSingleId()) return; // A nested user namespace maps any id to the single one.
   const hasOwnUsers = firstIdOf(sandbox) !== undefined;
   const wanted = [
     { kind: 'user', id: uid, count: hasOwnUsers ? idsPerPod : userIdCount(), file: '/etc/subuid' },

@@ -66,8 +66,8 @@ export function volumeMounts(options: VolumeMountsOptions): {
     add('/dev/shm', () =>
       shm === undefined ? '/dev/shm' : staged((at) => ({ type: 'borrow', at, ...shm })),
     );
-  // containerd copies the image's files to such a volume. Here the container's writable layer has the same
-  // effect.
+  // containerd copies the image's files to such a volume. Here a bind mount of the folder in the container's
+  // own root filesystem has the same effect.
   for (const { path, content } of options.imageVolumes)
     add(path, () =>
       staged((at) =>

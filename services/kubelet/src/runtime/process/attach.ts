@@ -67,41 +67,41 @@ function outputOf(world: World, { directory, status }: AttachOptions, gone: Abor
   const exited = new Promise<number>((resolve) => {
     ended = resolve;
   });
-  let open = 0;
+  let openStreams = 0;
   const output = async (of: LogStream): Promise<AsyncIterable<Uint8Array>> => {
-    open += 1;
+    openStreams += 1;
     const reader = new LogReader(world, `${directory}/log`);
     await reader.seekTail(0);
     await reader.close(); // Do not hold the file open until somebody reads.
     return read(reader, of);
   };
   const read = async function* (reader: LogReader, of: LogStream): AsyncGenerator<Uint8Array> {
-    let over = false;
+    let hasEnded = false;
     try {
       while (!gone.aborted) {
         const entries = await reader.next();
         for (const { stream, content } of entries) if (stream === of) yield content;
         if (entries.length > 0) continue;
-        if (over) return;
+        if (hasEnded) return;
         // Read the state first, so that the last read of the log includes everything written before the exit.
-        over = (await status())?.state !== 'CONTAINER_RUNNING';
-        if (!over) await world.timers.sleep(pollMs);
+        hasEnded = (await status())?.state !== 'CONTAINER_RUNNING';
+        if (!hasEnded) await world.timers.sleep(pollMs);
       }
     } finally {
       await reader.close();
-      open -= 1;
-      if (open === 0) ended((await status())?.exitCode ?? 0);
+      openStreams -= 1;
+      if (openStreams === 0) ended((await status())?.exitCode ?? 0);
     }
   };
   return { output, exited };
 }
 
 async function resize(world: World, directory: string, size: { columns: number; rows: number }) {
-  const look = async () => terminalReport((await readText(world, `${directory}/tty`)) ?? '');
-  let found = await look();
+  const readReport = async () => terminalReport((await readText(world, `${directory}/tty`)) ?? '');
+  let found = await readReport();
   for (let waitedMs = 0; found === undefined && waitedMs < terminalWaitMs; waitedMs += pollMs) {
     await world.timers.sleep(pollMs);
-    found = await look();
+    found = await readReport();
   }
   if (found === undefined) return;
   const [command = '', ...args] = resizeCommand(found.terminal, size);

@@ -83,7 +83,7 @@ export class ImageCatalogue {
     return (await this.entry(reference))?.image;
   }
 
-  /** Like `find`. */
+  /** Like `find`, but also tells whether the image is a stand-in. */
   async entry(reference: string): Promise<CatalogueEntry | undefined> {
     const name = imageName(reference);
     if (!/^[a-z0-9]+([._/-][a-z0-9]+)*$/.test(name)) return undefined;

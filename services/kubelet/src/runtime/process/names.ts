@@ -19,7 +19,7 @@ const probeTimeoutMs = 5_000;
  * the machine still appear there.
  */
 const script = 'PATH=/usr/bin:/bin mount --bind "$0" /etc/resolv.conf && exec "$@"';
-const privately = (file: string) => [
+const withResolvConf = (file: string) => [
   '/usr/bin/unshare',
   '--mount',
   '--propagation',
@@ -38,7 +38,7 @@ const privately = (file: string) => [
 export class PodNames {
   readonly #world: World;
   readonly #servers: DnsServers;
-  #isPrivate: Promise<boolean> | undefined;
+  #canBind: Promise<boolean> | undefined;
 
   constructor(world: World, servers: DnsServers) {
     this.#world = world;
@@ -67,17 +67,17 @@ export class PodNames {
     // Pods of earlier releases have no such file. Pods that ran in the namespace runtime have one even if it
     // cannot be mounted.
     const hasOwn = (await this.#world.disk.exists(file)) && (await this.#mayBind());
-    return hasOwn ? [...privately(file), ...argv] : argv;
+    return hasOwn ? [...withResolvConf(file), ...argv] : argv;
   }
 
   /** Checks once whether the bind mount works. Without the Service's address, the file would be of no use. */
   #mayBind(): Promise<boolean> {
-    this.#isPrivate ??= this.#servers.service.length === 0 ? Promise.resolve(false) : this.#try();
-    return this.#isPrivate;
+    this.#canBind ??= this.#servers.service.length === 0 ? Promise.resolve(false) : this.#tryBind();
+    return this.#canBind;
   }
 
-  async #try(): Promise<boolean> {
-    const [command = '', ...args] = [...privately('/etc/resolv.conf'), 'true'];
+  async #tryBind(): Promise<boolean> {
+    const [command = '', ...args] = [...withResolvConf('/etc/resolv.conf'), 'true'];
     const options = { env: {}, workingDirectory: '/', timeoutMs: probeTimeoutMs, outputBytesMax: 1_024 };
     try {
       return (await this.#world.processes.run({ command, args, ...options })).exitCode === 0;

@@ -11,7 +11,10 @@ export function addressAt(cidr: string, index: number): string | undefined {
   return range && addressInCidr(range, index);
 }
 
-/** Returns the next free pod address after `last`, so that a released address is not reused immediately. */
+/**
+ * Returns the index of the next free pod address after `lastIndex`, so that a released address is not reused
+ * immediately.
+ */
 export function nextAddress(cidr: string, used: ReadonlySet<string>, lastIndex: number): number | undefined {
   const range = parseCidr(cidr);
   const size = range === undefined ? 0 : sizeOfCidr(range);

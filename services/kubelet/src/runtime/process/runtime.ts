@@ -64,7 +64,7 @@ export interface ProcessRuntimeOptions {
 const noRegistriesDefault =
   'containers of this cluster are processes of the machine, without images from registries; create a cluster that has them with: kubelab up --name containers --runtime namespace';
 
-const placeOf = ({ addressDevice, network }: ProcessRuntimeOptions) => addressDevice ?? deviceOf(network);
+const podDeviceOf = ({ addressDevice, network }: ProcessRuntimeOptions) => addressDevice ?? deviceOf(network);
 
 interface Command {
   readonly argv: readonly string[];
@@ -105,13 +105,13 @@ export class ProcessRuntime implements ContainerRuntime {
     await world.disk.makeDirectory(runtime.#known.pods, { private: true });
     await runtime.#known.takeUp({
       sandbox: async ({ hostNetwork, ip }) => {
-        if (!hostNetwork) await addPodAddress(world, placeOf(options), ip);
+        if (!hostNetwork) await addPodAddress(world, podDeviceOf(options), ip);
       },
       container: async ({ startedAtMs }, directory) => {
         // The previous kubelet exited while starting this container, so the container is killed and started
         // again.
-        const begun = startedAtMs === 0 ? await recordedProcess(world, `${directory}/shim`) : undefined;
-        if (begun !== undefined) await world.processes.signal(begun, 'SIGKILL', { group: true });
+        const strayShim = startedAtMs === 0 ? await recordedProcess(world, `${directory}/shim`) : undefined;
+        if (strayShim !== undefined) await world.processes.signal(strayShim, 'SIGKILL', { group: true });
         // Kill the exec commands, whose clients were connected through the previous kubelet.
         await endExecs(world, directory);
       },
@@ -137,7 +137,7 @@ export class ProcessRuntime implements ContainerRuntime {
       await world.disk.makeDirectory(`${sandbox.directory}/containers`);
       await this.#names.prepare(sandbox);
       await this.#known.saveSandbox(sandbox);
-      if (!config.hostNetwork) await addPodAddress(world, placeOf(this.#options), sandbox.ip);
+      if (!config.hostNetwork) await addPodAddress(world, podDeviceOf(this.#options), sandbox.ip);
     } catch (error) {
       this.#known.forget(sandbox.id);
       throw error;
@@ -155,7 +155,7 @@ export class ProcessRuntime implements ContainerRuntime {
     if (sandbox === undefined) return;
     await this.StopPodSandbox(podSandboxId);
     const { world, log } = this.#options;
-    if (!sandbox.hostNetwork) await removePodAddress(world, placeOf(this.#options), sandbox.ip, log);
+    if (!sandbox.hostNetwork) await removePodAddress(world, podDeviceOf(this.#options), sandbox.ip, log);
     await this.#known.removeSandbox(sandbox);
   }
 
@@ -207,14 +207,14 @@ export class ProcessRuntime implements ContainerRuntime {
     const image = await this.#images.find(config.image);
     if (sandbox === undefined || image === undefined)
       throw new RuntimeError(`image "${config.image}" or its sandbox is gone`);
-    const inDirectory = (text: string) => terminationLogIn(hostPathOf(text, config.mounts), config);
+    const toHostPath = (text: string) => terminationLogIn(hostPathOf(text, config.mounts), config);
     // Paths of the image itself are not replaced, even if a volume is mounted at a
     // parent directory such as /tmp.
     const { imageDirectory, nodePath } = this.#options;
     const ofImage = (text: string) =>
-      text === nodePath || text.startsWith(`${imageDirectory}/`) ? text : inDirectory(text);
+      text === nodePath || text.startsWith(`${imageDirectory}/`) ? text : toHostPath(text);
     const words = commandOf(image, config);
-    const argv = [...words.ofImage.map(ofImage), ...words.own.map(inDirectory)];
+    const argv = [...words.ofImage.map(ofImage), ...words.own.map(toHostPath)];
     const [program] = argv;
     if (program === undefined) throw new RuntimeError('no command specified');
     const env: Record<string, string> = {
@@ -233,15 +233,15 @@ export class ProcessRuntime implements ContainerRuntime {
     const preload = `--require ${JSON.stringify(preloadPath)}`;
     env.NODE_OPTIONS = env.NODE_OPTIONS === undefined ? preload : `${preload} ${env.NODE_OPTIONS}`;
     const ownDirectory = image.workingDir === '' ? sandbox.directory : ofImage(image.workingDir);
-    const workingDirectory = config.workingDir === undefined ? ownDirectory : inDirectory(config.workingDir);
+    const workingDirectory = config.workingDir === undefined ? ownDirectory : toHostPath(config.workingDir);
     await this.#assertExecutable(program, env.PATH ?? path);
     if (!(await this.#options.world.disk.exists(workingDirectory)))
       throw new RuntimeError(
         `working directory ${workingDirectory} does not exist (no mount namespace: see README)`,
       );
     // Shells drop environment variables whose names are not valid in a shell, so `env` sets them.
-    const odd = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name));
-    const pairs = odd.map(([name, value]) => `${name}=${value}`);
+    const nonShellVariables = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name));
+    const pairs = nonShellVariables.map(([name, value]) => `${name}=${value}`);
     const prefix = pairs.length === 0 ? [] : ['/usr/bin/env', ...pairs];
     const complete: Command['complete'] = (words) => this.#names.command(sandbox, [...prefix, ...words]);
     return { argv: await complete(argv), env, workingDirectory, complete };
@@ -352,8 +352,8 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   /**
-   * Checks whether a container has ended: from the exit file that the shim writes or, if the
-   * shim was killed, from its absence.
+   * Checks whether a container has ended: from the exit file that the shim writes or, if the shim was killed,
+   * from the absence of the shim's process.
    */
   async #observe(id: string, file: ContainerFile): Promise<ContainerFile> {
     if (file.startedAtMs === 0 || file.exitCode !== undefined) return file;
@@ -369,10 +369,10 @@ export class ProcessRuntime implements ContainerRuntime {
     await endExecs(world, this.#known.directory(id));
     await logDrained(world, this.#known.directory(id));
     const interrupted = await world.disk.exists(`${this.#known.directory(id)}/${interruptedFile}`);
-    const now = this.#known.findContainer(id) ?? file;
-    if (now.exitCode !== undefined) return now; // A concurrent check has already recorded the end.
+    const current = this.#known.findContainer(id) ?? file;
+    if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the end.
     const exitCode = text === undefined || text === '' ? 137 : Number(text);
-    const ended: ContainerFile = { ...now, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
+    const ended: ContainerFile = { ...current, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
     await this.#known.save(id, ended);
     return ended;
   }

@@ -17,7 +17,7 @@ export const labels = {
 } as const;
 /** The kubelet's own description of the pod, as JSON. */
 export const configAnnotation = 'kubelab.dev/sandbox-config';
-/** The inputs of a container, which attach needs to know. */
+/** Records whether a container has stdin and a terminal, which attach needs to know. */
 export const inputsAnnotation = 'kubelab.dev/inputs';
 export const inputsOf = ({ stdin, tty }: Pick<ContainerConfig, 'stdin' | 'tty'>) =>
   [stdin ? 'stdin' : '', tty ? 'tty' : ''].join(' ').trim();
@@ -40,7 +40,7 @@ const maskedPaths = [
 const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
 
 /**
- * `node` identifies this kubelet among others that use the same runtime. Pure,
+ * `node` is the data directory, which identifies this kubelet among others that use the same runtime. Pure,
  * like all functions of this file.
  */
 export function toSandboxConfig(

@@ -12,7 +12,7 @@ export const logLink = 'log-file';
 /** Prepares the log of a new container. */
 export async function createLog({ disk, ...world }: World, directory: string): Promise<void> {
   await disk.makeDirectory(`${directory}/log`);
-  await point({ disk, ...world }, directory, 0);
+  await linkToPart({ disk, ...world }, directory, 0);
 }
 
 /** Begins a new file if the newest is full. Returns whether the runtime has to open the log again. */
@@ -24,13 +24,13 @@ export async function rotateLog(world: World, directory: string): Promise<boolea
   const file = await disk.open(`${directory}/log/${newest}`);
   const size = await file.size().finally(() => file.close());
   if (size < fileBytesMax) return false;
-  await point(world, directory, newest + 1);
+  await linkToPart(world, directory, newest + 1);
   for (const old of parts.slice(0, Math.max(0, parts.length + 1 - filesMax)))
     await removePart(world, `${directory}/log`, old);
   return true;
 }
 
-async function point(world: World, directory: string, part: number): Promise<void> {
+async function linkToPart(world: World, directory: string, part: number): Promise<void> {
   const args = [`log/${part}`, `${directory}/${logLink}`];
   await runScriptFile(world, 'replace-link.sh', args, 'the log of a container');
 }

@@ -46,7 +46,7 @@ export async function openRemoteNode(
     await world.disk.makeDirectory(`${dataDirectory}/${name}`, { private: true });
   await writeRecord(world, `${dataDirectory}/${nodeFileName}`, { socket, network } satisfies NodeFile);
   await setUpPodNetwork(world, network);
-  // The runtime still knows the pods of a cluster whose data directory was deleted.
+  // Remove the pods that the runtime still has from an earlier cluster, whose data directory was deleted.
   for (const { id, directory } of await runtime.ListPodSandbox())
     if (!(await world.disk.exists(directory))) await runtime.RemovePodSandbox(id);
   await runtime.ListContainers();

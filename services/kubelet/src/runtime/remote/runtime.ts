@@ -103,8 +103,8 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   /**
-   * Returns why the runtime cannot run pods yet, if it cannot, and its handlers. Older runtimes,
-   * such as containerd 1, do not report these. To be called before the first pod runs.
+   * Returns why the runtime cannot run pods yet, if it cannot, and its handlers. Older runtimes, such as
+   * containerd 1, do not report handlers. To be called before the first pod runs.
    */
   async status(): Promise<{
     readonly problem: string | undefined;
@@ -176,18 +176,21 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async ListPodSandbox(): Promise<PodSandbox[]> {
-    const { items } = await this.#call(calls.listPodSandbox, { filter: this.#own() });
+    const { items } = await this.#call(calls.listPodSandbox, { filter: this.#nodeFilter() });
     const latest = new Map<string, Sandbox>();
     for (const sandbox of items) {
       const { uid = '', attempt = 0 } = sandbox.metadata ?? {};
       if (attempt >= (latest.get(uid)?.metadata?.attempt ?? 0)) latest.set(uid, sandbox);
     }
-    const known = await Promise.all([...latest].map(([uid, sandbox]) => this.#known(uid, sandbox)));
+    const known = await Promise.all([...latest].map(([uid, sandbox]) => this.#toKnownPod(uid, sandbox)));
     this.#pods = new Map(known.map((pod) => [pod.sandbox.uid, pod]));
     return known.map(({ sandbox }) => sandbox);
   }
 
-  async #known(uid: string, { id, metadata, state, createdAt, annotations }: Sandbox): Promise<KnownPod> {
+  async #toKnownPod(
+    uid: string,
+    { id, metadata, state, createdAt, annotations }: Sandbox,
+  ): Promise<KnownPod> {
     const isReady = state === 'SANDBOX_READY';
     const before = this.#pods.get(uid);
     if (before?.remoteId === id) return { ...before, isReady };
@@ -213,7 +216,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const image = async () => (await this.#call(calls.imageStatus, { image: { image: config.image } })).image;
     const imageUser = await imageUserOf(config, image);
     const { pidTarget } = config.linux?.securityContext ?? {};
-    const targetId = pidTarget === undefined ? undefined : this.#id(pidTarget);
+    const targetId = pidTarget === undefined ? undefined : this.#remoteId(pidTarget);
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const directory = this.#directory(id);
     await createLog(world, directory);
@@ -232,7 +235,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async StartContainer(containerId: string): Promise<void> {
-    await this.#call(calls.startContainer, { containerId: this.#id(containerId) });
+    await this.#call(calls.startContainer, { containerId: this.#remoteId(containerId) });
   }
 
   async StopContainer(containerId: string, timeoutMs: number): Promise<void> {
@@ -255,12 +258,12 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async UpdateContainerResources(containerId: string, resources: LinuxContainerResources): Promise<void> {
     const linux = toResources(resources);
-    await this.#call(calls.updateContainerResources, { containerId: this.#id(containerId), linux });
+    await this.#call(calls.updateContainerResources, { containerId: this.#remoteId(containerId), linux });
   }
 
   async ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
-    const { containers } = await this.#call(calls.listContainers, { filter: this.#own(podSandboxId) });
-    if (podSandboxId === undefined) this.#forget(containers);
+    const { containers } = await this.#call(calls.listContainers, { filter: this.#nodeFilter(podSandboxId) });
+    if (podSandboxId === undefined) this.#forgetUnlisted(containers);
     const listed = containers.map((container) => [idOf(container), container] as const);
     for (const [id, container] of listed)
       this.#containers.set(id, {
@@ -272,7 +275,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   /** Forgets all containers that are not in the runtime's complete list. */
-  #forget(listed: readonly Container[]): void {
+  #forgetUnlisted(listed: readonly Container[]): void {
     const present = new Set(listed.map(({ id }) => id));
     for (const [id, { remoteId }] of this.#containers)
       if (!present.has(remoteId)) this.#containers.delete(id);
@@ -305,13 +308,13 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const { stats } = await this.#call(calls.listContainerStats, { filter: this.#own() });
+    const { stats } = await this.#call(calls.listContainerStats, { filter: this.#nodeFilter() });
     return toStats(stats, this.#containers).filter(({ id }) => isRequested(request, id));
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
     const list = async (uid?: string) =>
-      (await this.#call(calls.listPodSandboxStats, { filter: this.#own(uid) })).stats;
+      (await this.#call(calls.listPodSandboxStats, { filter: this.#nodeFilter(uid) })).stats;
     return toSandboxStats(await listPodStats(list, [...this.#pods.keys()]), this.#pods);
   }
 
@@ -320,7 +323,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
     const request = {
-      containerId: this.#id(containerId),
+      containerId: this.#remoteId(containerId),
       cmd: command,
       timeout: Math.ceil(timeoutMs / 1000),
     };
@@ -345,7 +348,7 @@ export class RemoteRuntime implements ContainerRuntime {
   ): Promise<CommandStreams> {
     const wanted = { stdin: true, stdout: true, stderr: !tty, tty };
     const { url } = await this.#call(calls.exec, {
-      containerId: this.#id(containerId),
+      containerId: this.#remoteId(containerId),
       cmd: command,
       ...wanted,
     });
@@ -356,7 +359,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const inputs = this.#containers.get(containerId)?.inputs ?? '';
     const tty = inputs.includes('tty');
     const wanted = { stdin: inputs.includes('stdin'), stdout: true, stderr: !tty, tty };
-    const { url } = await this.#call(calls.attach, { containerId: this.#id(containerId), ...wanted });
+    const { url } = await this.#call(calls.attach, { containerId: this.#remoteId(containerId), ...wanted });
     return openCommand(url, wanted);
   }
 
@@ -406,7 +409,7 @@ export class RemoteRuntime implements ContainerRuntime {
     this.#channel.close();
   }
 
-  #own(uid?: string) {
+  #nodeFilter(uid?: string) {
     const node = toPairs({ [labels.node]: this.#options.dataDirectory });
     return { labelSelector: uid === undefined ? node : [...node, { key: labels.uid, value: uid }] };
   }
@@ -417,7 +420,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   /**
-   * The mounts of a pod or a container. They are not in the pod's folder, whose
+   * Returns the folder for the subPath mounts of a pod or a container. It is not in the pod's folder, whose
    * size counts as the pod's disk use.
    */
   #subPaths(id: string): string {
@@ -430,7 +433,7 @@ export class RemoteRuntime implements ContainerRuntime {
     return known;
   }
 
-  #id(containerId: string): string {
+  #remoteId(containerId: string): string {
     const id = this.#containers.get(containerId)?.remoteId;
     if (id === undefined) throw new RuntimeError(`container "${containerId}" not found`);
     return id;

@@ -5,14 +5,14 @@ import type { World } from '@kubelab/world';
 import type { Mount } from '../cri.js';
 import { runMountTool } from '../mounts.adapter.js';
 
-/** The folder for these mounts in the kubelet's data directory. */
+/** The folder for subPath mounts in the kubelet's data directory. */
 export const subPathsFolder = 'subpaths';
 
 /**
  * Mounts a subPath at `target` for the runtime, which would follow links in the volume. Each folder is opened
  * relative to its parent and without following links, so a container cannot escape from the volume by
- * replacing a folder with a link meanwhile. Nothing may be mounted at `target`, because its file would be
- * emptied.
+ * replacing a folder with a link meanwhile. `target` must not be a mount point already: creating it as an
+ * empty file would truncate the mounted file.
  */
 export async function bindSubPath(
   world: World,

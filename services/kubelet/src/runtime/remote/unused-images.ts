@@ -16,7 +16,7 @@ const ofPauseContainers = /[/-]pause:[^/]+$/;
 
 /**
  * Remembers when each image was last used. The Container Runtime Interface does not report this, so an image
- * that is new to this kubelet counts as used at that time.
+ * that is new to this kubelet counts as used when it is first seen.
  */
 export class UnusedImages {
   readonly #lastUsedMs = new Map<string, number>();

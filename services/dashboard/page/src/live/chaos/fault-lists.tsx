@@ -101,7 +101,7 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
   );
 }
 
-/** The number changes too often for screen readers to announce it. */
+/** Switches aria-live off, because the number changes too often to be announced. */
 function Hits({ record }: { readonly record: FaultRecord }) {
   if (record.hits === undefined) return null;
   return (

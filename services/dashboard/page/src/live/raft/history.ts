@@ -10,8 +10,8 @@ export const raftHistory = new RaftHistory();
 export const raftChanges = signal(0);
 
 /**
- * The time of the latest report. A busy page handles reports late, so the page's clock would be ahead of
- * them.
+ * The time of the latest report. A busy page handles reports late, so the page's clock would be too far
+ * ahead.
  */
 let reportedMs = 0;
 

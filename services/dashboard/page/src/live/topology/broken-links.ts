@@ -40,7 +40,7 @@ function instancesOf(
   const isOf = (kind: string) => (name: string) =>
     name.replace(/-\d+$/, '') === kind || instanceNamed(name)?.description.kind === kind;
   if (target === '*') return names;
-  // The role may have passed to another instance since the injection.
+  // Use the fault's targets, because the role may have passed to another instance after the injection.
   const electedKind = target === 'leader' ? 'etcd-raft' : /^active (.+)$/.exec(target)?.[1];
   if (electedKind !== undefined) return targets.filter(isOf(electedKind)).slice(0, 1);
   return names.includes(target) ? [target] : names.filter(isOf(target));

@@ -18,7 +18,7 @@ export function ComponentLog({ name }: { readonly name: string }) {
   const problem = useSignal('');
   useEffect(() => {
     const gone = new AbortController();
-    const turn = async () => {
+    const refresh = async () => {
       try {
         const query = { component: name, limit: linesShown };
         lines.value = (await askHistory<LogAnswer>('logs', query, gone.signal)).lines.toReversed();
@@ -29,7 +29,7 @@ export function ComponentLog({ name }: { readonly name: string }) {
         problem.value = error.message;
       }
     };
-    const stop = poll(turn, pollMs);
+    const stop = poll(refresh, pollMs);
     return () => {
       gone.abort();
       stop();

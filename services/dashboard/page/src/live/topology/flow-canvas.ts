@@ -8,7 +8,7 @@ import { moveAlong, type Track, trackOf } from '../../model/track.js';
 /** Limit of visible sparks. Additional messages make sparks wider instead. */
 const sparksMax = 1_200;
 const sparksPerFlow = 3;
-/** The sparks of one frame of counts are spread over the time until the next frame. */
+/** The server reports message counts at this interval. The sparks of one report start spread over it. */
 const spreadMs = 100;
 const pixelsPerMs = 0.42;
 const flightMsMin = 260;

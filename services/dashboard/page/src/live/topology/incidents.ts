@@ -24,7 +24,7 @@ export function useIncidents(): RecentIncidents {
   useEffect(() => {
     const gone = new AbortController();
     let corrected = '';
-    const turn = async () => {
+    const refresh = async () => {
       try {
         const period = { sinceMs: Math.round(clusterNowMs() - recentMs) };
         const { incidents } = await askHistory<IncidentList>('incidents', period, gone.signal);
@@ -42,7 +42,7 @@ export function useIncidents(): RecentIncidents {
         recent.value = { ...recent.peek(), error: error.message };
       }
     };
-    const stop = poll(turn, pollMs);
+    const stop = poll(refresh, pollMs);
     return () => {
       gone.abort();
       stop();

@@ -14,7 +14,7 @@ const recordsMax = 80;
 /** New messages are collected and shown at this interval, because nobody could read them faster. */
 const showMs = 250;
 
-/** A record with its own number, so that visible records are not drawn again. */
+/** A record with an id as its list key, so that visible rows are reused when new ones arrive. */
 interface Shown {
   readonly id: number;
   readonly record: MessageRecord;

@@ -14,7 +14,7 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
     (name) => layout.places.get(name) ?? layout.places.get(clientName),
   );
   if (from === undefined || to === undefined || from === to) return null;
-  // The canvas draws each link from the end whose name sorts first.
+  // Take the same route as the canvas, which draws each link from the end whose name sorts first.
   const route = from.name < to.name ? routeOf(from, to, layout) : routeOf(to, from, layout).toReversed();
   const track = trackOf(route);
   const [tail, head] = [

@@ -19,7 +19,7 @@ import { NodeCard } from './node-card.js';
 import type { Placement } from './placement.js';
 
 interface PlaneProps {
-  /** The components. The layout is computed again if this is another array. */
+  /** The components. The layout is computed again whenever the identity of this array changes. */
   readonly names: readonly string[];
   readonly states: readonly Reported[];
   readonly members: readonly MemberMoment[];

@@ -24,8 +24,8 @@ interface State {
 }
 
 /**
- * Returns undefined if the state is unknown. `isExact`: the object was written at that revision. The store
- * may still have a state that the history lacks; only operators may ask it.
+ * Returns undefined if the state is unknown. With `isExact`, only a state that was written at that very
+ * revision counts. The store may still have a state that the history lacks; only operators may ask it.
  */
 async function stateAt(
   { group, resource, namespace, name }: ObjectPlace,

@@ -15,7 +15,7 @@ export function useChanges(query: ChangeQuery) {
   useEffect(() => {
     const gone = new AbortController();
     let held: ChangeList | undefined;
-    const turn = async () => {
+    const refresh = async () => {
       try {
         const answer = await askHistory<ChangeList>(
           'changes',
@@ -32,7 +32,7 @@ export function useChanges(query: ChangeQuery) {
         setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
     };
-    const stop = poll(turn, refreshMs);
+    const stop = poll(refresh, refreshMs);
     return () => {
       gone.abort();
       stop();

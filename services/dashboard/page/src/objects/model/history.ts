@@ -25,7 +25,7 @@ export function withoutManagedFields(object: JsonObject): JsonObject {
   return { ...object, metadata };
 }
 
-/** Also removes the resourceVersion, which changes every time. */
+/** Removes managedFields and the resourceVersion, which changes every time. */
 function withoutNoise(object: JsonObject): JsonObject {
   const { metadata, ...rest } = withoutManagedFields(object);
   if (!isObject(metadata)) return object;

@@ -102,8 +102,8 @@ export function kindOfReference(
 const common = ['pods', 'deployments.apps', 'services', 'configmaps', 'nodes', 'namespaces', 'events'];
 
 /**
- * Finds kinds by a few letters. A match at the beginning of a name ranks before one in the middle, and then
- * letters in order. An empty text returns all kinds, the common ones first.
+ * Finds kinds by a few letters. An exact name ranks first, then a match at the beginning of a name, then one
+ * anywhere in the key. An empty text returns all kinds, the common ones first.
  */
 export function searchKinds(kinds: readonly Kind[], text: string): Kind[] {
   const wanted = text.trim().toLowerCase();

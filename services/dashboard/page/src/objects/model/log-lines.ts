@@ -119,7 +119,7 @@ export function withoutCodes(text: string): string {
   return text.replace(codes, '');
 }
 
-/** Returns the lines that contain the text, ignoring case. */
+/** Returns the indexes of the lines that contain the text, ignoring case. */
 export function findLines(lines: readonly LogLine[], text: string): number[] {
   const wanted = text.toLowerCase();
   if (wanted === '') return [];

@@ -5,7 +5,7 @@ import { quantityValue } from '@kubelab/api/quantity';
 export type PodTone = 'ready' | 'starting' | 'pending' | 'failed' | 'done' | 'deleting';
 
 /**
- * The data that views of workloads and nodes store per pod. With a thousand pods, everything else is dropped.
+ * The data that views of workloads and nodes store per pod. The rest of the object is dropped to save memory.
  */
 export interface PodCell {
   /** `NAMESPACE/NAME` */

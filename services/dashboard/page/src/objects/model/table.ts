@@ -6,7 +6,7 @@ export interface Column {
   readonly name: string;
   readonly type: string;
   readonly description: string;
-  /** 0 is always shown, higher values only if there is room (`-o wide`). */
+  /** 0 is always shown, higher values only on request, as with `-o wide`. */
   readonly priority: number;
 }
 

@@ -25,7 +25,7 @@ export interface Workload {
   readonly images: readonly string[];
   /** Why there is no progress, or ''. */
   readonly trouble: string;
-  /** For StatefulSets and DaemonSets: the label of pods with the newest revision. */
+  /** For StatefulSets: the revision label of updated pods. Otherwise ''. */
   readonly updateRevision: string;
   /** Pods are updated only when somebody deletes them, so no progress is expected. */
   readonly onDelete: boolean;
@@ -106,11 +106,11 @@ export function ofDeployment(deployment: Deployment): Workload {
 
 export function ofStatefulSet(set: StatefulSet): Workload {
   const { spec, status } = set;
-  const isNew = status?.currentRevision === status?.updateRevision;
+  const isRolledOut = status?.currentRevision === status?.updateRevision;
   return {
     ...base('StatefulSet', set, spec?.template, {
       desired: spec?.replicas ?? 1,
-      updated: isNew ? (status?.replicas ?? 0) : status?.updatedReplicas,
+      updated: isRolledOut ? (status?.replicas ?? 0) : status?.updatedReplicas,
       ready: status?.readyReplicas,
       available: status?.availableReplicas,
       total: status?.replicas,

@@ -135,7 +135,7 @@ function useLog(pod: JsonObject, wanted: Wanted) {
         const response = await request(path, { query, accept: '*/*', signal: gone.signal });
         setError(undefined);
         setState('open');
-        await pour(response, lines, scheduleDraw);
+        await readInto(response, lines, scheduleDraw);
         setState('over');
       } catch (failure) {
         if (gone.signal.aborted) return;
@@ -156,7 +156,7 @@ function useLog(pod: JsonObject, wanted: Wanted) {
   return { log: log.current, error, state };
 }
 
-async function pour(response: Response, log: LogLines, scheduleDraw: () => void): Promise<void> {
+async function readInto(response: Response, log: LogLines, scheduleDraw: () => void): Promise<void> {
   if (response.body === null) return;
   log.begin();
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();

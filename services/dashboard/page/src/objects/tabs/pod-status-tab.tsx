@@ -101,7 +101,7 @@ function LastLines({ path, container }: { readonly path: string; readonly contai
   useEffect(() => {
     const gone = new AbortController();
     const query = { container: container.name, tailLines: linesShown, limitBytes: logBytesMax };
-    const turn = async () => {
+    const refresh = async () => {
       try {
         const text = await (await request(path, { query, accept: '*/*', signal: gone.signal })).text();
         setLog({ text, problem: text === '' ? 'The log is empty.' : '' });
@@ -111,7 +111,7 @@ function LastLines({ path, container }: { readonly path: string; readonly contai
         setLog((before) => ({ ...before, problem: `The log cannot be read: ${error.message}` }));
       }
     };
-    const stop = poll(turn, logPollMs);
+    const stop = poll(refresh, logPollMs);
     return () => {
       gone.abort();
       stop();

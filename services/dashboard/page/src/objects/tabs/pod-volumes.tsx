@@ -23,7 +23,7 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
     const gone = new AbortController();
     const items = async <T,>(path: string) =>
       (await json<{ items: T[] }>(path, { signal: gone.signal })).items;
-    const turn = async () => {
+    const refresh = async () => {
       try {
         const chains = chainsOf(pod, {
           claims: await items(`/api/v1/namespaces/${namespace}/persistentvolumeclaims`),
@@ -37,7 +37,7 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
         setShown({ chains: [], problem: `The volumes cannot be read: ${error.message}` });
       }
     };
-    const stop = poll(turn, pollMs);
+    const stop = poll(refresh, pollMs);
     return () => {
       gone.abort();
       stop();

@@ -5,7 +5,7 @@ import { shownTheme } from '../../theme.js';
 import { Notice } from '../../ui/notice.js';
 import { containersOf } from './logs-tab.js';
 
-/** The terminal's code is loaded when the first command runs. */
+/** The result of openTerminal(), whose module is loaded only when the first command runs. */
 type Opened = { setTheme(): void; close(): void };
 
 /** Runs a command in a container with a terminal (exec). */

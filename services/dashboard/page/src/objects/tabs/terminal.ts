@@ -31,14 +31,14 @@ export function openTerminal(
   terminal.loadAddon(fit);
   const styles = withConstructedStyles(() => terminal.open(element));
   const { path, container, command } = options;
-  let over = false;
+  let isClosed = false;
   const session = exec(
     path,
     { container, command, terminal: true },
     {
       output: (bytes) => terminal.write(bytes),
       closed: (message) => {
-        if (over) return;
+        if (isClosed) return;
         terminal.write(`\r\n\u001b[2m${message}\u001b[0m\r\n`);
         options.onEnd(message);
       },
@@ -47,7 +47,7 @@ export function openTerminal(
   session.resize(terminal.cols, terminal.rows);
   terminal.onData((text) => session.write(text));
   terminal.onResize(({ cols, rows }) => session.resize(cols, rows));
-  leaveByKeys(terminal);
+  allowKeyboardExit(terminal);
   const observer = new ResizeObserver(() => fit.fit());
   observer.observe(element);
   fit.fit();
@@ -57,7 +57,7 @@ export function openTerminal(
       terminal.options.theme = themeNow();
     },
     close: () => {
-      over = true;
+      isClosed = true;
       observer.disconnect();
       session.close();
       terminal.dispose();
@@ -70,7 +70,7 @@ export function openTerminal(
  * The shell receives the Tab key. After Escape, Tab moves the focus out of the terminal, so that
  * users without a mouse can leave it.
  */
-function leaveByKeys(terminal: Terminal): void {
+function allowKeyboardExit(terminal: Terminal): void {
   let escaped = false;
   terminal.attachCustomKeyEventHandler((event) => {
     if (event.type !== 'keydown') return true;

@@ -26,16 +26,16 @@ interface Node extends Owned {
 export function TreeTab({ object }: { readonly object: JsonObject }) {
   const [trees, setTrees] = useState<readonly TreeNode[] | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
-  const [left, setLeft] = useState('');
+  const [omissionNote, setOmissionNote] = useState('');
   const metadata = isObject(object.metadata) ? object.metadata : {};
   const uid = String(metadata.uid);
   useEffect(() => {
     const gone = new AbortController();
-    const turn = async () => {
+    const refresh = async () => {
       try {
         const { nodes, refused } = await readAll(object, kinds.value ?? [], gone.signal);
         setTrees(ownerTrees(nodes, ownedOf(object, '')));
-        setLeft(
+        setOmissionNote(
           refused.length === 0
             ? ''
             : `Missing in the tree, because you may not read them: ${refused.join(', ')}`,
@@ -46,7 +46,7 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
         setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
     };
-    const stop = poll(turn, refreshMs);
+    const stop = poll(refresh, refreshMs);
     return () => {
       gone.abort();
       stop();
@@ -64,7 +64,7 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
           <Branch node={tree} />
         </ul>
       ))}
-      {left === '' ? null : <p class="o-note">{left}</p>}
+      {omissionNote === '' ? null : <p class="o-note">{omissionNote}</p>}
     </>
   );
 }

@@ -3,11 +3,11 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import { type FigureName, figureNames, type Unit, type UsageAnswer } from '@kubelab/history/usage';
 import type { Address, Period } from './address.js';
 
-/** Of incidents and of rollouts, only the latest ones are marked. */
+/** At most this many incidents and this many rollouts are marked: the latest ones. */
 const marksMax = 50;
 
 export interface Line {
-  /** The place of its series in the answer. It decides the colour, which is the same in all charts. */
+  /** The index of the line's series in the answer. It decides the colour, which is the same in all charts. */
   readonly series: number;
   readonly label: string;
   readonly values: readonly (number | null)[];
@@ -59,7 +59,7 @@ export function isolatedPoints(values: readonly (number | null)[]): number[] {
   return [...values.keys()].filter((point) => has(point) && !has(point - 1) && !has(point + 1));
 }
 
-/** An incident lasts until the cluster has recovered. */
+/** Returns the marks within the period. An incident's mark extends until the cluster has recovered. */
 export function marksOf(
   incidents: readonly IncidentSummary[],
   rollouts: readonly Rollout[],

@@ -57,9 +57,9 @@ export class Cgroups {
   private constructor(
     roots: readonly string[],
     options: CgroupOptions,
-    of: Pick<Cgroups, 'version' | 'withoutCpu'>,
+    support: Pick<Cgroups, 'version' | 'withoutCpu'>,
   ) {
-    const { version, withoutCpu } = of;
+    const { version, withoutCpu } = support;
     this.withoutCpu = withoutCpu;
     this.version = version;
     this.#roots = roots;
@@ -79,7 +79,7 @@ export class Cgroups {
     try {
       for (const root of roots) {
         if (unified) await enable(root);
-        await mkdir(`${root}/${options.name}`).catch(unlessThere);
+        await mkdir(`${root}/${options.name}`).catch(ignoreExists);
         if (unified) await enable(`${root}/${options.name}`);
       }
     } catch (error) {
@@ -129,7 +129,7 @@ export class Cgroups {
     for (const directory of pods) await set(`${directory}/pids.max`, podPidsMax);
     for (const directory of this.directories(pod, container)) {
       await mkdir(directory, { recursive: true });
-      await (this.version === 1 ? limitsOfV1(directory, limits) : limitsOfV2(directory, limits));
+      await (this.version === 1 ? writeLimitsV1(directory, limits) : writeLimitsV2(directory, limits));
     }
   }
 
@@ -219,7 +219,7 @@ export class Cgroups {
   }
 }
 
-function unlessThere(error: unknown): void {
+function ignoreExists(error: unknown): void {
   if (codeOf(error) !== 'EEXIST') throw error;
 }
 
@@ -263,7 +263,7 @@ async function set(path: string, value: string | number): Promise<void> {
   if (await exists(path)) await writeFile(path, String(value));
 }
 
-async function limitsOfV1(directory: string, limits: LinuxContainerResources): Promise<void> {
+async function writeLimitsV1(directory: string, limits: LinuxContainerResources): Promise<void> {
   const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod, cpuShares } = limits;
   // The limit with swap must never be lower than the limit without. To raise both,
   // write the limit with swap first.
@@ -277,7 +277,7 @@ async function limitsOfV1(directory: string, limits: LinuxContainerResources): P
   await set(`${directory}/cpu.cfs_quota_us`, cpuQuota === 0 ? -1 : Math.round(cpuQuota));
 }
 
-async function limitsOfV2(directory: string, limits: LinuxContainerResources): Promise<void> {
+async function writeLimitsV2(directory: string, limits: LinuxContainerResources): Promise<void> {
   const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod, cpuShares } = limits;
   await set(`${directory}/memory.max`, memoryBytes === 0 ? 'max' : memoryBytes);
   await set(`${directory}/memory.swap.max`, memoryBytes === 0 ? 'max' : 0);

@@ -3,7 +3,7 @@ import { kill } from 'node:process';
 import { rootfsMark } from '../rootfs.js';
 
 /** Limit of repeated searches, which find processes that were forked during the previous one. */
-const looksMax = 20;
+const searchesMax = 20;
 
 /**
  * Kills every process whose root directory is that of the container in this folder. Such processes can
@@ -16,7 +16,7 @@ export async function killContainerProcesses(directory: string): Promise<void> {
     const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
     return mounts.split('\n').some((line) => line.includes(mark) && line.split(' ')[4] === '/');
   };
-  for (let look = 0; look < looksMax; look += 1) {
+  for (let search = 0; search < searchesMax; search += 1) {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
     const ours = await Promise.all(pids.map(isOfContainer));
     const found = pids.filter((_, at) => ours[at]);

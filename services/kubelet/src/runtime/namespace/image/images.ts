@@ -87,10 +87,10 @@ export class NamespaceImages {
    * run. Rejects with RuntimeError if it is damaged.
    */
   async present(reference: string): Promise<Image | undefined> {
-    return this.#guarded(async () => {
+    return this.#withRuntimeErrors(async () => {
       const [found, listed] = await Promise.all([
         this.#store.find(nameOf(reference)),
-        this.#listed(reference),
+        this.#fromCatalogue(reference),
       ]);
       // An image that somebody removed by hand is pulled again.
       const stored = found && (await this.#store.has(found.manifest.digest)) ? found : undefined;
@@ -104,7 +104,7 @@ export class NamespaceImages {
   }
 
   /** Returns the catalogue's image. If registries are disabled, it does not count as a stand-in. */
-  async #listed(reference: string): Promise<Image | undefined> {
+  async #fromCatalogue(reference: string): Promise<Image | undefined> {
     const entry = await this.#catalogue.entry(reference);
     if (entry?.isStandIn !== true || this.#options.registries === undefined) return entry?.image;
     return { ...entry.image, isStandIn: true };
@@ -127,8 +127,8 @@ export class NamespaceImages {
 
   async #filesOf({ name, digest, manifest }: StoredImage): Promise<ImageFiles> {
     const store = this.#store;
-    const [about, ...blobs] = await blobsOf(store, name, manifest);
-    const config = about === undefined ? {} : await store.json<ImageConfig>(about.digest);
+    const [configBlob, ...blobs] = await blobsOf(store, name, manifest);
+    const config = configBlob === undefined ? {} : await store.json<ImageConfig>(configBlob.digest);
     const { registry, repository } = parseReference(name);
     const layers = layersOf(blobs, config, (blob) => store.blobPath(blob));
     return { config, layers, layout: undefined, imageRef: `${registry}/${repository}@${digest}` };
@@ -160,7 +160,7 @@ export class NamespaceImages {
    */
   async pull(reference: string, credentials: Credentials | undefined): Promise<Image> {
     const failed = `failed to pull and unpack image "${nameOf(reference)}"`;
-    const listed = await this.#listed(reference);
+    const listed = await this.#fromCatalogue(reference);
     const hasStandIn = listed?.isStandIn === true;
     const isLocal =
       (listed !== undefined && !hasStandIn) ||
@@ -237,7 +237,7 @@ export class NamespaceImages {
    */
   async collect(isShort: () => Promise<boolean>): Promise<void> {
     const store = this.#store;
-    if ((await store.pulls()).length > 0) return; // Layers that were already unpacked belong to no image yet.
+    if ((await store.pulls()).length > 0) return; // A running pull has layers that belong to no image yet.
     const layersOfAll = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
     await this.unpacked.collect(await layersOfAll(), { layouts: false });
     if (!(await isShort())) return;
@@ -266,7 +266,7 @@ export class NamespaceImages {
     }
   }
 
-  async #guarded<T>(work: () => Promise<T>): Promise<T> {
+  async #withRuntimeErrors<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {

@@ -167,7 +167,7 @@ class LowerLayers {
     const at = await this.#find(folder);
     if (at === undefined) throw new TarError(`${shown(folder)} is behind a cycle of symbolic links`);
     if (name === opaque) {
-      for (const child of await readdir(at, 'buffer').catch(unlessAbsent)) await this.#remove(at, child);
+      for (const child of await readdir(at, 'buffer').catch(ignoreMissing)) await this.#remove(at, child);
       return;
     }
     if (name.startsWith(whiteoutMeta)) return;
@@ -175,7 +175,7 @@ class LowerLayers {
     if (target === '' || target === '.' || target === '..')
       throw new TarError(`${shown(path)} is a whiteout without a name`);
     const bytes = Buffer.from(target, 'latin1');
-    const found = await lstat(join(at, bytes)).catch(unlessAbsent);
+    const found = await lstat(join(at, bytes)).catch(ignoreMissing);
     if (!('isDirectory' in found)) return;
     const stays = target === name && (type === 'device' || (type === 'directory' && found.isDirectory()));
     if (!stays) await this.#remove(at, bytes);
@@ -188,14 +188,14 @@ class LowerLayers {
   }
 
   async #remove(folder: Buffer, name: Buffer): Promise<void> {
-    await rm(join(folder, name), { recursive: true, force: true }).catch(unlessAbsent);
+    await rm(join(folder, name), { recursive: true, force: true }).catch(ignoreMissing);
     this.#folder = undefined;
   }
 }
 
 const join = (folder: Buffer, name: Buffer) => Buffer.concat([folder, Buffer.from('/'), name]);
 
-function unlessAbsent(error: unknown): [] {
+function ignoreMissing(error: unknown): [] {
   if (['ENOENT', 'ENOTDIR'].includes(String(Reflect.get(Object(error), 'code')))) return [];
   throw error;
 }
@@ -233,7 +233,7 @@ async function extract(
 ): Promise<void> {
   const owners = hasSingleId() ? ['--no-same-owner'] : [];
   const script = [scriptPath('extract-layer.sh'), root, toolsDirectory, toolsMountPoint];
-  // Lower layers that an earlier version unpacked have this folder.
+  // `recursive` accepts an existing mount point, which earlier versions left in the layers they unpacked.
   await mkdir(`${root}${toolsMountPoint}`, { recursive: true });
   const child = spawn('unshare', ['--mount', '--', '/bin/sh', ...script, ...extractCommand, ...owners], {
     cwd: '/',

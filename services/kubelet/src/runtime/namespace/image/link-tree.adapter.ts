@@ -33,7 +33,7 @@ export async function linkTree(
   await runScriptFile(world, 'copy-folder-attributes.sh', [from, to, `${to}.tar`], what, timeoutMs);
 }
 
-/** Yields after each entry. Names in an image are bytes. */
+/** Yields after each entry. Paths are bytes, because file names in an image need not be UTF-8. */
 function* linkEntries(from: Buffer, to: Buffer): Generator<void> {
   for (const entry of readdirSync(from, { withFileTypes: true, encoding: 'latin1' })) {
     const [source, target] = [join(from, entry.name), join(to, entry.name)];

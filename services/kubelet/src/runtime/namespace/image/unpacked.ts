@@ -114,33 +114,34 @@ export class UnpackedImages {
     const { disk } = this.#world;
     if (await disk.exists(folder)) return; // Another node was faster.
     const { below, layers, layout, arrival } = parts;
-    const half = `${folder}.new`;
-    await disk.remove(half); // Left over if a kubelet ended while it unpacked the image.
+    const partial = `${folder}.new`;
+    await disk.remove(partial); // Left over if a kubelet ended while it unpacked the image.
     // Keep the folder private: images may contain setuid programs, which run as root for any user of the
     // machine.
     await disk.makeDirectory(this.#directory, { private: true });
-    await disk.makeDirectory(`${half}/rootfs`);
-    await disk.makeDirectory(`${half}/users`);
+    await disk.makeDirectory(`${partial}/rootfs`);
+    await disk.makeDirectory(`${partial}/users`);
     const used =
       below === undefined ? undefined : await readRecord<UnpackedFile>(this.#world, `${below}/image.json`);
     const { entries = 0, bytes = 0 } = used ?? {};
     const budget = { entries: imageEntriesMax - entries, bytes: imageBytesMax - bytes };
     try {
-      if (below !== undefined) await linkTree(this.#world, { from: `${below}/rootfs`, to: `${half}/rootfs` });
+      if (below !== undefined)
+        await linkTree(this.#world, { from: `${below}/rootfs`, to: `${partial}/rootfs` });
       for (const layer of layers) {
         await arrival?.(layer);
-        await applyLayer(`${half}/rootfs`, layer, { toolsDirectory: this.#toolsDirectory, budget });
+        await applyLayer(`${partial}/rootfs`, layer, { toolsDirectory: this.#toolsDirectory, budget });
       }
     } catch (error) {
-      await disk.remove(half);
+      await disk.remove(partial);
       throw error;
     }
-    await writeRecord(this.#world, `${half}/image.json`, {
+    await writeRecord(this.#world, `${partial}/image.json`, {
       entries: imageEntriesMax - budget.entries,
       bytes: imageBytesMax - budget.bytes,
       ...(layout === undefined ? {} : { layout }),
     });
-    await disk.rename(half, folder);
+    await disk.rename(partial, folder);
   }
 
   /**
@@ -152,7 +153,7 @@ export class UnpackedImages {
     const name =
       createHash('sha256').update(containerDirectory).digest('hex').slice(0, 32) + this.#userSuffix;
     const path = `${folder}/users/${name}`;
-    // After a power cut the file may be empty.
+    // Compare the content, because after a power cut the file may exist but be empty.
     if ((await readText(this.#world, path)) === containerDirectory) return;
     await this.#store.exclusively(lockOf(folder), async () => {
       if (!(await this.#world.disk.exists(root))) throw new RuntimeError('the image was removed');

@@ -9,7 +9,7 @@ const textBytesMax = 1024 * 1024;
 
 const absent = (error: unknown) => ['ENOENT', 'ENOTDIR'].includes(String(Reflect.get(Object(error), 'code')));
 
-/** Names in an image are bytes, so each character stands for one byte. */
+/** File names in an image need not be UTF-8, so paths are kept as strings with one character per byte. */
 const bytesOf = (path: string) => Buffer.from(path, 'latin1');
 
 /**

@@ -33,7 +33,7 @@ const clusterCidrOf = ({ podCidr, serviceCidr, clusterCidr = '' }: PodNetwork) =
   serviceCidr === '' ? clusterCidr : `${podCidr.split('.', 2).join('.')}.0.0/16`;
 /** The address range of the pods of all clusters on one machine. */
 const podsOfMachine = '10.64.0.0/10';
-/** The destinations to which pods' traffic is not masqueraded. Undefined: all. */
+/** The destinations to which pods' traffic is not masqueraded. Undefined: nothing is masqueraded. */
 const unmaskedOf = ({ serviceCidr, clusterCidr }: PodNetwork) =>
   serviceCidr === '' ? clusterCidr : podsOfMachine;
 const gatewayOf = (podCidr: string) => addressAt(podCidr, 1) ?? '';

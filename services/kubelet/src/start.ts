@@ -175,16 +175,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const routes = routesOf(shared, config, podNetwork);
   const periods = config.shutdown ?? podsStay;
   const shutdown = shutdownOf({ world, log, runtime, pods, heartbeat, periods });
-  const housekeepingParts = {
-    thresholds,
-    dataDirectory,
-    runtime,
-    pods,
-    stats,
-    metrics,
-    imageGc: config.imageGc,
-  };
-  const housekeeping = new Housekeeping({ world, log, ...housekeepingParts });
+  const housekeeping = new Housekeeping({ ...node, runtime, pods, stats, metrics, imageGc: config.imageGc });
   await csi.start();
   housekeeping.start();
   pods.start();

@@ -51,7 +51,8 @@ export function shapeFile(file: FileShape, cluster: Instances, before: ShapeServ
   const active = wanted.map(({ name }) => name);
   const ever = [...new Set([...given.keys(), ...before.active, ...before.removed, ...active])].sort();
   const removed = ever.filter((name) => !active.includes(name));
-  // Volumes of removed instances stay mounted, so that only a new name changes the supervisor.
+  // Compose recreates the supervisor's container when its mounts change. Volumes of removed instances stay
+  // mounted, so this happens only when an instance with a new name is added.
   const volumes = ever.filter((name) => !given.has(name) && !name.startsWith('machine-')).map(identityVolume);
   const services = [
     { name: 'set-up', fields: { environment: { [changedShapeVariable]: shapeText(founders) }, volumes } },

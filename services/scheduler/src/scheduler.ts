@@ -313,14 +313,14 @@ export class Scheduler {
     const { queue, queued, profile, startedMs } = job;
     const { info } = queued;
     this.#cache.assume(info, node.name);
-    const refused = reserve(profile, info, node) ?? permit(profile, info, node.name);
-    if ('code' in refused) {
+    const refusalOrWaits = reserve(profile, info, node) ?? permit(profile, info, node.name);
+    if ('code' in refusalOrWaits) {
       this.#undo(queue, profile, info, node.name);
-      this.#metrics?.attempt(resultOf(refused), profile.schedulerName, startedMs);
-      this.#refused(queue, queued, refused);
+      this.#metrics?.attempt(resultOf(refusalOrWaits), profile.schedulerName, startedMs);
+      this.#refused(queue, queued, refusalOrWaits);
       return undefined;
     }
-    return this.#bind({ ...job, waits: refused });
+    return this.#bind({ ...job, waits: refusalOrWaits });
   }
 
   /** Waits for the permits, then runs the bind plugin, which sends the Binding to an apiserver. */

@@ -4,7 +4,8 @@ import { parseLines } from './block.js';
 import type { DataFolder } from './data-folder.js';
 import type { Period, SegmentLog } from './segment-log.js';
 
-const share = 0.001;
+/** The fraction of the data folder's size limit that the log of gaps may use. */
+const diskShare = 0.001;
 const answerMax = 200;
 
 /** Counts the records that sources had to drop. */
@@ -19,7 +20,7 @@ export class Gaps {
   }
 
   static async open(folder: DataFolder, metrics: Metrics): Promise<Gaps> {
-    return new Gaps(await folder.openLog('gaps', share), metrics);
+    return new Gaps(await folder.openLog('gaps', diskShare), metrics);
   }
 
   /** Rejects with DiskError. */

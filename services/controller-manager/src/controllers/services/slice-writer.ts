@@ -54,7 +54,8 @@ export class SliceWriter {
   readonly #options: WriterOptions;
   readonly #slices: Index<EndpointSlice>;
   /**
-   * The last write for each key. `trace` belongs to a change that waits until the informer has this write.
+   * The last write for each key. `trace` is that of a reconcile which isBehind() has postponed. The key is
+   * queued with it when the informer reports the write.
    */
   readonly #written = new Map<string, { version: number; untilMs: number; trace?: CallContext['trace'] }>();
   #seenVersion = 0;

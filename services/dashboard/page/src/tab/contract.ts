@@ -105,6 +105,9 @@ export interface TabCalls {
   /** `null` removes the file. */
   saveFile(name: string, text: string | null): Promise<void>;
 
-  /** After a replay, follow() of api.ts with the same arguments gets such a stream from its first message. */
+  /**
+   * Returns the open streams. To rejoin one after a replay, call follow() of api.ts with its component,
+   * method and head. The stream is then delivered from its first message.
+   */
   openStreams(): Promise<readonly OpenStream[]>;
 }

@@ -32,6 +32,7 @@ export function recordText(outcomes: readonly Outcome[], version: string): strin
     '`npm run conformance` runs them and writes this page; it exits with code 1 if one fails that passes here. To check another cluster,',
     'set KUBECONFIG or use `--kubeconfig FILE`. Without these, the checks of storage and network that start pods, and those that need isolation,',
     'run with containers if the machine allows that. The others run on a cluster inside the checker, whose pods are processes.',
+    'Programs of this machine stand in for the image busybox, so the checks of DNS need `nslookup`.',
     '',
     `Checked against ${version}. *Second try* means that a check failed beside the others, and passed when it was repeated alone.`,
     '*Not run* means that the cluster lacks something that the check needs. Failures include behaviours of newer versions of Kubernetes.',

@@ -333,7 +333,7 @@ function encode(value: unknown): Uint8Array {
 }
 
 /** The header Retry-After becomes `details.retryAfterSeconds`. */
-function toApiError({ code, headers }: Omit<ApiResponse, 'body'>, text: string): ApiError {
+export function toApiError({ code, headers }: Omit<ApiResponse, 'body'>, text: string): ApiError {
   const status = statusIn(text, code);
   const retryAfterSeconds = Number(headers['retry-after']);
   return new ApiError(

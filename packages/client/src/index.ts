@@ -7,6 +7,7 @@ export {
   type ListOptions,
   type PatchType,
   type TracedEvent,
+  toApiError,
 } from './client.js';
 export { connectCluster } from './connect.js';
 export {

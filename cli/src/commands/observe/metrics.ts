@@ -1,4 +1,4 @@
-import { connectApiserver } from '@kubelab/client';
+import { connectApiserver, toApiError } from '@kubelab/client';
 import { components } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
@@ -20,9 +20,10 @@ export async function metrics(host: CommandHost, dataDirectory: string, name: st
     const own = spec.kind === 'apiserver' ? [spec.listen] : addresses;
     const transport = connectApiserver(context, { addresses: own, tls });
     const path = spec.kind === 'apiserver' ? '/metrics' : `/api/v1/nodes/${name}/proxy/metrics`;
-    const { code, body } = await transport.request({ method: 'GET', path });
+    const { body, ...head } = await transport.request({ method: 'GET', path });
     await transport.close();
-    if (code !== 200) throw new UsageError(`${name}: HTTP ${code}: ${Buffer.from(body).toString().trim()}`);
+    if (head.code !== 200)
+      throw new UsageError(`${name}: ${toApiError(head, Buffer.from(body).toString()).message}`);
     host.terminal.write(body);
     return;
   }

@@ -26,24 +26,9 @@ export async function pressures(
   const freeBytes = await freeDisk(world, parts.dataDirectory);
   const share = processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
   return [
-    pressure(
-      'MemoryPressure',
-      availableMemoryBytes < minimum('memory.available'),
-      'Memory',
-      'sufficient memory available',
-    ),
-    pressure(
-      'DiskPressure',
-      freeBytes === undefined ? undefined : freeBytes < minimum('nodefs.available'),
-      'Disk',
-      'no disk pressure',
-    ),
-    pressure(
-      'PIDPressure',
-      share === undefined ? undefined : share > processesShareMax,
-      'PID',
-      'sufficient PID available',
-    ),
+    pressure('MemoryPressure', availableMemoryBytes < minimum('memory.available')),
+    pressure('DiskPressure', freeBytes === undefined ? undefined : freeBytes < minimum('nodefs.available')),
+    pressure('PIDPressure', share === undefined ? undefined : share > processesShareMax),
   ];
 }
 
@@ -56,23 +41,27 @@ export async function freeDisk(world: World, directory: string): Promise<number 
   }
 }
 
-function pressure(
-  type: Pressure['type'],
-  holds: boolean | undefined,
-  what: string,
-  healthyText: string,
-): Pressure {
-  if (holds === undefined)
-    return {
-      type,
-      status: 'Unknown',
-      reason: `Kubelet${what}NotMeasured`,
-      message: 'kubelet cannot measure it here',
-    };
-  const healthyReason = what === 'Disk' ? 'KubeletHasNoDiskPressure' : `KubeletHasSufficient${what}`;
-  if (!holds) return { type, status: 'False', reason: healthyReason, message: `kubelet has ${healthyText}` };
-  if (what === 'Disk')
-    return { type, status: 'True', reason: 'KubeletHasDiskPressure', message: 'kubelet has disk pressure' };
-  const message = `kubelet has ${healthyText.replace('sufficient', 'insufficient')}`;
-  return { type, status: 'True', reason: `KubeletHasInsufficient${what}`, message };
+/** The reasons and messages of Kubernetes' kubelet. */
+const texts = {
+  MemoryPressure: {
+    True: { reason: 'KubeletHasInsufficientMemory', message: 'kubelet has insufficient memory available' },
+    False: { reason: 'KubeletHasSufficientMemory', message: 'kubelet has sufficient memory available' },
+  },
+  DiskPressure: {
+    True: { reason: 'KubeletHasDiskPressure', message: 'kubelet has disk pressure' },
+    False: { reason: 'KubeletHasNoDiskPressure', message: 'kubelet has no disk pressure' },
+  },
+  PIDPressure: {
+    True: { reason: 'KubeletHasInsufficientPID', message: 'kubelet has insufficient PID available' },
+    False: { reason: 'KubeletHasSufficientPID', message: 'kubelet has sufficient PID available' },
+  },
+};
+
+function pressure(type: Pressure['type'], holds: boolean | undefined): Pressure {
+  if (holds === undefined) {
+    const reason = `Kubelet${type.replace('Pressure', '')}NotMeasured`;
+    return { type, status: 'Unknown', reason, message: 'kubelet cannot measure it here' };
+  }
+  const status = holds ? 'True' : 'False';
+  return { type, status, ...texts[type][status] };
 }

@@ -1,4 +1,4 @@
-import { type EtcdServer, type ReplicatedState, startEtcdRaft } from '@kubelab/etcd-raft';
+import { ClusterUnreachableError, type EtcdServer, type ReplicatedState, startEtcdRaft } from '@kubelab/etcd-raft';
 import { connectStore, type Store } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
@@ -311,15 +311,15 @@ export class SimulatedStore {
   }
 
   /**
-   * Handles a member that does not start. If its disk fails or is full, it tries again later. If its log was
-   * damaged, it stays down. Any other reason violates a property.
+   * Handles a member that does not start. It tries again later if its disk fails or is full, or if it is new
+   * and no member answers. If its log was damaged, it stays down. Any other reason violates a property.
    */
   #cannotStart({ name, rotten }: Member, error: unknown): void {
     if (rotten) {
       this.note(`${name} refuses to start: ${error instanceof Error ? error.message : String(error)}`);
       return;
     }
-    if (isDiskTrouble(error) || isUnreachable(error)) {
+    if (isDiskTrouble(error) || error instanceof ClusterUnreachableError) {
       this.#simulation.schedule(restartRetryMs, () => {
         if (this.isServing(name) || !this.#simulation.isUp(name) || !this.#members.has(name)) return;
         this.crash(name);
@@ -351,9 +351,4 @@ function isDiskTrouble(error: unknown): boolean {
     error instanceof Error &&
     (error.cause instanceof DiskError || /simulated|space|input\/output/i.test(error.message))
   );
-}
-
-/** A newcomer found no member to ask. */
-function isUnreachable(error: unknown): boolean {
-  return error instanceof Error && /^no member of the existing cluster tells/.test(error.message);
 }

@@ -29,7 +29,7 @@ import {
 } from './bootstrap/new-cluster.js';
 import { openState, serverDefaults } from './bootstrap/open-state.js';
 import { UnknownMembers } from './bootstrap/unknown-members.js';
-import { askForCluster, PeerLinks, peerService } from './peers/peers.js';
+import { askForCluster, ClusterUnreachableError, PeerLinks, peerService } from './peers/peers.js';
 import { createRaftTransport, type Peer, type RaftReceiver, raftService } from './peers/raft-transport.js';
 import { raftDebugService } from './replication/raft-debug.js';
 import { raftMetrics } from './replication/raft-metrics.js';
@@ -331,8 +331,9 @@ async function joinCluster(
     addresses,
     tls,
     deadlineMs: askDeadlineMs,
-  }).catch((error: Error) => {
-    throw new Error(
+  }).catch((error: unknown) => {
+    if (!(error instanceof ClusterUnreachableError)) throw error;
+    throw new ClusterUnreachableError(
       `${error.message}. If the store has lost its quorum for good, use 'kubelab restore FILE'`,
     );
   });

@@ -193,9 +193,12 @@ export class PeerLinks {
   }
 }
 
+/** No member returned the list of members. A later attempt may succeed. */
+export class ClusterUnreachableError extends Error {}
+
 /**
  * Asks running members for the cluster's id and members, one after the other.
- * Rejects if none of them answers.
+ * Rejects with ClusterUnreachableError if none of them answers.
  */
 export async function askForCluster(
   context: WireContext,
@@ -217,7 +220,9 @@ export async function askForCluster(
       await client.close();
     }
   }
-  throw new Error(`no member of the existing cluster returned its member list (${failures.join('; ')})`);
+  throw new ClusterUnreachableError(
+    `no member of the existing cluster returned its member list (${failures.join('; ')})`,
+  );
 }
 
 /* ------------------------------------------------------------ formats */

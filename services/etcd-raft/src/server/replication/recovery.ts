@@ -49,13 +49,14 @@ export async function recover(parts: {
   const begins = isNew && bootstrap !== undefined && (await snapshots.isEmpty());
   const known = state ?? (begins ? begin(stateMachine, bootstrap) : undefined);
   const missing = new UnusableDataError(
-    `${parts.directory}: the log begins after entry ${beginOf(contents)} and no whole snapshot reaches it. ${lostDataRemedy('NAME')}`,
+    `${parts.directory}: the log begins after entry ${beginOf(contents)} and no intact snapshot covers the entries before. ${lostDataRemedy('NAME')}`,
   );
   if (known === undefined) throw missing;
   const termAt = new Map(contents.entries.map(({ index, term }) => [index, term]));
+  // A snapshot's term comes first: the log may hold an entry at its index that was never committed.
   const term =
-    termAt.get(known.index) ??
     [newest?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === known.index)?.term ??
+    termAt.get(known.index) ??
     (known.index === bootstrapIndex ? bootstrapTerm : undefined);
   if (term === undefined || beginOf(contents) > known.index) throw missing;
   const metadata = { ...known, term };

@@ -1,0 +1,74 @@
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import type { StateMachine } from '../../src/contract.js';
+import { type Recovered, recover } from '../../src/server/replication/recovery.js';
+import { SnapshotStore } from '../../src/wal/snapshot-file.js';
+import { Wal } from '../../src/wal/wal.js';
+
+const configuration = { voters: ['a', 'b', 'c'], votersOutgoing: [], learners: [] };
+const stateMachine: StateMachine = {
+  apply: () => undefined,
+  applyConfiguration: () => undefined,
+  finishBatch: () => undefined,
+  snapshot: () => [Buffer.from('state')],
+  restore: async (chunks) => {
+    for await (const _chunk of chunks);
+  },
+  durable: undefined,
+};
+
+/**
+ * A follower has the entries 2 to 6 of term 1. It receives a snapshot, and crashes before its log records
+ * that. Returns what two restarts recover.
+ */
+async function restartsAfter(snapshot: { index: number; term: number }): Promise<Recovered[]> {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('a');
+  const { log } = silentTelemetry(world, 'test', 'a');
+  const snapshots = new SnapshotStore(world.disk, '/snapshots', log);
+  const results: Recovered[] = [];
+  const work = async () => {
+    const { wal } = await Wal.open(world.disk, '/wal', log);
+    const entry = { term: 1, type: 'normal', data: Buffer.from('x'), headBytes: 0 } as const;
+    await wal.append({
+      hardState: { term: 2, votedFor: undefined, commit: 2 },
+      snapshot: { index: 1, term: 0, configuration },
+      entries: [2, 3, 4, 5, 6].map((index) => ({ ...entry, index })),
+    });
+    await wal.close();
+    await snapshots.write({ ...snapshot, configuration }, stateMachine.snapshot());
+    while (results.length < 2) {
+      const opened = await Wal.open(world.disk, '/wal', log);
+      results.push(
+        await recover({ ...opened, directory: '/', snapshots, stateMachine, bootstrap: undefined, log }),
+      );
+      await opened.wal.close();
+    }
+  };
+  let isOver = false;
+  const done = work().finally(() => {
+    isOver = true;
+  });
+  await simulation.run({ untilMs: 60_000, until: () => isOver });
+  await done;
+  return results;
+}
+
+const rows = [
+  ['a log that agrees with the snapshot is kept', { index: 5, term: 1 }, { firstIndex: 3, lastIndex: 6 }],
+  ['a log that ends before the snapshot is dropped', { index: 8, term: 2 }, { firstIndex: 9, lastIndex: 8 }],
+  [
+    'a log that conflicts with the snapshot is dropped',
+    { index: 5, term: 2 },
+    { firstIndex: 6, lastIndex: 5 },
+  ],
+] as const;
+
+for (const [title, snapshot, expected] of rows)
+  t.test(title, async (t) => {
+    for (const { log } of await restartsAfter(snapshot)) {
+      t.same({ firstIndex: log.firstIndex, lastIndex: log.lastIndex }, expected);
+      t.equal(log.termAt(snapshot.index), snapshot.term);
+    }
+  });

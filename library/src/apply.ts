@@ -7,7 +7,7 @@ import {
   type KubeObject,
   serviceAccountKind,
 } from '@kubelab/api';
-import { type Client, findCustomKind, isNotFound } from '@kubelab/client';
+import { applyManifest, type Client, findCustomKind, isNotFound } from '@kubelab/client';
 import { ManifestError } from './errors.js';
 import { isDefinition, type SourcedObject } from './manifest-files.js';
 
@@ -41,12 +41,10 @@ async function apply(tools: ApplyTools, object: KubeObject): Promise<void> {
   const { client, until, makesServiceAccounts } = tools;
   const kind = await kindOf(client, object);
   const { name, namespace = 'default' } = object.metadata;
-  await client
-    .for(kind)
-    .patch({ name, namespace: kind.namespaced ? namespace : undefined }, 'apply', object, {
-      fieldManager,
-      force: true,
-    });
+  const where = { name, namespace: kind.namespaced ? namespace : undefined };
+  await applyManifest(object, (intent) =>
+    client.for(kind).patch(where, 'apply', intent, { fieldManager, force: true }),
+  );
   if (isDefinition(object)) await until(`the definition ${name} is served`, () => isServed(client, name));
   if (kind.kind === 'Namespace' && makesServiceAccounts)
     await until(`the namespace ${name} has its service account`, () => hasServiceAccount(client, name));

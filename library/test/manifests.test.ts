@@ -131,3 +131,34 @@ t.test('a port that is in use has an error of its own', async (t) => {
   t.ok(error instanceof PortInUseError);
   t.match(error, { port, code: 'addressInUse', name: 'NetworkError' });
 });
+
+t.test('keys without a value and wrong types have the outcome of kubectl apply', async (t) => {
+  const text = { type: 'string' };
+  const properties = {
+    tags: { type: 'array', items: text },
+    owner: { ...text, nullable: true },
+    labels: { type: 'object', additionalProperties: text },
+    ports: { type: 'array', items: { type: 'object', properties: { name: text } } },
+  };
+  const openAPIV3Schema = { type: 'object', properties: { spec: { type: 'object', properties } } };
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }];
+  const object = { apiVersion: 'example.com/v1', kind: 'Site', metadata: { name: 'home' } };
+  const spec = { tags: null, owner: null, labels: { 'a.b/c': null, d: 'e' }, ports: [{ name: null }] };
+  const cluster = await startCluster({
+    ...quiet,
+    crds: [{ ...definition, spec: { ...definition.spec, versions } }],
+    manifests: [{ ...object, spec }],
+  });
+  t.teardown(() => cluster.stop());
+  const config = new KubeConfig();
+  config.loadFromString(cluster.kubeconfig.text);
+  const stored = await KubernetesObjectApi.makeApiClient(config).read(object);
+  t.strictSame(Reflect.get(stored, 'spec'), { owner: null, labels: { d: 'e' }, ports: [{}] });
+
+  const mistyped = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { port: 80 } };
+  await t.rejects(startCluster({ ...quiet, manifests: [mistyped] }), {
+    code: 400,
+    reason: 'BadRequest',
+    message: /\.data\.port: expected string/,
+  });
+});

@@ -1,4 +1,5 @@
 import { deepEqual, isKubeObject, jsonText, type KubeObject, objectPath } from '@kubelab/api';
+import { applyManifest } from '@kubelab/client';
 import { KubectlError } from '../contract.js';
 import { ifMissing, worded } from '../errors.js';
 import { eachManifest, fileFlag } from '../manifests.js';
@@ -17,19 +18,19 @@ export const apply: Verb = {
       if (!name) throw new KubectlError(`error when applying "${file}": resource name may not be empty`);
       const path = objectPath(kind, namespace, name);
       const before = await session.send({ method: 'GET', path }).catch(ifMissing);
-      const after = await session
-        .send({
+      const send = (manifest: KubeObject) =>
+        session.send({
           method: 'PATCH',
           path,
           query: { fieldManager: 'kubelab-kubectl', force: 'true', fieldValidation: 'Strict' },
           headers: { 'content-type': 'application/apply-patch+yaml' },
-          body: encoder.encode(jsonText(object)),
-        })
-        .catch((error: unknown) => {
-          throw worded(error, `error when ${before === undefined ? 'creating' : 'patching'} "${file}": `);
+          body: encoder.encode(jsonText(manifest)),
         });
+      const after = await applyManifest(object, send).catch((error: unknown) => {
+        throw worded(error, `error when ${before === undefined ? 'creating' : 'patching'} "${file}": `);
+      });
       if (!isKubeObject(after))
-        throw new KubectlError('the server answered with something else than an object');
+        throw new KubectlError('the server answered with something other than an object');
       if (!isKubeObject(before))
         session.report({ kind, object: session.dryRun === 'client' ? object : after }, 'created');
       else

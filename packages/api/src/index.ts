@@ -15,7 +15,13 @@ export { normalize, normalizeObject, sameStatus, sameStored } from './normalize/
 export { withNulls, withoutNulls } from './normalize/nulls.js';
 export { roundResources } from './normalize/round-resources.js';
 export { atomicFields } from './patch/atomic.js';
-export { decodeIntent, undeclaredFields, undeclaredText, untypedIntent } from './patch/declared.js';
+export {
+  decodeIntent,
+  isUntypedIntent,
+  undeclaredFields,
+  undeclaredText,
+  untypedIntent,
+} from './patch/declared.js';
 export type { ConvertVersion } from './patch/field-versions.js';
 export { goText } from './patch/go-text.js';
 export { type FailedOperation, jsonPatch } from './patch/json-patch.js';

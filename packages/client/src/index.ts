@@ -1,3 +1,4 @@
+export { applyManifest } from './apply-manifest.js';
 export {
   type CallContext,
   Client,

@@ -10,7 +10,7 @@ import {
   type Service,
   serviceKind,
 } from '@kubelab/api';
-import { Client, findCustomKind } from '@kubelab/client';
+import { applyManifest, Client, findCustomKind } from '@kubelab/client';
 import { connectApi } from '@kubelab/supervisor/api-client';
 import { type ClusterOptions, nodePortAddress } from '@kubelab/supervisor/cluster';
 import { rootTraceparent, type Traceparent, type Tracer } from '@kubelab/telemetry';
@@ -145,7 +145,9 @@ async function applyOne({ host, client, tracer, root, untilMs }: Applying, targe
   for (;;) {
     try {
       const how = { trace, fieldManager: 'kubelab-trace', force: true };
-      await client.for<KubeObject>(target.kind).patch(where, 'apply', target.object, how);
+      await applyManifest(target.object, (intent) =>
+        client.for<KubeObject>(target.kind).patch(where, 'apply', intent, how),
+      );
       span?.end();
       return;
     } catch (error) {

@@ -75,6 +75,12 @@ function ofValue(type: FieldType, field: Field | undefined, value: unknown, path
   });
 }
 
+const untypedIntentText = 'failed to create typed patch object';
+
+export function isUntypedIntent(error: ApiError): boolean {
+  return error.message.startsWith(untypedIntentText);
+}
+
 /** The error for an intent that does not fit the schema. Kubernetes gives it code 500 and no reason. */
 export function untypedIntent(
   { group, version, kind }: KindInfo,
@@ -85,6 +91,6 @@ export function untypedIntent(
   const textOf = (value: unknown) => (typeof value === 'string' ? value : '');
   return apiError(
     '',
-    `failed to create typed patch object (${textOf(namespace)}/${textOf(name)}; ${group}/${version}, Kind=${kind}): ${why}`,
+    `${untypedIntentText} (${textOf(namespace)}/${textOf(name)}; ${group}/${version}, Kind=${kind}): ${why}`,
   );
 }

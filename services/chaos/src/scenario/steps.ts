@@ -1,6 +1,6 @@
 import { ApiError, findKind, type KubeObject } from '@kubelab/api';
 import type { FaultRecord, HealAnswer } from '@kubelab/chaos';
-import { type Client, isNotFound } from '@kubelab/client';
+import { applyManifest, type Client, isNotFound } from '@kubelab/client';
 import { WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { LiveVerdict } from '../verdict/live-verdict.js';
@@ -184,12 +184,10 @@ export class StepRunner {
     const info = builtInKindOf(object);
     const { namespace, name } = object.metadata;
     this.#applied.push(object);
-    await patiently(this.#parts.world, () =>
-      this.#parts.client.for<KubeObject>(info).patch({ namespace, name }, 'apply', object, {
-        fieldManager,
-        force: true,
-      }),
-    );
+    const { client, world } = this.#parts;
+    const send = (intent: KubeObject) =>
+      client.for<KubeObject>(info).patch({ namespace, name }, 'apply', intent, { fieldManager, force: true });
+    await patiently(world, () => applyManifest(object, send));
   }
 
   async #patch({ kind, namespace, name }: ObjectName, merge: unknown): Promise<void> {

@@ -1,4 +1,9 @@
-import { ClusterUnreachableError, type EtcdServer, type ReplicatedState, startEtcdRaft } from '@kubelab/etcd-raft';
+import {
+  type ClusterUnreachableError,
+  type EtcdServer,
+  type ReplicatedState,
+  startEtcdRaft,
+} from '@kubelab/etcd-raft';
 import { connectStore, type Store } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
@@ -319,7 +324,7 @@ export class SimulatedStore {
       this.note(`${name} refuses to start: ${error instanceof Error ? error.message : String(error)}`);
       return;
     }
-    if (isDiskTrouble(error) || error instanceof ClusterUnreachableError) {
+    if (isDiskTrouble(error) || isUnreachable(error)) {
       this.#simulation.schedule(restartRetryMs, () => {
         if (this.isServing(name) || !this.#simulation.isUp(name) || !this.#members.has(name)) return;
         this.crash(name);
@@ -351,4 +356,10 @@ function isDiskTrouble(error: unknown): boolean {
     error instanceof Error &&
     (error.cause instanceof DiskError || /simulated|space|input\/output/i.test(error.message))
   );
+}
+
+/** Compares the name, because a store with a planted bug has its own copy of the class. */
+function isUnreachable(error: unknown): boolean {
+  const name: ClusterUnreachableError['name'] = 'ClusterUnreachableError';
+  return error instanceof Error && error.name === name;
 }

@@ -3,21 +3,21 @@ import type { StoreBug } from '../src/planted/bugs.js';
 import { runSeed } from '../src/run.js';
 
 /**
- * A seed that notices each bug. Changes of messages or random numbers may move it; the test then tries the
- * next seeds, and `npm run sim -- --planted all` prints the new values.
+ * A seed that notices each bug, and the property that it violates. Changes of messages or random numbers may
+ * move the seed; the test then tries the next ones, and `npm run sim -- --planted all` prints new values.
  */
-const caught: Readonly<Record<StoreBug, number>> = {
-  ackBeforeFsync: 215,
-  voteWithoutPersisting: 88,
-  commitOlderTermByCounting: 17,
-  readWithoutQuorum: 9,
-  followerReadsLocally: 2,
-  leaseReadWithoutCheck: 14,
-  snapshotWithoutLastEntry: 6,
-  staleMembership: 115,
-  applyTwiceAfterRestart: 2,
-  leasesLostOnLeaderChange: 2,
-  watchGapOnReconnect: 2,
+const caught: Readonly<Record<StoreBug, { seed: number; property: string }>> = {
+  ackBeforeFsync: { seed: 13, property: 'leader completeness' },
+  voteWithoutPersisting: { seed: 22, property: 'election safety' },
+  commitOlderTermByCounting: { seed: 2, property: 'leases' },
+  readWithoutQuorum: { seed: 9, property: 'linearizability' },
+  followerReadsLocally: { seed: 2, property: 'order of revisions' },
+  leaseReadWithoutCheck: { seed: 14, property: 'linearizability' },
+  snapshotWithoutLastEntry: { seed: 7, property: 'leases' },
+  staleMembership: { seed: 9, property: 'availability' },
+  applyTwiceAfterRestart: { seed: 2, property: 'same state' },
+  leasesLostOnLeaderChange: { seed: 2, property: 'leases' },
+  watchGapOnReconnect: { seed: 4, property: 'watch' },
 };
 const triesMax = 60;
 
@@ -29,13 +29,14 @@ export const quicklyCaught: readonly StoreBug[] = [
   'watchGapOnReconnect',
 ];
 
+/** Other violations do not count, because a mistake in the simulation itself could cause them. */
 export async function catchPlanted(t: Test, plantedBug: StoreBug): Promise<void> {
-  let seed = caught[plantedBug];
-  let violation = (await runSeed({ seed, plantedBug })).violation;
-  for (let tries = 1; violation === undefined && tries < triesMax; tries += 1) {
-    seed += 1;
-    violation = (await runSeed({ seed, plantedBug })).violation;
+  const { seed: first, property } = caught[plantedBug];
+  for (let seed = first; seed < first + triesMax; seed += 1) {
+    const { violation } = await runSeed({ seed, plantedBug });
+    if (violation?.property !== property) continue;
+    t.pass(`seed ${seed} violates ${property}: ${violation.message}`);
+    return;
   }
-  t.comment(`seed ${seed}: ${violation?.property}: ${violation?.message}`);
-  t.ok(violation !== undefined);
+  t.fail(`none of ${triesMax} seeds from ${first} on violates ${property}`);
 }

@@ -3,7 +3,7 @@ export * from './etcd-server.js';
 export { type Backend, type BackendState, emptyState, type MetaMap } from './mvcc/backend.js';
 export { MemoryBackend } from './mvcc/memory-backend.js';
 export { readRecord, recordBytes, recordHeadBytes, type Version, writeRecord } from './mvcc/version.js';
-export { ClusterUnreachableError } from './server/peers/peers.js';
+export type { ClusterUnreachableError } from './server/peers/peers.js';
 export { describe as describeRaftMessage } from './server/peers/raft-transport.js';
 export type { RaftObservation } from './server/replication/raft-node.js';
 export type { AutoCompaction } from './server/requests/auto-compaction.js';

@@ -194,7 +194,9 @@ export class PeerLinks {
 }
 
 /** No member returned the list of members. A later attempt may succeed. */
-export class ClusterUnreachableError extends Error {}
+export class ClusterUnreachableError extends Error {
+  override readonly name = 'ClusterUnreachableError';
+}
 
 /**
  * Asks running members for the cluster's id and members, one after the other.

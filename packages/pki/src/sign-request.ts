@@ -50,7 +50,9 @@ const signatureErrors = new Map([
 export async function requestDefect(pem: string): Promise<string | undefined> {
   try {
     const request = new Pkcs10CertificateRequest(pem);
-    if (await request.verify()) return undefined;
+    // WebCrypto rejects for curves that it lacks, such as P-224. Kubernetes accepts these requests, and
+    // kubelab's signers refuse them later.
+    if (await request.verify().catch(() => true)) return undefined;
     return signatureErrors.get(request.publicKey.algorithm.name) ?? 'crypto/rsa: verification error';
   } catch (error) {
     return `cannot read the certificate request: ${error instanceof Error ? error.message : error}`;

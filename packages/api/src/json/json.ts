@@ -106,6 +106,7 @@ export function duplicateFields(text: string): string[] {
     key: string;
   }[] = [];
   const string = /"(?:[^"\\]|\\.)*"/y;
+  const colon = /\s*:/y;
   for (let at = 0; at < text.length; at += 1) {
     const scope = scopes.at(-1);
     const inner = () =>
@@ -132,7 +133,8 @@ export function duplicateFields(text: string): string[] {
         string.lastIndex = at;
         const raw = string.exec(text)?.[0] ?? '""';
         at += raw.length - 1;
-        if (scope?.seen === undefined || !/^\s*:/.test(text.slice(at + 1, at + 20))) break;
+        colon.lastIndex = at + 1;
+        if (scope?.seen === undefined || !colon.test(text)) break;
         const key: unknown = JSON.parse(raw);
         scope.key = String(key);
         if (scope.seen.has(scope.key)) found.push(join(scope.path, scope.key));

@@ -79,13 +79,13 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
 }
 
 function usesSecrets({
-  imagePullSecrets,
+  imagePullSecrets = [],
   volumes = [],
   containers = [],
   initContainers = [],
 }: PodSpec): boolean {
   return (
-    imagePullSecrets !== undefined ||
+    imagePullSecrets.length > 0 ||
     volumes.some(({ secret, projected }) => secret || projected?.sources?.some((source) => source.secret)) ||
     [...initContainers, ...containers].some(
       ({ env, envFrom }) =>

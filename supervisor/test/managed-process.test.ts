@@ -90,7 +90,7 @@ t.test('a component reports that it is ready, and waiting callers get an answer 
   t.match(
     await waiting,
     { ready: false, components: [{ role: 'leader', ready: false }] },
-    'it does not answer',
+    'a component that fails its status check is not ready',
   );
   answers = true;
   t.match(await progress.next(0), { ready: true, components: [{ role: 'leader' }] });

@@ -64,8 +64,7 @@ export const jobs: readonly Behaviour[] = [
     const podFailurePolicy = {
       rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }],
     };
-    const script = 'test -e /proc/self/none || sleep 2';
-    await indexed(lab, script, 1, { backoffLimit: 0, podFailurePolicy });
+    await indexed(lab, 'sleep 2', 1, { backoffLimit: 0, podFailurePolicy });
     const [pod] = await lab.untilList('pods', 'app=job', [{ status: { phase: 'Running' } }]);
     const { name = '' } = pod?.metadata ?? {};
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };

@@ -48,7 +48,7 @@ describe('deploymentFor', () => {
     assert.deepEqual(template('1'), template('1'));
   });
 
-  test('a number of replicas that is none is refused', () => {
+  test('an invalid number of replicas is refused', () => {
     const metadata = { name: 'a', annotations: { [replicasAnnotation]: 'many' } };
     assert.throws(() => deploymentFor(site('a', { metadata })), /is 0 to 99, not 'many'/);
   });

@@ -37,7 +37,10 @@ t.test('no two containers have the same address, and those of a machine have dif
     container.address === 'machine' ? [] : [container.address + index],
   );
   t.same(repeated(addresses), []);
-  t.ok(Math.min(...addresses) >= 10 && Math.max(...addresses) <= 100, 'Docker and machines have the others');
+  t.ok(
+    Math.min(...addresses) >= 10 && Math.max(...addresses) <= 100,
+    'the addresses outside of 10 to 100 are reserved for Docker and the machines',
+  );
   const ports = instances
     .filter((instance) => machineOf(instance) === 1)
     .flatMap(({ description }) => Object.values(description.ports).map(({ container }) => container));

@@ -382,7 +382,7 @@ class FrameReader extends ByteReader {
 
   #failure(): WireError {
     const fields = this.#head();
-    if (!Array.isArray(fields)) throw new ProtocolError('an error that is none');
+    if (!Array.isArray(fields)) throw new ProtocolError('the error of a frame is not a list');
     const [code, message, retryable, mayHaveExecuted, details]: unknown[] = fields;
     if (typeof code !== 'string' || typeof message !== 'string')
       throw new ProtocolError('an error without code or message');

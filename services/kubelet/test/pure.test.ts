@@ -76,7 +76,11 @@ t.test('the command of a container: its own, that of the image, and default argu
   const busybox = { cmd: ['sh'], optionsTo: ['sh'] };
   t.equal(of(busybox, [], []), 'sh');
   t.equal(of(busybox, [], ['sleep', '1000']), 'sleep 1000');
-  t.equal(of(busybox, [], ['-c', 'true']), 'sh -c true', 'as manifests for earlier versions have it');
+  t.equal(
+    of(busybox, [], ['-c', 'true']),
+    'sh -c true',
+    'args that begin with an option go to sh, as manifests for earlier versions of kubelab expect',
+  );
   t.equal(of(busybox, ['echo'], ['-n']), 'echo -n');
   t.equal(of({ entrypoint: ['node'], cmd: ['app.js'] }, [], []), 'node app.js');
   t.equal(of({ entrypoint: ['node'], cmd: ['app.js'] }, [], ['-v']), 'node -v');

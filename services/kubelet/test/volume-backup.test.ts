@@ -62,7 +62,7 @@ t.test('no entry leaves its volume', async (t) => {
     [[entry(volume, 'symlink', `${root}/outside`)], /is not in a folder of/],
     [[top, wayOut, entry(`${volume}/out/new`, 'file')], /is not in a folder of/],
     [[top, entry(`${volume}/hard`, 'link', `${root}/outside/file`)], /outside of its volume/],
-    [[top, wayOut, entry(`${volume}/hard`, 'link', `${volume}/out/file`)], /something else than a file/],
+    [[top, wayOut, entry(`${volume}/hard`, 'link', `${volume}/out/file`)], /something other than a file/],
   ];
   const before = listing(`${root}/outside`);
   for (const [entries, reason] of cases)

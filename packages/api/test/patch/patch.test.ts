@@ -192,7 +192,7 @@ const beyond: readonly Row[] = [
   },
   { name: 'an unknown operation', document: {}, patch: [{ op: 'increment', path: '/a' }], refused: 422 },
   { name: 'no operation', document: {}, patch: [{ path: '/a' }], refused: 400 },
-  { name: 'an operation that is none', document: {}, patch: ['add'], refused: 400 },
+  { name: 'an operation that is not an object', document: {}, patch: ['add'], refused: 400 },
   { name: 'no value to add', document: {}, patch: [{ op: 'add', path: '/a' }], refused: 400 },
   { name: 'no value to test', document: { a: null }, patch: [{ op: 'test', path: '/a' }], refused: 400 },
   { name: 'no place to move from', document: {}, patch: [{ op: 'move', path: '/a' }], refused: 400 },
@@ -203,7 +203,7 @@ const beyond: readonly Row[] = [
     refused: 400,
   },
   {
-    name: 'an escape that is none',
+    name: 'an invalid escape',
     document: { '~2': 1 },
     patch: [{ op: 'remove', path: '/~2' }],
     refused: 400,

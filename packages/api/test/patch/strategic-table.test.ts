@@ -386,7 +386,7 @@ const rows: readonly Row[] = [
     refused: /invalid patch format of retainKeys/,
   },
   {
-    name: 'a directive that is none',
+    name: 'an unknown directive',
     target: {},
     patch: { metadata: { labels: { $patch: 'append' } } },
     refused: /unknown patch type: append/,

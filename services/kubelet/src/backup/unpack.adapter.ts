@@ -115,7 +115,7 @@ class Unpacker {
     for (let length = this.#volume.split('/').length + 1; length <= parts.length; length += 1) {
       const found = await lstat(this.#pathOf(parts.slice(0, length).join('/')));
       if (!(length < parts.length ? found.isDirectory() : found.isFile()))
-        throw new TarError(`${shown(path)} is a hard link to something else than a file of its volume`);
+        throw new TarError(`${shown(path)} is a hard link to something other than a file of its volume`);
     }
     return this.#pathOf(target);
   }

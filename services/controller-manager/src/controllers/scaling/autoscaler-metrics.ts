@@ -52,7 +52,7 @@ const unreadable = {
   apiVersion: 'v1',
   metadata: {},
   status: 'Failure',
-  message: 'the metrics API answered with something else than a list',
+  message: 'the metrics API answered with something other than a list',
   code: 500,
 } as const;
 

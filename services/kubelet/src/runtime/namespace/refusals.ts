@@ -7,10 +7,10 @@ import type { ContainerConfig } from '../cri.js';
  */
 export function refusalOfContainer({ linux, mounts }: ContainerConfig): string | undefined {
   const [unsupported] = linux?.securityContext.unsupported ?? [];
-  if (unsupported !== undefined) return `${unsupported} cannot be had with this runtime`;
+  if (unsupported !== undefined) return `this runtime does not support ${unsupported}`;
   if (mounts.some(({ containerPath }) => posix.resolve('/', containerPath) === '/'))
     return 'a volume cannot be mounted at /';
   return mounts.some(({ propagation }) => propagation === 'PROPAGATION_BIDIRECTIONAL')
-    ? 'mountPropagation: Bidirectional cannot be had: no mount of a container reaches the machine'
+    ? 'mountPropagation: Bidirectional is not supported: no mount of a container reaches the machine'
     : undefined;
 }

@@ -23,13 +23,13 @@ export function refusalOfContainer({ linux, mounts }: ContainerConfig): string |
     apparmorLocalhost,
   } = linux?.securityContext ?? {};
   if (seccompLocalhost !== undefined)
-    return `seccomp profile "${seccompLocalhost}" cannot be had: the process runtime sets no filters`;
+    return `seccomp profile "${seccompLocalhost}" is not supported: the process runtime sets no filters`;
   if (apparmorLocalhost !== undefined)
-    return `AppArmor profile "${apparmorLocalhost}" cannot be had: the process runtime applies no profiles`;
+    return `AppArmor profile "${apparmorLocalhost}" is not supported: the process runtime applies no profiles`;
   if (mounts.some(({ recursiveReadOnly }) => recursiveReadOnly === true))
-    return 'recursiveReadOnly: Enabled cannot be had: the process runtime mounts nothing';
-  if (unsupported !== undefined) return `${unsupported} cannot be had with this runtime`;
+    return 'recursiveReadOnly: Enabled is not supported: the process runtime mounts nothing';
+  if (unsupported !== undefined) return `this runtime does not support ${unsupported}`;
   return mounts.some(({ propagation }) => propagation === 'PROPAGATION_BIDIRECTIONAL')
-    ? 'mountPropagation: Bidirectional cannot be had: the process runtime mounts nothing'
+    ? 'mountPropagation: Bidirectional is not supported: the process runtime mounts nothing'
     : undefined;
 }

@@ -89,7 +89,7 @@ export const confinement: readonly Behaviour[] = [
   },
   {
     name: 'a localhost seccomp profile: the node’s file decides',
-    refused: { process: /seccomp profile "strict.json" cannot be had/ },
+    refused: { process: /seccomp profile "strict.json" is not supported/ },
     refusedPod: (node, name) => create(node, name, { containers: [script('true', strict)] }),
     run: async (node) => {
       const rules = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };

@@ -6,7 +6,7 @@ import { type Node, script, TestPod, textOf, uniqueName, world } from '../harnes
 
 const never = { restartPolicy: 'Never' };
 const create = TestPod.create;
-const oneNamespaceForAll = 'pods share that of the machine';
+const oneNamespaceForAll = 'pods share the namespaces of the machine';
 const asKubelet = 'everything runs as the kubelet’s user';
 const serve = (answer: string, where = '') =>
   `require('node:http').createServer((q, r) => r.end(${JSON.stringify(answer)})).listen(8080${where})`;
@@ -135,7 +135,7 @@ export const isolation: readonly Behaviour[] = [
         ...never,
         containers: [script('ls /sys/class/net; ip -4 -o addr show eth0')],
       });
-      const bits = node.name === 'cri' ? 24 : 32; // CNI's ptp plugin uses those of the range.
+      const bits = node.name === 'cri' ? 24 : 32; // CNI's ptp plugin gives the address the prefix length of the pod CIDR.
       assert.equal(
         (await pod.output()).replace(/ +/g, ' ').split(' brd')[0]?.split(' scope')[0],
         `eth0\nlo\n2: eth0 inet ${pod.pod?.status?.podIP}/${bits}`,
@@ -385,7 +385,7 @@ export const isolation: readonly Behaviour[] = [
   {
     name: 'mountPropagation: Bidirectional is refused',
     not: { cri: 'the runtime supports it' },
-    refused: { process: /Bidirectional cannot be had/, namespace: /Bidirectional cannot be had/ },
+    refused: { process: /Bidirectional is not supported/, namespace: /Bidirectional is not supported/ },
     refusedPod: (node, name) =>
       create(node, name, {
         volumes: [{ name: 'host', hostPath: { path: node.directory } }],
@@ -398,10 +398,10 @@ export const isolation: readonly Behaviour[] = [
     run: async () => undefined,
   },
   {
-    name: 'SELinux options and block devices are refused',
+    name: 'SELinux options are refused',
     refused: {
-      process: /SELinux options cannot be had/,
-      namespace: /SELinux options cannot be had/,
+      process: /does not support SELinux options/,
+      namespace: /does not support SELinux options/,
       cri: /not supported: SELinux options/,
     },
     refusedPod: (node, name) =>

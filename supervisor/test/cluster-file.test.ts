@@ -19,7 +19,7 @@ t.test('the state of the first release is read, and its file becomes private', a
   t.equal(statSync(`${directory}/cluster.json`).mode & 0o777, 0o600);
 });
 
-t.test('data of a newer version is not reported as damaged; for damage, instructions follow', async (t) => {
+t.test('data of a newer version is not reported as damaged; damaged data gets instructions', async (t) => {
   const directory = t.testdir();
   writeFileSync(`${directory}/cluster.json`, '{"format":3,"port":6443,"nodes":2}');
   await t.rejects(readCluster(world, directory), {

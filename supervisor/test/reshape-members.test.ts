@@ -15,7 +15,7 @@ async function started(seed: number): Promise<SimulatedStore> {
   return store;
 }
 
-/** Writes a key every 200 ms. The function returns the acknowledged keys that the store lacks. */
+/** Writes a key every 200 ms. The returned function stops writing and reports lost acknowledged keys. */
 function keepWriting(store: SimulatedStore) {
   const client = store.client();
   const acknowledged: string[] = [];
@@ -70,7 +70,7 @@ t.test(
   },
 );
 
-t.test('a removal that would lose the quorum is refused, and that of the dead member is not', async (t) => {
+t.test('a removal that would lose the quorum is refused, but the dead member can be removed', async (t) => {
   const store = await started(1);
   store.kill('etcd-raft-2');
   await store.pass(3_000);
@@ -109,7 +109,7 @@ t.test('without a quorum, nothing changes', async (t) => {
     await t.rejects(store.run(store.reshaper.accept(change)), /only change while the store has a quorum/);
 });
 
-t.test('a member that cannot start stays a learner, blocks further ones, and can be removed', async (t) => {
+t.test('a member that cannot start stays a learner, blocks further joins, and can be removed', async (t) => {
   const store = await started(4);
   store.broken.add('etcd-raft-3');
   await store.run(store.reshaper.accept(add));

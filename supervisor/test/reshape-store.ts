@@ -18,7 +18,7 @@ function tlsOf(commonName: string, group: string): TlsMaterial {
 
 const operator = tlsOf('kubernetes-admin', 'kubelab:operators');
 
-/** Real members and a real Reshaper in simulated time. The machinery works like that of processes. */
+/** Real members and a real Reshaper in simulated time. Its Machinery mimics a cluster of processes. */
 export class SimulatedStore {
   readonly simulation;
   /** The content of cluster.json. */

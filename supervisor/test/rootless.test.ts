@@ -17,7 +17,7 @@ import { publishedAddresses } from '../src/rootless/published-services.js';
 
 const world = createRealWorld({ host: 'rootless-test' });
 
-t.test('inside, the user is root and has the ids of their range', async (t) => {
+t.test('in the user namespace, the user is root and has their ranges from /etc/subuid', async (t) => {
   const subuid = [
     'root:1:5',
     '# ann:7:7',
@@ -43,7 +43,7 @@ t.test('in its user namespace root keeps its ids, except the last of a complete 
   ]);
 });
 
-t.test('the range that a user should get belongs to nobody else', async (t) => {
+t.test('the suggested id range overlaps no existing range', async (t) => {
   t.equal(freeRange('', ''), '100000-165535');
   t.equal(freeRange('ann:100000:65536\n', '# none\nbob:300000:10\n'), '300010-365545');
   t.equal(freeRange('root:1:5'), '100000-165535');
@@ -171,7 +171,7 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   for (const bad of ['x', 'x:0', 'x:65536', 'a b:1', 'x:1/path', '']) t.equal(targetOf(bad), undefined, bad);
 });
 
-t.test('the egress socket carries datagrams, and ends when they are refused', async (t) => {
+t.test('the egress socket carries datagrams, and disconnects when the target refuses them', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-'));
   const egress = await serveEgress(join(directory, 'egress'));
   t.teardown(async () => {

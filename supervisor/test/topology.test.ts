@@ -3,7 +3,7 @@ import { loopbackAddresses, networkOf, ports } from '../src/cluster/addresses.js
 import { defaultPort, nodesMax, portSpan } from '../src/cluster/cluster-options.js';
 import { components } from '../src/cluster/topology.js';
 
-t.test('all ports are computed from that of the endpoint, are different and within the span', async (t) => {
+t.test('all ports derive from the endpoint port, are distinct and lie within portSpan', async (t) => {
   const all = components({ port: 7000, nodes: nodesMax, hollowNodes: 1, dataDirectory: '/data' });
   const numbers = [...all.flatMap((spec) => spec.ports), ports(7000).supervisor.port];
   t.equal(new Set(numbers).size, numbers.length);

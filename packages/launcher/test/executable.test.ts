@@ -49,7 +49,7 @@ function samplePlan(architecture: Architecture): Uint8Array {
 }
 
 for (const { architecture, gnu, node } of machines) {
-  t.test(`the machine code for ${architecture} is that of its assembler source`, async (t) => {
+  t.test(`the machine code for ${architecture} matches its assembler source`, async (t) => {
     const [assembler, objcopy] = [`${gnu}-linux-gnu-as`, `${gnu}-linux-gnu-objcopy`];
     if (!has(assembler)) return void t.notOk(isRequired, `not compared: ${assembler} is missing`);
     const folder = t.testdir();
@@ -76,7 +76,7 @@ for (const { architecture, gnu, node } of machines) {
   });
 }
 
-t.test('a text with a zero byte is refused, and not shown', async (t) => {
+t.test('a string with a zero byte is refused, and the error does not quote it', async (t) => {
   t.throws(() => new Plan('amd64').words('secret\0'), {
     name: 'InvalidBundleError',
     message: /^(?!.*secret)/,

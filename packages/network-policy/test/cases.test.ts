@@ -22,7 +22,7 @@ const cases: readonly Case[] = [
     open: ['x/b -> y/b:80', '198.51.100.7 -> x/b:80', 'x/b -> 198.51.100.7:443'],
   },
   {
-    title: 'podSelector {} selects all pods of the own namespace, and no others',
+    title: 'podSelector {} selects all pods in the namespace of the policy, and no others',
     policies: [denyIngress],
     closed: ['y/b -> x/a:80', 'y/b -> x/c:80', 'x/b -> x/a:80'],
     open: ['x/b -> y/a:80', 'x/b -> z/a:80'],
@@ -61,7 +61,7 @@ const cases: readonly Case[] = [
     open: ['y/b -> x/c:80', '198.51.100.7 -> x/c:53/UDP'],
   },
   {
-    title: 'a rule without from, or with an empty one, allows every source, also outside the cluster',
+    title: 'a rule with a missing or empty `from` allows every source, even outside the cluster',
     policies: [
       policy({ podSelector: isPod('b'), ingress: [{ ports: [{ port: 80 }] }] }),
       policy({ podSelector: isPod('c'), ingress: [{ from: [], ports: [{ port: 80 }] }] }, { name: 'second' }),
@@ -70,7 +70,7 @@ const cases: readonly Case[] = [
     closed: ['y/b -> x/b:81', '198.51.100.7 -> x/c:81'],
   },
   {
-    title: 'one peer with two selectors: both must fit',
+    title: 'one peer with two selectors: both must match',
     policies: [
       policy({
         ...everything,
@@ -81,7 +81,7 @@ const cases: readonly Case[] = [
     closed: ['y/c -> x/a:80', 'x/b -> x/a:80', 'z/b -> x/a:80'],
   },
   {
-    title: 'two peers with one selector each: one of them must fit',
+    title: 'two peers with one selector each: one of them must match',
     policies: [
       policy({
         ...everything,
@@ -92,19 +92,19 @@ const cases: readonly Case[] = [
     closed: ['z/b -> x/a:80', 'x/c -> x/a:80'],
   },
   {
-    title: 'namespaceSelector {} stands for all pods of all namespaces, but for no address outside',
+    title: 'namespaceSelector {} matches all pods of all namespaces, but no external address',
     policies: [policy({ ...everything, ingress: [{ from: [{ namespaceSelector: {} }] }] })],
     open: ['x/b -> x/a:80', 'y/c -> x/a:80'],
     closed: ['198.51.100.7 -> x/a:80'],
   },
   {
-    title: 'a podSelector alone stands for pods of the own namespace',
+    title: 'a podSelector alone matches pods in the namespace of the policy',
     policies: [policy({ ...everything, ingress: [{ from: [{ podSelector: {} }] }] })],
     open: ['x/b -> x/a:80'],
     closed: ['y/b -> x/a:80'],
   },
   {
-    title: 'NotIn also fits pods and namespaces without the label',
+    title: 'NotIn also matches pods and namespaces without the label',
     policies: [
       policy({
         podSelector: { matchExpressions: [{ key: 'tier', operator: 'NotIn', values: ['db'] }] },
@@ -133,13 +133,13 @@ const cases: readonly Case[] = [
     closed: ['y/b -> x/b:53'],
   },
   {
-    title: 'a named port is the one of each target pod',
+    title: 'a named port is resolved for each target pod',
     policies: [policy({ ...everything, ingress: [{ ports: [{ port: 'http' }] }] })],
     open: ['y/b -> x/b:80', 'y/b -> x/c:8080'],
     closed: ['y/b -> x/b:8080', 'y/b -> x/c:80'],
   },
   {
-    title: 'a named port also works for egress, and not for addresses outside',
+    title: 'a named port also works for egress, but not for external addresses',
     policies: [policy({ ...everything, policyTypes: ['Egress'], egress: [{ ports: [{ port: 'http' }] }] })],
     open: ['x/b -> y/b:80', 'x/b -> y/c:8080'],
     closed: ['x/b -> y/c:80', 'x/b -> 198.51.100.7:80'],
@@ -171,7 +171,7 @@ const cases: readonly Case[] = [
     closed: ['x/b -> y/b:80'],
   },
   {
-    title: 'an exception of an ipBlock belongs to this entry: another one may allow the address',
+    title: '`except` applies only to its own ipBlock: another entry may allow the address',
     policies: [
       policy({
         podSelector: isPod('b'),
@@ -196,7 +196,7 @@ const cases: readonly Case[] = [
     closed: ['198.51.100.7 -> x/b:80', '192.0.2.77 -> x/b:80', 'y/b -> x/b:80'],
   },
   {
-    title: 'an ipBlock that contains addresses of pods fits them too',
+    title: 'an ipBlock that contains pod addresses matches those pods too',
     policies: [
       policy({ ...everything, ingress: [{ from: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }] }),
       policy({ ...everything, ingress: [{ from: [{ ipBlock: { cidr: '::/0' } }] }] }, { namespace: 'y' }),
@@ -264,8 +264,8 @@ t.test('pods with hostNetwork count as their node', async (t) => {
   };
   const all = { pods: [...pods, host], namespaces };
   const fromB = policy({ ...everything, ingress: [{ from: [{ podSelector: isPod('b') }] }] });
-  t.equal(ask([fromB], 'x/host -> x/a:80', all).allowed, false, 'selectors ignore it');
-  t.equal(ask([fromB], 'x/host -> x/b:80', all).allowed, true, 'it is on the node of x/b');
+  t.equal(ask([fromB], 'x/host -> x/a:80', all).allowed, false, 'selectors ignore the hostNetwork pod');
+  t.equal(ask([fromB], 'x/host -> x/b:80', all).allowed, true, 'x/host is on the node of x/b');
   t.same(ask([denyIngress], 'y/a -> x/host:80', all).ingress, { allowed: true, reason: 'notPod' });
 });
 
@@ -322,7 +322,7 @@ t.test('policies select the ingress controller as a client and as a target', asy
     return allowed(index, { from, ...index.targetAt('10.244.1.10', 80), protocol: 'TCP' }).allowed;
   };
   t.equal(reached([]), true);
-  t.equal(reached([denyIngress]), false, 'also for pods of the node whose address it has');
+  t.equal(reached([denyIngress]), false, 'denied even for a pod on the node of the controller');
   t.equal(reached([denyIngress, fromIngress]), true);
   const reaches = (port: number) => {
     const index = indexOf([toIngress]);
@@ -331,7 +331,7 @@ t.test('policies select the ingress controller as a client and as a target', asy
   };
   t.equal(reaches(40_443), true);
   t.equal(reaches(40_080), false);
-  t.equal(reaches(443), false, 'another program at its address');
+  t.equal(reaches(443), false, 'another program at the address of the controller');
 });
 
 t.test(
@@ -364,8 +364,8 @@ t.test(
     t.equal(answer([denyEgress], '127.32.0.230'), false);
     t.equal(answer([denyEgress, allowDns], '127.32.0.230'), true);
     t.equal(answer([denyEgress, allowDns], '127.32.0.240'), false);
-    t.equal(answer([denyEgress, allowDns], '127.32.0.230', 6443), false, 'another program at its address');
+    t.equal(answer([denyEgress, allowDns], '127.32.0.230', 6443), false, 'another port of the DNS address');
     const party = new PolicyIndex({ policies: [], pods, namespaces, slices }).partyAt('127.32.0.230');
-    t.same(party, { address: '127.32.0.230' }, 'clients with its address are not the server');
+    t.same(party, { address: '127.32.0.230' }, 'a client at the DNS address does not count as kube-dns');
   },
 );

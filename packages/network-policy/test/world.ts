@@ -44,7 +44,7 @@ export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, row) =>
   }),
 );
 
-/** Namespace x, unless `in` names another one. */
+/** The policy is in namespace x by default. */
 export function policy(spec: NetworkPolicySpec, { name = 'policy', namespace = 'x' } = {}): NetworkPolicy {
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name, namespace }, spec };
 }
@@ -53,7 +53,7 @@ export const labelled = (labels: Record<string, string>): LabelSelector => ({ ma
 export const isPod = (name: string) => labelled({ pod: name });
 export const isNamespace = (name: string) => labelled({ ns: name });
 
-/** Decides about `x/a -> y/b:80`, `x/a -> y/b:53/UDP` or `198.51.100.7 -> x/a:80`. */
+/** Returns the verdict for `x/a -> y/b:80`, `x/a -> y/b:53/UDP` or `198.51.100.7 -> x/a:80`. */
 export function ask(
   policies: readonly NetworkPolicy[],
   text: string,

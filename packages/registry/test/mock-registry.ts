@@ -10,7 +10,7 @@ export const manifestType = 'application/vnd.oci.image.manifest.v1+json';
 const indexType = 'application/vnd.oci.image.index.v1+json';
 
 /**
- * Keeps the cluster of a data directory away from Docker Hub, unless it has a hosts.toml for it: pulls go to
+ * Keeps a cluster away from Docker Hub, unless its data directory has a hosts.toml for docker.io. Pulls go to
  * a closed port of this machine, so `busybox` and `node` are the catalogue's stand-ins.
  */
 export function withoutDockerHub(dataDirectory: string): void {
@@ -33,7 +33,7 @@ export class MockRegistry {
   /** `METHOD PATH`, in the order in which they came. */
   readonly requests: string[] = [];
   readonly headers: IncomingMessage['headers'][] = [];
-  /** Answers instead of the registry if it returns true. */
+  /** A hook that sees each request first. If it returns true, the registry does not answer. */
   instead: (request: IncomingMessage, response: ServerResponse) => boolean = () => false;
   readonly #server: Server;
 

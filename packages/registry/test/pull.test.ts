@@ -91,7 +91,7 @@ t.test('several processes fetch a blob only once', async (t) => {
   t.equal(registry.count(/GET .*blobs/), 4, 'three layers and one configuration');
   await store.remove(`${host}/a:latest`);
   await store.collect();
-  t.ok(existsSync(store.blobPath(digestOf(shared))), 'the other image needs it');
+  t.ok(existsSync(store.blobPath(digestOf(shared))), 'the other image needs the shared layer');
   await store.remove(`${host}/b:latest`);
   await store.collect();
   t.notOk(existsSync(store.blobPath(digestOf(shared))));
@@ -271,7 +271,7 @@ t.test('TLS with a private certificate authority; errors name a server without T
     return true;
   };
   await pull(`${host}/app:stored`);
-  t.same(storage.requests, ['GET /signed'], 'the storage has the same authority');
+  t.same(storage.requests, ['GET /signed'], 'the CA is trusted for the redirect target too');
   const plain = await MockRegistry.start();
   t.teardown(() => plain.close());
   hosts(plain.host, `server = "https://${plain.host}"`);
@@ -319,29 +319,26 @@ t.test('all connections go through the egress socket', async (t) => {
   );
 });
 
-t.test(
-  "config.json has credentials for all pulls; errors name the folder of the user's machine",
-  async (t) => {
-    const { directory, registry, pull, hosts, host } = await setUp(t);
-    registry.addImage('app', 'latest', [randomBytes(100)]);
-    const auth = Buffer.from('me:secret').toString('base64');
-    registry.instead = ({ headers }, response) => {
-      if (headers.authorization === `Basic ${auth}`) return false;
-      response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
-      return true;
-    };
-    const pullInNode = (name: string) => pull(name, { shownFolder: './.kubelab/certs.d' });
-    await t.rejects(pullInNode(`${host}/app`), { message: 'belong in ./.kubelab/certs.d/config.json' });
-    hosts(host, 'server =');
-    await t.rejects(pullInNode(`${host}/app`), {
-      message: /^\.\/\.kubelab\/certs\.d\/.*hosts\.toml, line 1/,
-    });
-    hosts(host, `server = "http://${host}"`);
-    writeFileSync(join(directory, 'certs.d/config.json'), `{"auths": ${auth}`);
-    await t.rejects(pullInNode(`${host}/app`), {
-      message: /^\.\/\.kubelab\S+config\.json is no valid JSON$/,
-    });
-    writeFileSync(join(directory, 'certs.d/config.json'), JSON.stringify({ auths: { [host]: { auth } } }));
-    await t.resolves(pullInNode(`${host}/app`));
-  },
-);
+t.test('config.json has credentials for all pulls; errors show the path as the user sees it', async (t) => {
+  const { directory, registry, pull, hosts, host } = await setUp(t);
+  registry.addImage('app', 'latest', [randomBytes(100)]);
+  const auth = Buffer.from('me:secret').toString('base64');
+  registry.instead = ({ headers }, response) => {
+    if (headers.authorization === `Basic ${auth}`) return false;
+    response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
+    return true;
+  };
+  const pullInNode = (name: string) => pull(name, { shownFolder: './.kubelab/certs.d' });
+  await t.rejects(pullInNode(`${host}/app`), { message: 'belong in ./.kubelab/certs.d/config.json' });
+  hosts(host, 'server =');
+  await t.rejects(pullInNode(`${host}/app`), {
+    message: /^\.\/\.kubelab\/certs\.d\/.*hosts\.toml, line 1/,
+  });
+  hosts(host, `server = "http://${host}"`);
+  writeFileSync(join(directory, 'certs.d/config.json'), `{"auths": ${auth}`);
+  await t.rejects(pullInNode(`${host}/app`), {
+    message: /^\.\/\.kubelab\S+config\.json is no valid JSON$/,
+  });
+  writeFileSync(join(directory, 'certs.d/config.json'), JSON.stringify({ auths: { [host]: { auth } } }));
+  await t.resolves(pullInNode(`${host}/app`));
+});

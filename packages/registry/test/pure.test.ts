@@ -17,7 +17,7 @@ t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
   t.same(usersFor('docker.io/team/x', hub), ['hub']);
   t.same(usersFor('ghcr.io/team/x', hub), []);
   const paths = secret({ 'r.io': auth('all'), 'r.io/team': auth('team'), 'r.io/other': auth('other') });
-  t.same(usersFor('r.io/teams/x', paths), ['team', 'all'], 'a path is a beginning of the text');
+  t.same(usersFor('r.io/teams/x', paths), ['team', 'all'], 'a path matches as a string prefix');
   const wild = secret({ '*.example.com': auth('wild'), 'https://r.example.com:5000': auth('port') });
   t.same(usersFor('a.example.com/x', wild), ['wild']);
   t.same(usersFor('example.com/x', wild), []);
@@ -33,7 +33,7 @@ t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
   t.throws(() => usersFor('r.io/x', { '.dockerconfigjson': 'no JSON' }), SyntaxError);
 });
 
-t.test('challenges', async (t) => {
+t.test('WWW-Authenticate challenges are parsed', async (t) => {
   t.same(parseChallenges('Bearer realm="https://a/token",service="x, y",scope="repository:a:pull,push"'), [
     {
       scheme: 'bearer',
@@ -53,7 +53,7 @@ t.test('challenges', async (t) => {
   t.same(parseChallenges(''), []);
 });
 
-t.test('proxies', async (t) => {
+t.test('the environment selects the HTTP proxy', async (t) => {
   const env = {
     HTTPS_PROXY: 'proxy:3128',
     http_proxy: 'http://u:p@plain:1',

@@ -57,7 +57,7 @@ function answered(message: Buffer, records: Partial<Sections>, bytesMax?: number
   return decode(bytes);
 }
 
-t.test('a DNS answer repeats the id, the flags and the question in its spelling', async (t) => {
+t.test('a DNS answer repeats the id, the flags and the question in its original case', async (t) => {
   const asked = query(question('wEb.Shop.svc.cluster.local'));
   t.same(asked.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
   const packet = answered(question('wEb.Shop.svc.cluster.local'), {
@@ -65,7 +65,7 @@ t.test('a DNS answer repeats the id, the flags and the question in its spelling'
   });
   t.match(packet, { id: 7, flag_qr: true, flag_aa: true, flag_ra: true, flag_rd: true, flag_cd: true });
   t.equal(packet.questions?.[0]?.name, 'wEb.Shop.svc.cluster.local');
-  t.equal(packet.answers?.[0]?.name, 'wEb.Shop.svc.cluster.local', 'by a pointer to the question');
+  t.equal(packet.answers?.[0]?.name, 'wEb.Shop.svc.cluster.local', 'the name points to the question');
   t.same(packet.additionals, [], 'no EDNS without EDNS in the question');
 });
 

@@ -69,7 +69,7 @@ function answer(code: number, value: object) {
 const simulation = createSimulation({ seed: 1 });
 const pass = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
-/** Starts two servers. `ends` has a function for each that reports its exit to the other. */
+/** Starts two servers. `ends` maps the name of a server to a function that reports its exit to its peer. */
 async function startBoth(api = new Api()) {
   const ends = new Map<string, () => void>();
   const silent = new Set<string>();
@@ -117,7 +117,7 @@ t.test('DNS servers create their Service and add themselves to it', async (t) =>
   t.match(api.service, { metadata: { name: 'kube-dns' }, spec: { clusterIP: '10.96.0.10' } });
   t.same(api.ready(), ['dns-0', 'dns-1']);
   await servers[0].stop();
-  t.same(api.ready(), ['dns-1'], 'and take themselves out when they stop');
+  t.same(api.ready(), ['dns-1'], 'a server removes itself when it stops');
 });
 
 t.test('a server is removed when its process has ended, and added again automatically', async (t) => {
@@ -129,7 +129,7 @@ t.test('a server is removed when its process has ended, and added again automati
   t.ok(api.ready().includes('dns-1'));
   await pass(10);
   t.same(api.ready(), ['dns-0', 'dns-1']);
-  t.equal(api.slicesByName.get('kube-dns-dns-1'), before, 'the other one stays as it is');
+  t.equal(api.slicesByName.get('kube-dns-dns-1'), before, 'the slice of dns-1 is unchanged');
 });
 
 t.test('a silent server is removed, but only once if it still runs', async (t) => {
@@ -139,7 +139,7 @@ t.test('a silent server is removed, but only once if it still runs', async (t) =
   silent.add('dns-1');
   await pass(60_000);
   t.same(api.ready(), ['dns-0', 'dns-1']);
-  t.same(written, [false, true], 'it was removed, and has added itself again');
+  t.same(written, [false, true], 'dns-1 was removed, and added itself again');
 
   silent.clear();
   await pass(2_000);

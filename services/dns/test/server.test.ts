@@ -106,7 +106,7 @@ t.test('cluster names by UDP and TCP', async (t) => {
     question('kube-dns.kube-system.svc.ZONE', 'A', 2),
   ];
   const both = await byTcp(address, pipelined, 5);
-  t.same(both.flatMap(dataOf), ['10.96.0.20', '10.96.0.10'], 'in pieces, and two at once');
+  t.same(both.flatMap(dataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
   t.match(telemetry.messages.recent()[0], {
     from: 'client',
     to: 'dns-0',
@@ -143,7 +143,7 @@ t.test('outside names are forwarded once, and cluster names never', async (t) =>
   await byUdp(address, question('example.com.shop.svc.ZONE'));
   t.same(upstream.asked, ['example.com A', 'nothing.example.com A']);
   const external = await byUdp(address, question('out.shop.svc.ZONE'));
-  t.same(dataOf(external), ['db.example.com', '192.0.2.8'], 'an ExternalName leads there');
+  t.same(dataOf(external), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
 });
 
 t.test('servers that return wrong data, fail or do not respond', async (t) => {
@@ -155,7 +155,7 @@ t.test('servers that return wrong data, fail or do not respond', async (t) => {
   t.same(
     dataOf(await byUdp(second.address, question('example.com'))),
     ['192.0.2.7'],
-    'the next one is asked',
+    'the next upstream server is asked',
   );
   const alone = await start(t, [refusing.address]);
   t.match(await byUdp(alone.address, question('example.com')), { rcode: 'SERVFAIL' });
@@ -167,7 +167,7 @@ t.test('servers that return wrong data, fail or do not respond', async (t) => {
   t.match(await byUdp(last, question('out.shop.svc.ZONE')), { rcode: 'SERVFAIL' }, 'a damaged record');
 });
 
-t.test('another DNS server is used if the system cannot reach one', async (t) => {
+t.test('the next upstream server is used if the first is unreachable', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
   // Linux refuses connections to the broadcast address of the loopback interface.
   const { address } = await start(t, [{ host: '127.255.255.255', port: 53 }, upstream.address]);

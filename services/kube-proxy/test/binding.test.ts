@@ -33,19 +33,19 @@ t.test('a kube-proxy that waits for the addresses of another one rarely wakes up
   await runUntil(30_000);
   wakeUps.clear();
   await runUntil(90_000);
-  t.equal(wakeUps.size, 6, 'once in 10 s for all addresses');
+  t.equal(wakeUps.size, 6, 'one wake-up every 10 s for all addresses together');
   inUse = false;
   for (const freed of [...watchers]) freed();
   await runUntil(90_001);
   t.ok(
     bindings.every(({ bound }) => bound),
-    'but at once when a neighbour has ended',
+    'the addresses are bound at once when a neighbour exits',
   );
   t.equal(watchers.size, 0);
 });
 
 t.test(
-  'a port that an ordinary user cannot have is reported once, in the log and at its Service',
+  'a port that an ordinary user cannot bind is reported once, in the log and at its Service',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('kube-proxy');

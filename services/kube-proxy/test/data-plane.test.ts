@@ -136,7 +136,7 @@ t.test('a client with session affinity stays with its backend', async (t) => {
       60_000,
     ),
   ]);
-  t.not(await who(port), first, 'unless it is gone');
+  t.not(await who(port), first, 'the client moves when its backend is removed');
 });
 
 t.test('connections skip a backend that refuses them, and try it last for a while', async (t) => {
@@ -149,7 +149,7 @@ t.test('connections skip a backend that refuses them, and try it last for a whil
   const seen = await Promise.all(Array.from({ length: 12 }, () => who(port)));
   t.same(new Set(seen), new Set(['alive']));
   proxy.apply([listener(port, [dead])]);
-  t.equal(await who(port), 'ECONNRESET', 'when all refuse, the client sees it');
+  t.equal(await who(port), 'ECONNRESET', 'when all backends refuse, the client is reset');
 });
 
 t.test('changed endpoints apply to new connections; existing ones continue', async (t) => {
@@ -182,7 +182,7 @@ t.test(
     t.equal(await who(port), 'ECONNREFUSED');
     old.socket.write('to the end\n');
     t.equal(await old.line(), 'to the end');
-    t.match(await old.line(), /^(end|ECONNRESET)$/, 'then it is cut');
+    t.match(await old.line(), /^(end|ECONNRESET)$/, 'the connection is closed after the drain time');
   },
 );
 
@@ -194,7 +194,7 @@ t.test('a NodePort that another process uses is logged once, and served when it 
   const free = await freePort();
   proxy.apply([listener(port, [a]), listener(free, [a])]);
   await proxy.settled();
-  t.same(proxy.bound(), [`${host}:${free}`], 'the others are served');
+  t.same(proxy.bound(), [`${host}:${free}`], 'the other ports are served');
   await world.timers.sleep(600);
   const warnings = logged.filter((line) => line.includes('in use'));
   t.equal(warnings.length, 1);
@@ -217,7 +217,7 @@ t.test('an address that this machine does not have is logged, and others are ser
 });
 
 t.test(
-  'a hostPort is served when the pod listens, so that the program may take the port itself',
+  'a hostPort is bound only after the pod listens, so that the pod can bind the port first',
   async (t) => {
     const { proxy } = proxyWith(t);
     const port = await freePort();

@@ -69,7 +69,7 @@ t.test('a changed policy gets a new chain, and the old one is deleted afterwards
   t.match(cleanUp, /^delete chain ip kubelab_test c\w+\ndelete set ip kubelab_test p\w+$/);
 });
 
-t.test('connections to pods of other nodes are checked where their nodes cannot do it', async (t) => {
+t.test('connections to pods of other nodes are checked only with checksOtherNodes', async (t) => {
   const pods = [pod('web-0', 3), pod('db-0', 104)];
   const table = (checksOtherNodes: boolean) =>
     filterTable({

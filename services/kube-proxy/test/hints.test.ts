@@ -41,16 +41,16 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
   const cases: readonly (readonly [string, Endpoint[], { zone?: string; local?: boolean }, string[]])[] = [
     ['own zone', both, { zone: 'a' }, ['1']],
     ['no zone is known', both, {}, ['1', '2']],
-    ['none is meant for this zone', both, { zone: 'c' }, ['1', '2']],
-    ['one has no hint', [...both, endpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],
+    ['no hint names this zone', both, { zone: 'c' }, ['1', '2']],
+    ['one endpoint has no hint', [...both, endpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],
     [
-      'what is not ready needs none',
+      'an endpoint that is not ready needs no hint',
       [...both, endpoint('3', { conditions: { ready: false } })],
       { zone: 'a' },
       ['1'],
     ],
     [
-      'a policy of Local comes before',
+      'the traffic policy Local overrides hints',
       [
         endpoint('1', { ...zone('b'), nodeName: 'node-1' }),
         endpoint('2', { ...zone('a'), nodeName: 'node-2' }),
@@ -59,7 +59,7 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
       ['1'],
     ],
     [
-      'its own node first',
+      'node hints override zone hints',
       [
         endpoint('1', { hints: { forNodes: [{ name: 'node-2' }], forZones: [{ name: 'a' }] } }),
         endpoint('2', { hints: { forNodes: [{ name: 'node-1' }], forZones: [{ name: 'a' }] } }),
@@ -68,7 +68,7 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
       ['2'],
     ],
     [
-      'only ends are left of the zone',
+      'the zone has only terminating endpoints',
       [
         endpoint('1', { ...zone('a'), conditions: { ready: false, serving: true, terminating: true } }),
         endpoint('2', zone('b')),

@@ -57,7 +57,7 @@ t.test('a published NodePort leads to the nodes that serve it, and first to thos
   t.equal(names(all?.backends), 'node-1 node-2 node-3');
   t.equal(names(all?.preferred?.backends), 'node-1 node-1 node-3');
   t.equal(names(listenerOf({ externalTrafficPolicy: 'Local' }, podsOn(2))?.backends), 'node-2');
-  t.same(listenerOf({}, podsOn())?.backends, [], 'nothing listens without pods');
+  t.same(listenerOf({}, podsOn())?.backends, [], 'no backends without pods');
   t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_100 }] }, podsOn(1)), undefined);
   t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_081, protocol: 'UDP' }] }, podsOn(1)), undefined);
 });
@@ -134,18 +134,18 @@ t.test('connections avoid nodes that accept them but do not answer health checks
   t.equal(await reached(), 'node-1 node-2');
   t.ok(checkCount < 4 * 6, 'connections share a round of checks');
   states.set('node-2', 'dead');
-  t.equal(await reached(), 'node-1', 'the pods of a node end with its kubelet');
+  t.equal(await reached(), 'node-1', 'a node whose kubelet is dead is avoided');
   states.clear();
   t.equal(await reached(), 'node-1 node-2', 'the node is back');
   for (const { name } of nodes) states.set(`kube-proxy of ${name}`, 'dead');
-  t.equal(await reached(), 'node-1 node-2', 'if all checks fail, they do not count');
+  t.equal(await reached(), 'node-1 node-2', 'if all checks fail, they are ignored');
   states.delete('kube-proxy of node-3');
   t.equal(await reached(), 'node-3', 'a node without pods passes connections on');
   serve(backends.slice(0, 2));
-  t.equal(await reached(), 'refused', 'with the policy Local it does not');
+  t.equal(await reached(), 'refused', 'with the policy Local, a node without pods is not used');
   states.clear();
   states.set('kube-proxy of node-1', 'paused');
-  t.equal(await reached(), 'node-2', 'also the first connection after a quiet time avoids a paused node');
+  t.equal(await reached(), 'node-2', 'even the first connection after an idle time avoids a paused node');
 });
 
 t.test('a Service shows where its ports are published, with advice for the other ports', async (t) => {

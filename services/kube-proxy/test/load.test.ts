@@ -135,7 +135,7 @@ t.test('killing an endpoint breaks only the connections to it', async (t) => {
   backends[0]?.kill();
   while (ends.size < 10) await world.timers.sleep(5);
   t.equal((await answers()).length, 10);
-  t.equal(await ask(port, 'new'), 'new', 'new connections go to the other one');
+  t.equal(await ask(port, 'new'), 'new', 'new connections go to the other endpoint');
   for (const client of clients) client.destroy();
 });
 
@@ -168,7 +168,7 @@ t.test('large, random, half-open and slow connections do not affect others', asy
   t.equal((await ask(port, 'large')).length, large.length);
   for (const socket of [...silent, ...slow]) socket.destroy();
   while (server.sockets.size > 0) await world.timers.sleep(5);
-  t.pass('the connections to the endpoint end with those of the clients');
+  t.pass('the backend connections close when the clients disconnect');
 });
 
 t.test('a client that still sends gets the answer of a server that closes the connection', async (t) => {
@@ -189,7 +189,7 @@ t.test('a client that still sends gets the answer of a server that closes the co
   t.pass('every upload was answered');
 });
 
-t.test('without Node.js internals, sockets that the server creates are used', async (t) => {
+t.test('without Node.js internals, the proxy falls back to ordinary sockets', async (t) => {
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true });
   const target = await backend(t, echo);
   const closed: string[] = [];

@@ -56,14 +56,14 @@ t.test('when a kube-proxy ends, another one on the machine takes over its addres
     while (held() < listeners.length && world.clock.monotonicMs() - startMs < 5_000)
       await world.timers.sleep(5);
     t.equal(held(), listeners.length);
-    t.ok(world.clock.monotonicMs() - startMs < 2_000, 'long before the next regular try');
+    t.ok(world.clock.monotonicMs() - startMs < 2_000, 'the takeover comes before the regular retry');
   }
   const [last] = proxies;
   const waiting = await start();
   proxies.push(waiting);
   last?.proxy.apply(listeners.map((listener) => ({ ...listener, backends: [] })));
   while (waiting.proxy.bound().length < listeners.length) await world.timers.sleep(5);
-  t.pass('also when it has no more endpoints');
+  t.pass('a neighbour also takes over when the holder has no endpoints left');
 });
 
 t.test('a healthCheckNodePort answers like in Kubernetes', async (t) => {

@@ -95,14 +95,14 @@ t.test('externalTrafficPolicy Local: clients outside use the endpoints of the no
   const inside = { insideSources: [cidr('10.244.1.0/24')] };
   const all = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
   t.same(served([balancer], both, inside), ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1', '10.97.0.1:80 1.1']);
-  t.same(served([balancer], both, { ...inside, client: '10.244.1.7' }), all, 'its pods use all');
-  t.same(served([balancer], both, { ...inside, client: '127.0.0.1' }), all, 'the node itself, too');
-  t.same(served([balancer], both, { ...inside, client: '10.97.0.1' })[2], all[2], 'from that address');
+  t.same(served([balancer], both, { ...inside, client: '10.244.1.7' }), all, 'local pods use all endpoints');
+  t.same(served([balancer], both, { ...inside, client: '127.0.0.1' }), all, 'so does the node itself');
+  t.same(served([balancer], both, { ...inside, client: '10.97.0.1' })[2], all[2], 'load balancer as client');
   const shared = { ownHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };
   t.same(
     served([balancer], both, shared),
     ['10.96.0.9:80 1.1 1.2', '127.32.0.1:30080 1.1', '127.0.0.1:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'],
-    'an address that all nodes share is in front of all of them',
+    'an address that all nodes share leads to the endpoints of all nodes',
   );
 });
 
@@ -127,7 +127,7 @@ t.test('at an address that nodes share, the node of the client determines the en
   t.same(from('127.64.1.7'), ['10.96.0.9:80 1.1']);
   t.same(from('127.64.2.7'), ['10.96.0.9:80 1.2']);
   t.same(from('127.64.3.7'), ['10.96.0.9:80']);
-  t.same(from('127.0.0.1'), ['10.96.0.9:80 1.1 1.2'], 'a process of the machine is on each node');
+  t.same(from('127.0.0.1'), ['10.96.0.9:80 1.1 1.2'], 'a host process counts as local to every node');
 });
 
 t.test('terminating endpoints are used if none is ready, for each traffic policy separately', async (t) => {
@@ -146,7 +146,7 @@ t.test('terminating endpoints are used if none is ready, for each traffic policy
   t.same(
     first?.serving?.map(({ host }) => host),
     ['1.1', '1.2'],
-    'flows of UDP may stay with them',
+    'existing UDP flows may stay with terminating endpoints',
   );
 });
 

@@ -57,7 +57,7 @@ t.test('policies apply to clients of a Service', async (t) => {
 });
 
 t.test(
-  'with a machine of its own, a node always reaches its own pods, but not those of others',
+  'a node with its own machine always reaches its own pods, but not the pods of other nodes',
   async (t) => {
     const connection = {
       client: { address: service, port: 40_000 },

@@ -69,7 +69,7 @@ function textOf({ sets, chains }: NftTable): string[] {
 
 const mark = 'meta mark set meta mark or 0x4000';
 
-t.test('an endpoint is chosen at random; the source changes only if answers would get lost', async (t) => {
+t.test('an endpoint is chosen at random; masquerading applies only if replies would be lost', async (t) => {
   const pods = { '10.244.1.2': 'node-1', '10.244.2.2': 'node-2', '198.51.100.1': '' };
   t.same(textOf(tableOf([service({})], [slice(pods)])), [
     'service-ips: 10.96.0.7 . tcp . 80 : goto service-#1-default/web/tcp/http',
@@ -104,7 +104,7 @@ t.test('sessionAffinity: a client keeps its endpoint until the timeout', async (
 });
 
 t.test(
-  'an address without endpoints refuses; with endpoints only on other nodes, it is silent',
+  'packets are rejected without endpoints, and dropped if the policy Local finds only remote endpoints',
   async (t) => {
     const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
     const open = service({ ports, type: 'NodePort' });

@@ -101,13 +101,13 @@ t.test('a datagram that an endpoint refuses is sent to another one', async (t) =
   a.stop();
   await serve([a, b]);
   const ask = await client(t, port);
-  t.equal(await ask('1'), 'b:1', 'the first one');
+  t.equal(await ask('1'), 'b:1', 'the first datagram of a flow');
   const c = await backend(t, 'c');
   await serve([b, c]);
   b.stop();
-  t.equal(await ask('2'), 'c:2', 'a later one');
+  t.equal(await ask('2'), 'c:2', 'a later datagram');
   c.stop();
-  t.equal(await ask('3'), 'silence', 'if all refuse, it is lost');
+  t.equal(await ask('3'), 'silence', 'if all endpoints refuse, the datagram is lost');
   t.equal(proxy.flows(), 0);
 });
 
@@ -126,7 +126,7 @@ t.test('a removed endpoint gets no further datagrams', async (t) => {
   t.equal(await ask('4'), 'b:4');
 });
 
-t.test('datagrams without an answer go on to another endpoint when theirs is removed', async (t) => {
+t.test('unanswered datagrams are resent to another endpoint when their endpoint is removed', async (t) => {
   const silent = await bind(t, '127.0.0.1');
   const received: string[] = [];
   silent.on('message', (data, { port, address }) => {
@@ -148,14 +148,14 @@ t.test('datagrams without an answer go on to another endpoint when theirs is rem
   t.same(answers, ['silent:A', 'b:AAAA']);
 });
 
-t.test('the number of UDP flows is limited: the one that was silent for longest ends', async (t) => {
+t.test('the number of UDP flows is limited: the flow that was idle longest is closed', async (t) => {
   const a = await backend(t, 'a');
   const { port, serve, proxy } = await proxyFor(t, 2);
   await serve([a]);
   const clients = [await client(t, port), await client(t, port), await client(t, port)];
   for (const [index, ask] of clients.entries()) t.equal(await ask(`${index}`), `a:${index}`);
   t.equal(proxy.flows(), 2);
-  t.equal(await clients[0]?.('again'), 'a:again', 'and begins again when it is needed');
+  t.equal(await clients[0]?.('again'), 'a:again', 'a closed flow is reopened on demand');
 });
 
 t.test('with session affinity, all UDP flows of a client use the same backend', async (t) => {

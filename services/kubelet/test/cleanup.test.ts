@@ -39,10 +39,10 @@ t.test('a container that its kubelet did not record in time leaves nothing behin
   const takenUp = await forget('taken-up');
   await openProcessRuntime(directory);
   for (let n = 0; n < 100 && (await world.processes.isAlive(takenUp)); n += 1) await world.timers.sleep(20);
-  t.notOk(await world.processes.isAlive(takenUp), 'the next kubelet restarts it');
+  t.notOk(await world.processes.isAlive(takenUp), 'the next kubelet kills the unrecorded container');
   const unknown = await forget('unknown');
   await stopAllPods(world, { dataDirectory: `${directory}/node` });
-  t.notOk(await world.processes.isAlive(unknown), 'neither does it outlive its node');
+  t.notOk(await world.processes.isAlive(unknown), 'an unrecorded container does not outlive its node');
 });
 
 t.test('a node can be stopped while its kubelet is still removing a pod', async (t) => {
@@ -57,7 +57,7 @@ t.test('a node can be stopped while its kubelet is still removing a pod', async 
   await t.resolves(stopAllPods({ ...world, disk: { ...world.disk, list } }, { dataDirectory: directory }));
 });
 
-t.test('pods stopped with their node always restart at once; failing pods keep their back-off', async (t) => {
+t.test('pods stopped with their node always restart at once; failing pods still back off', async (t) => {
   const directory = freshDirectory();
   const api = new PodApi();
   let kubelet = await startKubelet(directory, api);
@@ -74,7 +74,7 @@ t.test('pods stopped with their node always restart at once; failing pods keep t
   t.match(main()?.lastState?.terminated, { exitCode: 137 });
   t.notOk(api.reasons().includes('BackOff'));
   api.putPod(shellPod('fails', 'exit 1'));
-  await eventually('it waits', () => api.reasons().includes('BackOff'));
+  await eventually('the failing pod backs off', () => api.reasons().includes('BackOff'));
 });
 
 t.test('after its node ended, a pod runs its init containers again, also in a moved folder', async (t) => {
@@ -98,7 +98,7 @@ t.test('after its node ended, a pod runs its init containers again, also in a mo
   kubelet = await startKubelet(first, api);
   await kubelet.runtime.StopContainer(`uid-${name}_main_0`, 0);
   t.equal(await filesAt(1), 'filled\n');
-  t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 0, 'not for a new kubelet or container');
+  t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 0, 'no rerun while the node stays up');
   await kubelet.stop();
   await stopAllPods(world, { dataDirectory: `${first}/node` });
   t.notOk(await world.disk.exists(`/dev/shm/kubelab-uid-${name}`), 'the memory is released');
@@ -113,7 +113,7 @@ t.test('after its node ended, a pod runs its init containers again, also in a mo
   await eventually('the next kubelet releases its memory', () => !existsSync(`/dev/shm/kubelab-uid-${name}`));
 });
 
-t.test('a sandbox with a new pause process has the next attempt', async (t) => {
+t.test('a new pause process increments the attempt of its sandbox', async (t) => {
   const dataDirectory = freshDirectory();
   t.teardown(() => world.disk.remove(dataDirectory));
   await world.disk.makeDirectory(dataDirectory);

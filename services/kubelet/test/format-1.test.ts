@@ -33,7 +33,7 @@ t.test('a kubelet finds the pods that a kubelet of the first release left runnin
   t.match(inventory.sandboxes(), [{ name: 'released', namespace: 'default', ip: '127.90.1.2' }]);
   t.match(await inventory.statuses(), [{ name: 'main', image: 'kubelab/echo', state: 'CONTAINER_RUNNING' }]);
   await stopAllPods(world, { dataDirectory });
-  t.notOk(existsSync(`${dataDirectory}/logs/writer.json`), 'its log writer is known too');
+  t.notOk(existsSync(`${dataDirectory}/logs/writer.json`), 'the record of the old log writer is removed too');
 });
 
 t.test('records of a newer kubelet are left alone', async (t) => {
@@ -52,7 +52,7 @@ t.test('a pod with hostUsers: false is hidden from version 0.3.0, which would ru
     await inventory.takeUp({ container: async () => undefined });
     return inventory.sandboxes().map(({ id }) => id);
   };
-  t.same(await known(), [uid], 'with the record of version 0.4.0');
+  t.same(await known(), [uid], 'the record of version 0.4.0 is read');
   t.notOk(existsSync(`${dataDirectory}/pods/${uid}/sandbox.json`));
   t.same(await known(), [uid]);
   copyTo(dataDirectory, (text) =>
@@ -60,6 +60,6 @@ t.test('a pod with hostUsers: false is hidden from version 0.3.0, which would ru
   );
   const inventory = inventoryOf(dataDirectory);
   await inventory.takeUp({ container: async () => undefined });
-  t.match(inventory.sandboxes(), [{ ip: '127.90.1.9' }], 'the record of a return to version 0.4.0 is newer');
+  t.match(inventory.sandboxes(), [{ ip: '127.90.1.9' }], 'a record written after a downgrade to 0.4.0 wins');
   await stopAllPods(world, { dataDirectory });
 });

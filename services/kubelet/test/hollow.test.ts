@@ -144,7 +144,7 @@ t.test('nodes are registered, and their leases are spread over the period', asyn
   }
   const total = all.api.writes.length - before;
   t.ok(total >= 390 && total <= 410, `one lease each 10 s: ${total} in 20 s`);
-  t.ok(Math.max(...perSecond) < 60, `no second has many more than its 20: ${perSecond.join(' ')}`);
+  t.ok(Math.max(...perSecond) < 60, `no second has far more than the average of 20: ${perSecond.join(' ')}`);
   all.stop();
 });
 
@@ -284,7 +284,7 @@ t.test('rules decide how new pods behave', async (t) => {
     lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } },
   });
   t.equal(main(all.pod('missing'))?.state?.waiting?.reason, 'ImagePullBackOff');
-  t.equal(readyOf(all.pod('other')), 'True', 'it has the same image');
+  t.equal(readyOf(all.pod('other')), 'True', 'a pod with the same image but no rule is ready');
   t.equal(all.pod('job')?.status?.phase, 'Running');
   all.setRules({});
   await all.pass(minute);
@@ -344,7 +344,7 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
   await second.pass(35_000);
   t.equal(main(second.pod('ends'))?.restartCount, 0);
   await second.pass(10_000);
-  t.equal(main(second.pod('ends'))?.restartCount, 1, 'its minute counts from its own start');
+  t.equal(main(second.pod('ends'))?.restartCount, 1, 'the 60 s count from the original start');
   second.stop();
 });
 

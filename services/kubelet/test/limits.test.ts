@@ -13,9 +13,9 @@ const limited = (amount: string) => ({ resources: { limits: { 'ephemeral-storage
 t.test('messages for pods that exceed their storage limits', async (t) => {
   const emptyDir = { volumes: [{ name: 'cache', emptyDir: { sizeLimit: '1Mi' } }] };
   const cases: readonly [string, Pod, Partial<LocalUse>, string | undefined][] = [
-    ['a volume within', shellPod('p', '', emptyDir), { volumes: new Map([['cache', mebi]]) }, undefined],
+    ['a full volume', shellPod('p', '', emptyDir), { volumes: new Map([['cache', mebi]]) }, undefined],
     [
-      'a volume beyond',
+      'a volume over its limit',
       shellPod('p', '', emptyDir),
       { volumes: new Map([['cache', mebi + 1]]) },
       'Usage of EmptyDir volume "cache" exceeds the limit "1Mi". ',
@@ -104,17 +104,17 @@ t.test('memory limits count the private memory of a container', async (t) => {
   t.match(ended, { reason: 'OOMKilled', exitCode: 137 });
   t.equal(api.pod('greedy')?.status?.phase, 'Failed');
   await kubelet.runtime.endOverMemoryLimit();
-  for (const name of ['modest', 'free', 'forked']) t.ok(running(name)(), `${name} goes on`);
+  for (const name of ['modest', 'free', 'forked']) t.ok(running(name)(), `${name} keeps running`);
 
   const [run] = await kubelet.runtime.ListContainers('uid-modest');
   const amounts = { cpuPeriod: 100_000, cpuQuota: 0, cpuShares: 2 };
   await kubelet.runtime.UpdateContainerResources(run?.id ?? '', { ...amounts, memoryLimitInBytes: mebi });
   await kubelet.runtime.endOverMemoryLimit();
-  t.match(await eventually('by its new limit', () => main(api.pod('modest'))?.state?.terminated), {
+  t.match(await eventually('killed at the new limit', () => main(api.pod('modest'))?.state?.terminated), {
     reason: 'OOMKilled',
   });
 
-  // The memory of a command counts for its container.
+  // The memory of an exec command counts for its container.
   const [free] = await kubelet.runtime.ListContainers('uid-free');
   await kubelet.runtime.UpdateContainerResources(free?.id ?? '', {
     ...amounts,
@@ -128,12 +128,12 @@ t.test('memory limits count the private memory of a container', async (t) => {
   t.teardown(() => command.close());
   await command.stdout[Symbol.asyncIterator]().next();
   await kubelet.runtime.endOverMemoryLimit();
-  t.match(await eventually('by its command', () => main(api.pod('free'))?.state?.terminated), {
+  t.match(await eventually('killed for the exec command', () => main(api.pod('free'))?.state?.terminated), {
     reason: 'OOMKilled',
   });
 });
 
-t.test('a volume mounted above the pod itself does not move its working directory', async (t) => {
+t.test('a pod runs with a volume whose mountPath is a parent of its own folder', async (t) => {
   const api = new PodApi();
   const directory = freshDirectory();
   const kubelet = await startKubelet(directory, api);
@@ -148,5 +148,5 @@ t.test('a volume mounted above the pod itself does not move its working director
     await eventually(name, () => api.pod(name)?.status?.phase === 'Succeeded');
   const sandboxes = await kubelet.runtime.ListPodSandbox();
   const inside = sandboxes.find(({ name }) => name === 'inside');
-  t.ok(await world.disk.exists(`${inside?.directory}/volumes/tmp/made`), 'paths in it are the volume');
+  t.ok(await world.disk.exists(`${inside?.directory}/volumes/tmp/made`), 'the file is in the volume');
 });

@@ -48,7 +48,7 @@ t.test('a change that the kubelet itself made causes no further work', async (t)
   const old = pod({ resourceVersion: '6' }, 'Pending');
   t.equal(isOwnWrite(pod({}), old, '7'), true);
   t.equal(isOwnWrite(pod({}), old, '6'), false, 'somebody else wrote later');
-  t.equal(isOwnWrite(pod({}), undefined, '7'), false, 'it is new here');
+  t.equal(isOwnWrite(pod({}), undefined, '7'), false, 'the pod is new to this kubelet');
   t.equal(isOwnWrite(pod({}, 'Succeeded'), old, '7'), false, 'a finished pod needs clean-up');
   // After an interrupted watch, an event may combine missed changes with the kubelet's own write.
   const others = [

@@ -5,7 +5,7 @@ import t from 'tap';
 import { NodeRoutes } from '../src/node/routes.js';
 import { eventually, world } from './cluster.js';
 
-t.test('a refused or lost route is set again; a node has routes only to the others', async (t) => {
+t.test('a refused or lost route is set again; a node has routes only to other nodes', async (t) => {
   const node = (name: string, number: number): Node => ({
     apiVersion: 'v1',
     kind: 'Node',
@@ -43,10 +43,10 @@ t.test('a refused or lost route is set again; a node has routes only to the othe
   });
   t.teardown(() => routes.stop());
   routes.start();
-  await eventually('it is set', () => commands.length >= 3);
+  await eventually('the route is set', () => commands.length >= 3);
   await world.timers.sleep(100);
   t.same(commands, Array(3).fill('route replace 10.244.2.0/24 via 10.0.0.2'));
   table = '';
-  await eventually('it is set again', () => commands.length > 3);
+  await eventually('the route is set again', () => commands.length > 3);
   t.equal(commands[3], commands[0]);
 });

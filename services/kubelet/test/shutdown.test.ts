@@ -41,11 +41,11 @@ t.test(
     const stops = kubelet.runtime.calls.filter((line) => / (stop|not ready)/.test(line));
     const at = (words: string) => Number(stops.find((line) => line.includes(words))?.split(' ')[0]);
     t.equal(stops[0]?.split(' ').slice(1).join(' '), 'not ready');
-    t.equal(stops.filter((line) => line.endsWith(' 1000')).length, 1, "a pod's own grace, when that is less");
+    t.equal(stops.filter((line) => line.endsWith(' 1000')).length, 1, 'a shorter grace period applies');
     t.equal(stops.filter((line) => line.endsWith(' 20000')).length, 1);
     const last = stops.at(-1)?.split(' ') ?? [];
-    t.equal(last.at(-1), '10000', 'the critical pod has its part');
-    t.ok(Number(last[0]) - at('not ready') >= 5_000, 'after the others');
+    t.equal(last.at(-1), '10000', 'the critical pod gets its 10 s');
+    t.ok(Number(last[0]) - at('not ready') >= 5_000, 'the critical pod stops after the other pods');
     kubelet.stop();
   },
 );

@@ -49,7 +49,7 @@ const snapshot: StatsSnapshot = {
   ],
 };
 
-t.test('all pages have the data of one snapshot', async (t) => {
+t.test('the summary and the metrics endpoints report the same snapshot', async (t) => {
   t.match(statsSummary(snapshot), {
     node: { nodeName: 'node-1', cpu: { usageNanoCores: 150, usageCoreNanoSeconds: 7e9 } },
     pods: [
@@ -103,5 +103,5 @@ t.test('the usage of real processes includes their child processes', async (t) =
   t.ok((busy?.cpuNanoSeconds ?? 0) >= 1e8, 'a loop uses time');
   t.ok((idle?.cpuNanoSeconds ?? 0) < (busy?.cpuNanoSeconds ?? 0));
   t.ok((idle?.memoryBytes ?? 0) > 100_000);
-  t.ok((busy?.processes ?? 0) > (idle?.processes ?? 0), 'children count');
+  t.ok((busy?.processes ?? 0) > (idle?.processes ?? 0), 'child processes are counted');
 });

@@ -164,7 +164,7 @@ t.test('exec commands end with their container, and when their client disconnect
   const kubelet = await running(t, 'ends', 'sleep 60', { restartPolicy: 'Never' });
   const pidOf = async (caller: Caller) => {
     const pid = Number(
-      await eventually('it says its pid', () => caller.receivedText(channels.stdout) || undefined),
+      await eventually('the command prints its pid', () => caller.receivedText(channels.stdout) || undefined),
     );
     const reference = await world.processes.reference(pid);
     if (reference === undefined) throw new Error(`${pid} does not run`);
@@ -176,14 +176,14 @@ t.test('exec commands end with their container, and when their client disconnect
   left.caller.go();
   await left.served;
   for (let n = 0; n < 100 && (await world.processes.isAlive(leftPid)); n += 1) await world.timers.sleep(20);
-  t.notOk(await world.processes.isAlive(leftPid), 'its client went');
+  t.notOk(await world.processes.isAlive(leftPid), 'the command ends when its client disconnects');
 
   const stays = call(kubelet, 'kubelet.exec', exec('ends', command));
   const pid = await pidOf(stays.caller);
   const [container] = await kubelet.runtime.ListContainers();
   await kubelet.runtime.StopContainer(container?.id ?? '', 0);
   await stays.served;
-  t.notOk(await world.processes.isAlive(pid), 'its container was stopped');
+  t.notOk(await world.processes.isAlive(pid), 'the command ends when its container stops');
   t.match(stays.caller.receivedText(channels.error), /"ExitCode","message":"137"/);
 });
 
@@ -195,13 +195,13 @@ t.test('a restarted kubelet ends the exec commands of the previous process', asy
   await eventually('it runs', () => api.pod('again')?.status?.phase === 'Running');
   const { caller } = call(first, 'kubelet.exec', exec('again', ['sh', '-c', 'echo $$; exec sleep 60']));
   const pid = Number(
-    await eventually('it says its pid', () => caller.receivedText(channels.stdout) || undefined),
+    await eventually('the command prints its pid', () => caller.receivedText(channels.stdout) || undefined),
   );
   const reference = await world.processes.reference(pid);
   await first.stop();
   const second = await startKubelet(directory, api);
   t.teardown(() => second.destroy());
-  if (reference === undefined) throw new Error('it did not run');
+  if (reference === undefined) throw new Error('the command did not run');
   for (let n = 0; n < 100 && (await world.processes.isAlive(reference)); n += 1) await world.timers.sleep(20);
   t.notOk(await world.processes.isAlive(reference));
   t.match(await second.runtime.ListContainers(), [{ state: 'CONTAINER_RUNNING' }], 'the pod keeps running');
@@ -241,7 +241,7 @@ t.test('attach: output from now on, and input', async (t) => {
   t.match(
     caller.receivedText(channels.error),
     /Success/,
-    'to attach succeeded; the exit code is in the status',
+    'attach reports success, whatever the exit code of the container',
   );
 });
 
@@ -254,11 +254,11 @@ t.test('attach to a container with a terminal uses the terminal', async (t) => {
   const { caller, served } = call(kubelet, 'kubelet.attach', options);
   caller.sendText(channels.resize, '{"Width":101,"Height":41}');
   caller.sendText(channels.stdin, 'x\n');
-  await eventually('it has its size', () => caller.receivedText(channels.stdout).includes('41 101'));
+  await eventually('the terminal is resized', () => caller.receivedText(channels.stdout).includes('41 101'));
   caller.go();
   await served;
   const [container] = await kubelet.runtime.ListContainers();
-  t.equal(container?.state, 'CONTAINER_RUNNING', 'detaching leaves it as it is');
+  t.equal(container?.state, 'CONTAINER_RUNNING', 'the container keeps running after a detach');
 });
 
 t.test('a command in a terminal gets SIGTERM, then SIGKILL, like all others', async (t) => {
@@ -292,11 +292,7 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
   await eventually('it answers', () => caller.receivedText(undefined).includes('hello'));
   caller.end();
   await served;
-  t.equal(
-    caller.receivedText(undefined),
-    'you said hello; bye',
-    'half a connection may end before the other',
-  );
+  t.equal(caller.receivedText(undefined), 'you said hello; bye', 'the response arrives after a half-close');
   const refused = call(kubelet, 'kubelet.portForward', { uid: 'uid-web', port: 1 });
   await t.rejects(refused.served, { code: 'failedPrecondition', message: /connection refused/ });
 });

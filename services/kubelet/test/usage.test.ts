@@ -68,7 +68,7 @@ function counters(seconds: number, runs: readonly Run[]): Counters {
 
 const namesOf = (name: string) => ({ uid: name, name, namespace: 'default', workload: '' });
 
-t.test('the figures of pods and of the node are those between two samples', async (t) => {
+t.test('the usage of pods and of the node is computed from two samples', async (t) => {
   const before = counters(100, [
     { pod: 'steady', attempt: 0, cpuSeconds: 50, bytes: 1_000 },
     { pod: 'restarted', attempt: 3, cpuSeconds: 9 },
@@ -117,7 +117,7 @@ t.test('the workload of a pod is its Deployment, or else its controller', async 
   );
 });
 
-t.test('a pod that ends between two samples has a point', async (t) => {
+t.test('a pod that ends between two samples still gets a data point', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());

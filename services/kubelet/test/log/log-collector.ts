@@ -15,7 +15,7 @@ export function linesOf(payload: Uint8Array = noBytes): string[] {
   return lines.map((line) => `${line[linePrefixBytes - 1]} ${line.slice(linePrefixBytes)}`);
 }
 
-/** Stands in for history-0. It keeps what it has got across connections. */
+/** Stands in for history-0. Received messages are kept across connections. */
 export class LogCollector {
   readonly messages: (LinesMessage & { readonly lines: readonly string[] })[] = [];
 

@@ -169,7 +169,7 @@ t.test('a log that cannot be watched is polled, and an unfinished line waits for
 });
 
 t.test(
-  'after a disconnection the files are followed, and the lines of deleted ones are counted',
+  'after a reconnect, shipping resumes across rotated files and counts the lines of deleted files',
   async (t) => {
     const node = simulatedNode();
     const collector = new LogCollector();
@@ -230,7 +230,7 @@ t.test('only operators may read the logs', (t) => {
 });
 
 t.test(
-  'logs of removed containers outlive the kubelet, and beyond 64 MiB the largest loses lines',
+  'logs of removed containers outlive the kubelet, and beyond 64 MiB the largest log is trimmed',
   async (t) => {
     const directory = t.testdir({ small: { log: { 0: entries('stdout', 'kept\n') } }, large: { log: {} } });
     const part = entries('stdout', `${'x'.repeat(9_999)}\n`.repeat(2_300));

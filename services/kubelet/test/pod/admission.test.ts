@@ -35,7 +35,7 @@ t.test('a host port is used by one pod only', async (t) => {
   t.notOk(kubelet.runtime.calls.some((line) => line.includes('two')));
   kubelet.remove('one', 0);
   await kubelet.pass(1_000);
-  t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays so');
+  t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays Failed');
   kubelet.add('next', listens({}));
   await kubelet.pass(1_000);
   t.same(outcome(kubelet, 'next'), running, 'the port is free');
@@ -131,5 +131,5 @@ t.test('running pods stay on their node after a restart of the kubelet', async (
   });
   const memory: PodMemory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
   await admission.admit(pod('new'), memory);
-  t.equal(memory.failed?.reason, 'NodePorts', 'although this kubelet has not admitted the old pod');
+  t.equal(memory.failed?.reason, 'NodePorts', 'a pod from before the restart keeps its host port');
 });

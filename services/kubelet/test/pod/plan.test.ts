@@ -81,20 +81,20 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
       ['remove main 1', 'remove main 0', 'check main'],
     ],
     ['the first init container', init, [], ['start one 0']],
-    ['it runs', init, ['one 0 running'], ['check one']],
-    ['it failed', init, ['one 0 exited 1'], ['start one 1 after 0']],
-    ['it failed, with Never', { ...init, ...never }, ['one 0 exited 1'], ['finish one']],
+    ['the init container runs', init, ['one 0 running'], ['check one']],
+    ['the init container failed', init, ['one 0 exited 1'], ['start one 1 after 0']],
+    ['init failed, with Never', { ...init, ...never }, ['one 0 exited 1'], ['finish one']],
     ['then the sidecar', init, ['one 0 exited'], ['start side 0']],
     ['the next init container', init, ['one 0 exited', 'side 0 running'], ['check side', 'start two 0']],
     [
-      'a sidecar that ended delays the next',
+      'a sidecar that ended delays the next init container',
       init,
       ['one 0 exited', 'side 0 exited'],
       ['start side 1 after 0'],
     ],
     ['initialized', init, ['one 0 exited', 'side 0 running', 'two 0 exited'], ['check side', 'start main 0']],
     [
-      'once the pod has run, a sidecar that ended only concerns itself',
+      'once the pod has run, a sidecar that ended restarts without delaying other containers',
       init,
       ['one 0 exited', 'side 0 exited 1', 'two 0 exited', 'main 0 running'],
       ['start side 1 after 0', 'check main'],
@@ -106,13 +106,13 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
       ['finish main', 'complete'],
     ],
     [
-      'an ephemeral container waits for nobody, and is not restarted',
+      'an ephemeral container does not wait for init containers',
       { ...init, ephemeralContainers: named('debug') },
       [],
       ['start debug 0', 'start one 0'],
     ],
     [
-      'an ephemeral container has ended',
+      'an ephemeral container that ended is not restarted',
       { ephemeralContainers: named('debug') },
       ['debug 0 exited 1', 'main 0 running'],
       ['finish debug', 'check main'],
@@ -120,5 +120,5 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
   ];
   for (const [name, spec, runs, plan] of rows) t.same(planned(spec, runs), plan, name);
   const starting = planned(init, ['one 0 exited', 'side 0 running'], ['side']);
-  t.same(starting, ['check side'], 'a sidecar whose startup probe has not succeeded delays the next');
+  t.same(starting, ['check side'], 'the next init container waits for the startup probe of a sidecar');
 });

@@ -120,7 +120,7 @@ const refusedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
   ],
 ];
 
-/** The kubelet runs ephemeral containers with the code of the others. */
+/** The kubelet runs ephemeral containers with the same code as ordinary containers. */
 function fieldName(type: string, field: string): string {
   const short = type.slice(core.length);
   const isShared = short === 'EphemeralContainer' && objectType(`${core}Container`).has(field);
@@ -235,7 +235,7 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   t.same(
     withoutEffect.filter((name) => reads.has(name)),
     [],
-    'fields that have an effect after all',
+    'fields that are listed as without effect, but are read',
   );
 });
 

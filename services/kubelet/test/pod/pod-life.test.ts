@@ -40,7 +40,7 @@ t.test('init containers run in sequence and sidecars keep running; then the othe
   );
   const at = (name: string) => Number(starts.find((line) => line.includes(name))?.split(' ')[0]);
   t.ok(at('side') - at('one') >= 2_000);
-  t.ok(at('two') - at('side') >= 2_000, 'a sidecar is started by its startup probe');
+  t.ok(at('two') - at('side') >= 2_000, 'the next init container waits for the startup probe');
   t.ok(at('main') - at('two') >= 3_000);
   t.equal(kubelet.pod('web')?.status?.phase, 'Running');
   kubelet.stop();
@@ -144,7 +144,7 @@ t.test('probes: thresholds, startup before others, a grace period of their own',
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
   live = false;
   await kubelet.pass(5_500);
-  t.equal(main(kubelet.pod('web'))?.restartCount, 0, 'one failure is not two');
+  t.equal(main(kubelet.pod('web'))?.restartCount, 0, 'one failure is below the threshold');
   await kubelet.pass(6_000);
   t.equal(main(kubelet.pod('web'))?.restartCount, 1);
   t.ok(kubelet.runtime.calls.some((line) => line.endsWith('stop main_0 7000')));
@@ -254,7 +254,7 @@ t.test('an evicted pod ends at once with the reason, and is not started again', 
   kubelet.stop();
 });
 
-t.test('after a silence of the node, the kubelet reports its pods as ready again', async (t) => {
+t.test('the kubelet restores a Ready condition that another client set to False', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('web', {});
   await kubelet.pass(2_000);

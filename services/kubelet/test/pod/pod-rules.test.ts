@@ -15,7 +15,7 @@ const pod: Pod = {
   },
 };
 
-t.test('a rule applies to the containers that fit all of its conditions', async (t) => {
+t.test('a rule applies to the containers that match all of its conditions', async (t) => {
   const cases = {
     '{}': 'main proxy',
     '{ namespace: shop, name: db-*, labels: { app: db } }': 'main proxy',

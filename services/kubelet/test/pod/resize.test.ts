@@ -41,7 +41,7 @@ t.test('a resize with enough room is applied without a restart, and the status s
   kubelet.stop();
 });
 
-t.test('resources that the node never has make a resize Infeasible; the pod continues', async (t) => {
+t.test('a resize beyond the capacity of the node is Infeasible; the pod continues', async (t) => {
   const kubelet = virtualKubelet(node);
   kubelet.add('web', asks('500m'));
   await kubelet.pass(1_000);
@@ -89,7 +89,7 @@ t.test(
       await kubelet.pass(1_000);
       kubelet.change('web', asks('700m', '64Mi', { resizePolicy }));
       await kubelet.pass(1_000);
-      t.equal(main(kubelet.pod('web'))?.restartCount, 0, 'cpu changes without');
+      t.equal(main(kubelet.pod('web'))?.restartCount, 0, 'a CPU change needs no restart');
       kubelet.change('web', asks('700m', '96Mi', { resizePolicy }));
       await kubelet.pass(1_000);
       t.match(main(kubelet.pod('web')), {
@@ -122,7 +122,7 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
   });
   kubelet.runtime.refusal = undefined;
   await kubelet.pass(60_000);
-  t.equal(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), undefined, 'tried again');
+  t.equal(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), undefined, 'the retry succeeded');
   kubelet.stop();
 });
 
@@ -130,7 +130,7 @@ t.test('the pure rules for resizes', async (t) => {
   const wanted = { milliCpu: 1000, memoryBytes: 100 };
   const allocatable = { cpu: '2', memory: '100' };
   t.equal(resizeProblem(wanted, { others: [], allocatable }), undefined);
-  t.equal(resizeProblem(wanted, { others: [], allocatable: {} }), undefined, 'no bound is known');
+  t.equal(resizeProblem(wanted, { others: [], allocatable: {} }), undefined, 'allocatable is unknown');
   t.match(resizeProblem({ milliCpu: 3000, memoryBytes: 200 }, { others: [], allocatable }), {
     reason: 'Infeasible',
     message: /memory, requested: 200, capacity: 100/,
@@ -146,5 +146,5 @@ t.test('the pure rules for resizes', async (t) => {
     cpuShares: 512,
     memoryLimitInBytes: 2 ** 30,
   });
-  t.equal(resizeStep(container, { limits: { cpu: '0.5', memory: '1024Mi' } }), 'none', 'by value');
+  t.equal(resizeStep(container, { limits: { cpu: '0.5', memory: '1024Mi' } }), 'none', 'compared by value');
 });

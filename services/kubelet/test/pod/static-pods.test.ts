@@ -103,7 +103,7 @@ t.test('a deleted mirror pod is created again without a restart, with the status
   await pass(5_000);
   t.ok(api.pod(name));
   t.equal(api.pod(name)?.metadata.deletionTimestamp, undefined);
-  t.same(changes, [key], 'the file is as it was');
+  t.same(changes, [key], 'the static pod has not changed');
   statics.stop();
   pods.stop();
 });
@@ -137,7 +137,7 @@ t.test('a changed manifest is a new pod; a mirror pod without a manifest is dele
 });
 
 t.test(
-  'each name without a leading dot is read, and a wrong file is logged once and affects no other',
+  'all files except dotfiles are read; an invalid file is logged once and does not affect the others',
   async (t) => {
     const { api, pods, statics, changes, pass, write, warnings, disk } = await setUp();
     const named = (pod: string, image = 'nginx') => manifest(image).replace('name: web', `name: ${pod}`);
@@ -173,7 +173,7 @@ t.test(
 );
 
 t.test(
-  'a static pod waits only briefly for the write of its status, because the API may need it',
+  'a static pod waits only briefly for its status write, because the API may depend on the pod',
   async (t) => {
     const { options, api, statics, pass, write } = await setUp();
     await write('web.yaml', manifest('one'));

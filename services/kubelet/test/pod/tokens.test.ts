@@ -77,7 +77,7 @@ t.test('a token is requested once, bound to the pod, and renewed after 80% of it
   t.equal(await tokens.get(pod, source), 'token-3', 'a pod that ended is forgotten');
 });
 
-t.test('tokens for several audiences are separate, and the one that expires first counts', async (t) => {
+t.test('tokens for several audiences are separate, and the earliest expiry sets the refresh', async (t) => {
   const { tokens } = await setUp();
   t.equal(await tokens.get(pod, { expirationSeconds: 3600 }), 'token-1');
   t.equal(await tokens.get(pod, { audience: 'vault', expirationSeconds: 600 }), 'token-2');
@@ -85,7 +85,7 @@ t.test('tokens for several audiences are separate, and the one that expires firs
   t.equal(tokens.refreshInMs('pod-uid'), 480_000);
 });
 
-t.test('a long token is renewed after a day', async (t) => {
+t.test('a long-lived token is renewed after a day', async (t) => {
   const { tokens } = await setUp();
   await tokens.get(pod, { expirationSeconds: 365 * 86_400 });
   t.equal(tokens.refreshInMs('pod-uid'), 86_400_000);
@@ -99,9 +99,9 @@ t.test('a token that cannot be renewed is used until it expires', async (t) => {
   await pass(900);
   t.equal(await tokens.get(pod, source), 'token-1');
   t.equal(api.requests.length, 2);
-  t.equal(tokens.refreshInMs('pod-uid'), 10_000, 'and is tried again');
+  t.equal(tokens.refreshInMs('pod-uid'), 10_000, 'the renewal is retried after 10 s');
   t.equal(await tokens.get(pod, source), 'token-1');
-  t.equal(api.requests.length, 2, 'not on every call');
+  t.equal(api.requests.length, 2, 'the renewal is not retried on every call');
   await pass(101);
   await t.rejects(tokens.get(pod, source), ApiError);
   api.break(false);

@@ -97,7 +97,7 @@ t.test('a ConfigMap volume has a link for each key, and is replaced as a whole',
   t.same(
     (await readdir(at)).length,
     3,
-    `the version before and what is no more are gone: ${await readdir(at)}`,
+    `the previous version and the removed keys are gone: ${await readdir(at)}`,
   );
 });
 
@@ -287,7 +287,7 @@ t.test('claims are bound to a volume of this machine, or the reason is reported'
   }
 });
 
-t.test('claims of the local provisioner are open to pods and closed to the machine', async (t) => {
+t.test('claims of the local provisioner are open to pods and closed to other host users', async (t) => {
   const { directory, sources, mount } = await setUp(t);
   const mode = async (path: string) => (await stat(`${directory}/${path}`)).mode & 0o777;
   const claim = (path: string) => {
@@ -333,7 +333,7 @@ t.test('claims of the local provisioner follow a moved or copied data folder', a
   t.equal(await folderOf('pvc-of-class'), '/old/pvc-of-class', 'a StorageClass’s own path stays');
 });
 
-t.test('links in the node’s /var/log follow a rotation, and end with the last collector', async (t) => {
+t.test('links in the node’s /var/log follow rotation and are removed with the last collector', async (t) => {
   const { directory, sandbox: plain } = await setUp(t);
   const sandbox = { ...plain, directory: `${directory}/pods/u` };
   const logPath = `${sandbox.directory}/log`;
@@ -373,7 +373,7 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
     t.match(
       of({ readOnly: false }, volume),
       [{ readonly: true }],
-      'containers never write what the kubelet writes',
+      'volumes that the kubelet fills are always read-only',
     );
   t.same(of({}), [{ containerPath: '/m', hostPath: '/host' }]);
   t.same(of({ subPath: 'a/b' }), [{ containerPath: '/m', hostPath: '/host/a/b' }]);

@@ -5,8 +5,8 @@ export interface Behaviour {
   /** The text in docs/runtimes.md. Unique. */
   readonly name: string;
   /**
-   * The runtimes without this behaviour: the reason if it is ignored silently or, with `refusal`,
-   * the message of the pod's event.
+   * The runtimes without this behaviour. `not` gives the reason where a runtime silently lacks it.
+   * `refused` matches the pod's event where a runtime rejects the pod.
    */
   readonly not?: Partial<Record<RuntimeUnderTest, string>>;
   readonly refused?: Partial<Record<RuntimeUnderTest, RegExp>>;

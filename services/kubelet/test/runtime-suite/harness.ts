@@ -19,7 +19,7 @@ const networkOf = (runtime: RuntimeUnderTest, octet: number) =>
   runtime === 'process'
     ? { podCidr: `127.95.${octet}.0/24`, nodeIp: '127.0.0.1' }
     : { podCidr: `10.95.${octet}.0/24`, nodeIp: `10.95.${octet}.1` };
-/** Containers of containerd cost much more processor time than others. */
+/** containerd needs much more CPU time for each container than the other runtimes. */
 const waitMs = 90_000;
 const restartBackoffMs = 600;
 
@@ -231,14 +231,14 @@ export class TestPod {
     return this.until('terminated', () => this.status(container)?.state?.terminated);
   }
 
-  /** Waits until the pod is ready or has ended, then until its log contains `text`, and returns the log. */
+  /** Waits until the container's log contains `text`, and returns the log. */
   async untilLogged(text: string | RegExp, container = 'main'): Promise<string> {
     const startedMs = world.clock.monotonicMs();
     for (;;) {
       const log = await this.log(container);
       if (typeof text === 'string' ? log.includes(text) : text.test(log)) return log;
       if (world.clock.monotonicMs() - startedMs > waitMs)
-        assert.fail(`${this.name}: never says ${String(text)}, but ${log}; ${this.events().join('; ')}`);
+        assert.fail(`${this.name}: no ${String(text)} in the log: ${log}; ${this.events().join('; ')}`);
       await world.timers.sleep(20);
     }
   }
@@ -307,7 +307,7 @@ export function script(text: string, more: Partial<Container> = {}): Container {
 export { world };
 
 /**
- * For pods with memory volumes. These lie in the machine's /dev/shm under the pod's uid, which comes from its
- * name here, and the suites of several runtimes run at the same time.
+ * Names a pod with memory volumes. The volumes are in the machine's /dev/shm under the pod's uid, which the
+ * suite derives from the name. The suites of several runtimes run concurrently, so names must not collide.
  */
 export const uniqueName = (name: string): string => `${name}-${world.random.int(1_000_000_000)}`;

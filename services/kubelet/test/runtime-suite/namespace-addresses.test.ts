@@ -14,7 +14,7 @@ const everything = `ip -o addr show scope global; ip route show table all; nft l
 
 const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
 if (problem !== undefined)
-  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at on this machine: ${problem}`);
+  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not tested on this machine: ${problem}`);
 else {
   t.test('the end of an old cluster changes nothing for a new one with the same addresses', async (t) => {
     t.teardown(endHosts);
@@ -52,6 +52,6 @@ else {
     await runScript(machine.world, 'nft flush ruleset');
     t.equal(await untilWritten(), before);
     await keeper.stop();
-    t.equal(await runScript(machine.world, 'nft list ruleset'), before, 'it stays for the pods');
+    t.equal(await runScript(machine.world, 'nft list ruleset'), before, 'the rule outlives its keeper');
   });
 }

@@ -27,9 +27,9 @@ const layer = (...members: readonly Member[]) => gzipSync(tarArchive(members));
 
 t.test('all nodes of a machine share images', async (t) => {
   const missing = await missingForNamespaces(world);
-  for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
+  for (const requirement of missing) t.comment(`the namespace runtime needs ${requirement}`);
   if (missing.length > 0) {
-    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not tested on this machine: see above');
     return;
   }
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-shared-'));
@@ -70,7 +70,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.same(await nodeB.present(app), first);
   });
 
-  await t.test('images with the same base share its files, and do not change those of others', async (t) => {
+  await t.test('images with the same base share its files, and do not change each other', async (t) => {
     const [first, second] = [await nodeA.present(app), await nodeB.pull(other, undefined)];
     const inode = (root = '') => lstatSync(`${root}/data`).ino;
     t.equal(inode(first?.rootfs), inode(second.rootfs));
@@ -113,7 +113,7 @@ t.test('all nodes of a machine share images', async (t) => {
     await store.remove(`${app}:latest`);
     await store.collect();
     await nodeB.collect(never);
-    t.ok(existsSync(rootfs), 'a container has it');
+    t.ok(existsSync(rootfs), 'a container still uses the rootfs');
     rmSync(container, { recursive: true });
     await nodeB.collect(never);
     t.notOk(existsSync(rootfs));
@@ -142,7 +142,7 @@ t.test('all nodes of a machine share images', async (t) => {
       ['docker.io/library/mine:1'],
     );
     t.ok((await nodeB.present('mine:1'))?.rootfs);
-    t.ok(await nodeB.pull('mine:1', undefined), 'without asking a registry');
+    t.ok(await nodeB.pull('mine:1', undefined), 'a loaded image needs no registry');
   });
 
   await t.test('the catalogue stands in for an image only if its registry cannot be reached', async (t) => {
@@ -181,9 +181,9 @@ t.test('all nodes of a machine share images', async (t) => {
     registry.instead = () => true; // Silence.
     const waiting = hub(300);
     const silent = { unreachable: /did not answer within 0.3 s/ };
-    t.match(await waiting.pull('busybox:1.36', undefined), { ...silent, rootfs: String }, 'the present one');
+    t.match(await waiting.pull('busybox:1.36', undefined), { ...silent, rootfs: String }, 'the stored image');
     registry.instead = () => false;
-    t.match(await waiting.pull('node:18', undefined), { ...silent, isStandIn: true }, 'without asking first');
+    t.match(await waiting.pull('node:18', undefined), { ...silent, isStandIn: true }, 'no waiting this time');
     while ((await waiting.pull('node:18', undefined)).isStandIn === true) await world.timers.sleep(10);
     t.match(await waiting.present('node:18'), { rootfs: String }, 'the registry is back');
   });
@@ -194,7 +194,7 @@ t.test('all nodes of a machine share images', async (t) => {
     registry.addImage('torn', 'latest', [files]);
     const { rootfs = '' } = await nodeA.pull(torn, undefined);
     rmSync(new ImageStore(world, imageStore).blobPath(digestOf(files)));
-    t.ok(await nodeA.present(torn), 'it is still unpacked');
+    t.ok(await nodeA.present(torn), 'the image is still unpacked');
     rmSync(join(rootfs, '..'), { recursive: true });
     t.equal(await nodeA.present(torn), undefined);
     t.same(await nodeA.pull(torn, undefined), await nodeB.present(torn));

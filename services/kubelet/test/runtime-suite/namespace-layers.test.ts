@@ -63,9 +63,9 @@ async function unpacked(
 
 function whereAllowed(name: string, run: (t: Test) => Promise<void>): void {
   t.test(name, async (t) => {
-    for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
+    for (const requirement of missing) t.comment(`the namespace runtime needs ${requirement}`);
     if (missing.length > 0)
-      t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+      t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not tested on this machine: see above');
     else await run(t);
   });
 }
@@ -91,7 +91,7 @@ whereAllowed('an image writes nothing outside of itself, whatever its links say'
   ]);
   t.same(readdirSync(outside), ['file']);
   t.equal(readFileSync(join(outside, 'file'), 'utf8'), 'the machine’s');
-  t.equal(text(join(outside, 'new')), 'inside', 'as the container will find it');
+  t.equal(text(join(outside, 'new')), 'inside', 'links resolve inside the image');
   t.equal(text(join(outside, 'other')), 'inside');
   t.notOk(existsSync(join(root, outside, 'same-layer')), 'removed by the opaque whiteout');
   t.equal(text('to-file'), 'a file of its own');
@@ -141,7 +141,7 @@ whereAllowed(
   },
 );
 
-whereAllowed('an upper layer replaces what is of another sort, and removes by whiteouts', async (t) => {
+whereAllowed('an upper layer replaces entries of another type, and applies whiteouts', async (t) => {
   const umlaut = Buffer.from('größe\n').toString('latin1');
   const { root, text } = await unpacked([
     [
@@ -205,14 +205,14 @@ whereAllowed('modes do not depend on the umask, and a linked tree equals its ori
   t.same(list(root), original);
 });
 
-t.test('an owner beyond the ids of the cluster is explained', async (t) => {
+t.test('the error explains a file owner outside the mapped id range', async (t) => {
   const failure = '/.kubelab/bin/tar: app/x: Cannot change ownership to uid 100001, gid 5: Invalid argument';
   const error = tarFailure('sha256:1', `${failure}\ntar: Exiting with failure status due to previous errors`);
   t.type(error, MissingIdsError);
   t.match(error.message, /app\/x belongs to 100001:5, .* at least 100001 ids in \/etc\/subuid/);
 });
 
-whereAllowed('an image is bounded, and is what its digests say', async (t) => {
+whereAllowed('an image is refused if it exceeds the limits or does not match its digests', async (t) => {
   const file = { name: 'a', text: 'x'.repeat(600) };
   await t.rejects(unpacked([[file, { name: 'b' }], [{ name: 'c' }]], { entries: 2 }), /too many files/);
   await t.rejects(unpacked([[file], [file]], { bytes: 1000 }), /too large when unpacked/);

@@ -70,9 +70,9 @@ const none = { processes: [], links: [], mounts: [], groups: [] };
 
 t.test('a node of the namespace runtime', async (t) => {
   const missing = await missingForNamespaces(world);
-  for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
+  for (const requirement of missing) t.comment(`the namespace runtime needs ${requirement}`);
   if (missing.length > 0) {
-    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not tested on this machine: see above');
     return;
   }
   const node = await Node.start('namespace', 'built-in');
@@ -331,12 +331,12 @@ t.test('a node of the namespace runtime', async (t) => {
       await world.timers.sleep(25);
       found = await another();
     }
-    t.ok(found, 'another runs');
+    t.ok(found, 'a new process runs');
     await pod.ready();
   });
 
   await t.test(
-    'a pod whose pause process was killed gets its namespaces anew, and its address',
+    'a pod whose pause process was killed gets new namespaces, and keeps its address',
     async (t) => {
       const pod = create(node, 'paused', { containers: [script('echo up; exec sleep 300')] });
       await pod.ready();
@@ -357,7 +357,7 @@ t.test('a node of the namespace runtime', async (t) => {
     },
   );
 
-  await t.test('the error says why a control group cannot have its limits', async (t) => {
+  await t.test('the error says why the limits of a control group cannot be set', async (t) => {
     const groups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
     if (typeof groups === 'string') return t.comment(`no limits are set here: ${groups}`);
     t.teardown(() => groups.removeAll());
@@ -368,7 +368,7 @@ t.test('a node of the namespace runtime', async (t) => {
     });
   });
 
-  await t.test('a container’s first process can be killed, although it leads no group', async (t) => {
+  await t.test('a container’s first process can be killed, although it is no group leader', async (t) => {
     await create(node, 'first', { ...never, containers: [script('exec sleep 300')] }).ready();
     const init = await recordedProcess(world, `${node.directory}/node/pods/uid-first/containers/main_0/init`);
     assert.ok(init);
@@ -383,7 +383,7 @@ t.test('a node of the namespace runtime', async (t) => {
     t.equal(pod.status()?.restartCount, 0);
   });
 
-  await t.test('a pod that a version without bundles left running starts again at once', async (t) => {
+  await t.test('a running pod from a version without OCI bundles is restarted at once', async (t) => {
     const pod = create(node, 'earlier', { containers: [script('exec sleep 300')] });
     await pod.ready();
     const folder = `${node.directory}/node/pods/uid-earlier`;

@@ -155,7 +155,7 @@ async function startPod(address: string, connectPod: (pid: number) => Promise<vo
     },
   );
   assert.ok(child.stdout && child.stdin && child.pid !== undefined);
-  await once(child.stdout, 'data'); // It is in its namespace.
+  await once(child.stdout, 'data'); // The prober has entered its namespace.
   await connectPod(child.pid);
   child.stdin.write(`${address}\n`);
   await once(child, 'message');
@@ -173,7 +173,7 @@ const nft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f
 t.test('packets between pods', async (t) => {
   const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
   if (problem !== undefined) {
-    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at on this machine: ${problem}`);
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not tested on this machine: ${problem}`);
     return;
   }
   const children: ChildProcess[] = [];

@@ -218,7 +218,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     t.equal(await b.ask(atNode1), `${inC} ${of(inB)}`, 'pods of the node reach all endpoints');
   });
 
-  await t.test('sessionAffinity: a client keeps its endpoint while that is ready', async (t) => {
+  await t.test('sessionAffinity: a client keeps its endpoint while the endpoint is ready', async (t) => {
     const sticky = service('web', { ...web.spec, sessionAffinity: 'ClientIP' });
     await apply([sticky], { web: [inA, inC] });
     const first = await b.ask(here);
@@ -375,7 +375,7 @@ async function testOwnConnections(t: Test, one: Host): Promise<void> {
 
 const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
 if (problem !== undefined)
-  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at on this machine: ${problem}`);
+  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not tested on this machine: ${problem}`);
 else {
   t.teardown(endHosts);
   t.test('Services of two nodes that share the network of a machine', testSharedMachine);

@@ -3,7 +3,7 @@ import { connect, createServer } from 'node:net';
 
 /**
  * Runs in a network namespace of its own, as a pod or a machine under test. Clients of its port 8080 learn
- * its name and the address that it sees. Questions come from the test over the process's IPC channel.
+ * the host's name and their own source address. Questions come from the test over the IPC channel.
  */
 export interface Question {
   readonly address: string;

@@ -12,7 +12,7 @@ const openMs = 30_000;
 const closedMs = 200;
 
 export interface PodNetworks {
-  /** Begins with x/a, x/b, x/c and y/a, which are on two nodes in turn. */
+  /** Begins with x/a, x/b, x/c and y/a, which alternate between two nodes. */
   readonly pods: readonly Pod[];
   readonly nodes: readonly { readonly name: string; readonly podCidr: string }[];
   probe(from: Pod, probes: readonly Probe[]): Promise<readonly boolean[]>;
@@ -79,12 +79,12 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
   ] as const) {
     const startedMs = performance.now();
     t.same(await ask(a, [target], how), [true]);
-    t.ok(performance.now() - startedMs > 1.5 * delayMs, `both directions are late: ${JSON.stringify(how)}`);
+    t.ok(performance.now() - startedMs > 1.5 * delayMs, `delay in both directions: ${JSON.stringify(how)}`);
   }
 
   await set({ id: 'f2', fault: { kind: 'podPartition', ...between } });
   t.same(await ask(a, [other], {}), [true], 'a partition spares other pods');
-  t.same(await ask(b, [c], {}), [true], 'and pods of one side');
+  t.same(await ask(b, [c], {}), [true], 'pods on the same side still connect');
   t.same(await ask(b, [a], { protocol: 'UDP', waitMs: closedMs }), [false]);
   t.same(
     await ask(a, [b, c], { isKept: true, waitMs: closedMs }),
@@ -92,7 +92,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
     'established connections stop',
   );
   await set();
-  t.same(await ask(a, [b, c], { isKept: true }), [true, true], 'and continue');
+  t.same(await ask(a, [b, c], { isKept: true }), [true, true], 'the connections resume after healing');
 
   await set({ id: 'f3', fault: { kind: 'podPartition', ...between, oneWay: true } });
   t.same(await ask(b, [a], { isKept: true }), [true], 'one way: the other side connects');

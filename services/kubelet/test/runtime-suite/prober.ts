@@ -75,8 +75,8 @@ function byTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
 }
 
 /**
- * Each UDP client has a port of its own. With one that was used before, the packet filter would take the
- * datagrams for those of the earlier connection, which stays open when policies change.
+ * Each UDP client has a port of its own. With a reused port, the packet filter would assign the
+ * datagrams to the earlier connection, which stays open when policies change.
  */
 let udpClientPort = 10_000;
 

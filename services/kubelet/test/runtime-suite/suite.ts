@@ -45,7 +45,7 @@ export async function runSuite(
   // The test runner stops overdue tests with a signal. The node must be removed in that case too.
   process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
   const { unlimited } = node;
-  if (unlimited !== undefined) t.comment(`limits are not looked at on this machine: ${unlimited}`);
+  if (unlimited !== undefined) t.comment(`limits are not tested on this machine: ${unlimited}`);
   const mine = behaviours.filter(
     (behaviour) =>
       behaviour.not?.[runtime] === undefined && (unlimited === undefined || !limits.includes(behaviour)),
@@ -82,6 +82,6 @@ async function look(behaviour: Behaviour, node: Node): Promise<void> {
   if (refusal === undefined) return behaviour.run(node);
   const name = `refused-${behaviours.indexOf(behaviour)}`;
   const pod = behaviour.refusedPod?.(node, name);
-  assert.ok(pod, `${behaviour.name} says what is refused`);
+  assert.ok(pod, `${behaviour.name} needs a refusedPod`);
   await pod.until(`refused: ${refusal}`, () => pod.events().some((event) => refusal.test(event)));
 }

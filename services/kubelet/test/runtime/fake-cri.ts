@@ -8,8 +8,8 @@ type Answers = { readonly [Name in keyof Calls]?: (request: RequestOf<Name>) => 
 
 /**
  * Serves the Container Runtime Interface at a Unix socket. It has one sandbox after RunPodSandbox, and no
- * containers. `answers` replaces answers; an error that it throws is returned as the runtime's error. Returns
- * a function that ends it.
+ * containers. `answers` overrides the default handlers; an error that a handler throws goes to the client.
+ * Returns a function that stops the server.
  */
 export async function serveCri(socket: string, answers: Answers): Promise<() => void> {
   let items: ResponseOf<'listPodSandbox'>['items'] = [];

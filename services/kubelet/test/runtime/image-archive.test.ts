@@ -38,7 +38,7 @@ t.test('entries of an archive are found, however the stream is split', async (t)
         ['run', 'symlink', 0],
       ],
     );
-    t.equal(passed.length, archive.length - 1024, 'all but the end is passed on');
+    t.equal(passed.length, archive.length - 1024, 'all but the end marker is passed on');
   }
 });
 
@@ -64,7 +64,7 @@ t.test('endless bytes after the end of an archive are refused', async (t) => {
 t.test('archives that are refused', async (t) => {
   const table: [string, readonly Member[], RegExp][] = [
     ['a name above the layer', [{ name: '../x' }], /"..\/x" leaves the layer/],
-    ['the same by pax', [{ name: 'x', pax: { path: 'a/../../x' } }], /leaves the layer/],
+    ['a pax path above the layer', [{ name: 'x', pax: { path: 'a/../../x' } }], /leaves the layer/],
     ['a hard link above the layer', [{ name: 'x', type: '1', target: '../x' }], /leaves the layer/],
     ['a sparse file', [{ name: 'x', pax: { 'GNU.sparse.major': '1' } }], /sparse/],
     ['an unknown type', [{ name: 'x', type: 'S' }], /unknown type "S"/],

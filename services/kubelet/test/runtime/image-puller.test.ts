@@ -111,7 +111,7 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
   await kubelet.pass(500);
   t.ok(
     kubelet.events().includes('Failed: Failed to pull image "r.io/other": denied'),
-    'the same errors once',
+    'identical errors are reported once',
   );
   kubelet.stop();
 });
@@ -134,7 +134,7 @@ t.test('Always checks the registry each time, and a failure delays the next atte
   kubelet.add('b', image('web', { imagePullPolicy: 'Always' }));
   kubelet.add('c', image('web', { imagePullPolicy: 'Never' }));
   await kubelet.pass(1_000);
-  t.equal(pulls.length, 3, 'b asks, c does not');
+  t.equal(pulls.length, 3, 'pod b pulls, pod c does not');
   t.ok(main(kubelet.pod('c'))?.ready);
   kubelet.stop();
 });

@@ -8,7 +8,7 @@ const directory = freshDirectory();
 mkdirSync(directory);
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
-t.test('an image is kept for a container whose record was cut off', async (t) => {
+t.test('a truncated record of a container that uses an image is written again', async (t) => {
   const store = new ImageStore(world, `${directory}/store`);
   const unpacked = new UnpackedImages(world, { store, toolsDirectory: directory });
   const folder = `${directory}/store/unpacked/1`;
@@ -29,5 +29,5 @@ t.test("a node keeps the files of another node's container, whose folder it does
   await imagesOf('node-2').collect([], { layouts: true });
   t.ok(await world.disk.exists(rootfs));
   await imagesOf('node-1').collect([], { layouts: true });
-  t.notOk(await world.disk.exists(rootfs), 'its own node knows that it is gone');
+  t.notOk(await world.disk.exists(rootfs), 'node-1 sees that its container is gone');
 });

@@ -34,7 +34,7 @@ function sandbox(directory: string, config: DnsConfig | undefined): PodSandbox {
   };
 }
 
-t.test('only pods that use the DNS servers of the cluster get the variable for Node.js', async (t) => {
+t.test('only pods that use the DNS servers of the cluster get KUBELAB_DNS', async (t) => {
   const names = new PodNames(world, servers);
   const { KUBELAB_DNS = '{}' } = names.variables(sandbox('/x', dnsConfig));
   t.match(JSON.parse(KUBELAB_DNS), { servers: ['10.96.0.10', '127.0.0.1:10053'], options: ['ndots:5'] });
@@ -51,7 +51,7 @@ t.test('/etc/hosts says whether it has the pod’s names or those of the node', 
   t.ok(node['etc-hosts'].startsWith(`# Kubernetes-managed hosts file (host network).\n${text}`));
 });
 
-t.test('a pod that was a container starts without its resolv.conf where none is mounted', async (t) => {
+t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be mounted', async (t) => {
   const names = new PodNames(world, { service: [], endpoints: [] });
   t.same(await names.command(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
 });
@@ -122,7 +122,7 @@ t.test('Node.js programs find cluster names with the search list', async (t) => 
 
 t.test('names with many dots are tried as they are first, then with the search list', async (t) => {
   const server = await startServer(t, 'db.shop.svc.cluster.local');
-  // Stands in for the servers of this machine, so that nobody asks them.
+  // Stands in for the DNS servers of this machine, so that the test never queries them.
   const machine = `
     const dns = require('node:dns');
     dns.promises.lookup = async (name) => {

@@ -80,7 +80,7 @@ t.test('nodes have names of their own for interfaces and control groups', async 
   t.match(cgroup, /^kubelab-[0-9a-f]{8}$/);
 });
 
-t.test('users of containers by the files of their image', async (t) => {
+t.test('the user of a container is resolved from passwd and group in its image', async (t) => {
   const rootfs = t.testdir({
     etc: {
       passwd: 'root:x:0:0::/root:/bin/sh\nnginx:x:101:102::/var/www:/bin/false\n',
@@ -108,7 +108,7 @@ t.test('a user namespace with a single id is recognised', async (t) => {
   t.equal(isSingle(''), false, 'not on Linux');
 });
 
-t.test('a user namespace needs 65,536 ids for each pod, which follow from its address', async (t) => {
+t.test('a user namespace needs 65,536 ids for each pod; its address selects the range', async (t) => {
   const pod = (more: object): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',

@@ -12,17 +12,17 @@ const shell = (script: string, notices: Notices) =>
     notice: notices.take,
   });
 
-t.test('words of a starting process arrive in order, and the last one closes the pipe', async () => {
+t.test('notices of a starting process arrive in order, and the last one closes the pipe', async () => {
   const notices = new Notices(world, 'ready');
   const script = 'echo first >&3; sleep 0.05; echo ready >&3; sleep 0.2; echo late >&3 || exit 7';
   const child = await shell(`trap '' PIPE; ${script}`, notices);
   while (!notices.has('first')) await notices.next('first', child);
   assert.equal(notices.has('ready'), false);
   while (!notices.has('ready')) await notices.next('ready', child);
-  assert.equal((await child.exited).exitCode, 7, 'nobody reads any more');
+  assert.equal((await child.exited).exitCode, 7, 'a write to the closed pipe fails');
 });
 
-t.test('waiting for a word ends with the process', async () => {
+t.test('waiting for a notice ends when the process exits', async () => {
   const notices = new Notices(world, 'ready');
   const child = await shell('exit 3', notices);
   await notices.next('ready', child);

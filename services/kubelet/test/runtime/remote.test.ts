@@ -65,7 +65,7 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     hostPath: `${directory}/volume/${path}`,
     subPath: { volume: `${directory}/volume`, path },
   }));
-  const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`); // Paths of sockets are limited.
+  const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`); // Socket paths have a length limit.
   t.teardown(() => rm(short, { recursive: true }));
   const createTwice = `
     const socket = '${short}/' + process.pid;
@@ -306,7 +306,7 @@ t.test('on a full disk, unused images are removed, the least recently used first
     stop();
   });
   await runtime.CollectImages(async () => true);
-  t.same(removed, [], 'all are new');
+  t.same(removed, [], 'all images are too new');
   nowMs = 300_000;
   await runtime.CollectImages(async () => false);
   t.same(removed, [], 'there is room');
@@ -316,7 +316,7 @@ t.test('on a full disk, unused images are removed, the least recently used first
     runtime.CollectImages(async () => removed.length < 3),
     /busy/,
   );
-  t.same(removed, ['sha256:b', 'sha256:c', 'sha256:a'], 'one failure does not keep the others');
+  t.same(removed, ['sha256:b', 'sha256:c', 'sha256:a'], 'one failure does not stop the other removals');
 });
 
 t.test('a node whose runtime was removed can be ended, with a message', async (t) => {

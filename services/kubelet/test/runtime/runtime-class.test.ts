@@ -104,7 +104,7 @@ async function check(t: Test, runtime: ContainerRuntime): Promise<void> {
 t.test('a node runs containers, and processes for pods with the handler `process`', async (t) => {
   const missing = await missingForNamespaces(world);
   if (missing.length > 0) {
-    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at: ${missing.join(', ')}`);
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not tested: ${missing.join(', ')}`);
     return;
   }
   const directory = freshDirectory();
@@ -138,7 +138,7 @@ t.test('a node runs containers, and processes for pods with the handler `process
   t.same(
     names.map((name) => main(api.pod(name))?.restartCount),
     [0, 0, 0],
-    'a restarted kubelet keeps the pods of both',
+    'a restarted kubelet keeps the pods of both runtimes',
   );
 
   const shimOf = ({ logPath }: ContainerStatus) => recordedProcess(world, logPath.replace(/log$/, 'shim'));

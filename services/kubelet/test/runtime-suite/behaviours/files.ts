@@ -212,7 +212,7 @@ export const files: readonly Behaviour[] = [
         () => pod.status('out')?.state?.waiting?.message !== undefined && pod.status('out')?.state?.waiting,
       );
       assert.match(waiting.message ?? '', /failed to prepare subPath .* leaves the volume/);
-      await pod.until('the other runs', () => pod.status()?.state?.running);
+      await pod.until('the other container runs', () => pod.status()?.state?.running);
       assert.deepEqual(await world.disk.list(secret), []);
       await pod.delete(0);
     },

@@ -30,7 +30,7 @@ export const imageSettings: readonly Behaviour[] = [
         of('user-root', { runAsUser: 0 }),
         of('user-groups', { runAsUser: 7, runAsGroup: 3000, fsGroup: 2000 }),
       ]);
-      // containerd 2 adds the user's groups of the image also if USER names a group; containerd 1.6 does not.
+      // containerd 2 adds the user's groups from the image even if USER names a group; 1.6 does not.
       assert.match(found[0] ?? '', /^1000 2000 \/home\/app; (50 )?2000$/);
       assert.deepEqual(found.slice(1), [
         '1000 1001 /home/app; 50 1001',

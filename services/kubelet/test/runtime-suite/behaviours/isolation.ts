@@ -20,7 +20,7 @@ function fetched(host: string, port = 8080): Promise<string> {
       });
       answer.on('end', () => resolve(text));
     });
-    call.on('timeout', () => call.destroy(new Error(`no answer of ${host}:${port}`)));
+    call.on('timeout', () => call.destroy(new Error(`no answer from ${host}:${port}`)));
     call.on('error', reject);
   });
 }

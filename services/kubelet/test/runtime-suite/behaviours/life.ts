@@ -242,7 +242,7 @@ export const life: readonly Behaviour[] = [
       const startedMs = world.clock.monotonicMs();
       const [last] = await pod.delete(1);
       assert.equal(last?.state?.terminated?.exitCode, 137);
-      assert.ok(world.clock.monotonicMs() - startedMs >= 950, 'it has its grace');
+      assert.ok(world.clock.monotonicMs() - startedMs >= 950, 'the grace period has passed');
     },
   },
   {

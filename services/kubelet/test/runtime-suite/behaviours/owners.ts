@@ -37,7 +37,7 @@ export function boundClaim({ api }: Node, name: string, spec: object, annotation
   return { persistentVolumeClaim: { claimName: name } };
 }
 
-/** Tests of the owners and modes of files in volumes. The answers are those of Kubernetes' pkg/volume. */
+/** Tests of the owners and modes of files in volumes. Expected values follow Kubernetes' pkg/volume. */
 export const owners: readonly Behaviour[] = [
   {
     name: 'a token is readable for the image’s user; with runAsUser or fsGroup only for these',
@@ -95,7 +95,7 @@ export const owners: readonly Behaviour[] = [
         await outputWith(node, 'claim', 'touch x; stat -c %a .', { volume, securityContext }),
         '777\n',
       );
-      assert.equal((await stat(`${node.directory}/volumes`)).mode & 0o777, 0o700, 'closed to the machine');
+      assert.equal((await stat(`${node.directory}/volumes`)).mode & 0o777, 0o700, 'owner only');
     },
   },
   {
@@ -129,7 +129,7 @@ export const owners: readonly Behaviour[] = [
         ],
       });
       await user.untilLogged('changed');
-      assert.equal(await look('Always'), '0 2000 2770\n0 2000 600\n', 'not while another pod uses it');
+      assert.equal(await look('Always'), '0 2000 2770\n0 2000 600\n', 'no change while the volume is in use');
       const { gid, mode } = await stat(outside);
       assert.deepEqual([gid, mode & 0o777], [0, 0o600], 'links are not followed');
     },

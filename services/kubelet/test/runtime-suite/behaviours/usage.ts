@@ -23,7 +23,7 @@ export async function cadvisorOf({ kubelet: { runtime }, directory }: Node, pod:
 }
 
 function assertWithin(value: number, from: number, to: number): void {
-  assert.ok(value >= from && value <= to, `${value} is not from ${from} to ${to}`);
+  assert.ok(value >= from && value <= to, `${value} is not between ${from} and ${to}`);
 }
 
 const program = (source: string) => ({ containers: [{ name: 'main', image: 'node', args: ['-e', source] }] });
@@ -41,7 +41,7 @@ export const usage: readonly Behaviour[] = [
       for (const name of ['memory_working_set_bytes', 'memory_usage_bytes', 'memory_rss'])
         assertWithin(value(name), 64 * mebibyte, 256 * mebibyte);
       assertWithin(value('fs_usage_bytes'), 1, value('fs_limit_bytes'));
-      assert.ok(Number.isNaN(value('cpu_cfs_periods_total')), 'it has no CPU limit');
+      assert.ok(Number.isNaN(value('cpu_cfs_periods_total')), 'the container has no CPU limit');
     },
   },
   {

@@ -14,7 +14,7 @@ const flags = [
 ];
 const parse = (line: string) => new Arguments(line.split(' '), flags, 'advice');
 
-t.test('the spellings of kubectl are accepted', async (t) => {
+t.test("kubectl's spellings of arguments are accepted", async (t) => {
   for (const spelling of ['-o yaml', '-oyaml', '-o=yaml', '--output yaml', '--output=yaml', '-itoyaml']) {
     const args = parse(`pods ${spelling} web`);
     t.same([args.text('output'), args.words], ['yaml', ['pods', 'web']], spelling);
@@ -72,7 +72,7 @@ t.test('columns are as wide as their widest cell', async (t) => {
   );
 });
 
-t.test('texts in objects and events are displayed as text', async (t) => {
+t.test('control characters in objects and events are displayed escaped', async (t) => {
   const clears = '\u001b[2J\u001b]0;title\u0007';
   const event = { type: 'Normal', reason: 'Odd', message: clears };
   const lines = describeLines({ metadata: { annotations: { note: 'a\u001bb' } } }, [event], 0);

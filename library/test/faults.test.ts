@@ -107,10 +107,10 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
     await fault.heal();
     await eventually(() => socket.bytesRead === socket.bytesWritten);
   };
-  await stalls(early, 'a partition stops pods that were created after it');
+  await stalls(early, 'a partition also affects pods that were created after it');
   await stalls(
     await cluster.inject({ kind: 'podPartition', from: between.to, to: between.from }),
-    'and established connections',
+    'a partition stalls established connections',
   );
 
   const reverse = await cluster.inject({
@@ -122,7 +122,7 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
   const delay = await cluster.inject({ kind: 'podDelay', ...between, delayMs: 100 });
   const data = randomBytes(600_000);
   socket.end(data);
-  t.ok((await received).subarray(2).equals(data), 'a delay keeps all bytes and the end in order');
+  t.ok((await received).subarray(2).equals(data), 'a delay loses no bytes and keeps their order');
   t.same([reverse.hits, delay.hits], [0, 1]);
   await reverse.heal();
 

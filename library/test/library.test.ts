@@ -134,7 +134,7 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
   t.ok(running > 20_000_000, `${running} bytes while it ran`);
   // Sockets release their last buffers some turns later.
   const isFree = async () => ((await usedBytes()) - before < running / 4 ? true : undefined);
-  t.ok(await eventually('its memory is free', isFree));
+  t.ok(await eventually('the memory of the cluster is freed', isFree));
   t.match(cluster.url, /^https:/);
 });
 
@@ -150,7 +150,7 @@ t.test('many embedded clusters are independent', async (t) => {
     t.equal(
       items((await call(cluster, 'GET', '/api/v1/namespaces')).body).length,
       5,
-      'four of its own and one',
+      'the four default namespaces and the one created above',
     );
   const [first, second] = clusters;
   if (first === undefined || second === undefined) throw new Error('not started');
@@ -243,7 +243,7 @@ const refused: readonly (readonly [object, RegExp])[] = [
 ];
 
 for (const [options, message] of refused) {
-  t.test(`an option that makes no sense: ${JSON.stringify(options)}`, async (t) => {
+  t.test(`an invalid option is rejected: ${JSON.stringify(options)}`, async (t) => {
     const given: StartOptions = options;
     await t.rejects(startCluster(given), { name: 'ClusterOptionError', message });
   });

@@ -118,7 +118,7 @@ t.test('for unusable sources, the error names them before anything starts', asyn
   }
 });
 
-t.test('a port that is in use has an error of its own', async (t) => {
+t.test('a port that is in use causes a PortInUseError', async (t) => {
   const other = createServer();
   const port = await new Promise<number>((resolve) =>
     other.listen(0, '127.0.0.1', () => {

@@ -21,7 +21,7 @@ t.test(
     t.equal(new Set(subnets.map((subnet) => subnet.podCidr(1))).size, 31);
     const shared = await takeSubnet({ random }, claim);
     shared.release();
-    t.equal(taken.size, 31, 'a shared subnet is not given back by the second cluster');
+    t.equal(taken.size, 31, 'releasing a shared subnet keeps the claim of the first cluster');
     subnets[5]?.release();
     t.equal((await takeSubnet({ random }, claim)).podCidr(1), subnets[5]?.podCidr(1));
   },

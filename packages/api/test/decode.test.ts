@@ -75,7 +75,7 @@ t.test('another kind or version is refused', async (t) => {
   t.match(refused({ apiVersion: 'apps/v2' }), '400 Pod in version "v2" cannot be handled as a Pod: no kind');
 });
 
-t.test('parts of a schema with several types are decoded as the right one', async (t) => {
+t.test('schema fields that allow several types are decoded by the type of their value', async (t) => {
   const crd = kinds.find((kind) => kind.kind === 'CustomResourceDefinition');
   if (crd === undefined) throw new Error('no such kind');
   const body = (schema: unknown) => ({
@@ -136,7 +136,7 @@ t.test('null in an optional field means the same as no value', async (t) => {
     metadata: { name: null, labels: { a: null, b: 'c' } },
     spec: null,
   });
-  t.same(object.metadata, { name: '', labels: { a: '', b: 'c' } }, 'in a map it is the zero value');
+  t.same(object.metadata, { name: '', labels: { a: '', b: 'c' } }, 'null in a map becomes the zero value');
   t.notOk('spec' in object);
   const data = { text: null, other: 'x' };
   t.same(decodeObject(configMapKind, { data }).object.data, { text: '', other: 'x' });

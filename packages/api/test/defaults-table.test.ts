@@ -272,7 +272,7 @@ for (const [name, body, path, value] of rows) {
       const object = accepted(kind, { metadata: { name: 'x' }, ...body });
       t.strictSame(lookAt(object, path), value);
       const again = accepted(kind, object);
-      t.strictSame(again, object, 'once more changes nothing');
+      t.strictSame(again, object, 'applying the defaults again changes nothing');
     },
   );
 }

@@ -187,7 +187,7 @@ t.test('defaults of Kubernetes', async (t) => {
   for (const [name, body, filled] of cases) {
     const object = of(name, body);
     t.match(object, filled, `${name} ${JSON.stringify(body).slice(0, 80)}`);
-    t.same(of(name, object), object, 'filling in again changes nothing');
+    t.same(of(name, object), object, 'applying the defaults again changes nothing');
   }
 });
 

@@ -77,7 +77,7 @@ t.test('a description is short, ends with a full stop and does not begin with th
   t.end();
 });
 
-t.test('if a field has another description than its type, kubectl prints both', (t) => {
+t.test('no field repeats the description of its type, because kubectl prints both', (t) => {
   t.same(
     fields
       .filter(({ type, field }) => {
@@ -90,7 +90,7 @@ t.test('if a field has another description than its type, kubectl prints both', 
   t.end();
 });
 
-t.test('a description contains the default and the values of the rules', (t) => {
+t.test("a field's description mentions its default and its enum values", (t) => {
   const missing = typeNames.flatMap((type) => {
     const { defaults, enums } = rulesOf(type);
     const claims = [

@@ -35,6 +35,6 @@ t.test('a copy has the same JSON, also with a field __proto__', async (t) => {
   t.doesNotThrow(() => fc.assert(fc.property(text, isCopied), settings));
 });
 
-t.test('a repeated key is found however far its colon is', async (t) => {
+t.test('a repeated key is found even with many spaces before its colon', async (t) => {
   t.same(duplicateFields(`{"a": 1, "a"${' '.repeat(40)}: 2}`), ['a']);
 });

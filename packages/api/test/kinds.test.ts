@@ -85,8 +85,8 @@ t.test('rules exist only for existing types and fields', async (t) => {
     for (const [field, values] of Object.entries(enums)) {
       const fallback = defaults[field];
       if (typeof fallback === 'string')
-        t.ok(values.includes(fallback), `${type}.${field} is one of its values`);
-      t.same([...values].sort(), values, `${type}.${field}: in the order in which errors list them`);
+        t.ok(values.includes(fallback), `the default of ${type}.${field} is one of its values`);
+      t.same([...values].sort(), values, `${type}.${field}: the values are sorted, as errors list them`);
     }
   }
 });

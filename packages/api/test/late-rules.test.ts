@@ -45,7 +45,7 @@ t.test('an update may keep a stored validation error, but not add one', async (t
   ]);
 });
 
-t.test('errors that each repeat a long list are limited', async (t) => {
+t.test('the number of errors is limited if each error repeats a long list', async (t) => {
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'a', uid: 'a', controller: true };
   const object = accepted(deploymentKind, workload({}, { ownerReferences: Array(5_000).fill(owner) }));
   const { length } = validate(deploymentKind, object);

@@ -90,7 +90,7 @@ t.test('nesting is limited in each style', async (t) => {
   t.match(
     refusal(() => parseYaml(`${'- '.repeat(500_000)}a`)),
     tooDeep,
-    'before the parser recurses',
+    'deep nesting is refused before the parser recurses',
   );
   t.match(
     refusal(() => parseYaml(`a:\n  ${'- '.repeat(500_000)}a`)),
@@ -140,7 +140,7 @@ t.test('each alias is a separate value, and many are allowed', async (t) => {
   const value = parseYaml(`a: &a {x: [1]}\nb: [${'*a, '.repeat(500)}]\n`) as { a: object; b: object[] };
   t.equal(value.b.length, 500);
   t.same(value.b[499], { x: [1] });
-  t.not(value.b[0], value.b[1], 'or a default that is filled into one would be in both');
+  t.not(value.b[0], value.b[1], 'otherwise setting a default in one alias would change the other');
 });
 
 t.test('the error for a duplicate key has its line', async (t) => {
@@ -260,7 +260,7 @@ t.test('only the first of several documents is parsed', async (t) => {
 
 t.test('JSON in a YAML document is read by the rules of YAML', async (t) => {
   t.strictSame(parseYaml('{"a": [1, {"b": null}], "c": "\\u00e9"}'), { a: [1, { b: null }], c: 'é' });
-  t.strictSame(parseYaml('{a: "\\x41", b: 0644}'), { a: 'A', b: 420 }, 'flow style is no JSON');
+  t.strictSame(parseYaml('{a: "\\x41", b: 0644}'), { a: 'A', b: 420 }, 'flow style is not parsed as JSON');
   t.match(
     refusal(() => parseYaml('{"a": 1, "a": 2}')),
     /^400 .*key "a" already set in map$/,

@@ -50,7 +50,7 @@ t.test("each verb has the method, path, query and body of Kubernetes' API", asyn
   }
 });
 
-t.test('an answer of another shape is an ApiError', async (t) => {
+t.test('a response of an unexpected shape causes an ApiError', async (t) => {
   for (const value of [
     null,
     5,
@@ -94,7 +94,7 @@ t.test('watch events may be split anywhere, even inside a character', async (t) 
   t.strictSame(await watch(streamOf([...bytes].map((byte) => Uint8Array.of(byte)))), events);
 });
 
-t.test('a watch throws refusals, ERROR events and lines that are no events', async (t) => {
+t.test('a watch throws on error responses, ERROR events and malformed lines', async (t) => {
   const { status } = statusErrors.badRequest('no');
   await t.rejects(watch(streamOf([line(status)], 400)), { code: 400 });
   await t.rejects(watch(streamOf([line({ type: 'ERROR', object: status })])), { code: 400 });

@@ -8,7 +8,7 @@ import { EventRecorder } from '../src/events.js';
 import { MemoryApi } from '../src/memory-api.js';
 import { simulatedHost } from './support.js';
 
-t.test('a forbidden kind stops only its controllers, and an absent one none', async (t) => {
+t.test('a forbidden kind blocks only its own controllers, and an unserved kind blocks none', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('controller-manager');
   const warnings: unknown[] = [];
@@ -43,7 +43,7 @@ t.test('a forbidden kind stops only its controllers, and an absent one none', as
   t.equal(warnings.length, 3);
   api.refuse = undefined;
   await simulation.run({ untilMs: simulation.nowMs + 6_000 });
-  t.equal(worked.at(-1), 'pods', 'it begins when it is allowed');
+  t.equal(worked.at(-1), 'pods', 'the controller starts once its kind is allowed');
 });
 
 t.test('controllers share informers, begin when those are synced, and stop with them', async (t) => {

@@ -18,7 +18,7 @@ t.test('a repeated event increases its count', async (t) => {
   const second = correlator.correlate(event('no'), 1_000, name);
   t.same([second.known.count, second.known.name], [2, 'event-1']);
   const other = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, name);
-  t.same([other.known.count, other.known.name], [1, 'event-2'], 'another reason is another event');
+  t.same([other.known.count, other.known.name], [1, 'event-2'], 'a different reason starts a new event');
 });
 
 t.test(
@@ -40,7 +40,7 @@ t.test(
     t.same(new Set(correlated.slice(9).map(({ known }) => known.name)).size, 1);
     t.equal(correlated[11]?.known.count, 3);
     const apart = correlator.correlate(event('pod 0', 'db'), 12_000, name);
-    t.equal(apart.message, 'pod 0', 'of another object they are not');
+    t.equal(apart.message, 'pod 0', 'events of another object are not combined');
   },
 );
 
@@ -63,7 +63,7 @@ t.test(
     t.equal(written(299_000), false);
     t.equal(written(300_000), true);
     t.equal(written(300_001), false);
-    t.equal(correlator.correlate(event('again', 'db'), 0, name).dropped, false, 'another object has its own');
+    t.equal(correlator.correlate(event('again', 'db'), 0, name).dropped, false, 'the limit is per object');
     t.equal(correlator.correlate(event('again'), 600_000, name).known.count, 44);
   },
 );

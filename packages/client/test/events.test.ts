@@ -95,7 +95,7 @@ t.test('an Event names its object and its source, and has the time in its name',
   t.equal(api.writes.length, 2);
 });
 
-t.test('a flood of events is limited, refusals end nothing, and a stopped recorder is silent', async (t) => {
+t.test('a recorder limits floods, survives API errors, and writes nothing after stop', async (t) => {
   const { api, recorder, pass, logged } = recording();
   api.refuse = () => 500;
   for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulled);

@@ -27,7 +27,7 @@ async function connected(t: Test, user: object = { token: 'own' }, trust: object
   return { api, gateway, transport, ...host };
 }
 
-t.test('a request arrives with its query, body, trace and the headers that matter', async (t) => {
+t.test('a request arrives with its query, body, trace and headers, but without cookies', async (t) => {
   const { api, transport, logged } = await connected(t);
   api.answer = () => reply('made', 201);
   const headers = {
@@ -78,7 +78,7 @@ t.test('a token file is read again after a minute, and a damaged one is ignored'
   t.match(logged, [/cannot be read again/]);
 });
 
-t.test('of all refusals with 403, only that of the Lease is logged', async (t) => {
+t.test('a 403 is logged only if the request was for a Lease', async (t) => {
   const { api, transport, logged } = await connected(t);
   const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/lock';
   for (const [path, code, warnings] of [
@@ -130,7 +130,7 @@ t.test('a request that was sent fails with 504, and one to an untrusted server w
     };
   });
   await t.rejects(transport.request({ signal: caller.signal, ...get }), { code: 504 });
-  await t.resolves(cancelled, 'the gateway cancels it, too');
+  await t.resolves(cancelled, 'the gateway also cancels the forwarded request');
   await t.rejects(transport.request({ signal: caller.signal, ...get }), /aborted/);
   t.strictSame([logged, api.requests.length], [[], 1]);
   const untrusted = await connected(t, { token: 'own' }, {});

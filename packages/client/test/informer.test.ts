@@ -23,7 +23,7 @@ const expired: ApiStream = {
   },
 };
 
-t.test('changes during an interruption are reported as if there was none', async (t) => {
+t.test('after an expired watch, a new list reports the missed changes', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('controller-manager');
   const { log } = silentTelemetry(world, 'controller-manager', 'controller-manager-0');
@@ -46,7 +46,7 @@ t.test('changes during an interruption are reported as if there was none', async
   t.same(changes.splice(0), ['+same/a', '+changed/b', '+gone/c', '+again/d']);
   there = [map('same', 'a', 1), map('changed', 'b', 5), map('again', 'e', 6)];
   await simulation.run({ untilMs: simulation.nowMs + 10_000 });
-  t.same(changes, ['-gone/c', '~changed/b', '-again/d', '+again/e'], 'another uid is another object');
+  t.same(changes, ['-gone/c', '~changed/b', '-again/d', '+again/e'], 'a new uid is a delete and an add');
   t.same(informer.inNamespace('default').map(describe), ['same/a', 'changed/b', 'again/e']);
   informer.stop();
 });

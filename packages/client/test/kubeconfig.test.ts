@@ -43,7 +43,7 @@ t.test('files are relative to the kubeconfig, and data takes precedence over the
   });
 });
 
-t.test('a mistake is named, with the file', async (t) => {
+t.test('the error for an invalid kubeconfig names the problem and the file', async (t) => {
   for (const [config, reason] of [
     [{ top: { 'current-context': '' } }, 'no current-context'],
     [{ top: { 'current-context': 'other' } }, 'no cluster ""'],

@@ -44,7 +44,7 @@ t.test('a holder whose process has ended is replaced at once', async (t) => {
 });
 
 t.test(
-  "client-go keeps the Lease until it expires, although it has an earlier holder's address",
+  "a client-go holder keeps its Lease until it expires, despite an earlier holder's address in it",
   async (t) => {
     const { elector, renew, pass } = standby();
     renew('host_4f2a');

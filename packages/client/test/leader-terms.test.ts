@@ -12,7 +12,7 @@ import { reply, ScriptedTransport, simulatedHost, textOf } from './support.js';
 class Election {
   readonly host = simulatedHost();
   readonly pass = this.host.pass;
-  /** The beginnings and ends of the leaders' work, with their seconds. */
+  /** When each leader's work started and ended, in seconds. */
   readonly terms: string[] = [];
   readonly cutOff = new Set<string>();
   lease: Lease | undefined;

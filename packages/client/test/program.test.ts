@@ -17,7 +17,7 @@ import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf } from
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
-t.test("only Kubernetes' program gets flags, and none that the user gives", async (t) => {
+t.test("only Kubernetes' own program gets default flags, and the user's flags override them", async (t) => {
   const of = (path: string, args: string[]) =>
     argumentsOf({
       program: { path, args, directory: '/d' },
@@ -34,7 +34,7 @@ t.test("only Kubernetes' program gets flags, and none that the user gives", asyn
   t.same(of('/bin/mine', ['-k=$(KUBECONFIG)']), ['-k=/d/kubeconfig']);
 });
 
-t.test('the role follows the exchanges about the Lease', async (t) => {
+t.test("the role follows the program's Lease requests and their responses", async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler-2');
   const answer = (body: Uint8Array, code = 200) => ({
@@ -98,8 +98,12 @@ t.test('a write continues the trace of the object that it names, for a while', a
   const ownerReferences = [{ uid: world.random.uuid() }];
   const echo = { ...object, metadata: { ...object.metadata, ownerReferences } };
   traces.received('/api/v1/pods', encode({ type: 'MODIFIED', object: echo }), other);
-  t.equal(traceId('PUT', 'pods/web/status'), 'a'.repeat(32), 'its own write is no cause');
-  t.equal(traceId('PUT', 'services/owner', ownerReferences[0]?.uid), 'c'.repeat(32), 'except for the owner');
+  t.equal(traceId('PUT', 'pods/web/status'), 'a'.repeat(32), 'the echo of its own write is ignored');
+  t.equal(
+    traceId('PUT', 'services/owner', ownerReferences[0]?.uid),
+    'c'.repeat(32),
+    'a write to the owner continues the trace of the echo',
+  );
   await Promise.all([world.timers.sleep(10_001), simulation.run({ untilMs: simulation.nowMs + 11_000 })]);
   t.equal(traceId('POST', 'pods/web/binding'), undefined);
 });
@@ -146,7 +150,7 @@ async function hostScript(t: Test, script: string) {
 }
 
 t.test(
-  'a program is ready after a second and an answer, or after five seconds without requests',
+  'a program is ready after one second with a successful response, or five seconds without requests',
   async (t) => {
     for (const [code, expected] of [
       [200, 'false,true,true'],
@@ -192,12 +196,12 @@ t.test("a program's failure has its last eight lines, without the frames of a st
   const { message } = await finish(hosted.failed);
   t.equal(message, '/bin/sh ended with exit code 3\n2\n3\n4\n5\n6\n7\nW0102 odd\nE0102 bad');
   t.strictSame(logged, ['warn W0102 odd', 'error E0102 bad']);
-  t.equal(Math.floor(simulation.nowMs / 1000), 12, 'it can be read for failureMs before the host ends');
+  t.equal(Math.floor(simulation.nowMs / 1000), 12, 'the failure stays readable for failureMs');
   await pass(5_000);
   t.notOk(hosted.ready());
 });
 
-t.test("a program's term lasts through its renewals, and reads or dry runs begin none", async (t) => {
+t.test("renewals extend a program's term, and reads or dry runs do not start a term", async (t) => {
   const host = simulatedHost();
   const transport = new ScriptedTransport();
   transport.answer = () => reply('stale', 409);
@@ -237,10 +241,10 @@ t.test("a program's term lasts through its renewals, and reads or dry runs begin
     { kind: 'lease.acquired' },
     { kind: 'lease.lost' },
   ]);
-  t.equal(host.steps.at(-1)?.kind, 'lease.acquired', 'a release is no loss');
+  t.equal(host.steps.at(-1)?.kind, 'lease.acquired', 'releasing the Lease does not report lease.lost');
 });
 
-t.test('a write follows the latest change, except for one echo of a status and for Leases', async (t) => {
+t.test("a write continues the latest change's trace, except for status echoes and Leases", async (t) => {
   const { world, telemetry, pass } = simulatedHost();
   const traces = new InferredTraces(telemetry.tracer, world.clock, 'mine');
   const event = line({

@@ -34,12 +34,12 @@ t.test(
     }, 10);
     await pass(3_010);
     const label = '{name="deployment"}';
-    t.equal(value(`workqueue_adds_total${label}`), 2, 'twice before it is begun is once');
+    t.equal(value(`workqueue_adds_total${label}`), 2, 'a key that is already queued is not counted again');
     t.equal(value(`workqueue_depth${label}`), 2);
     const key = await queue.take();
     world.timers.setTimeout(() => queue.add('a'), 1_000);
     await pass(2_000);
-    t.equal(value(`workqueue_depth${label}`), 2, 'what changed while it is worked on waits');
+    t.equal(value(`workqueue_depth${label}`), 2, 'a key that is added during its reconcile waits');
     t.equal(value(`workqueue_queue_duration_seconds_sum${label}`), 3);
     t.equal(value(`workqueue_longest_running_processor_seconds${label}`), 2);
     t.equal(value(`workqueue_unfinished_work_seconds${label}`), 2);

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { endpointChanges } from '../src/steps.js';
 
-t.test('only pods that become ready or stop being ready are changes of a Service', async (t) => {
+t.test("a Service's endpoint changes list only pods that became ready or stopped being ready", async (t) => {
   const endpoint = (name: string, conditions = {}) => ({ addresses: [], targetRef: { name }, conditions });
   const before = ['same', 'sick', 'ending', 'gone'].map((name) => endpoint(name));
   const after = [

@@ -77,7 +77,7 @@ t.test('a key that is added during its reconcile is processed once more, afterwa
   queue.add('a');
   queue.add('a');
   await advance(1_000);
-  t.same(starts, ['a@0', 'a@100'], 'although the second worker is idle');
+  t.same(starts, ['a@0', 'a@100'], 'the key waits although the second worker is idle');
 });
 
 t.test('as many keys are processed at a time as there are workers', async (t) => {

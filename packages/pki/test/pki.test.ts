@@ -74,7 +74,7 @@ t.test('valid certificates are kept; others are issued again', async (t) => {
     const grouped = await ensure({ organizations: ['system:nodes', 'more'] });
     t.not(grouped, other, 'another group');
     const fewer = await ensure({ hosts: ['node-1'] });
-    t.not(fewer, await ensure({ hosts: ['node-1', 'node-9'] }), 'another host, and one less');
+    t.not(fewer, await ensure({ hosts: ['node-1', 'node-9'] }), 'other hosts');
     const last = await ensure();
     skip(340 * dayMs);
     t.not(await ensure(), last, 'about to expire');
@@ -159,11 +159,11 @@ t.test('a certificate can be replaced by an expired one, and the next start rene
     const nowMs = world.clock.nowMs();
     const expired = new X509Certificate(await read(world, 'node-1.crt'));
     t.ok(Date.parse(expired.validTo) < nowMs && Date.parse(expired.validTo) > nowMs - 120_000);
-    t.ok(expired.verify(new X509Certificate(await read(world, 'ca.crt')).publicKey), 'by the same authority');
+    t.ok(expired.verify(new X509Certificate(await read(world, 'ca.crt')).publicKey), 'signed by the same CA');
     await ensurePki(world, directory, [request]);
     t.ok(Date.parse(new X509Certificate(await read(world, 'node-1.crt')).validTo) > nowMs + 300 * dayMs);
     const before = await read(world, 'node-1.crt');
     await reissueCertificate(world, directory, request);
-    t.not(await read(world, 'node-1.crt'), before, 'a valid one is replaced too');
+    t.not(await read(world, 'node-1.crt'), before, 'a valid certificate is replaced too');
   });
 });

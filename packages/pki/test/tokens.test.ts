@@ -56,7 +56,7 @@ t.test('the claims of a token are parsed as they were written', (t) => {
   t.end();
 });
 
-t.test('a new signing key keeps the former one accepted', async (t) => {
+t.test('after a key rotation, tokens of the previous key are still accepted', async (t) => {
   await inWorld(async (world) => {
     const read = async (name: string) => Buffer.from(await world.disk.readFile(`/pki/${name}`)).toString();
     const keys = async () => serviceAccountKeys(await read('sa.key'), await read('sa.pub'));
@@ -67,7 +67,7 @@ t.test('a new signing key keeps the former one accepted', async (t) => {
     t.same(
       (await keys()).publicKeys.map(({ kid }) => kid),
       [first.signingKey.kid],
-      'a start changes nothing',
+      'a restart keeps the keys',
     );
     await world.disk.remove('/pki/sa.key');
     await ensurePki(world, '/pki', []);
@@ -77,7 +77,7 @@ t.test('a new signing key keeps the former one accepted', async (t) => {
       second.publicKeys.map(({ kid }) => kid),
       [second.signingKey.kid, first.signingKey.kid],
     );
-    t.ok(verifyJwt(second.publicKeys, token), 'what it signed is good until it expires');
+    t.ok(verifyJwt(second.publicKeys, token), 'a token of the previous key still verifies');
     t.match(await read('sa.pub'), /^-----BEGIN PUBLIC KEY-----/);
   });
 });

@@ -101,7 +101,7 @@ async function testRequests(t: Test): Promise<void> {
     );
   });
 
-  await t.test('a delayed request is applied when the fault is healed, unless its time is up', async (t) => {
+  await t.test('a delayed request is applied when the fault is healed, unless it timed out', async (t) => {
     const fault = inject(t, { effect: 'delay', delayMs, verbs: ['create'] });
     const late = create('late');
     const body = { metadata: { name: 'too-late' } };
@@ -130,7 +130,7 @@ async function testRequests(t: Test): Promise<void> {
 }
 
 async function testTransports(t: Test): Promise<void> {
-  await t.test('a lost answer breaks the stream of HTTP/2 and the request of the wire', async (t) => {
+  await t.test('with a lost answer, HTTP/2 and wire requests fail although they are applied', async (t) => {
     inject(t, { effect: 'loseAnswer', verbs: ['create'] });
     const [context, options] = wireOf(server);
     const { caPem: ca, certPem: cert, keyPem: key } = options.tls;
@@ -187,7 +187,7 @@ async function testWatches(t: Test): Promise<void> {
     t.match(watch.events[1]?.object, { code: 410, reason: 'Expired' });
   });
 
-  await t.test('no bookmark passes events that are held or late', async (t) => {
+  await t.test('no bookmark overtakes held or delayed events', async (t) => {
     const query = { resourceVersion: await revision(), allowWatchBookmarks: 'true', timeoutSeconds: '1' };
     for (const name of ['l1', 'l2']) await create(name);
     await revision();

@@ -124,7 +124,7 @@ t.test('without queues, one request too many is rejected', async (t) => {
     first();
   }
   ask('jane');
-  t.throws(() => ask('jane'), { code: 429 }, 'seats are given back once');
+  t.throws(() => ask('jane'), { code: 429 }, 'releasing twice frees a seat only once');
 });
 
 t.test('a flow with many requests does not delay others', async (t) => {
@@ -157,13 +157,13 @@ t.test('a request leaves the queue when it waited too long or its client has dis
   const late = Promise.resolve(ask('c', 9));
   const rejections = [t.rejects(left, { code: 429 }), t.rejects(late, { code: 429 })];
   gone.abort();
-  t.throws(() => ask('b', 1, gone.signal), { code: 429 }, 'a client that had left before');
+  t.throws(() => ask('b', 1, gone.signal), { code: 429 }, 'a client that has already disconnected');
   await simulation.run({ untilMs: 16_000 });
   await Promise.all(rejections);
   t.same(refusals, ['cancelled', 'cancelled', 'time-out']);
   t.equal(level.wantedSeats, 4);
   if (!(running instanceof Promise)) running();
-  t.notOk(ask('c', 9) instanceof Promise, 'alone, it may have more seats than there are');
+  t.notOk(ask('c', 9) instanceof Promise, 'an idle level admits an oversized request');
 });
 
 t.test('waiting requests start when their priority level becomes exempt', async (t) => {
@@ -259,7 +259,7 @@ t.test('flow control in a running server', async (t) => {
   t.match(
     text,
     new RegExp(`${executing}\\{priority_level="exempt",flow_schema="exempt"\\} 1\\n`),
-    'only this one, although schemas changed while other requests ran',
+    'only the metrics request is executing, although schemas changed during other requests',
   );
 });
 

@@ -80,7 +80,7 @@ spec: { containers: [{ name: c, image: "nginx:1" }] }
  */
 const script: readonly (readonly [command: string, expected: RegExp])[] = [
   ['create namespace NS', /namespace\/NS created/],
-  // Create it here, because these tests run without the controller that creates it.
+  // These tests run without the controller that creates the default service account.
   ['create serviceaccount -n NS default', /serviceaccount\/default created/],
   ['apply -n NS -f FILE', /deployment.apps\/web created\s+service\/web created\s+pod\/alone created/],
   ['apply -n NS -f FILE', /deployment.apps\/web unchanged\s+service\/web unchanged\s+pod\/alone unchanged/],

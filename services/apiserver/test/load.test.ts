@@ -60,7 +60,7 @@ t.test('concurrent reads share one request for the revision, which is never outd
   answers[0]?.(5);
   t.equal(await first, 5);
   await new Promise((resolve) => setImmediate(resolve));
-  t.equal(answers.length, 2, 'later callers get a request of their own');
+  t.equal(answers.length, 2, 'later callers wait for a second request');
   answers[1]?.(7);
   t.same(await Promise.all([second, third]), [7, 7]);
   const failing = new RevisionCheck(() => Promise.reject(new Error('away')));

@@ -4,40 +4,40 @@ import { apply, data, deployment, force, labels, named, pod, type Row, update } 
 /** Server-side apply to single fields, maps and sets. */
 export const leafRows: readonly Row[] = [
   {
-    name: 'the first apply makes the object, and owns what it names',
+    name: 'the first apply creates the object and owns the fields that it sets',
     steps: [apply('a', data({ x: '1', y: '2' }))],
     becomes: data({ x: '1', y: '2' }),
     owners: { 'a Apply': '.data.x .data.y' },
   },
   {
-    name: 'the first update owns what it names, and the maps that it makes',
+    name: 'the first update owns the fields that it sets and the maps that it creates',
     steps: [update('a', data({ x: '1' }))],
     owners: { 'a Update': '.data .data.x' },
   },
   {
-    name: 'the same value is shared',
+    name: 'managers that apply the same value share the field',
     steps: [apply('a', data({ x: '1' })), apply('b', data({ x: '1' }))],
     owners: { 'a Apply': '.data.x', 'b Apply': '.data.x' },
   },
   {
-    name: "another value of another's field is a conflict",
+    name: "applying a different value to another manager's field is a conflict",
     steps: [apply('a', data({ x: '1' })), apply('b', data({ x: '2' }), { conflicts: ['a .data.x'] })],
     becomes: data({ x: '1' }),
     owners: { 'a Apply': '.data.x' },
   },
   {
-    name: 'forced, it takes the field',
+    name: 'a forced apply takes over the field',
     steps: [apply('a', data({ x: '1' })), force('b', data({ x: '2' }))],
     becomes: data({ x: '2' }),
     owners: { 'b Apply': '.data.x' },
   },
   {
-    name: 'force takes only what differs',
+    name: 'a forced apply takes over only the fields whose values differ',
     steps: [apply('a', data({ x: '1', y: '1' })), force('b', data({ x: '2', y: '1' }))],
     owners: { 'a Apply': '.data.y', 'b Apply': '.data.x .data.y' },
   },
   {
-    name: 'one of several owners cannot change it alone',
+    name: 'a manager cannot change a field that it shares',
     steps: [
       apply('a', data({ x: '1' })),
       apply('b', data({ x: '1' })),
@@ -46,7 +46,7 @@ export const leafRows: readonly Row[] = [
     becomes: data({ x: '1' }),
   },
   {
-    name: 'each other owner is a conflict of its own',
+    name: 'a conflict is reported for each other owner',
     steps: [
       apply('a', data({ x: '1' })),
       apply('b', data({ x: '1' })),
@@ -54,12 +54,12 @@ export const leafRows: readonly Row[] = [
     ],
   },
   {
-    name: 'what an update changes is no longer the applier’s',
+    name: 'an update takes over the fields that it changes',
     steps: [apply('a', data({ x: '1', y: '1' })), update('b', data({ x: '2', y: '1' }))],
     owners: { 'a Apply': '.data.y', 'b Update': '.data.x' },
   },
   {
-    name: 'and the applier hears of it when it applies again',
+    name: 'applying the old value after an update is a conflict',
     steps: [
       apply('a', data({ x: '1' })),
       update('b', data({ x: '2' })),
@@ -68,7 +68,7 @@ export const leafRows: readonly Row[] = [
     becomes: data({ x: '2' }),
   },
   {
-    name: 'an applier that takes over the new value shares it',
+    name: 'applying the value that an update set shares the field',
     steps: [apply('a', data({ x: '1' })), update('b', data({ x: '2' })), apply('a', data({ x: '2' }))],
     owners: { 'a Apply': '.data.x', 'b Update': '.data.x' },
   },
@@ -78,18 +78,18 @@ export const leafRows: readonly Row[] = [
     owners: { 'a Apply': '.data.x' },
   },
   {
-    name: 'an update owns what it adds, not the map that was there',
+    name: 'an update owns the keys that it adds, but not the existing map',
     steps: [apply('a', data({ x: '1' })), update('b', data({ x: '1', y: '1' }))],
     owners: { 'a Apply': '.data.x', 'b Update': '.data.y' },
   },
   {
-    name: 'what an update removes is nobody’s',
+    name: 'a field that an update removes has no owner',
     steps: [apply('a', data({ x: '1', y: '1' })), update('b', data({ x: '1' }))],
     becomes: data({ x: '1' }),
     owners: { 'a Apply': '.data.x' },
   },
   {
-    name: 'what an update removed comes back with the next apply, without conflict',
+    name: 'the next apply restores a field that an update removed, without a conflict',
     steps: [
       apply('a', data({ x: '1', y: '1' })),
       update('b', data({ x: '1' })),
@@ -98,17 +98,17 @@ export const leafRows: readonly Row[] = [
     becomes: data({ x: '1', y: '1' }),
   },
   {
-    name: 'what an update set twice is still its own',
+    name: 'a manager that updates a field twice still owns it',
     steps: [update('a', data({ x: '1' })), update('a', data({ x: '2' }))],
     owners: { 'a Update': '.data .data.x' },
   },
   {
-    name: 'the same manager is another when it updates',
+    name: "a manager's update takes a field from its own Apply entry",
     steps: [apply('a', data({ x: '1' })), update('a', data({ x: '2' }))],
     owners: { 'a Update': '.data.x' },
   },
   {
-    name: 'and conflicts with itself',
+    name: "a manager's apply conflicts with its own update",
     steps: [
       apply('a', data({ x: '1' })),
       update('a', data({ x: '2' })),
@@ -116,19 +116,19 @@ export const leafRows: readonly Row[] = [
     ],
   },
   {
-    name: 'what the sole owner leaves out is removed',
+    name: 'a field that its only owner omits is removed',
     steps: [apply('a', data({ x: '1', y: '1' })), apply('a', data({ x: '1' }))],
     becomes: data({ x: '1' }),
     owners: { 'a Apply': '.data.x' },
   },
   {
-    name: 'what another applies too stays',
+    name: 'an omitted field stays if another manager also applied it',
     steps: [apply('a', data({ x: '1', y: '1' })), apply('b', data({ y: '1' })), apply('a', data({ x: '1' }))],
     becomes: data({ x: '1', y: '1' }),
     owners: { 'a Apply': '.data.x', 'b Apply': '.data.y' },
   },
   {
-    name: 'what an update set before stays when an applier of the same value leaves it out',
+    name: 'an omitted field stays if an earlier update also owns it',
     steps: [
       update('u', data({ x: '1', y: '1' })),
       apply('a', data({ y: '1' })),
@@ -137,29 +137,29 @@ export const leafRows: readonly Row[] = [
     becomes: { data: { x: '1', y: '1' } },
   },
   {
-    name: 'what nobody applied is left alone',
+    name: 'a field that nobody applied is left alone',
     steps: [update('u', data({ x: '1' })), apply('a', data({ y: '1' })), apply('a', {})],
     becomes: data({ x: '1' }),
     owners: { 'u Update': '.data .data.x' },
   },
   {
-    name: 'an applier that leaves everything out goes',
+    name: 'a manager that applies no fields loses its entry',
     steps: [apply('a', data({ x: '1' })), apply('b', data({ y: '1' })), apply('a', {})],
     becomes: data({ y: '1' }),
     owners: { 'b Apply': '.data.y' },
   },
   {
-    name: 'a map that held nothing else goes with its last key',
+    name: 'a map is removed with its last key',
     steps: [apply('a', { ...data({ x: '1' }), ...labels({ l: '1' }) }), apply('a', labels({ l: '1' }))],
     becomes: { data: undefined },
   },
   {
-    name: 'a map within metadata too',
+    name: 'a map in metadata is removed with its last key',
     steps: [apply('a', { ...data({ x: '1' }), ...labels({ l: '1' }) }), apply('a', data({ x: '1' }))],
     becomes: { metadata: { name: 'x', labels: undefined } },
   },
   {
-    name: 'handing a field over: it is applied by both, then left out by one',
+    name: 'a field is handed over when both managers apply it and then the first omits it',
     steps: [
       apply('a', data({ x: '1', y: '1' })),
       apply('b', data({ y: '1' })),
@@ -170,7 +170,7 @@ export const leafRows: readonly Row[] = [
     owners: { 'a Apply': '.data.x', 'b Apply': '.data.y' },
   },
   {
-    name: 'giving up a scalar to a controller: leaving it out of what an update changed keeps its value',
+    name: 'an omitted field keeps its value after a controller has updated it',
     kind: deploymentKind,
     steps: [
       apply('a', deployment({ replicas: 1, paused: true })),
@@ -181,7 +181,7 @@ export const leafRows: readonly Row[] = [
     owners: { 'a Apply': '.spec.paused', 'hpa Update': '.spec.replicas' },
   },
   {
-    name: 'a false and a zero are values',
+    name: 'false and zero count as values',
     kind: deploymentKind,
     steps: [
       apply('a', deployment({ replicas: 0, paused: false })),
@@ -200,14 +200,14 @@ export const leafRows: readonly Row[] = [
     ],
   },
   {
-    name: 'an object that its only field left goes',
+    name: 'a nested object is removed with its last field',
     kind: podKind,
     steps: [apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })), apply('a', named('c'))],
     becomes: named('c'),
     owners: { 'a Apply': '.spec.containers[name="c"] .spec.containers[name="c"].name' },
   },
   {
-    name: 'an object that another has a field of stays',
+    name: 'a nested object stays if another manager owns a field in it',
     kind: podKind,
     steps: [
       apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })),
@@ -217,7 +217,7 @@ export const leafRows: readonly Row[] = [
     becomes: pod({ name: 'c', securityContext: { runAsGroup: 2 } }),
   },
   {
-    name: 'an object that is wanted empty stays empty',
+    name: 'an object that is applied as {} stays, empty',
     kind: podKind,
     steps: [
       apply('a', { spec: { volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] } }),
@@ -226,7 +226,7 @@ export const leafRows: readonly Row[] = [
     becomes: { spec: { volumes: [{ name: 'v', emptyDir: {} }] } },
   },
   {
-    name: 'labels of one manager do not hinder labels of another',
+    name: 'two managers can apply different labels',
     steps: [apply('a', labels({ a: '1' })), apply('b', labels({ b: '1' }))],
     becomes: { metadata: { name: 'x', labels: { a: '1', b: '1' } } },
     owners: { 'a Apply': '.metadata.labels.a', 'b Apply': '.metadata.labels.b' },
@@ -266,7 +266,7 @@ export const leafRows: readonly Row[] = [
     ],
   },
   {
-    name: 'status belongs to its own entry',
+    name: 'a status update gets a separate managedFields entry',
     kind: deploymentKind,
     steps: [
       update('a', deployment({ replicas: 1 })),
@@ -275,7 +275,7 @@ export const leafRows: readonly Row[] = [
     owners: { 'a Update': '.spec.replicas', 'a Update status': '.status .status.replicas' },
   },
   {
-    name: 'a conflict names the subresource',
+    name: 'an apply conflicts with a manager of the status subresource',
     kind: deploymentKind,
     steps: [
       update('c', { spec: { replicas: 1 }, status: { replicas: 1 } }, { subresource: 'status' }),

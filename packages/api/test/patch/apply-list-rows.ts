@@ -14,26 +14,26 @@ export const listRows: readonly Row[] = [
     owners: { 'one Apply': `${a} ${a}.name`, 'two Apply': `${b} ${b}.name` },
   },
   {
-    name: 'one removes its own',
+    name: 'a manager removes only its own items',
     kind: podKind,
     steps: [apply('one', named('a', 'b')), apply('two', named('c')), apply('one', named('a'))],
     becomes: named('a', 'c'),
   },
   {
-    name: 'what both applied stays when one leaves it out',
+    name: 'an item that two managers applied stays when one of them omits it',
     kind: podKind,
     steps: [apply('one', named('a', 'b', 'c')), apply('two', named('c', 'd')), apply('one', named('a'))],
     becomes: named('a', 'c', 'd'),
   },
   {
-    name: 'fields of an item of two managers',
+    name: 'two managers can own different fields of one item',
     kind: podKind,
     steps: [apply('one', pod({ name: 'a', image: 'i' })), apply('two', pod({ name: 'a', tty: true }))],
     becomes: pod({ name: 'a', image: 'i', tty: true }),
     owners: { 'one Apply': `${a} ${a}.image ${a}.name`, 'two Apply': `${a} ${a}.name ${a}.tty` },
   },
   {
-    name: 'a field of an item is a conflict like any other',
+    name: "changing another manager's field in an item is a conflict",
     kind: podKind,
     steps: [
       apply('one', pod({ name: 'a', image: 'i' })),
@@ -41,7 +41,7 @@ export const listRows: readonly Row[] = [
     ],
   },
   {
-    name: 'an item that an update added a field to goes with that field',
+    name: 'an omitted item is removed even if an update added a field to it',
     kind: podKind,
     steps: [
       apply('one', pod({ name: 'a', image: 'i' }, { name: 'b' })),
@@ -58,13 +58,13 @@ export const listRows: readonly Row[] = [
     owners: { 'one Apply': `${a} ${a}.name`, 'u Update': `${b} ${b}.name` },
   },
   {
-    name: 'an item that an update removed comes back',
+    name: 'the next apply restores an item that an update removed',
     kind: podKind,
     steps: [apply('one', named('a', 'b')), update('u', named('a')), apply('one', named('a', 'b'))],
     becomes: named('a', 'b'),
   },
   {
-    name: 'the last item takes the list along',
+    name: 'a list is removed with its last item',
     kind: podKind,
     steps: [
       apply('one', pod({ name: 'a', volumeMounts: [{ mountPath: '/x', name: 'v' }] })),
@@ -73,7 +73,7 @@ export const listRows: readonly Row[] = [
     becomes: named('a'),
   },
   {
-    name: 'items within items',
+    name: 'items of nested lists have their own owners',
     kind: podKind,
     steps: [
       apply('one', pod({ name: 'a', env: [{ name: 'X', value: '1' }] })),
@@ -96,13 +96,13 @@ export const listRows: readonly Row[] = [
     ),
   },
   {
-    name: 'a key that differs is another item',
+    name: 'changing the key of an item replaces the item',
     kind: serviceKind,
     steps: [apply('one', ports({ port: 80, name: 'web' })), apply('one', ports({ port: 81, name: 'web' }))],
     becomes: ports({ port: 81, name: 'web' }),
   },
   {
-    name: 'a set is owned by its values',
+    name: 'each value of a set has its own owners',
     steps: [apply('one', finalizers('x/a')), apply('two', finalizers('x/a', 'x/b'))],
     becomes: { metadata: { name: 'x', finalizers: ['x/a', 'x/b'] } },
     owners: {
@@ -111,7 +111,7 @@ export const listRows: readonly Row[] = [
     },
   },
   {
-    name: 'a value of a set goes with its last owner',
+    name: 'a value of a set is removed when its last owner omits it',
     steps: [
       apply('one', finalizers('x/a', 'x/b')),
       apply('two', finalizers('x/b')),
@@ -130,7 +130,7 @@ export const listRows: readonly Row[] = [
     becomes: pod({ name: 'a', args: ['2'] }),
   },
   {
-    name: 'and by nobody else',
+    name: 'another manager cannot change an atomic list',
     kind: podKind,
     steps: [
       apply('one', pod({ name: 'a', args: ['1', '2'] })),
@@ -147,7 +147,7 @@ export const listRows: readonly Row[] = [
     ],
   },
   {
-    name: 'owner references go by uid',
+    name: 'owner references are keyed by uid',
     steps: [
       update('gc', { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'K', name: 'n', uid: '1' }] } }),
       apply('one', { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'K', name: 'm', uid: '2' }] } }),
@@ -163,7 +163,7 @@ export const listRows: readonly Row[] = [
     },
   },
   {
-    name: 'host aliases go by ip, and their names are atomic',
+    name: 'host aliases are keyed by ip, and their hostnames are atomic',
     kind: podKind,
     steps: [
       apply('one', { spec: { hostAliases: [{ ip: '1.1.1.1', hostnames: ['a'] }] } }),
@@ -186,7 +186,7 @@ export const listRows: readonly Row[] = [
     },
   },
   {
-    name: 'volume mounts go by their path',
+    name: 'volume mounts are keyed by mountPath',
     kind: deploymentKind,
     steps: [
       apply('one', template({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/1' }] }] })),

@@ -9,14 +9,14 @@ function apply(manager: string, live: KubeObject | undefined, spec: object): Kub
 
 const live = apply('a', undefined, { replicas: 2, strategy: { type: 'Recreate' } });
 
-t.test('an applied null changes a scalar, and leaves the members of a struct', async (t) => {
+t.test('applying null counts as a change of a scalar, but keeps the fields of a struct', async (t) => {
   t.throws(() => apply('b', live, { replicas: null }), /conflict with "a": .spec.replicas/);
   t.strictSame(apply('b', live, { strategy: null }).spec, live.spec);
   const unowned = { ...live, spec: { paused: true } };
   t.strictSame(apply('b', unowned, { paused: null }).spec, {});
 });
 
-t.test('a value of a wrong type is named by its path', async (t) => {
+t.test('the error for a value of the wrong type has its path', async (t) => {
   t.throws(
     () => apply('a', live, { replicas: '2' }),
     /typed patch object .*: .spec.replicas: expected numeric/,

@@ -61,7 +61,7 @@ t.test('two managers that apply the same value share the field without a conflic
   t.same(fieldsOf(second, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
   t.same(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
   const third = apply(configMapKind, 'one', second, config({ b: '2' }));
-  t.same(third.data, { a: '1', b: '2' }, 'what another still owns stays');
+  t.same(third.data, { a: '1', b: '2' }, 'a field that another manager still owns stays');
 });
 
 t.test('a field that its only manager leaves out is removed', async (t) => {
@@ -126,11 +126,11 @@ t.test('fields of client-side apply do not conflict on the server side', async (
   const applied = apply(configMapKind, 'kubectl', clientSide({ a: '1', b: '1' }), config({ a: '2', b: '1' }));
   t.same(applied.data, { a: '2', b: '1' });
   const written: unknown = JSON.parse(applied.metadata.annotations?.[annotation] ?? '');
-  t.match(written, { data: { a: '2', b: '1' } }, 'and the annotation follows');
+  t.match(written, { data: { a: '2', b: '1' } }, 'the last-applied annotation is updated');
   t.throws(
     () => apply(configMapKind, 'other', clientSide({ a: '1' }), config({ a: '2' })),
     /conflict with "kubectl-client-side-apply" using v1: .data.a/,
-    'for other managers it is one',
+    'managers other than kubectl get a conflict',
   );
 });
 

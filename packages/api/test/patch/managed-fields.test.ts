@@ -97,7 +97,7 @@ t.test('a client may send managedFields itself if they are complete', async (t) 
   t.same(
     rewrite([{ manager: 'kubectl' }]),
     ['kubectl-client-side-apply Update'],
-    'half of one counts for nothing',
+    'an incomplete entry is ignored',
   );
 });
 
@@ -182,7 +182,7 @@ t.test('a change also takes fields from managers that wrote another version', as
     update(v2, 'newer', undefined, { metadata, spec: { scaleTargetRef, maxReplicas: 3, metrics } }),
   );
   const spec = (percent: number) => ({ metadata, spec: { targetCPUUtilizationPercentage: percent } });
-  t.same(conflict(() => apply(v1, 'older', live, spec(50))).causes, [], 'the same value');
+  t.same(conflict(() => apply(v1, 'older', live, spec(50))).causes, [], 'the same value is no conflict');
   t.same(conflict(() => apply(v1, 'older', live, spec(60))).causes, [
     {
       reason: 'FieldManagerConflict',

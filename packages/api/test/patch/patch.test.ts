@@ -119,7 +119,7 @@ const beyond: readonly Row[] = [
     result: { a: 2 },
   },
   {
-    name: 'adding at the root replaces all',
+    name: 'adding at the root replaces the document',
     document: { a: 1 },
     patch: [{ op: 'add', path: '', value: [] }],
     result: [],
@@ -137,7 +137,7 @@ const beyond: readonly Row[] = [
     result: { '': 1 },
   },
   {
-    name: 'an array is not longer than it is',
+    name: 'adding beyond the end of an array fails',
     document: [1],
     patch: [{ op: 'add', path: '/2', value: 2 }],
     refused: 422,
@@ -149,7 +149,7 @@ const beyond: readonly Row[] = [
     refused: 422,
   },
   {
-    name: 'the end of an array is not there yet',
+    name: 'removing the index "-" fails',
     document: [1],
     patch: [{ op: 'remove', path: '/-' }],
     refused: 422,
@@ -161,25 +161,25 @@ const beyond: readonly Row[] = [
     result: { a: 1 },
   },
   {
-    name: 'replacing needs the object around the field',
+    name: 'replacing fails if the parent is missing',
     document: {},
     patch: [{ op: 'replace', path: '/a/b', value: 1 }],
     refused: 422,
   },
   {
-    name: 'testing wants something there',
+    name: 'testing below a missing parent fails',
     document: {},
     patch: [{ op: 'test', path: '/a/b', value: null }],
     refused: 422,
   },
   {
-    name: 'nothing moves into itself, not even through an array',
+    name: 'an array item cannot be moved into itself',
     document: [{ a: 1 }, { b: 2 }],
     patch: [{ op: 'move', from: '/0', path: '/0/x' }],
     refused: 422,
   },
   {
-    name: 'what every object inherits is not there',
+    name: 'inherited properties count as missing',
     document: {},
     patch: [{ op: 'test', path: '/constructor/name', value: 'Object' }],
     refused: 422,
@@ -195,7 +195,7 @@ const beyond: readonly Row[] = [
   { name: 'an operation that is not an object', document: {}, patch: ['add'], refused: 400 },
   { name: 'no value to add', document: {}, patch: [{ op: 'add', path: '/a' }], refused: 400 },
   { name: 'no value to test', document: { a: null }, patch: [{ op: 'test', path: '/a' }], refused: 400 },
-  { name: 'no place to move from', document: {}, patch: [{ op: 'move', path: '/a' }], refused: 400 },
+  { name: 'a move without "from"', document: {}, patch: [{ op: 'move', path: '/a' }], refused: 400 },
   {
     name: 'a path without its slash',
     document: { a: 1 },
@@ -219,7 +219,7 @@ for (const row of [...appendixA, ...beyond]) {
         refusal(() => jsonPatch(row.document, row.patch)),
         new RegExp(`^${row.refused} `),
       );
-    t.strictSame(row.document, before, 'the target is as it was');
+    t.strictSame(row.document, before, 'the target is unchanged');
   });
 }
 
@@ -291,7 +291,7 @@ for (const [original, patch, result] of mergeRows) {
   t.test(`merge patch: ${JSON.stringify(original)} with ${JSON.stringify(patch)}`, async (t) => {
     const before = structuredClone(original);
     t.strictSame(mergePatch(original, patch), result);
-    t.strictSame(original, before, 'the target is as it was');
+    t.strictSame(original, before, 'the target is unchanged');
   });
 }
 

@@ -138,19 +138,19 @@ const volumes = (...list: object[]) => ({ spec: { volumes: list } });
  */
 const rows: readonly Row[] = [
   {
-    name: 'null of a field that is not there',
+    name: 'null for a missing field changes nothing',
     target: { spec: {} },
     patch: { spec: { nodeName: null } },
     result: { spec: {} },
   },
   {
-    name: 'null of an object',
+    name: 'null removes an object',
     target: { spec: { securityContext: { runAsUser: 1 } } },
     patch: { spec: { securityContext: null } },
     result: { spec: {} },
   },
   {
-    name: 'null of a list',
+    name: 'null removes a list',
     target: containers({ name: 'a' }),
     patch: { spec: { containers: null } },
     result: { spec: {} },
@@ -162,13 +162,13 @@ const rows: readonly Row[] = [
     result: containers({ name: 'a' }),
   },
   {
-    name: 'null in a new item is nothing',
+    name: 'null in a new item is dropped',
     target: containers({ name: 'a' }),
     patch: containers({ name: 'b', image: null }),
     result: containers({ name: 'b' }, { name: 'a' }),
   },
   {
-    name: 'null in a new object is nothing',
+    name: 'null in a new object is dropped',
     target: {},
     patch: { metadata: { labels: { a: null, b: '1' } } },
     result: { metadata: { labels: { b: '1' } } },
@@ -180,7 +180,7 @@ const rows: readonly Row[] = [
     result: containers({ name: 'a' }),
   },
   {
-    name: 'an empty list merges to what is there',
+    name: 'an empty list keeps the existing items',
     target: containers({ name: 'a' }),
     patch: containers(),
     result: containers({ name: 'a' }),
@@ -218,7 +218,7 @@ const rows: readonly Row[] = [
     result: { spec: { strategy: { type: 'Recreate' } } },
   },
   {
-    name: 'retainKeys keeps what it names and the patch leaves out',
+    name: 'retainKeys keeps a listed field that the patch omits',
     kind: 'deployments',
     target: { spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } } } },
     patch: { spec: { strategy: { $retainKeys: ['type', 'rollingUpdate'] } } },
@@ -231,7 +231,7 @@ const rows: readonly Row[] = [
     result: volumes({ name: 'v', secret: { secretName: 's' } }, { name: 'w', emptyDir: {} }),
   },
   {
-    name: 'without retainKeys both sources stay, for validation to judge',
+    name: 'without retainKeys both volume sources stay',
     target: volumes({ name: 'v', emptyDir: {} }),
     patch: volumes({ name: 'v', secret: { secretName: 's' } }),
     result: volumes({ name: 'v', emptyDir: {}, secret: { secretName: 's' } }),
@@ -274,13 +274,13 @@ const rows: readonly Row[] = [
     result: containers(),
   },
   {
-    name: 'deleting one and adding another',
+    name: 'deleting one item and adding another',
     target: containers({ name: 'a' }, { name: 'b' }),
     patch: containers({ name: 'a', $patch: 'delete' }, { name: 'c' }),
     result: containers({ name: 'c' }, { name: 'b' }),
   },
   {
-    name: 'deleting every item of one key, of two keys in one port number',
+    name: 'deleting by port number removes both the TCP and the UDP item',
     kind: 'services',
     target: {
       spec: {
@@ -297,13 +297,13 @@ const rows: readonly Row[] = [
     result: { metadata: { finalizers: ['a', 'b'] } },
   },
   {
-    name: 'and taken away, with others added',
+    name: 'one patch removes values from a set and adds others',
     target: { metadata: { finalizers: ['a', 'b'] } },
     patch: { metadata: { '$deleteFromPrimitiveList/finalizers': ['a'], finalizers: ['c'] } },
     result: { metadata: { finalizers: ['c', 'b'] } },
   },
   {
-    name: 'taking away from no list',
+    name: 'removing values from a missing list',
     target: { metadata: {} },
     patch: { metadata: { '$deleteFromPrimitiveList/finalizers': ['a'] } },
     result: { metadata: {} },
@@ -320,7 +320,7 @@ const rows: readonly Row[] = [
     result: containers({ name: 'b' }, { name: 'a', image: '2' }),
   },
   {
-    name: 'kubectl apply: an item of somebody else stands behind new ones',
+    name: 'kubectl apply: an item that another client added comes after the new items',
     target: containers({ name: 'a' }, { name: 'sidecar' }),
     patch: {
       spec: {
@@ -349,7 +349,7 @@ const rows: readonly Row[] = [
     result: { spec: {} },
   },
   {
-    name: 'ports of one container, two protocols: the first of that number is merged',
+    name: 'a container port is merged by its number and keeps its protocol',
     target: containers({ name: 'a', ports: [{ containerPort: 53, protocol: 'TCP' }] }),
     patch: containers({ name: 'a', ports: [{ containerPort: 53, name: 'dns' }] }),
     result: containers({ name: 'a', ports: [{ containerPort: 53, protocol: 'TCP', name: 'dns' }] }),
@@ -399,6 +399,6 @@ for (const row of rows) {
     const patch = () => strategicMergePatch(schemaOf(row.kind ?? 'pods'), row.target, row.patch);
     if (row.refused === undefined) t.strictSame(patch(), row.result);
     else t.match(refusal(patch), row.refused);
-    t.strictSame(row.target, before, 'the target is as it was');
+    t.strictSame(row.target, before, 'the target is unchanged');
   });
 }

@@ -131,12 +131,12 @@ t.test('$setElementOrder sorts the listed items; other items keep their relative
   t.same(
     onPod(spec, { ...order('x', 'c'), containers: named('x') }),
     { containers: named('x', 'a', 'b', 'c') },
-    'a new one comes before what it is not ordered against',
+    'a new item comes before the items that the order does not list',
   );
   t.same(
     onPod(spec, { ...order('b', 'c'), containers: [{ name: 'a', $patch: 'delete' }] }),
     { containers: named('b', 'c') },
-    'as kubectl apply sends it when a container goes',
+    'the patch that kubectl apply sends to remove a container',
   );
 });
 
@@ -205,7 +205,7 @@ t.test('for an invalid value, the error names the problem', async (t) => {
   }
 });
 
-t.test('an object instead of a list, or the reverse, replaces it, and the schema decides', async (t) => {
+t.test('an object in a patch replaces a list, and a list replaces an object', async (t) => {
   t.same(onPod({ containers: named('a') }, { containers: { name: 'a' } }), { containers: { name: 'a' } });
   t.same(onPod({ securityContext: { runAsUser: 1 } }, { securityContext: [] }), { securityContext: [] });
 });

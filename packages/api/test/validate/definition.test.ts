@@ -53,7 +53,7 @@ const version = (name: string, more: Partial<Version> = {}): Version => ({
 
 t.test('a definition', async (t) => {
   const cases: readonly (readonly [string, CustomResourceDefinition, readonly (string | RegExp)[]])[] = [
-    ['is sound', definition(), []],
+    ['is valid', definition(), []],
     [
       'is named by plural and group',
       definition({}, {}, 'ys.e.com'),
@@ -85,19 +85,19 @@ t.test('a definition', async (t) => {
       ['spec.versions[0].schema.openAPIV3Schema: Required value: schemas are required'],
     ],
     [
-      'has names that fit',
+      'has a valid kind name',
       definition({ names: { ...names, kind: 'x_y' } }),
       [
         /^spec.names.kind: Invalid value: "x_y": may have mixed case, but should otherwise match: a DNS-1035 label/,
       ],
     ],
     [
-      'has a kind and a list kind',
+      'has different kind and listKind',
       definition({ names: { ...names, listKind: 'X' } }),
       ['spec.names.listKind: Invalid value: "X": kind and listKind may not be the same'],
     ],
     [
-      'has short names that fit',
+      'has valid short names',
       definition({ names: { ...names, shortNames: ['A'] } }),
       [/^spec.names.shortNames\[0\]: Invalid value: "A": a DNS-1035 label/],
     ],
@@ -126,14 +126,14 @@ t.test('a definition', async (t) => {
       ],
     ],
     [
-      'has a conversion webhook only with the strategy for it',
+      'has a conversion webhook only with the strategy Webhook',
       definition({ conversion: { strategy: 'None', webhook: { conversionReviewVersions: ['v1'] } } }),
       [
         'spec.conversion.webhookClientConfig: Forbidden: should not be set when strategy is not set to Webhook',
       ],
     ],
     [
-      'is approved in groups of Kubernetes',
+      'needs approval in a Kubernetes API group',
       definition({ group: 'x.k8s.io' }, {}, 'xs.x.k8s.io'),
       [
         /^metadata.annotations\[api-approved.kubernetes.io\]: Required value: protected groups must have approval annotation/,
@@ -158,7 +158,7 @@ t.test('a definition', async (t) => {
       ],
     ],
     [
-      'warns of deprecated versions only',
+      'has a deprecationWarning only for deprecated versions',
       definition({}, { deprecationWarning: 'x' }),
       ['spec.versions[0].deprecationWarning: Invalid value: "x": can only be set for deprecated versions'],
     ],
@@ -345,7 +345,7 @@ t.test('schemas must be structural', async (t) => {
     t.same(findings(definition({}, { schema: { openAPIV3Schema: schema } })), wanted, JSON.stringify(schema));
 });
 
-t.test('findings name the version if versions differ', async (t) => {
+t.test('errors name the version if the schemas of the versions differ', async (t) => {
   const versions = [
     version('v1', { storage: true }),
     version('v2', { schema: { openAPIV3Schema: object({ spec: {} }) } }),

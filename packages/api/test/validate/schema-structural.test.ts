@@ -327,7 +327,7 @@ t.test('defaults are set', async (t) => {
   applySchemaDefaults(schema, first);
   applySchemaDefaults(schema, other);
   Object.assign(Reflect.get(first, 'a'), { x: 2 });
-  t.same(other, { a: { x: [1] } }, 'no two objects share one');
+  t.same(other, { a: { x: [1] } }, 'objects do not share a default value');
 });
 
 const named = (name: string, more: object = {}) => ({ name, ...more });

@@ -138,7 +138,7 @@ t.test("a node's ranges and provider are set once", async (t) => {
     'spec.podCIDRs[0]: Invalid value: "10.0.1.0": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
   ]);
   const stored = { spec: { podCIDR: '10.0.1.0' } };
-  t.same(of(nodeKind, { ...stored, status: {} }, stored), [], 'earlier releases stored this');
+  t.same(of(nodeKind, { ...stored, status: {} }, stored), [], 'an invalid stored podCIDR may stay');
 });
 
 t.test("the addresses in a Service's status", async (t) => {
@@ -161,7 +161,7 @@ t.test("the addresses in a Service's status", async (t) => {
   t.same(at([{ ip: '127.0.0.9' }], { type: 'ClusterIP' }), [
     `${field}: Forbidden: may only be used when \`spec.type\` is 'LoadBalancer'`,
   ]);
-  t.same(at([{ ip: 'x' }], { old: [{ ip: 'x' }] }), [], 'stored by an earlier release');
+  t.same(at([{ ip: 'x' }], { old: [{ ip: 'x' }] }), [], 'an invalid stored address may stay');
 });
 
 t.test('the numbers of a lease', async (t) => {
@@ -317,7 +317,7 @@ t.test('ports of a Service need different names', async (t) => {
     of(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsText, '$1'));
   t.same(service({ ports: [{ port: 80, targetPort: 'web' }] }), []);
   t.same(service({}), ['spec.ports: Required value']);
-  t.same(service({ clusterIP: 'None' }), [], 'a headless one may do without');
+  t.same(service({ clusterIP: 'None' }), [], 'a headless Service needs no ports');
   t.same(service({ ports: [{ name: 'a', port: 1 }, { port: 2 }, { name: 'a', port: 3 }] }), [
     'spec.ports[1].name: Required value',
     'spec.ports[2].name: Duplicate value: "a"',
@@ -347,7 +347,7 @@ t.test('ports of a Service need different names', async (t) => {
   t.same(service({ type: 'ExternalName' }), ['spec.externalName: Required value']);
   t.same(service({ type: 'ExternalName', externalName: 'A' }), ['spec.externalName: Invalid value: "A"']);
   const kept = { type: 'ExternalName', externalName: 'a.b', ipFamilies: ['IPv4'] };
-  t.same(service(kept, kept), [], 'earlier releases kept the families of a Service that became external');
+  t.same(service(kept, kept), [], 'an ExternalName Service may keep the ipFamilies of an earlier release');
   const given = { ports: [{ port: 1 }], clusterIP: '10.96.0.9', clusterIPs: ['10.96.0.9'] };
   t.same(service({ ...given, clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8'] }, given), [
     'spec.clusterIPs[0]: Invalid value: ["10.96.0.8"]: may not change once set',
@@ -370,7 +370,7 @@ t.test('keys and sizes of ConfigMaps and Secrets', async (t) => {
     '[]: Too long: may not be more than 1048576 bytes',
   ]);
   const bytes = (count: number) => ({ data: { a: Buffer.alloc(count).toString('base64') } });
-  t.same(of(secretKind, bytes(2 ** 20)), [], 'bytes count, and not their base64');
+  t.same(of(secretKind, bytes(2 ** 20)), [], 'the limit applies to the decoded bytes');
   t.same(of(secretKind, bytes(2 ** 20 + 1)), ['data: Too long: may not be more than 1048576 bytes']);
 });
 

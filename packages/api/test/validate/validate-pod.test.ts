@@ -21,12 +21,12 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
   ],
   ['no image', { image: undefined }, ['image: Required value']],
   [
-    'an image of spaces',
+    'an image name that is only a space',
     { image: ' ' },
     ['image: Invalid value: " ": must not have leading or trailing whitespace'],
   ],
   [
-    'an image between spaces',
+    'an image name with a leading space',
     { image: ' i' },
     ['image: Invalid value: " i": must not have leading or trailing whitespace'],
   ],
@@ -50,7 +50,7 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
     ['ports[0].protocol: Unsupported value: "ICMP": supported values: "SCTP", "TCP", "UDP"'],
   ],
   [
-    'two ports of one name',
+    'two ports with the same name',
     { ports: [{ containerPort: 1, name: 'w' }, { containerPort: 2 }, { containerPort: 3, name: 'w' }] },
     ['ports[2].name: Duplicate value: "w"'],
   ],
@@ -76,7 +76,7 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
   ],
   ['a variable without name', { env: [{ value: 'x' }] }, ['env[0].name: Required value']],
   [
-    'names of variables that no shell could set',
+    'variable names with "=" or non-ASCII characters',
     { env: [{ name: 'a=b' }, { name: 'ä' }, { name: 'my.var-1 x' }] },
     ['a=b', 'ä'].map(
       (name, at) =>
@@ -89,14 +89,14 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
     ['env[0].valueFrom: Invalid value: "": may not be specified when `value` is not empty'],
   ],
   [
-    'a variable from nowhere',
+    'a variable with an empty valueFrom',
     { env: [{ name: 'a', valueFrom: {} }] },
     [
       'env[0].valueFrom: Invalid value: "": must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`',
     ],
   ],
   [
-    'a variable from two places, of which one says no key',
+    'a variable with two sources, one of them without a key',
     {
       env: [
         { name: 'a', valueFrom: { configMapKeyRef: { name: 'c' }, secretKeyRef: { name: 's', key: 'k' } } },
@@ -108,7 +108,7 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
     ],
   ],
   [
-    'variables of nothing',
+    'envFrom without a source, and with an unnamed source',
     { envFrom: [{}, { configMapRef: {} }] },
     [
       'envFrom: Invalid value: "": must specify one of: `configMapRef` or `secretRef`',
@@ -116,7 +116,7 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
     ],
   ],
   [
-    'mounts of what is not there, nowhere, and twice in one place',
+    'mounts of an unknown volume, without a path, and with a duplicate path',
     { volumeMounts: [{ name: 'x', mountPath: '/x' }, {}, { name: 'x', mountPath: '/x' }] },
     [
       'volumeMounts[0].name: Not found: "x"',
@@ -128,7 +128,7 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
     ],
   ],
   [
-    'resources below nothing and above their limit',
+    'negative resources, and a request above its limit',
     { resources: { limits: { memory: '-1', cpu: '1' }, requests: { cpu: '2' } } },
     [
       'resources.limits[memory]: Invalid value: "-1": must be greater than or equal to 0',
@@ -137,27 +137,27 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
     ],
   ],
   [
-    'a liveness probe that wants several successes',
+    'a liveness probe with successThreshold above 1',
     { livenessProbe: { tcpSocket: { port: 80 }, successThreshold: 2 } },
     ['livenessProbe.successThreshold: Invalid value: 2: must be 1'],
   ],
   [
-    'a startup probe that wants several successes',
+    'a startup probe with successThreshold above 1',
     { startupProbe: { tcpSocket: { port: 80 }, successThreshold: 3 } },
     ['startupProbe.successThreshold: Invalid value: 3: must be 1'],
   ],
   [
-    'a readiness probe that wants several successes',
+    'a readiness probe with successThreshold above 1',
     { readinessProbe: { exec: { command: ['x'] }, successThreshold: 3 } },
     [],
   ],
   [
-    'a grace period of readiness',
+    'a readiness probe with a grace period',
     { readinessProbe: { tcpSocket: { port: 'web' }, terminationGracePeriodSeconds: 1 } },
     ['readinessProbe.terminationGracePeriodSeconds: Invalid value: 1: must not be set for readinessProbes'],
   ],
   [
-    'probes without a way, with two, and with incomplete ones',
+    'probes with no handler, two handlers, and an incomplete handler',
     {
       livenessProbe: {},
       readinessProbe: { exec: { command: ['x'] }, tcpSocket: { port: 1 } },
@@ -171,7 +171,7 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
     ],
   ],
   [
-    'a probe of no port, and of no scheme',
+    'HTTP probes without a port, and with an unknown scheme',
     { livenessProbe: { httpGet: { path: '/', scheme: 'ftp' } }, readinessProbe: { httpGet: { port: 0 } } },
     [
       'livenessProbe.httpGet.port: Invalid value: 0: must be between 1 and 65535, inclusive',
@@ -180,7 +180,7 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
     ],
   ],
   [
-    'a hook that does nothing',
+    'a hook without a handler',
     { lifecycle: { preStop: {}, postStart: { sleep: { seconds: 1 } } } },
     ['lifecycle.preStop: Required value: must specify a handler type'],
   ],
@@ -340,7 +340,7 @@ t.test('only images, a shorter deadline and removed gates can change in a pod', 
   t.same(
     onUpdate({ containers: named('a') }, { containers: [{ name: 'a', image: 'i:1' }] }),
     [onlyThese],
-    'the policy that a tag brings is no image',
+    'the new tag changes the default imagePullPolicy, which is immutable',
   );
   const pulled = (image: string) => ({ containers: [{ name: 'a', image, imagePullPolicy: 'Always' }] });
   t.same(onUpdate(pulled('i'), pulled('j')), []);

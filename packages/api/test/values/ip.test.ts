@@ -42,7 +42,7 @@ t.test('an address is formatted like the host of a URL', async () => {
 
 t.test('ranges', async (t) => {
   const [outer, inner, ipv6] = ['10.96.7.9/16', '10.96.255.0/24', 'fd00::/120'].map(parseCidr);
-  if (outer === undefined || inner === undefined || ipv6 === undefined) throw new Error('they are valid');
+  if (outer === undefined || inner === undefined || ipv6 === undefined) throw new Error('CIDR not parsed');
   t.equal(addressInCidr(outer, 0), '10.96.0.0');
   t.equal(addressInCidr(outer, 65_535), '10.96.255.255');
   t.equal(addressInCidr(outer, 65_536), undefined);

@@ -71,7 +71,7 @@ t.test('quantities compare exactly across families', async (t) => {
   t.equal(compareQuantities('1Gi', '1G'), 1);
   t.equal(compareQuantities('1000m', '1'), 0);
   t.equal(compareQuantities('0.1', '100m'), 0);
-  t.equal(compareQuantities('9007199254740993', '9007199254740992'), 1, 'beyond what a double tells apart');
+  t.equal(compareQuantities('9007199254740993', '9007199254740992'), 1, 'exact above 2^53');
   t.equal(compareQuantities('-1', '0'), -1);
 });
 

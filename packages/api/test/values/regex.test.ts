@@ -57,5 +57,5 @@ t.test('the cache of compiled patterns is limited by size', async (t) => {
   const first = compilePattern(large(0));
   t.equal(compilePattern(large(0)), first, 'kept');
   for (let name = 1; name <= 12; name += 1) compilePattern(large(name));
-  t.not(compilePattern(large(0)), first, 'let go: twelve others take more than all may');
+  t.not(compilePattern(large(0)), first, 'evicted: twelve more patterns exceed the size limit');
 });

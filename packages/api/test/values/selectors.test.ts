@@ -168,5 +168,5 @@ t.test('the error for a duplicate key has its path', async (t) => {
   const text = '{"a":1,"b":{"c":[{"d":1,"d":2},{"e":"\\"d\\":"}]},"a":{"a":3},"x":["b","b"]}';
   t.same(duplicateFields(text), ['b.c[0].d', 'a']);
   t.same(duplicateFields('{"a":{"x":1},"b":{"x":1}}'), []);
-  t.same(duplicateFields('{"a" : 1, "\\u0061"\n: 2}'), ['a'], 'however it is written');
+  t.same(duplicateFields('{"a" : 1, "\\u0061"\n: 2}'), ['a'], 'escapes and spaces do not hide a duplicate');
 });

@@ -59,7 +59,7 @@ t.test('admission', async (t) => {
       { type: 'PersistentVolumeClaim', min: { storage: '1Gi' }, max: { storage: '2Gi' } },
     ];
     await make('/api/v1/namespaces/limited/limitranges', { metadata: { name: 'l' }, spec: { limits } });
-    await eventually('the range is heard of', async () => {
+    await eventually('admission has seen the LimitRange', async () => {
       const answer = await call('POST', pods('limited'), { body: pod('a'), query: dry });
       return answer.at('metadata.annotations') !== undefined;
     });
@@ -257,47 +257,44 @@ t.test('admission', async (t) => {
     );
   });
 
-  t.test(
-    'certificates are approved and signed for authorized users, and never for system:masters',
-    async (t) => {
-      const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
-      const ask = async (request: string, signer = 'kube-apiserver-client') => {
-        const spec = { request: Buffer.from(request).toString('base64'), usages: ['client auth'] };
-        const body = {
-          metadata: { generateName: 'x' },
-          spec: { ...spec, signerName: `kubernetes.io/${signer}` },
-        };
-        return failed(await call('POST', path, { body, query: { dryRun: 'All' } }));
+  t.test('client certificate requests for privileged groups and component names are refused', async (t) => {
+    const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
+    const ask = async (request: string, signer = 'kube-apiserver-client') => {
+      const spec = { request: Buffer.from(request).toString('base64'), usages: ['client auth'] };
+      const body = {
+        metadata: { generateName: 'x' },
+        spec: { ...spec, signerName: `kubernetes.io/${signer}` },
       };
-      const refused =
-        /^403 .* is forbidden: use of kubernetes.io\/kube-apiserver-client signer with (\S+) group is not allowed$/;
-      const masters = 'system:masters';
-      for (const [type, name] of Object.entries(spelled(masters)))
-        t.equal(refused.exec(await ask(requestFor([[organization(name)]]).pem))?.[1], masters, type);
-      const group = (name: string) => organization(tlv(0x0c, Buffer.from(name)));
-      for (const [subject, expected] of [
-        [[[group('a')], [group(masters)]], masters],
-        [[[group('a'), group(masters)]], masters],
-        [[[group('kubelab:apiservers')]], 'kubelab:apiservers'],
-        [[[group('kubelab:operators')]], 'kubelab:operators'],
-        [[[group('developers')], [group('system:masters,x')]], undefined],
-        [[], undefined],
-      ] as const)
-        t.equal(refused.exec(await ask(requestFor(subject).pem))?.[1], expected);
-      for (const [name, expected] of [
-        ['dashboard-0', /^403 .* with the user name dashboard-0 is not allowed$/],
-        ['apiserver-0', /^403 .* with the user name apiserver-0 is not allowed$/],
-        ['kubelab:chaos-0', /^403 .* with the user name kubelab:chaos-0 is not allowed$/],
-        ['kubelab:history', /^403 .* with the user name kubelab:history is not allowed$/],
-        ['dashboard-user', /^(?!403)/],
-      ] as const)
-        t.match(await ask(requestFor([[group('developers')], [commonName(name)]]).pem), expected);
-      const malformed = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
-      t.match(await ask(malformed), /^422 .* cannot read the certificate request/);
-      const unreadable = requestFor([[organization(tlv(0x1a, Buffer.from(masters)))]]).pem;
-      t.match(await ask(unreadable), /^403 .* is forbidden: failed to parse CSR$/);
-      const kubelets = await ask(requestFor([[group('system:nodes')]]).pem, 'kube-apiserver-client-kubelet');
-      t.notMatch(kubelets, /forbidden/, 'other signers have rules of their own');
-    },
-  );
+      return failed(await call('POST', path, { body, query: { dryRun: 'All' } }));
+    };
+    const refused =
+      /^403 .* is forbidden: use of kubernetes.io\/kube-apiserver-client signer with (\S+) group is not allowed$/;
+    const masters = 'system:masters';
+    for (const [type, name] of Object.entries(spelled(masters)))
+      t.equal(refused.exec(await ask(requestFor([[organization(name)]]).pem))?.[1], masters, type);
+    const group = (name: string) => organization(tlv(0x0c, Buffer.from(name)));
+    for (const [subject, expected] of [
+      [[[group('a')], [group(masters)]], masters],
+      [[[group('a'), group(masters)]], masters],
+      [[[group('kubelab:apiservers')]], 'kubelab:apiservers'],
+      [[[group('kubelab:operators')]], 'kubelab:operators'],
+      [[[group('developers')], [group('system:masters,x')]], undefined],
+      [[], undefined],
+    ] as const)
+      t.equal(refused.exec(await ask(requestFor(subject).pem))?.[1], expected);
+    for (const [name, expected] of [
+      ['dashboard-0', /^403 .* with the user name dashboard-0 is not allowed$/],
+      ['apiserver-0', /^403 .* with the user name apiserver-0 is not allowed$/],
+      ['kubelab:chaos-0', /^403 .* with the user name kubelab:chaos-0 is not allowed$/],
+      ['kubelab:history', /^403 .* with the user name kubelab:history is not allowed$/],
+      ['dashboard-user', /^(?!403)/],
+    ] as const)
+      t.match(await ask(requestFor([[group('developers')], [commonName(name)]]).pem), expected);
+    const malformed = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
+    t.match(await ask(malformed), /^422 .* cannot read the certificate request/);
+    const unreadable = requestFor([[organization(tlv(0x1a, Buffer.from(masters)))]]).pem;
+    t.match(await ask(unreadable), /^403 .* is forbidden: failed to parse CSR$/);
+    const kubelets = await ask(requestFor([[group('system:nodes')]]).pem, 'kube-apiserver-client-kubelet');
+    t.notMatch(kubelets, /forbidden/, 'the restriction does not apply to the kubelet signer');
+  });
 });

@@ -125,7 +125,7 @@ function problemOf(test: Json): string | undefined {
     const program = new CelEnvironment({ variables, allowsMixed: true }).compile(String(test.expr));
     if (test.checkOnly === true) return undefined;
     const value = program.evaluate((name) => bindings.get(name), { limit: 1_000_000 });
-    if (fails) return 'it should fail';
+    if (fails) return 'expected an error';
     const isNan = Number.isNaN(wanted) && Number.isNaN(value);
     const isSame = isEqual(value, wanted) && typeNameOf(value) === typeNameOf(wanted);
     return isSame || isNan ? undefined : `another result: ${String(value)}`;
@@ -142,7 +142,7 @@ t.test('the CEL evaluator passes the test data of the language', async (t) => {
     for (const inner of suite.suites ?? []) visit(inner, [...path, inner.name]);
     for (const { original } of suite.tests ?? []) {
       const isOther = otherExtensions.has(path[0] ?? '') || messages.test(JSON.stringify(original));
-      // Kubernetes checks all types, and its names are not in a container.
+      // Kubernetes always type-checks expressions, and sets no CEL container (a namespace for names).
       if (isOther || original.disableCheck === true || original.container !== undefined) continue;
       const name = [...path, original.name].join('/');
       try {

@@ -291,7 +291,7 @@ t.test('messages, reasons and fields', async (t) => {
   t.equal(
     verdict(rule, { a: 3 }, undefined, { messageExpression: '"b is " + string(self.b)', message: 'no' }),
     `${object}no`,
-    'a message that fails gives way',
+    'if messageExpression fails, message is used',
   );
   t.equal(
     verdict(rule, { a: 3 }, undefined, { fieldPath: '.a', reason: 'FieldValueForbidden' }),
@@ -308,13 +308,13 @@ t.test('messages, reasons and fields', async (t) => {
 });
 
 t.test('transition rules compare with the old object', async (t) => {
-  t.equal(verdict('self.a >= oldSelf.a', { a: 1 }), '', 'not asked at creation');
+  t.equal(verdict('self.a >= oldSelf.a', { a: 1 }), '', 'skipped on create');
   t.equal(verdict('self.a >= oldSelf.a', { a: 2 }, { a: 1 }), '');
   t.equal(verdict('self.a >= oldSelf.a', { a: 1 }, { a: 2 }), `${object}failed rule: self.a >= oldSelf.a`);
   t.equal(verdict('self.o == oldSelf.o', { o: { x: '1' } }, { o: { x: '1' } }), '');
   t.match(verdict('self.o == oldSelf.o', { o: { x: '2' } }, { o: { x: '1' } }), /failed rule/);
   const optional = { optionalOldSelf: true };
-  t.match(verdict('oldSelf.hasValue()', { a: 1 }, undefined, optional), /failed rule/, 'asked at creation');
+  t.match(verdict('oldSelf.hasValue()', { a: 1 }, undefined, optional), /failed rule/, 'runs on create');
   t.equal(verdict('self.a <= oldSelf.orValue(self).a', { a: 1 }, { a: 3 }, optional), '');
   const unchanged = { a: 5 };
   t.equal(verdict('self.a < 3', unchanged, { a: 5 }), '', 'an unchanged value may violate the rule');
@@ -378,7 +378,7 @@ t.test('an expression that takes too long is interrupted', async (t) => {
   t.match(
     verdict(blown, { s: 'a'.repeat(100) }),
     /evaluating rule|cost limit/,
-    'texts do not grow without end',
+    'the growth of strings is limited',
   );
 });
 
@@ -425,7 +425,7 @@ t.test('rules that could take too long are refused', async (t) => {
   t.same(
     costs({ items: whole }, 'self.l.all(x, x > 0)'),
     [],
-    'a simple loop over all that a request can hold',
+    'a simple loop over a list without maxItems is accepted',
   );
   // Istio's ServiceEntry has such a rule. Kubernetes assumes that the elements of a computed list are short.
   const computed = '(has(self.l) ? self.l : []).exists(x, x.contains("/"))';

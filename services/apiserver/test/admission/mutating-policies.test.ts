@@ -180,7 +180,7 @@ t.test('policies and bindings', async (t) => {
     const metadata = { name: `row-${at}`, labels: { row: String(at) } };
     return call('POST', path, { body: { metadata, ...body }, query: { dryRun: 'All' } });
   };
-  await eventually('the last policy is known', async () =>
+  await eventually('admission has seen the last policy', async () =>
     (await send(10, { body: { data: {} } })).text.includes('copy'),
   );
   for (const [at, row] of rows.entries()) {
@@ -283,7 +283,7 @@ t.test('updates of custom resources in another version', async (t) => {
   const headers = { 'content-type': 'application/merge-patch+json' };
   const update = () =>
     call('PATCH', `${labs}/a`, { body: { spec: { size: 5 } }, headers, query: { dryRun: 'All' } });
-  await eventually('the policy is known', async () => (await update()).at('spec.size') === 6);
+  await eventually('the policy is in effect', async () => (await update()).at('spec.size') === 6);
   t.equal((await update()).at('apiVersion'), 'example.com/v2');
   await policy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
   const text = `${denied('tags')} ${atomic}: .spec.tags`;

@@ -153,7 +153,7 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
     2,
   ],
   [
-    'either no operation or one',
+    'a conditional patch',
     'has(object.metadata.annotations) ? [] : [JSONPatch{op: "add", path: "/metadata/annotations", value: {}}]',
     'metadata.annotations',
     {},

@@ -37,19 +37,19 @@ const policy = (spec: object): ValidatingAdmissionPolicy => ({
 t.test('a policy accepts or denies an object', async (t) => {
   const object = { metadata: { name: 'x' }, spec: { replicas: 7, image: 'a:1' } };
   const cases: readonly [string, object, readonly string[]][] = [
-    ['it holds', { validations: [{ expression: 'object.spec.replicas <= 7' }] }, []],
+    ['a true expression', { validations: [{ expression: 'object.spec.replicas <= 7' }] }, []],
     [
-      'it does not',
+      'a false expression',
       { validations: [{ expression: ' object.spec.replicas <= 5 ' }] },
       ['Invalid failed expression: object.spec.replicas <= 5'],
     ],
     [
-      'with words and a reason',
+      'a message and a reason',
       { validations: [{ expression: 'false', message: 'never', reason: 'Forbidden' }] },
       ['Forbidden never'],
     ],
     [
-      'with words that are made',
+      'a messageExpression',
       {
         validations: [
           {
@@ -62,7 +62,7 @@ t.test('a policy accepts or denies an object', async (t) => {
       ['Invalid has 7'],
     ],
     [
-      'words that cannot be made',
+      'a failing messageExpression falls back to message',
       { validations: [{ expression: 'false', message: 'this', messageExpression: 'object.nope' }] },
       ['Invalid this'],
     ],
@@ -72,12 +72,12 @@ t.test('a policy accepts or denies an object', async (t) => {
       ["Invalid expression 'object.spec.nope == 1' resulted in error: no such key: nope"],
     ],
     [
-      'an error that is passed over',
+      'an error with failurePolicy Ignore',
       { failurePolicy: 'Ignore', validations: [{ expression: 'object.spec.nope == 1' }] },
       [],
     ],
     [
-      'variables, of variables, made only when wanted',
+      'variables may use earlier variables, and are evaluated lazily',
       {
         variables: [
           { name: 'n', expression: 'object.spec.replicas' },
@@ -93,7 +93,7 @@ t.test('a policy accepts or denies an object', async (t) => {
       ['Invalid failed expression: variables.twice < variables.n'],
     ],
     [
-      'a variable that is used before it is there',
+      'a variable that uses a later variable',
       {
         variables: [
           { name: 'a', expression: 'variables.b' },
@@ -114,7 +114,7 @@ t.test('a policy accepts or denies an object', async (t) => {
       [],
     ],
     [
-      'what would run for ever',
+      'an expression that exceeds the cost limit',
       {
         validations: [
           {
@@ -155,7 +155,7 @@ t.test('the expressions of a policy share a cost limit', async (t) => {
     t.same(evaluatePolicy(policy(spec), values(object)), [{ reason: 'Invalid', message }], name);
     t.same(evaluatePolicy(policy({ ...spec, failurePolicy: 'Ignore' }), values(object)), [], name);
   }
-  t.same(evaluatePolicy(policy({ validations: [{ expression }] }), values(object)), [], 'one is allowed');
+  t.same(evaluatePolicy(policy({ validations: [{ expression }] }), values(object)), [], 'one alone passes');
 });
 
 t.test('a variable is evaluated once, even if it is null or fails', async (t) => {
@@ -206,7 +206,7 @@ t.test('expressions that do not fit the schemas of the matched kinds', async (t)
   const made = await call('POST', policies, { body: { metadata: { name: 'typed' }, spec } });
   t.equal(made.code, 201, failed(made));
   const read = async () => (await call('GET', `${policies}/typed`)).at('status');
-  await eventually('it is checked', async () => pick(await read(), 'observedGeneration') === 1);
+  await eventually('the policy is type-checked', async () => pick(await read(), 'observedGeneration') === 1);
   const mark = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;
   const warning = (at: number, column: number, text: string) => ({
     fieldRef: `spec.validations[${at}].expression`,
@@ -308,7 +308,7 @@ t.test('policies and bindings', async (t) => {
     const stringData = { a: '1', b: '2' };
     const ask = () =>
       call('POST', secrets, { body: { metadata: { name: 's' }, stringData }, query: dry }).then(failed);
-    await eventually('nothing is found', async () =>
+    await eventually('the missing parameters are reported', async () =>
       (await ask()).includes(
         'failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction',
       ),

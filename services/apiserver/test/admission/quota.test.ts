@@ -27,7 +27,7 @@ async function quota(
   const status = { hard: pick(spec, 'hard'), used };
   await server.call('PUT', `${path}/${name}/status`, { body: { ...(made.json as object), status } });
   for (const server of servers)
-    await eventually('the quota is heard of', async () => {
+    await eventually('admission has seen the quota', async () => {
       const body = pod('probe', { cpu: '1', memory: '1' }, { cpu: '1', memory: '1' });
       const probe = await server.call('POST', `${base}/pods`, { body, query: { dryRun: 'All' } });
       const { code } = await server.call('GET', `${path}/${name}`, { query: { resourceVersion: '0' } });
@@ -40,7 +40,7 @@ async function quota(
 const used = async (server: TestServer, name: string) =>
   (await server.call('GET', `${base}/resourcequotas/${name}`)).at('status.used');
 
-t.test('the texts of quotas, and the charged resources', async (t) => {
+t.test('quotas charge resources, and their errors have the texts of Kubernetes', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
@@ -72,7 +72,7 @@ t.test('the texts of quotas, and the charged resources', async (t) => {
   );
   const amounts = [{ cpu: '600m' }, { memory: '600Mi' }] as const;
   t.equal((await post('pods', pod('trial', ...amounts), { dryRun: 'All' })).code, 201);
-  t.match(await used(server, 'q'), { pods: '0' }, 'a trial is not charged');
+  t.match(await used(server, 'q'), { pods: '0' }, 'a dry run is not charged');
   t.equal((await post('pods', pod('a', ...amounts))).code, 201);
   t.match(await used(server, 'q'), { pods: '1', 'requests.cpu': '600m', 'limits.memory': '600Mi' });
   t.equal(

@@ -60,14 +60,14 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   t.same(await callWebhook(target('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
   t.same(seen, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
   await callWebhook(target('//check', { caPem: read(directory, 'hook.crt') }), '{}');
-  t.equal(seen.at(-1)?.path, '/check', "envtest's form: two slashes, and the webhook's own certificate");
-  await t.rejects(callWebhook(target('/', { caPem: read(other, 'hook.crt') }), '{}'), 'not that of another');
+  t.equal(seen.at(-1)?.path, '/check', 'as in envtest: two slashes, and the server certificate as CA');
+  await t.rejects(callWebhook(target('/', { caPem: read(other, 'hook.crt') }), '{}'), 'another server as CA');
   t.equal((await callWebhook(target('/moved'), '{}')).code, 302, 'redirects are not followed');
-  await t.rejects(callWebhook(target('/', { caPem: read(other, 'ca.crt') }), '{}'), 'of another authority');
-  await t.rejects(callWebhook(target('/', { caPem: undefined }), '{}'), 'whom the machine does not trust');
+  await t.rejects(callWebhook(target('/', { caPem: read(other, 'ca.crt') }), '{}'), 'an unrelated CA');
+  await t.rejects(callWebhook(target('/', { caPem: undefined }), '{}'), 'not in the system CAs');
   await t.rejects(
     callWebhook(target('/', { url: 'https://else.default.svc:443/' }), '{}'),
-    'of another name',
+    'the certificate is for another host name',
   );
   await t.rejects(callWebhook(target('/slow', { timeoutMs: 200 }), '{}'), {
     message: 'context deadline exceeded',
@@ -111,7 +111,7 @@ t.test('webhooks in a separate process', async (t) => {
   const maps = '/api/v1/namespaces/default/configmaps';
   const make = (name: string, labels: object) =>
     call('POST', maps, { body: { metadata: { name, labels } }, query: { dryRun: 'All' } });
-  await eventually('it is refused', async () => {
+  await eventually('the webhook refuses the object', async () => {
     const answer = await make('bad', { refuse: 'me' });
     if (answer.code === 201) return false;
     t.equal(answer.code, 418);

@@ -45,7 +45,7 @@ t.test('connections to pods, Services and nodes', async (t) => {
     hooks.calls.length = 0;
     hooks.answers.set('/connects', () => ({ allowed: true }));
     t.equal((await call('GET', path, { query })).code, 404, 'allowed, but there is no such target');
-    t.same(hooks.paths(), ['/connects'], 'options have no labels');
+    t.same(hooks.paths(), ['/connects'], 'connect options have no labels to select by');
     const { request } = hooks.calls[0] ?? {};
     t.strictSame(request?.object, options);
     t.match(request, {
@@ -72,7 +72,7 @@ t.test('a policy can forbid exec', async (t) => {
   const binding = { policyName: 'no-rm', validationActions: ['Deny'] };
   await create(server, 'validatingadmissionpolicybindings', { metadata: { name: 'no-rm' }, spec: binding });
   const run = (command: string) => call('GET', `${pods}/web/exec`, { query: { command, stdout: '1' } });
-  await eventually('it is forbidden', async () => /denied request: no rm$/.test(failed(await run('rm'))));
+  await eventually('exec is forbidden', async () => /denied request: no rm$/.test(failed(await run('rm'))));
   t.equal((await run('ls')).code, 404);
   await call('DELETE', `${registration}/validatingadmissionpolicybindings/no-rm`);
 });
@@ -105,7 +105,7 @@ t.test('bodies of subresources that are not stored', async (t) => {
       ? patchOf([{ op: 'replace', path: '/spec/replicas', value: 4 }])
       : patchOf([{ op: 'add', path: '/metadata/annotations', value: { seen: 'yes' } }]),
   );
-  await eventually('both are known', async () => {
+  await eventually('both webhooks are called', async () => {
     hooks.calls.length = 0;
     await call('PUT', `${deployments}/web/scale`, { body: scale, query: { dryRun: 'All' } });
     return hooks.paths().join() === '/changes,/sees';
@@ -234,7 +234,7 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
       query: { dryRun: 'All' },
     });
   };
-  await eventually('both are known', async () => {
+  await eventually('both webhooks are called', async () => {
     await create();
     return hooks.paths().join() === '/mutates,/equivalent';
   });

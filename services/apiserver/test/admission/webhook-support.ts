@@ -77,13 +77,13 @@ export async function withHooks(): Promise<{ server: TestServer; hooks: Hooks }>
 }
 
 /**
- * A webhook for one special object. Whether it is called shows which configuration the server has received.
+ * A webhook that matches only a probe object. A call shows that the server has received the configuration.
  */
 const watcher = hook('heard', { objectSelector: { matchLabels: { heard: 'x' } } });
 
 async function heard({ call }: TestServer, is: (asked: boolean) => boolean): Promise<void> {
   const body = { metadata: { name: 'heard', labels: { heard: 'x' } } };
-  await eventually('the server has heard of it', async () => {
+  await eventually('the server has seen the webhook configuration', async () => {
     hooks.calls.length = 0;
     await call('POST', maps, { body, query: { dryRun: 'All' } });
     return is(hooks.paths().includes('/heard'));

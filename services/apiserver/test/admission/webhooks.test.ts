@@ -130,7 +130,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
     ['no JSON', () => 'oops', /JSON/],
     ['no review', () => '{}', /expected webhook response of admission.k8s.io\/v1, Kind=AdmissionReview/],
     [
-      'that of somebody else',
+      'a response with the wrong uid',
       () =>
         '{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","response":{"uid":"x","allowed":true}}',
       /expected response.uid="/,
@@ -187,7 +187,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
     body: { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
   t.equal(made.code, 201, failed(made));
-  t.same(hooks.paths(), ['/first', '/second', '/first'], 'the first is called again');
+  t.same(hooks.paths(), ['/first', '/second', '/first'], 'the first webhook is called again');
   t.match(hooks.calls[1]?.request, { object: { metadata: { labels: { first: 'yes' } } } });
   t.equal(made.at('metadata.name'), 'web', 'the name cannot change');
   t.match(made.at('spec.containers.1'), {
@@ -224,7 +224,7 @@ t.test('a webhook with a Service is called by the name of the Service, at its ad
     caPem: 'PEM',
   });
   await call('DELETE', '/api/v1/namespaces/default/services/hook');
-  await eventually('it is told', async () =>
+  await eventually('the missing Service is reported', async () =>
     failed(await call('POST', maps, { body: { metadata: { name: 'n' } } })).includes(
       'service "hook" not found',
     ),
@@ -241,7 +241,7 @@ t.test('a configuration with an expression that does not compile is refused', as
   );
 });
 
-t.test('a server starts, and a definition is deleted, without webhooks that do not answer', async (t) => {
+t.test('an unreachable webhook blocks neither the start of a server nor the deletion of a CRD', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   const group = 'hooked.example.com';
@@ -259,7 +259,7 @@ t.test('a server starts, and a definition is deleted, without webhooks that do n
     201,
   );
   const runtime = '/apis/node.k8s.io/v1/runtimeclasses/process';
-  t.equal((await call('DELETE', runtime)).code, 200, 'as if an earlier release had not created it');
+  t.equal((await call('DELETE', runtime)).code, 200, 'the next server has to create it again');
   await configure(server, validating, [hook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
   hooks.answers.set('/down', () => new Error('connect ECONNREFUSED'));
   t.equal((await call('DELETE', `${tabs}/a`)).code, 500);

@@ -112,7 +112,7 @@ t.test('authorization', async (t) => {
       query: { fieldSelector: 'metadata.name=one' },
       body: { metadata: { name: 'two' } },
     });
-    t.equal(smuggled.code, 403, 'a selector names nothing for a create');
+    t.equal(smuggled.code, 403, 'a field selector does not satisfy resourceNames on create');
   });
 
   t.test('users cannot grant permissions that they do not have', async (t) => {
@@ -239,7 +239,7 @@ t.test('authorization', async (t) => {
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { rules: more },
     });
-    t.equal(handWritten.code, 403, 'not even its own');
+    t.equal(handWritten.code, 403, 'the controller cannot extend its own role');
   });
 
   t.test('a binding to a missing role is reported', async (t) => {
@@ -305,7 +305,7 @@ t.test('authorization', async (t) => {
     });
     t.equal((await as({ 'impersonate-group': 'a' })).code, 400);
     const pods = await call('GET', '/api/v1/pods', { headers: { 'impersonate-user': 'ann' } });
-    t.equal(pods.code, 403, "with the other's rights, not with one's own");
+    t.equal(pods.code, 403, 'the permissions of the impersonated user apply');
     const refused = await as({ 'impersonate-user': 'ann' }, user('eve'));
     t.equal(refused.code, 403);
     t.equal(

@@ -24,7 +24,7 @@ t.test('apiservers accept tokens of each other, and those of a previous key', as
   t.teardown(() => second.stop());
   await account(first, 'robot');
   const [ofFirst, ofSecond] = [await tokenOf(first, 'robot'), await tokenOf(second, 'robot')];
-  t.equal((await whoami(second, ofFirst)).code, 201, 'its key is accepted still');
+  t.equal((await whoami(second, ofFirst)).code, 201, 'a token of the previous key is accepted');
   t.equal((await whoami(second, ofSecond)).code, 201);
   t.equal((await whoami(first, ofSecond)).code, 401, 'an apiserver without the new key rejects it');
 });
@@ -55,7 +55,7 @@ t.test('a file of static tokens', async (t) => {
   });
   t.same((await whoami(server, 'secret-2')).at('status.userInfo.groups'), ['system:authenticated']);
   t.equal((await whoami(server, 'secret-3')).code, 401);
-  t.notMatch(JSON.stringify([...staticTokens]), /secret-1/, 'tokens are not kept');
+  t.notMatch(JSON.stringify([...staticTokens]), /secret-1/, 'tokens are not stored in plain text');
   t.throws(() => readStaticTokens('a,b,1\nc,d,2,"devs,ops\n'), { message: 'line 2: a quote is not closed' });
   try {
     readStaticTokens('only-a-token');
@@ -132,6 +132,6 @@ t.test('certificates are tried first, then tokens, then the anonymous user', asy
   t.equal(
     bearerToken({ certificate: undefined, authorization: '', webSocketProtocols: protocols }),
     'good',
-    'browsers put it among the protocols',
+    'browsers send the token as a WebSocket subprotocol',
   );
 });

@@ -49,7 +49,7 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
     ...(role(['get | - | pods', 'get | - | secrets', 'read | - | pods', 'get | - | nodes']).rules ?? []),
   ]);
   const wider = role(['* | - | *']);
-  t.equal(reconciledRole(wider, wanted), wider, 'a wider rule covers it');
+  t.equal(reconciledRole(wider, wanted), wider, 'a wider rule covers the wanted rules');
   const guarded = role([], { [autoupdate]: 'false' });
   t.equal(reconciledRole(guarded, wanted), guarded);
   t.same(
@@ -79,7 +79,7 @@ t.test('permissions that an earlier release granted are revoked, and no others',
   t.equal((await bind({ metadata: { name: 'admin', labels }, subjects: [chaos] })).code, 201);
   const second = await readyServer(store, 'apiserver-1');
   const get = async (name: string) => second.call('GET', `${rbac}/clusterrolebindings/${name}`);
-  t.equal((await get('admin')).code, 404, 'as it was made for chaos-0');
+  t.equal((await get('admin')).code, 404, 'the default binding for chaos-0 is deleted');
   t.equal((await get('kubelab:scenarios')).code, 200);
   const ann = { ...chaos, name: 'ann' };
   t.equal((await bind({ metadata: { name: 'admin', labels }, subjects: [chaos, ann] })).code, 201);

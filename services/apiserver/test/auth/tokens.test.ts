@@ -45,7 +45,7 @@ t.test('tokens of service accounts', async (t) => {
       groups: ['system:serviceaccounts', 'system:serviceaccounts:default', 'system:authenticated'],
       extra: { 'authentication.kubernetes.io/credential-id': [/^JTI=/] },
     });
-    t.equal((await ask(server, '/api/v1/pods', { token })).code, 403, 'known, and without rights');
+    t.equal((await ask(server, '/api/v1/pods', { token })).code, 403, 'authenticated, not authorized');
   });
 
   t.test('arguments are checked, with the texts of Kubernetes', async (t) => {
@@ -102,7 +102,7 @@ t.test('tokens of service accounts', async (t) => {
       'authentication.kubernetes.io/node-name': ['n'],
     });
     const claims = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
-    t.equal(claims.exp - claims.iat, 365 * 86_400, 'put off for clients that never read it again');
+    t.equal(claims.exp - claims.iat, 365 * 86_400, 'extended for clients that never reload the token');
     t.equal(claims['kubernetes.io'].warnafter - claims.iat, 3607);
     await account(server, 'second');
     const other = await call('POST', `${accounts}/second/token`, {
@@ -115,7 +115,7 @@ t.test('tokens of service accounts', async (t) => {
     await call('DELETE', `${pods}/p`, { query: { gracePeriodSeconds: '0' } });
     await eventually('the pod is gone', async () => (await whoami(server, token)).code === 401);
     await makePod();
-    t.equal((await whoami(server, token)).code, 401, 'another pod of that name is another pod');
+    t.equal((await whoami(server, token)).code, 401, 'a new pod of that name does not revive the token');
   });
 
   t.test('a token becomes invalid with its Secret, node or account', async (t) => {
@@ -137,7 +137,7 @@ t.test('tokens of service accounts', async (t) => {
     await call('DELETE', `${accounts}/passing`);
     await eventually('the account is gone', async () => (await whoami(server, own)).code === 401);
     await account(server, 'passing');
-    t.equal((await whoami(server, own)).code, 401, 'another account of that name is another account');
+    t.equal((await whoami(server, own)).code, 401, 'a new account does not revive the token');
   });
 
   t.test('a token needs a signature of the cluster', async (t) => {
@@ -164,12 +164,12 @@ t.test('tokens of service accounts', async (t) => {
     const table: readonly (readonly [string, string])[] = [
       ['expired', signed({ expires: nowSeconds - 1 })],
       ['not valid yet', signed({ issuedAt: nowSeconds + 300 })],
-      ['for somebody else', signed({ audiences: ['vault'] })],
-      ['for nobody', signed({ audiences: [] })],
-      ['of another issuer', signed({}, signingKey, 'https://elsewhere.example.com')],
-      ['of another key', signed({}, readSigningKey(generateSigningKeyPem()))],
-      ['of an unknown account', signed({ serviceAccount: { name: 'ghost', uid } })],
-      ['of another uid', signed({ serviceAccount: { name: 'robot', uid: 'other' } })],
+      ['for another audience', signed({ audiences: ['vault'] })],
+      ['without an audience', signed({ audiences: [] })],
+      ['from another issuer', signed({}, signingKey, 'https://elsewhere.example.com')],
+      ['signed with another key', signed({}, readSigningKey(generateSigningKeyPem()))],
+      ['for an unknown account', signed({ serviceAccount: { name: 'ghost', uid } })],
+      ['with the wrong account uid', signed({ serviceAccount: { name: 'robot', uid: 'other' } })],
       ['unsigned', `${head}.${body}.`],
       ['without an algorithm', `${base64url({ alg: 'none' })}.${body}.`],
       ['signed with the public key', `${symmetric}.${hmac}`],
@@ -202,7 +202,7 @@ t.test('tokens of service accounts', async (t) => {
       audiences: server.tokens.audiences,
     });
     const forVault = await tokenOf(server, 'robot', { audiences: ['vault', 'db'] });
-    t.equal((await whoami(server, forVault)).code, 401, 'meant for others');
+    t.equal((await whoami(server, forVault)).code, 401, 'the token is for other audiences');
     t.match((await review({ token: forVault, audiences: ['db', 'x'] })).status, {
       authenticated: true,
       audiences: ['db'],
@@ -281,7 +281,7 @@ t.test('tokens of service accounts', async (t) => {
     const keys = await ask(server, '/openid/v1/jwks', { token });
     const { kid } = JSON.parse(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString());
     t.match(keys.at('keys.0'), { use: 'sig', kty: 'EC', crv: 'P-256', alg: 'ES256', kid });
-    t.equal((await ask(server, '/openid/v1/jwks')).code, 403, 'not for the anonymous');
+    t.equal((await ask(server, '/openid/v1/jwks')).code, 403, 'anonymous users are refused');
   });
 
   t.test('requests without credentials are anonymous', async (t) => {

@@ -98,10 +98,10 @@ t.test('custom resources keep 64-bit integers', async (t) => {
 
   const other = await readyServer(server.store, 'apiserver-1', server.tokens);
   t.teardown(() => other.stop());
-  t.match((await other.call('GET', `${path}/a`)).text, `"id":${large}`, 'as it is stored');
+  t.match((await other.call('GET', `${path}/a`)).text, `"id":${large}`, 'exact in the store too');
 });
 
-t.test('kinds with integer fields accept such numbers as before', async (t) => {
+t.test('built-in kinds accept integers above 2^53', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const text = `{"metadata":{"name":"c","generation":${large}},"data":{"a":"${large}"}}`;

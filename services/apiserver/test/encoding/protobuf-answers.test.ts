@@ -53,13 +53,13 @@ const emptyMetadata = '0a10 0a00 1200 1a00 2200 2a00 3200 3800 4200';
 
 const rows: readonly { readonly what: string; readonly object: object; readonly wanted: string }[] = [
   {
-    what: 'what is no pointer is there, as its zero; maps are sorted',
+    what: 'non-pointer fields are written even if zero; maps are sorted',
     object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: { b: '', a: 'é' } },
     wanted:
       '0a11 0a01 78 1200 1a00 2200 2a00 3200 3800 4200 ' + '1207 0a01 61 1202 c3a9 ' + '1205 0a01 62 1200',
   },
   {
-    what: 'times have seconds and nanoseconds, and only micros are kept; a pointer to zero is written, no pointer is not',
+    what: 'times are written as seconds and nanoseconds; a pointer to zero is written, nil is not',
     object: {
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',

@@ -3,7 +3,7 @@ import { type Answer, readyServer } from '../harness.js';
 
 const failed = (answer: Answer) => `${answer.code} ${answer.at('message')}`;
 
-t.test('the health of the control plane as far as the apiserver knows it; and bindings', async (t) => {
+t.test('component statuses and bindings', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call, world } = server;

@@ -183,7 +183,7 @@ t.test('the default ServiceCIDR describes the ranges', async (t) => {
   const server = await readyServer(undefined, undefined, undefined, { serviceCidr });
   t.teardown(() => server.stop());
   const read = () => server.call('GET', '/apis/networking.k8s.io/v1/servicecidrs/kubernetes');
-  await eventually('it has a condition', async () => (await read()).at('status.conditions') !== undefined);
+  await eventually('a condition is set', async () => (await read()).at('status.conditions') !== undefined);
   const { json } = await read();
   t.match(json, {
     spec: { cidrs: serviceCidr.split(',') },

@@ -97,7 +97,7 @@ t.test('every kind', async (t) => {
       t.equal(
         applied.at('metadata.generation'),
         ['Deployment', 'EndpointSlice'].includes(kind.kind) ? 2 : made.at('metadata.generation'),
-        'only the annotations of a Deployment and the labels of a slice make a new generation',
+        'a new generation only for the annotations of a Deployment or the labels of an EndpointSlice',
       );
 
       if (kind.hasStatus && wanted !== undefined) {

@@ -30,7 +30,7 @@ t.test('TCP ports get the preferred NodePorts in order; reserved ones must be re
   t.equal(await nodePort({ ports: [{ port: 80, nodePort: 30_080 }] }), 30_080);
 });
 
-t.test('the flags take only NodePorts', async (t) => {
+t.test('--reserved-node-ports accepts only ports and ranges within the NodePort range', async (t) => {
   for (const text of ['80', '30099-30080', '32000-33000', 'all'])
     t.throws(
       () => readNodePorts('reserved-node-ports', [text]),

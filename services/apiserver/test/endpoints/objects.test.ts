@@ -202,7 +202,7 @@ t.test('objects', async (t) => {
     const made = await call('POST', services, { body });
     const number = made.at('spec.ports.0.nodePort');
     t.equal(made.code, 201, made.text);
-    t.equal(made.at('spec.ports.1.nodePort'), number, 'one number for both protocols');
+    t.equal(made.at('spec.ports.1.nodePort'), number, 'both protocols get the same node port');
     const merge = { 'content-type': 'application/merge-patch+json' };
     const inner = await call('PATCH', `${services}/dns`, {
       body: { spec: { type: 'ClusterIP' } },
@@ -222,7 +222,7 @@ t.test('objects', async (t) => {
     });
     const local = await call('PATCH', `${services}/balanced`, policy('Local'));
     const health = Number(local.at('spec.healthCheckNodePort'));
-    t.ok(health >= 30_000 && health <= 32_767, 'load balancers ask at this port for local endpoints');
+    t.ok(health >= 30_000 && health <= 32_767, 'the policy Local allocates a healthCheckNodePort');
     t.match(
       failed(await call('PATCH', `${services}/balanced`, policy('Local', { healthCheckNodePort: 30_000 }))),
       { code: 422, message: /spec.healthCheckNodePort: Forbidden: field is immutable/ },

@@ -49,7 +49,7 @@ const rows: readonly Row[] = [
     data: { y: '2' },
   },
   {
-    name: 'an apply of the same',
+    name: 'an apply of the same value',
     type: 'apply',
     body: apply({ k: '1' }),
     query: manager,
@@ -57,7 +57,7 @@ const rows: readonly Row[] = [
     data: { k: '1' },
   },
   {
-    name: 'an apply beside it',
+    name: 'an apply of another key',
     type: 'apply',
     body: apply({ x: '1' }),
     query: manager,
@@ -65,7 +65,7 @@ const rows: readonly Row[] = [
     data: { k: '1', x: '1' },
   },
   {
-    name: 'an apply against it',
+    name: 'an apply that conflicts',
     type: 'apply',
     body: apply({ k: '2' }),
     query: manager,
@@ -89,7 +89,7 @@ const rows: readonly Row[] = [
     data: { k: '1', z: '3' },
   },
   {
-    name: 'an apply of what is not there',
+    name: 'an apply creates a missing object',
     type: 'apply',
     body: apply({ x: '1' }, { name: 'new' }),
     query: manager,
@@ -97,7 +97,7 @@ const rows: readonly Row[] = [
     code: 201,
   },
   {
-    name: 'a patch of what is not there',
+    name: 'a patch of a missing object',
     type: 'merge',
     body: {},
     of: 'none',
@@ -113,7 +113,7 @@ const rows: readonly Row[] = [
     data: { k: '1' },
   },
   {
-    name: 'nobody to apply for',
+    name: 'an apply without fieldManager',
     type: 'apply',
     body: apply({}),
     code: 422,
@@ -128,7 +128,7 @@ const rows: readonly Row[] = [
     message: `${invalid}force: Forbidden: may not be specified for non-apply patch`,
   },
   {
-    name: 'a dry run of some kind',
+    name: 'an unsupported dryRun value',
     type: 'merge',
     body: {},
     query: { dryRun: 'Some' },
@@ -136,7 +136,7 @@ const rows: readonly Row[] = [
     message: `${invalid}dryRun: Unsupported value: ["Some"]: supported values: "All"`,
   },
   {
-    name: 'a manager with a name that cannot be read',
+    name: 'a fieldManager with a control character',
     type: 'merge',
     body: {},
     query: { fieldManager: 'a\u0007' },
@@ -152,7 +152,7 @@ const rows: readonly Row[] = [
     message: /fieldManager: Too long: may not be more than 128 bytes/,
   },
   {
-    name: 'a validation of no kind',
+    name: 'an unsupported fieldValidation value',
     type: 'merge',
     body: {},
     query: { fieldValidation: 'strict' },
@@ -160,14 +160,14 @@ const rows: readonly Row[] = [
     message: `${invalid}fieldValidation: Unsupported value: "strict": supported values: "", "Ignore", "Strict", "Warn"`,
   },
   {
-    name: 'no kind of patch',
+    name: 'an unsupported patch type',
     type: 'other',
     body: {},
     code: 415,
     message: '415: Unsupported Media Type',
   },
   {
-    name: 'owners in an apply',
+    name: 'managedFields in an apply',
     type: 'apply',
     body: apply({}, { managedFields: [{ manager: 'x' }] }),
     query: manager,
@@ -196,14 +196,14 @@ const rows: readonly Row[] = [
     code: 400,
   },
   {
-    name: 'an older state',
+    name: 'a stale resourceVersion',
     type: 'merge',
     body: { metadata: { resourceVersion: '1' } },
     code: 409,
     message: /the object has been modified; please apply your changes to the latest version and try again$/,
   },
   {
-    name: 'an older state, applied',
+    name: 'a stale resourceVersion in an apply',
     type: 'apply',
     body: apply({}, { resourceVersion: '1' }),
     query: manager,

@@ -42,8 +42,8 @@ const lists: readonly (readonly [string, Filled, Expected])[] = [
   ['limit 0', () => ({ limit: '0' }), all],
   ['limit below 0', () => ({ limit: '-1' }), all],
   ['limit as large as the list', () => ({ limit: '3' }), all],
-  ['limit at 0 is not heeded', () => ({ limit: '2', resourceVersion: '0' }), all],
-  ['limit at n is exactly n', ({ old }) => ({ limit: '5', resourceVersion: old }), ['c1', 'c2']],
+  ['limit is ignored at resourceVersion 0', () => ({ limit: '2', resourceVersion: '0' }), all],
+  ['limit at n lists exactly at n', ({ old }) => ({ limit: '5', resourceVersion: old }), ['c1', 'c2']],
   ['limit, NotOlderThan', ({ old }) => ({ limit: '5', ...match('NotOlderThan', old) }), all],
   ['limit 1, NotOlderThan', ({ old }) => ({ limit: '1', ...match('NotOlderThan', old) }), ['c1']],
   ['Exact', ({ old }) => match('Exact', old), ['c1', 'c2']],
@@ -74,7 +74,7 @@ const lists: readonly (readonly [string, Filled, Expected])[] = [
     ),
   ],
   [
-    'an unknown match, unset',
+    'an unknown match without resourceVersion',
     () => match('Newest'),
     invalid('\\[resourceVersionMatch: Forbidden: .*, resourceVersionMatch: Unsupported value'),
   ],
@@ -117,27 +117,27 @@ const lists: readonly (readonly [string, Filled, Expected])[] = [
     invalid('resourceVersionMatch is forbidden when continue is provided'),
   ],
   [
-    'continue of nobody',
+    'a malformed continue token',
     () => ({ continue: 'abc' }),
     [400, /^invalid continue token: continue key is not valid$/],
   ],
   [
-    'continue of another version',
+    'a continue token of an unknown version',
     () => ({ continue: token({ v: 'v0', rv: 1, start: 'a' }) }),
     [400, /server does not recognize this encoded version$/],
   ],
   [
-    'continue at no revision',
+    'a continue token with revision 0',
     () => ({ continue: token({ v: 'meta.k8s.io/v1', rv: 0, start: 'a' }) }),
     [400, /incorrect encoded start resourceVersion/],
   ],
   [
-    'continue from nowhere',
+    'a continue token without a start key',
     () => ({ continue: token({ v: 'meta.k8s.io/v1', rv: 5, start: '' }) }),
     [400, /encoded start key empty/],
   ],
   [
-    'continue as it is now',
+    'a continue token for the latest revision',
     () => ({ continue: token({ v: 'meta.k8s.io/v1', rv: -1, start: 'c1' }) }),
     ['c2', 'c3'],
   ],
@@ -170,7 +170,7 @@ const watches: readonly (readonly [string, Filled, Expected])[] = [
   ['0', () => ({ resourceVersion: '0' }), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
   ['n', ({ old }) => ({ resourceVersion: old }), ['ADDED c3']],
   ['now', ({ now }) => ({ resourceVersion: now }), []],
-  ['in the future: what comes later', ({ future }) => ({ resourceVersion: future }), []],
+  ['a future revision: no events yet', ({ future }) => ({ resourceVersion: future }), []],
   ['too old', () => ({ resourceVersion: '1' }), ['ERROR 410 Expired']],
   [
     'bookmarks',
@@ -178,7 +178,7 @@ const watches: readonly (readonly [string, Filled, Expected])[] = [
     ['ADDED c3', 'BOOKMARK'],
   ],
   [
-    'bookmarks by a bare name',
+    'allowWatchBookmarks without a value',
     ({ now }) => ({ resourceVersion: now, allowWatchBookmarks: '' }),
     ['BOOKMARK'],
   ],
@@ -216,7 +216,7 @@ const watches: readonly (readonly [string, Filled, Expected])[] = [
     ),
   ],
   [
-    'a match alone',
+    'resourceVersionMatch without sendInitialEvents',
     ({ old }) => match('NotOlderThan', old),
     invalid('resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'),
   ],
@@ -402,7 +402,7 @@ t.test('reading', async (t) => {
       const plain = await call('GET', path, { query });
       const curl = await call('GET', path, { query, headers: { 'user-agent': 'curl/8.0' } });
       t.same(curl.json, plain.json);
-      t.equal(curl.text.trimEnd(), JSON.stringify(curl.json, null, 2), 'as JSON is indented');
+      t.equal(curl.text.trimEnd(), JSON.stringify(curl.json, null, 2), 'curl gets indented JSON');
       t.equal(
         (
           await call('GET', path, {
@@ -457,6 +457,6 @@ t.test('requests such as reviews cannot be displayed as tables', async (t) => {
       body: sent,
       headers: { accept: `${accept},application/json` },
     });
-    t.equal(other.code, 201, 'the next form that the client accepts');
+    t.equal(other.code, 201, 'the server falls back to the next accepted format');
   }
 });

@@ -129,33 +129,30 @@ t.test('the API surface', async (t) => {
     t.equal((await call('GET', events, { query: { fieldSelector: 'regarding.name=p' } })).code, 400);
   });
 
-  t.test(
-    'a job finds its pods by its uid, and its dependents are orphaned unless asked otherwise',
-    async (t) => {
-      const made = await call('POST', jobs, { body: { metadata: { name: 'j' }, spec: { template: once } } });
-      const uid = made.at('metadata.uid');
-      const own = { 'batch.kubernetes.io/controller-uid': uid };
-      t.same(made.at('spec.selector'), { matchLabels: own });
-      t.match(made.at('spec.template.metadata.labels'), {
-        ...own,
-        'batch.kubernetes.io/job-name': 'j',
-        'job-name': 'j',
-      });
-      t.match(made.at('metadata.labels'), own, 'a job without labels gets those of its pods');
-      const changed = await call('PATCH', `${jobs}/j`, {
-        body: { spec: { template: { spec: { schedulerName: 'x' } } } },
-        headers: merge,
-      });
-      t.match(failed(changed), [422, /spec.template: Invalid value: .*: field is immutable/]);
-      const deleted = await call('DELETE', `${jobs}/j`);
-      t.same(deleted.at('metadata.finalizers'), ['orphan']);
-      const manual = { template: { metadata: { labels: { a: 'b' } }, ...once }, manualSelector: true };
-      const chosen = await call('POST', jobs, {
-        body: { metadata: { name: 'k' }, spec: { ...manual, selector: { matchLabels: { a: 'b' } } } },
-      });
-      t.same(chosen.at('spec.selector'), { matchLabels: { a: 'b' } });
-    },
-  );
+  t.test('a Job selects its pods by its uid, and orphans them by default when it is deleted', async (t) => {
+    const made = await call('POST', jobs, { body: { metadata: { name: 'j' }, spec: { template: once } } });
+    const uid = made.at('metadata.uid');
+    const own = { 'batch.kubernetes.io/controller-uid': uid };
+    t.same(made.at('spec.selector'), { matchLabels: own });
+    t.match(made.at('spec.template.metadata.labels'), {
+      ...own,
+      'batch.kubernetes.io/job-name': 'j',
+      'job-name': 'j',
+    });
+    t.match(made.at('metadata.labels'), own, "a Job without labels gets its template's labels");
+    const changed = await call('PATCH', `${jobs}/j`, {
+      body: { spec: { template: { spec: { schedulerName: 'x' } } } },
+      headers: merge,
+    });
+    t.match(failed(changed), [422, /spec.template: Invalid value: .*: field is immutable/]);
+    const deleted = await call('DELETE', `${jobs}/j`);
+    t.same(deleted.at('metadata.finalizers'), ['orphan']);
+    const manual = { template: { metadata: { labels: { a: 'b' } }, ...once }, manualSelector: true };
+    const chosen = await call('POST', jobs, {
+      body: { metadata: { name: 'k' }, spec: { ...manual, selector: { matchLabels: { a: 'b' } } } },
+    });
+    t.same(chosen.at('spec.selector'), { matchLabels: { a: 'b' } });
+  });
 
   t.test('the server records the requester of a certificate; approval changes only conditions', async (t) => {
     const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';

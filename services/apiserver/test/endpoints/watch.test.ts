@@ -34,7 +34,7 @@ t.test('lists and watches', async (t) => {
     });
     const fresh = String(late.at('metadata.continue'));
     const rest = await call('GET', configMaps, { query: { limit: '2', continue: fresh } });
-    t.equal(rest.code, 200, 'the new token continues in the current state');
+    t.equal(rest.code, 200, 'the new token continues at the latest revision');
     t.equal(rest.at('items.0.metadata.name'), 'd');
     t.ok(Number(rest.at('metadata.resourceVersion')) > Number(first.at('metadata.resourceVersion')));
   });

@@ -184,7 +184,7 @@ t.test('writing', async (t) => {
       query: { fieldManager: 'controller' },
     });
     t.equal(status.at('metadata.generation'), 1);
-    t.same(status.at('metadata.annotations'), { a: 'b' }, 'only the spec is left alone');
+    t.same(status.at('metadata.annotations'), { a: 'b' }, 'a status write can change annotations');
     const scaled = await call('PATCH', `${path}/d/scale`, {
       body: { spec: { replicas: 3 } },
       headers: merge,
@@ -226,7 +226,7 @@ t.test('writing', async (t) => {
     await running('two');
     const evict = (name: string) =>
       call('POST', `${pods}/${name}/eviction`, { body: { metadata: { name } } });
-    await eventually('the budget is heard of', async () => (await evict('one')).code === 429);
+    await eventually('the budget is in effect', async () => (await evict('one')).code === 429);
     t.match((await evict('one')).json, {
       code: 429,
       message: "Cannot evict pod as it would violate the pod's disruption budget.",

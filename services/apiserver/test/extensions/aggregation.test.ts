@@ -44,7 +44,7 @@ t.test('an extension apiserver', async (t) => {
   const { call, world } = server;
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-extension-'));
   const trust = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
-  await eventually('trust is published', async () => (await call('GET', trust)).code === 200);
+  await eventually('the CA is published', async () => (await call('GET', trust)).code === 200);
   const published = await call('GET', trust);
   const caOf = (key: string) => String(Reflect.get(Object(published.at('data')), key));
   const extension: TestExtension = await startExtension(world, folder, caOf('requestheader-client-ca-file'));
@@ -80,7 +80,7 @@ t.test('an extension apiserver', async (t) => {
     await call('PUT', `${slices}/wardle`, { body: slice(extension.port) });
     await eventually('bad answer', async () => (await available(server)) === 'False FailedDiscoveryCheck');
     extension.discoveryCode = 200;
-    await eventually('it is available', async () => (await available(server)) === 'True Passed');
+    await eventually('available', async () => (await available(server)) === 'True Passed');
     const table = await call('GET', `${services}/${name}`, {
       headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
     });
@@ -108,7 +108,7 @@ t.test('an extension apiserver', async (t) => {
     t.same(header('x-remote-user'), ['jané']);
     t.same(header('x-remote-group'), ['system:masters', 'a,b']);
     t.same(header('x-remote-extra-example.com%2fteam'), ['one', 'two']);
-    t.equal(header('x-remote-extra-scopes'), undefined, 'claims of the client are dropped');
+    t.equal(header('x-remote-extra-scopes'), undefined, 'extra headers from the client are dropped');
   });
 
   t.test('the user must have the permission', async (t) => {
@@ -126,10 +126,10 @@ t.test('an extension apiserver', async (t) => {
       t.equal(
         (await call('GET', `${root}/${path}`)).code,
         400,
-        `the server would read another name in ${path}`,
+        `the extension server could interpret ${path} differently`,
       );
     const trimmed = { name: 'jane', groups: ['system:masters', ' system:masters'] };
-    t.equal((await call('GET', flunders, { user: trimmed })).code, 403, 'a group would lose its space');
+    t.equal((await call('GET', flunders, { user: trimmed })).code, 403, 'a header would trim the group');
     t.equal(extension.seen.length, count);
   });
 
@@ -227,14 +227,14 @@ t.test('an extension apiserver', async (t) => {
   t.test('discovery marks a server that no longer responds as stale', async (t) => {
     await extension.close();
     await call('DELETE', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/wardle');
-    await eventually('it is noticed', async () => (await available(server)) === 'False EndpointsNotFound');
+    await eventually('unavailable', async () => (await available(server)) === 'False EndpointsNotFound');
     const all = await call('GET', '/apis', { headers: { accept: aggregated } });
     const found = list(all.at('items')).find(
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
     t.equal(pick(found, 'versions.0.freshness'), 'Stale');
     t.equal((await call('DELETE', `${services}/${name}`)).code, 200);
-    await eventually('it is gone', async () => (await call('GET', flunders)).code === 404);
+    await eventually('the API is removed', async () => (await call('GET', flunders)).code === 404);
   });
 
   t.test('the service account may review tokens and permissions at this server', async (t) => {
@@ -251,7 +251,7 @@ t.test('an extension apiserver', async (t) => {
     await post(server, `${rbac}/clusterrolebindings`, bind('ClusterRole', 'system:auth-delegator'));
     const reader = bind('Role', 'extension-apiserver-authentication-reader');
     await post(server, `${rbac}/namespaces/kube-system/rolebindings`, reader);
-    await eventually('it may read', async () => (await call('GET', trust, { user })).code === 200);
+    await eventually('access is granted', async () => (await call('GET', trust, { user })).code === 200);
     await post(server, '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'caller' } });
     const token = await call('POST', '/api/v1/namespaces/default/serviceaccounts/caller/token', { body: {} });
     const review = await call('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
@@ -272,7 +272,7 @@ t.test('API groups of the server itself', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  await eventually('they are registered', async () => (await available(server, 'v1.apps')) === 'True Local');
+  await eventually('v1.apps is Local', async () => (await available(server, 'v1.apps')) === 'True Local');
   t.equal((await call('GET', `${services}/v1.`)).at('spec.groupPriorityMinimum'), 18_000);
   t.equal((await call('DELETE', `${services}/v1.apps`)).code, 200);
   await eventually('again', async () => (await available(server, 'v1.apps')) === 'True Local');
@@ -309,7 +309,7 @@ t.test('API groups of the server itself', async (t) => {
       service: { name: 'metrics-server', namespace: 'kube-system' },
     },
   });
-  await eventually('metrics-server is asked', async () => (await call('GET', nodes)).code === 503);
+  await eventually('proxied to metrics-server', async () => (await call('GET', nodes)).code === 503);
   await call('DELETE', `${services}/${metrics.name}`);
-  await eventually('the own API is back', async () => (await call('GET', nodes)).code === 200);
+  await eventually('the built-in API is back', async () => (await call('GET', nodes)).code === 200);
 });

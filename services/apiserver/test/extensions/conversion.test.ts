@@ -231,12 +231,12 @@ t.test('objects that cannot be converted do not matter to other namespaces', asy
   await hook.close();
   const body = { spec: { versions: versions('v1beta1') } };
   t.equal((await call('PATCH', `${definitions}/crontabs.${group}`, { body, headers: merge })).code, 200);
-  await eventually('it cannot be converted', async () => (await call('GET', beta)).code === 500);
+  await eventually('the conversion fails', async () => (await call('GET', beta)).code === 500);
   const elsewhere = await call('GET', beta.replace('/default/', '/kube-public/'));
   t.same([elsewhere.code, elsewhere.at('items')], [200, []], outcome(elsewhere));
   t.equal((await call('GET', `/apis/${group}/v1beta1/crontabs`)).code, 500);
   await hook.open();
-  await eventually('all are listed', async () => (await call('GET', beta)).at('items.0.spec') !== undefined);
+  await eventually('the list works', async () => (await call('GET', beta)).at('items.0.spec') !== undefined);
 });
 
 t.test('a conversion webhook cannot change metadata except labels and annotations', async (t) => {
@@ -301,7 +301,7 @@ t.test('objects stay readable after the storage version has changed', async (t) 
     headers: merge,
   });
   t.same(changed.at('status.storedVersions'), ['v1', 'v1beta1'], outcome(changed));
-  await eventually('new objects are stored in it', async () => {
+  await eventually('new objects are stored as v1beta1', async () => {
     await call('DELETE', `${v1}/b`);
     await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
     return pick(await storedSpec(server, 'b'), 'apiVersion') === `${group}/v1beta1`;

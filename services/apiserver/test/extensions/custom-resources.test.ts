@@ -171,7 +171,7 @@ t.test('status, scale and generation', async (t) => {
     body: { metadata: { labels: { a: 'b' } } },
     headers: merge,
   });
-  t.match(labelled.json, { metadata: { generation: 2 } }, 'labels are no new generation');
+  t.match(labelled.json, { metadata: { generation: 2 } }, 'labels do not change the generation');
 });
 
 t.test('patches, server-side apply and lists', async (t) => {
@@ -196,7 +196,7 @@ t.test('patches, server-side apply and lists', async (t) => {
   t.same((await as('two', {})).at('spec.ports'), [{ name: 'a', port: 1 }], 'omitted items are removed');
   t.notMatch(both.text, '"f:replicas"', 'a default has no owner');
   const routed = await as('three', { routes: [{ port: 1 }, { port: 2 }] });
-  t.equal((await as('three', { routes: [{ port: 1 }, { port: 2 }] })).text, routed.text, 'keys by default');
+  t.equal((await as('three', { routes: [{ port: 1 }, { port: 2 }] })).text, routed.text, 'defaulted keys');
   t.same((await as('three', { routes: [{ port: 2 }] })).at('spec.routes'), [{ port: 2, proto: 'http' }]);
   const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
   t.equal((await server.call('PATCH', path, { body: {}, headers: strategic })).code, 415);
@@ -348,7 +348,7 @@ t.test('objects are deleted before their definition', async (t) => {
   t.equal(
     (await server.call('GET', path)).code,
     200,
-    'a finalizer holds the object, and that the definition',
+    'a finalizer keeps the object, and the object keeps the definition',
   );
   t.equal(
     outcome(await server.call('POST', collection, { body: cronTab('new', { cronSpec: '* * * * *' }) })),

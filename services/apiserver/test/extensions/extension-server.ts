@@ -21,7 +21,7 @@ export interface TestExtension {
   /** The CA of its certificate, as `spec.caBundle` wants it. */
   readonly caBundle: string;
   readonly seen: SeenRequest[];
-  /** The number of closed connections on which a response began late and never ended. */
+  /** How many responses to `/late` were closed. They start after 200 ms and never end by themselves. */
   lateClosed(): number;
   /** Status of discovery. Other codes than 200 make the APIService unavailable. */
   discoveryCode: number;

@@ -47,7 +47,7 @@ t.test('a definition appears in the v2 document, as JSON and protobuf, and disap
     const all = pick(await json(), 'definitions');
     return typeof all === 'object' && all !== null ? Reflect.get(all, of) : undefined;
   };
-  await eventually('it is there', async () => (await definitionOf(own)) !== undefined);
+  await eventually('the definition is published', async () => (await definitionOf(own)) !== undefined);
   t.match(await definitionOf(own), {
     type: 'object',
     'x-kubernetes-group-version-kind': [{ group: 'stable.example.com', version: 'v1', kind: 'CronTab' }],
@@ -75,7 +75,7 @@ t.test('a definition appears in the v2 document, as JSON and protobuf, and disap
       type: 'object',
       'x-kubernetes-group-version-kind': [{ group, version: 'v1alpha1', kind: 'CronTab' }],
     },
-    'clients reject fields that are not listed, so none are if the root preserves unknown fields',
+    'clients reject unlisted fields, so a root that preserves unknown fields lists no properties',
   );
   const inside = pick(await definitionOf(own), 'properties.spec.properties');
   t.same(pick(inside, 'cronSpec'), { type: 'string', description: 'when' }, 'no alternatives');
@@ -92,17 +92,17 @@ t.test('a definition appears in the v2 document, as JSON and protobuf, and disap
   );
   t.ok(
     JSON.stringify(pick(await json(), 'paths')).includes('/api/v1/namespaces/{namespace}/pods'),
-    'the others stay',
+    'the built-in paths stay',
   );
 
   const after = await binary();
   t.ok(Buffer.from(after.bytes).subarray(0, before.bytes.length).equals(Buffer.from(before.bytes)));
   t.ok(Buffer.from(after.bytes).subarray(before.bytes.length).includes(own));
   t.not(after.headers.etag, before.headers.etag);
-  t.equal((await binary()).headers.etag, after.headers.etag, 'made once');
+  t.equal((await binary()).headers.etag, after.headers.etag, 'the ETag is stable');
 
   await call('DELETE', `${definitions}/${name}`);
-  await eventually('it is gone', async () => (await definitionOf(own)) === undefined);
+  await eventually('the definition is removed', async () => (await definitionOf(own)) === undefined);
   t.equal((await binary()).headers.etag, before.headers.etag);
 });
 

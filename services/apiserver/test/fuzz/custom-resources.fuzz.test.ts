@@ -5,8 +5,8 @@ import { eventually, readyServer } from '../harness.js';
 fc.configureGlobal({ seed: 1 });
 
 /**
- * Sends random valid and invalid schemas and random objects. The answer must never be a 5xx, and must be
- * accepted when it is sent back.
+ * Sends random valid and invalid schemas and random objects. The server must not answer 5xx, and must
+ * accept a stored object that is sent back unchanged.
  */
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const merge = { 'content-type': 'application/merge-patch+json' };

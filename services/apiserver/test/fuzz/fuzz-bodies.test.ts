@@ -174,7 +174,7 @@ const bombs: readonly (readonly [name: string, type: string, body: string])[] = 
   ['a long number', 'application/json', `{"metadata":{"generation":${'9'.repeat(100_000)}}}`],
   ['a long name', 'application/json', `{"metadata":{"name":"${'a'.repeat(1_000_000)}"}}`],
   [
-    'a name of a pattern that backtracks',
+    'a name that makes a regular expression backtrack',
     'application/json',
     `{"metadata":{"name":"${'a-'.repeat(50_000)}!"}}`,
   ],
@@ -248,6 +248,6 @@ t.test('bodies that are too long, too short or missing', async (t) => {
   t.match(await raw(Buffer.alloc(40 * 2 ** 20, 0x20), {}), /^(413|cut)$/);
   t.equal(await raw(Buffer.from('{"metadata":{"name":"cut"}'), {}), 400);
   const { text } = await send(server, { method: 'GET', path: '/api/v1/namespaces/default/configmaps' });
-  t.notMatch(text, /"name":"(cut|big)"/, 'nothing of them is stored');
-  t.equal(await raw(Buffer.from('{"metadata":{"name":"fine"}}'), {}), 201, 'and it still works');
+  t.notMatch(text, /"name":"(cut|big)"/, 'the refused bodies are not stored');
+  t.equal(await raw(Buffer.from('{"metadata":{"name":"fine"}}'), {}), 201, 'a valid body works');
 });

@@ -21,9 +21,9 @@ t.test('a random object is either refused, or can be read, printed and sent back
     taken += 1;
     const own = `${path}/fuzz`;
     const put = await call('PUT', own, { body: made.json });
-    if (put.code !== 200) throw new Error(`what was answered is refused: ${put.text}`);
+    if (put.code !== 200) throw new Error(`sending the response back is refused: ${put.text}`);
     if (put.at('metadata.resourceVersion') !== made.at('metadata.resourceVersion'))
-      throw new Error(`what was answered would be changed: ${made.text} became ${put.text}`);
+      throw new Error(`sending the response back changes it: ${made.text} became ${put.text}`);
     const status = await call('PATCH', `${own}/status`, {
       body: { status: body.status ?? {} },
       headers: { 'content-type': 'application/merge-patch+json' },
@@ -49,5 +49,5 @@ t.test('a random object is either refused, or can be read, printed and sent back
       `${groupVersionOf(kind)} ${kind.kind} ${failed ? `seed ${seed} ${why} ${String(counterexample)}` : ''}`,
     );
   }
-  t.ok(taken > 100, `${taken} objects were taken`);
+  t.ok(taken > 100, `${taken} objects were accepted`);
 });

@@ -43,13 +43,13 @@ t.test('servers with an outdated cache neither lose nor invent changes', async (
   const change = (server: TestServer, data: object) =>
     server.call('PATCH', `${path}/shared`, { body: { data }, headers: merge });
   const second = (await change(other, { b: '2' })).at('metadata.resourceVersion');
-  t.same((await change(deaf, { a: '1' })).at('data'), { a: '1', b: '2' }, 'nothing to change, as it is now');
+  t.same((await change(deaf, { a: '1' })).at('data'), { a: '1', b: '2' }, 'a no-op returns fresh data');
   t.same((await change(deaf, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
   const put = (resourceVersion: unknown) => {
     const metadata = { name: 'shared', resourceVersion };
     return deaf.call('PUT', `${path}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
   };
-  t.equal((await put(first)).code, 409, 'the version that its cache has');
+  t.equal((await put(first)).code, 409, "the stale version in the server's cache");
   t.equal((await put(second)).code, 409);
   const now = (await other.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
   t.equal((await put(now)).code, 200, 'the latest version, which the cache lacks');

@@ -19,7 +19,7 @@ t.test('changes by clients are traced, routine requests and those of components 
   t.ok(keeps({}));
   t.ok(keeps({ method: 'DELETE', user: user('jane', 'system:authenticated') }));
   t.ok(keeps({ user: user('system:serviceaccount:default:operator') }), 'an operator is a client');
-  t.ok(keeps({ user: user('dashboard-0'), headers: { 'impersonate-user': 'jane' } }), 'the web page');
+  t.ok(keeps({ user: user('dashboard-0'), headers: { 'impersonate-user': 'jane' } }), 'via the dashboard');
   t.notOk(keeps({ method: 'GET' }));
   t.notOk(keeps({ query: { dryRun: ['All'] } }));
   t.notOk(keeps({ user: undefined }));

@@ -33,9 +33,9 @@ t.test('compaction frees the cached events of large objects, but keeps those of 
     }
     return '';
   };
-  t.match(await first(configMaps), /"type":"ADDED"/, 'the window still reaches back');
+  t.match(await first(configMaps), /"type":"ADDED"/, 'the cache still has the first event');
   await eventually('old events are dropped', async () => (await first(configMaps)).includes('"code":410'));
-  t.match(await first(secrets), /"type":"ADDED".*"name":"quiet"/, 'a small window stays');
+  t.match(await first(secrets), /"type":"ADDED".*"name":"quiet"/, 'a quiet kind keeps its events');
   t.equal((await call('GET', secrets)).at('items.0.metadata.name'), 'quiet');
 });
 
@@ -61,14 +61,14 @@ t.test('history is compacted each interval, and earlier after many writes', asyn
   };
   await write();
   await passMinutes(9);
-  t.same(compacted, [], 'the first turn only notes the revision');
+  t.same(compacted, [], 'the first interval only notes the revision');
   await passMinutes(1);
-  t.equal(compacted.length, 1, 'the second compacts to it');
+  t.equal(compacted.length, 1, 'the second interval compacts to that revision');
   storage.writtenBytes += 100 * mebibyte;
   await passMinutes(2);
   t.equal(compacted.length, 3, 'a burst is compacted after two minutes');
   await passMinutes(4);
-  t.equal(compacted.length, 3, 'then the interval counts again');
+  t.equal(compacted.length, 3, 'after the burst, the normal interval applies');
   const revision = compacted.at(-1) ?? 0;
   await t.rejects(store.range({ key: Buffer.from('/a'), revision: revision - 1 }), { code: 'compacted' });
   await t.resolves(store.range({ key: Buffer.from('/a'), revision }));

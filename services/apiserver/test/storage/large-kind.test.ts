@@ -33,7 +33,7 @@ t.test('a kind is loaded although one message of the store cannot hold its objec
   const revision = Number(list.at('metadata.resourceVersion')) - 1;
   const query = { resourceVersion: String(revision), resourceVersionMatch: 'Exact' };
   const past = await second.call('GET', path, { query });
-  t.match(past.at('items'), items.slice(0, 4), 'and listed at a revision that only the store has');
+  t.match(past.at('items'), items.slice(0, 4), 'a list at a past revision also works');
 });
 
 t.test('a component gets a list that is larger than one message', async (t) => {

@@ -31,7 +31,7 @@ t.test('a cached own write equals the decoded object, even after it left the eve
   t.strictSame(JSON.parse(Buffer.from(stored.json).toString()), stored.object);
 });
 
-t.test('the value of a write that failed is not taken for that of another writer', async (t) => {
+t.test("the cached value of a failed write is not used for another writer's event", async (t) => {
   const own = new OwnWrites();
   own.add(key, new WrittenValue(text('mine')));
   t.equal(own.take(key, event(text('ours'))), undefined);

@@ -21,7 +21,7 @@ t.test('a stored value that is not an object is logged, and the others are serve
   for (const name of ['one', 'two']) await call('POST', maps, { body: { metadata: { name } } });
   await put(store, keyOf('two'), 'spoiled');
   const warning = async () => (await call('GET', maps)).headers.warning ?? '';
-  await eventually('both are known', async () => (await warning()).includes('default/two'));
+  await eventually('the warning appears', async () => (await warning()).includes('default/two'));
   t.match(await warning(), `299 - "left out, since the store holds no object there: ${keyOf('before')}, `);
   const names = async () => {
     const items = (await call('GET', maps)).at('items');
@@ -32,8 +32,8 @@ t.test('a stored value that is not an object is logged, and the others are serve
   t.equal(spoiled.code, 500);
   t.match(spoiled.at('message'), keyOf('two'));
   const page = await call('GET', maps, { query: { limit: '1', resourceVersion: '0' } });
-  t.match(page.headers.warning, 'left out', 'a page too');
-  t.equal((await call('GET', '/api/v1/namespaces')).headers.warning, undefined, 'other kinds are whole');
+  t.match(page.headers.warning, 'left out', 'a paged list has the warning too');
+  t.equal((await call('GET', '/api/v1/namespaces')).headers.warning, undefined, 'only this kind warns');
 
   await put(
     store,
@@ -49,7 +49,7 @@ t.test('a store that a newer version has written is not opened', async (t) => {
   await put(store, '/kubelab/format', '{"format":2}');
   const newer = await startServer(store);
   t.teardown(() => newer.stop());
-  const { name, message } = (await newer.apiserver.failed) ?? new Error('it goes on');
+  const { name, message } = (await newer.apiserver.failed) ?? new Error('the apiserver did not fail');
   t.equal(name, 'NewerFormatError');
   t.match(
     message,

@@ -93,7 +93,7 @@ t.test('kinds that were never requested are loaded, too: a watch may start in th
   const seen: string[] = [];
   cache.subscribe(before, {
     event: ({ current }) => seen.push(current?.object.metadata.name ?? ''),
-    gone: () => t.fail('it is kept'),
+    gone: () => t.fail('the revision should still be cached'),
   });
   t.same(seen, ['a']);
 });
@@ -109,10 +109,10 @@ t.test('all kinds share one watch of the store, and are loaded when they are fir
   t.equal(store.ranges.filter((key) => key.includes('configmaps')).length, 1);
   t.equal(store.watches, 1);
   storage.cache(secretKind).get('/registry/core/secrets/default/x');
-  await eventually('whoever asks makes it load', () => storage.cache(secretKind).loaded);
+  await eventually('a read starts loading the cache', () => storage.cache(secretKind).loaded);
 });
 
-t.test('a write while a kind is loaded appears once, also for watchers', async (t) => {
+t.test('a write during the loading of a kind appears once, also for watchers', async (t) => {
   const { storage, store } = await started(t);
   await store.put('ConfigMap', 'a');
   let release = () => {};
@@ -120,7 +120,7 @@ t.test('a write while a kind is loaded appears once, also for watchers', async (
     release = resolve;
   });
   const fresh = storage.fresh(configMapKind);
-  await eventually('it is being read', () => store.ranges.some((key) => key.includes('configmaps')));
+  await eventually('loading has started', () => store.ranges.some((key) => key.includes('configmaps')));
   await store.put('ConfigMap', 'b');
   await store.put('ConfigMap', 'a');
   release();
@@ -192,7 +192,7 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
   );
   const whole = sorted.all();
   t.same(whole, found);
-  t.equal(sorted.all(), whole, 'the same list until one changes: indexes are made of it once');
+  t.equal(sorted.all(), whole, 'all() returns the same array until an object changes');
   const middle = names[Math.floor(names.length / 2)] ?? '';
   t.equal(sorted.slice('/p/', `/p/${middle}`)[0]?.key, `/p/${names[names.indexOf(middle) + 1]}`);
   t.same(sorted.slice('/q/'), []);
@@ -213,10 +213,10 @@ t.test('a write without a response is found in the history, even if others wrote
   const before = await storage.currentRevision();
   store.loses = { executed: true, meanwhile: () => changedBy('a') };
   const made = await storage.create(configMapKind, named('a'), write);
-  t.equal(made.metadata.resourceVersion, String(before + 1), 'created by this very write');
+  t.equal(made.metadata.resourceVersion, String(before + 1), 'the lost write created the object');
 
   const old = await storage.get(configMapKind, 'default', 'a');
-  if (old === undefined) throw new Error('it is gone');
+  if (old === undefined) throw new Error('the object is missing');
   store.loses = { executed: true, meanwhile: () => changedBy('a') };
   const next = await storage.replace(configMapKind, old, { ...old, data: { key: 'value' } }, write);
   t.equal(next.metadata.resourceVersion, String(before + 4));
@@ -226,7 +226,7 @@ t.test('a write without a response is found in the history, even if others wrote
   t.ok((await storage.remove(configMapKind, last ?? old, write)) > 0, 'removed, then recreated by another');
 
   store.loses = { executed: false, meanwhile: () => changedBy('b') };
-  await t.rejects(storage.create(configMapKind, named('b'), write), RacedError, 'that was another writer');
+  await t.rejects(storage.create(configMapKind, named('b'), write), RacedError, 'another writer won');
   store.loses = { executed: false, meanwhile: async () => undefined };
-  t.ok(await storage.create(configMapKind, named('c'), write), 'never arrived: written again');
+  t.ok(await storage.create(configMapKind, named('c'), write), 'an unapplied write is retried');
 });

@@ -53,7 +53,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     t.equal(changed.at('metadata.generation'), 2);
   });
 
-  t.test('a Job without labels gets all those of its pods', async (t) => {
+  t.test('a Job without labels gets the labels of its pod template', async (t) => {
     const jobs = '/apis/batch/v1/namespaces/default/jobs';
     const spec = {
       template: { metadata: { labels }, spec: { containers: [container], restartPolicy: 'Never' } },
@@ -88,7 +88,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     t.same([applied.code, applied.at('metadata.managedFields') ?? []], [201, []]);
   });
 
-  t.test('some kinds are only replaced with a resourceVersion', async (t) => {
+  t.test('replacing a Lease requires a resourceVersion', async (t) => {
     const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
     const body = { metadata: { name: 'l' }, spec: { holderIdentity: 'a' } };
     const made = await server.call('PUT', `${leases}/l`, { body });
@@ -148,7 +148,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     return patch(path, { metadata: { managedFields: [entry] } });
   };
 
-  t.test('only the storage refuses a new object with a resourceVersion', async (t) => {
+  t.test('a create with a resourceVersion fails only when it reaches the storage', async (t) => {
     const maps = `${v1}/configmaps`;
     const metadata = { name: 'versioned', resourceVersion: '5' };
     t.match(await post(maps, { metadata }, { dryRun: 'All' }), { code: 201, json: { metadata } });
@@ -252,7 +252,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   const batch = '/apis/batch/v1/namespaces/default';
   const template = { spec: { containers: [container], restartPolicy: 'Never' } };
 
-  t.test('an Event owns nothing, and the case of a time zone matters', async (t) => {
+  t.test('an Event cannot be an owner, and time zones are case-sensitive', async (t) => {
     const ownerReferences = [{ apiVersion: 'v1', kind: 'Event', name: 'e', uid: 'u' }];
     t.match((await post(`${v1}/secrets`, { metadata: { name: 'o', ownerReferences } })).text, 'disallowed');
     const zones = { 'AMERICA/new_york': 422, 'US/pacific': 422, PST: 422, 'US/Pacific': 201, 'Etc/UTC': 201 };
@@ -298,7 +298,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.same((await server.call('GET', `${v1}/secrets`, { query: { labelSelector: name } })).at('items'), []);
   });
 
-  t.test('Pod Security warns at the enforced level, unless `warn` has its own', async (t) => {
+  t.test('Pod Security warns at the enforced level, unless the `warn` label sets another', async (t) => {
     const prefix = 'pod-security.kubernetes.io';
     const warningIn = async (name: string, more = {}) => {
       const levels = { [`${prefix}/enforce`]: 'restricted', [`${prefix}/enforce-version`]: 'v1.25', ...more };

@@ -24,7 +24,7 @@ t.test('the JSON of a stored value contains the resourceVersion of the object', 
   }
 });
 
-t.test('the response to a write has the object that others read', async (t) => {
+t.test('the response to a write equals the object that a read returns', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;

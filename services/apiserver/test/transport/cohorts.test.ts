@@ -4,7 +4,7 @@ import { Cohorts } from '../../src/transport/cohorts.js';
 
 const { timers } = createRealWorld({ host: 'test' });
 
-t.test('the requests of a turn pass their steps in groups of eight, all in that turn', async (t) => {
+t.test('requests of one event loop turn run in groups of eight, all within that turn', async (t) => {
   const cohorts = new Cohorts(timers);
   const steps: string[] = [];
   const request = async () => {

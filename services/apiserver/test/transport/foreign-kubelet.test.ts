@@ -42,7 +42,7 @@ async function node(
   return Port;
 }
 
-t.test('pages and usage are read with the certificate of the apiserver', async (t) => {
+t.test('proxied requests and metrics are fetched with the certificate of the apiserver', async (t) => {
   const cpu = { time: '2026-01-01T00:00:00Z', usageNanoCores: 5 };
   await node(t, 'real', ({ url = '', socket }, response) => {
     const caller = socket instanceof TLSSocket && socket.getPeerCertificate().subject.CN;

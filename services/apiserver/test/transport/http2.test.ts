@@ -136,7 +136,7 @@ t.test('HTTP/2', async (t) => {
     t.match(head, { ':status': 200, 'x-content-type-options': 'nosniff, nosniff' });
     t.same(head['set-cookie'], ['a=1', 'b=2']);
     const broken = ask(client, { ':path': `/api/v1/nodes/near:${port}/proxy/broken` });
-    await t.rejects(broken, { code: 'ERR_HTTP2_STREAM_ERROR' }, 'the part is not taken for the whole');
+    await t.rejects(broken, { code: 'ERR_HTTP2_STREAM_ERROR' }, 'a truncated response is an error');
   });
 
   t.test('authentication and impersonation', async (t) => {
@@ -238,5 +238,5 @@ t.test('a client that sends its body too slowly gets 504', async (t) => {
   });
   await simulation.run({ untilMs: 300_000 });
   await refused;
-  t.doesNotThrow(() => memory.share().take(99_000), 'what arrives later takes no memory');
+  t.doesNotThrow(() => memory.share().take(99_000), 'a body that arrives after the timeout takes no memory');
 });

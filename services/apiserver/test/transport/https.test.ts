@@ -143,7 +143,7 @@ t.test('HTTPS', async (t) => {
           agent: false,
           ...tls,
         });
-        sent.on('error', () => {}); // It is ended below.
+        sent.on('error', () => {}); // The test aborts this request.
         const end = () => sent.destroy();
         // Without permission, the response comes before the body.
         if (who === undefined) sent.on('response', () => resolve(end));
@@ -161,9 +161,9 @@ t.test('HTTPS', async (t) => {
       const refused = await post(sizeOf);
       return refused.code === 429 && refused.headers['retry-after'] === '1';
     });
-    t.equal((await post(10_000)).code, 400, 'an empty body, but read');
+    t.equal((await post(10_000)).code, 400, 'a small body is still read');
     for (const end of [...unknown, ...known]) end();
-    await eventually('memory for another one', async () => (await post(sizeOf)).code === 400);
+    await eventually('the memory is free again', async () => (await post(sizeOf)).code === 400);
   });
 
   t.test('certificates of another authority and tokens do not authenticate', async (t) => {
@@ -229,7 +229,7 @@ t.test('HTTPS', async (t) => {
         body: '{"metadata":{"name":"told"}}',
         headers: { 'content-type': 'application/json' },
       });
-      t.match(made.headers.traceparent, /-01$/, 'a change by a client is traced without its request');
+      t.match(made.headers.traceparent, /-01$/, "a client's write is traced even without a traceparent");
       t.match((await get(server, '/version?pretty=true', { pair })).text, /^\{\n {2}"/);
       const data = { big: 'x'.repeat(200_000) };
       await server.call('POST', '/api/v1/namespaces/default/configmaps', {

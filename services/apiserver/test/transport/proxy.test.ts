@@ -133,7 +133,7 @@ t.test('proxied programs and logs', async (t) => {
           .digest('hex');
         t.match(JSON.parse(text), { method, url: `/x%20y/${search}`, hash });
         t.match(JSON.parse(text).headers, { host: `127.0.0.1:${port}`, 'x-forwarded-uri': prefix });
-        t.notOk('x-remote-user' in JSON.parse(text).headers, 'the program must not mistake the client');
+        t.notOk('x-remote-user' in JSON.parse(text).headers, 'x-remote-user is not forwarded');
         t.same(headers['set-cookie'], ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
         t.notOk(headers['access-control-allow-origin'], 'the program must not open the API to other pages');
       }
@@ -153,12 +153,12 @@ t.test('proxied programs and logs', async (t) => {
       ws.send('hello');
       ws.send(long);
       while (heard.length < 3) await once(ws, 'message');
-      t.same(heard, ['echo', 'hello', long], 'the token stays here');
+      t.same(heard, ['echo', 'hello', long], 'the token is not forwarded');
       ws.close(4001);
       t.equal((await once(ws, 'close'))[0], 4001);
       const refused = dial(`${prefix}/moved`, ['echo']);
       const [, answer] = await once(refused, 'unexpected-response');
-      t.equal(answer.statusCode, 400, 'the program refuses it');
+      t.equal(answer.statusCode, 400, 'the program refuses the upgrade');
       answer.destroy();
     });
   }
@@ -199,7 +199,7 @@ t.test('proxied programs and logs', async (t) => {
     await server.call('PUT', `${slices}/proxy`, { body: slice({ kind: 'Pod', name: 'box' }) });
     const { code, text } = await get(`${path}/x`);
     t.equal(code, 200, text);
-    t.equal(JSON.parse(text).url, '/x', 'although the Service is called proxy');
+    t.equal(JSON.parse(text).url, '/x', 'a Service named "proxy" does not confuse the path');
   });
 
   t.test('logs over a WebSocket have the same bytes', async (t) => {

@@ -204,7 +204,7 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   t.match(client.received(5), /error forwarding port 81: connection refused/);
   client.sendFrames(dataFrames(3, bytes('ask')), finFrame(3));
   t.match(await first.sent.next(), { value: { payload: bytes('ask') } });
-  t.equal((await first.sent.next()).done, true, 'its half is ended, and the answer still comes');
+  t.equal((await first.sent.next()).done, true, "the client's FIN ends the stream to the kubelet");
   first.incoming.put({ head: { code: 101 }, payload: noBytes });
   first.incoming.put({ head: null, payload: bytes('answer') });
   first.incoming.end();

@@ -156,7 +156,7 @@ t.test('a client that disconnects before the upgrade leaves nothing open', async
   const close = () => {
     closed += 1;
   };
-  const dial = () => t.fail('no port is needed') as never;
+  const dial = () => t.fail('unexpected dial') as never;
   await serveUpgrade(createRealWorld({ host: 'apiserver-0' }), client, {
     type: 'portForward',
     ports: [80],
@@ -184,7 +184,7 @@ t.test('streams', async (t) => {
       t.equal(ws.protocol, protocol);
       const text = protocol.includes('base64');
       ws.send(text ? `0${Buffer.from('hello').toString('base64')}` : Buffer.from('\0hello'));
-      await eventually('it comes back', () => heard.length > 0);
+      await eventually('the input is echoed', () => heard.length > 0);
       t.same(heard, [text ? `text 1${Buffer.from('hello').toString('base64')}` : 'binary \x01hello']);
       if (protocol.startsWith('v5')) {
         ws.send(Uint8Array.of(255, 0));
@@ -195,7 +195,7 @@ t.test('streams', async (t) => {
         ws.send(text ? '255' : Uint8Array.of(255, 0));
         ws.close();
         await once(ws, 'close');
-        t.equal(heard.length, 1, 'before version 5 nothing ends a channel');
+        t.equal(heard.length, 1, 'before version 5 a client cannot close a channel');
       }
     }
     t.match(heads[0], {
@@ -222,7 +222,7 @@ t.test('streams', async (t) => {
       t.equal(ws.protocol, protocols[0] ?? '');
       ws.send(isText ? `0${data.toString('base64')}` : Buffer.concat([Buffer.from('\0'), data]));
       const size = () => heard.reduce((sum, part) => sum + part.length, 0);
-      await eventually('all comes back', () => size() >= data.length);
+      await eventually('all input is echoed', () => size() >= data.length);
       t.ok(Buffer.concat(heard).equals(data), name);
       ws.close();
     }
@@ -236,7 +236,7 @@ t.test('streams', async (t) => {
         heard += Buffer.isBuffer(part) ? part.toString('latin1') : '';
       });
       await once(ws, 'close');
-      t.equal(heard, text === '' ? '' : `\x03${text}`, 'a text, and only for a failure');
+      t.equal(heard, text === '' ? '' : `\x03${text}`, 'the error channel has text only on failure');
     }
   });
 
@@ -248,7 +248,7 @@ t.test('streams', async (t) => {
     });
     await once(ws, 'open');
     ws.send(Buffer.from('\0hello'));
-    await eventually('both have answered', () => heard[0]?.length === 2 && heard[3]?.length === 2);
+    await eventually('both ports answered', () => heard[0]?.length === 2 && heard[3]?.length === 2);
     t.match(heard[0]?.[1], /seen: hello/);
     t.same(heard[1], ['P\0']);
     t.same(heard[2], ['\t\0']);

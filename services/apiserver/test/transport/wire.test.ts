@@ -65,10 +65,10 @@ t.test('the certificate identifies a component, and its impersonated groups are 
   });
   const codeWith = async (authorization: string) =>
     (await transport.request({ method: 'GET', path: accounts, headers: { authorization } })).code;
-  t.same([await codeWith('Bearer wrong'), await codeWith('')], [401, 403], 'the certificate is no fallback');
+  t.same([await codeWith('Bearer wrong'), await codeWith('')], [401, 403], 'no certificate fallback');
 });
 
-t.test('a watch event gets its object as label, even if other fields precede the name', async (t) => {
+t.test('a watch event is labelled with its object, even if other fields precede the name', async (t) => {
   const world = createSimulation({ seed: 1 }).world('apiserver-0');
   const { tracer } = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const front = { world, tracer, changes: new ChangeTraces(world.clock, 0) };

@@ -47,7 +47,7 @@ t.test('the page cannot write a backup, and a stream without a result is an erro
   });
 });
 
-t.test("the course's links have a meaning on the page", async (t) => {
+t.test("the course's links resolve to chapters, labs, exercises and files", async (t) => {
   t.same(courseLink('glossary.md#pod'), { to: 'chapter', name: 'glossary', heading: 'pod' });
   t.same(courseLink('../../examples/labs/lost-node'), { to: 'lab', name: 'lost-node' });
   t.same(courseLink('../../examples/exercises/frozen.yaml'), { to: 'exercise', name: 'frozen' });

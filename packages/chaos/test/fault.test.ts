@@ -135,7 +135,7 @@ const read: readonly (readonly [object, Fault, string])[] = [
 t.test('a fault that is formatted and parsed again is the same, and has a short description', async (t) => {
   for (const [written, fault, text] of read) {
     t.same(parseFault(written), fault, text);
-    t.same(parseFault(parseFault(written)), fault, 'what was read is a fault too');
+    t.same(parseFault(parseFault(written)), fault, 'a parsed fault can be parsed again');
     t.equal(describeFault(fault), text);
   }
 });

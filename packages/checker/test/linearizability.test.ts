@@ -45,18 +45,22 @@ const registers: readonly Case<RegisterOperation>[] = [
   ['a read sees the write before it', 'linearizable', [at(0, 1, write('a')), at(2, 3, read('a'))]],
   ['a read misses the write before it', 'violation', [at(0, 1, write('a')), at(2, 3, read(undefined))]],
   [
-    'a read during a write sees either',
+    'a read during a write sees the old or the new value',
     'linearizable',
     [at(0, 9, write('a')), at(1, 2, read(undefined)), at(3, 4, read('a'))],
   ],
-  ['a value goes back', 'violation', [at(0, 9, write('a')), at(1, 2, read('a')), at(3, 4, read(undefined))]],
+  [
+    'a read returns an older value than an earlier read',
+    'violation',
+    [at(0, 9, write('a')), at(1, 2, read('a')), at(3, 4, read(undefined))],
+  ],
   [
     'a lost write took effect late',
     'linearizable',
     [at(0, lost, write('a')), at(1, 2, read(undefined)), at(3, 4, read('a'))],
   ],
   [
-    'a delete that finds nothing at first comes after the write beside it',
+    'a delete is ordered after a concurrent swap that finds no value',
     'linearizable',
     [at(0, 9, write(undefined)), at(1, 8, swap(undefined, 'a', true)), at(10, 11, read(undefined))],
   ],
@@ -78,7 +82,7 @@ const registers: readonly Case<RegisterOperation>[] = [
     [at(0, 1, read('a')), at(2, lost, write('a'))],
   ],
   [
-    'both of two swaps from one value win',
+    'two swaps from the same value both succeed',
     'violation',
     [at(0, 1, write('a')), at(2, 5, swap('a', 'b', true)), at(3, 6, swap('a', 'c', true))],
   ],
@@ -97,18 +101,22 @@ const registers: readonly Case<RegisterOperation>[] = [
     'linearizable',
     [at(0, 1, write('a')), at(2, lost, swap('a', 'b', undefined)), at(3, 4, read('b'))],
   ],
-  ['a refused swap found what never was', 'violation', [at(0, 1, write('a')), at(2, 3, refused('x', 'y'))]],
   [
-    'a refused swap explains a lost write',
+    'a refused swap reports a value that was never written',
+    'violation',
+    [at(0, 1, write('a')), at(2, 3, refused('x', 'y'))],
+  ],
+  [
+    'a lost write explains a refused swap',
     'linearizable',
     [at(0, lost, write('b')), at(1, 2, write('a')), at(2, 3, refused('a', 'b'))],
   ],
   [
-    'a delete is a write of nothing',
+    'a read after a delete finds no value',
     'linearizable',
     [at(0, 1, write('a')), at(2, 3, write(undefined)), at(4, 5, read(undefined))],
   ],
-  ['keys are apart', 'linearizable', [at(0, 1, write('a', 'x')), at(2, 3, read(undefined, 'y'))]],
+  ['keys are independent', 'linearizable', [at(0, 1, write('a', 'x')), at(2, 3, read(undefined, 'y'))]],
 ];
 for (const [name, verdict, history] of registers)
   t.test(`register: ${name}: ${verdict}`, async (t) => {
@@ -120,7 +128,7 @@ const remove = (element: string): SetOperation => ({ type: 'remove', set: 's', e
 const list = (...found: string[]): SetOperation => ({ type: 'list', set: 's', found });
 const sets: readonly Case<SetOperation>[] = [
   [
-    'a list sees all that was added',
+    'a list has all added elements',
     'linearizable',
     [at(0, 1, add('b')), at(2, 3, add('a')), at(4, 5, list('a', 'b'))],
   ],
@@ -178,7 +186,7 @@ const txns: readonly Case<TxnOperation>[] = [
     ],
   ],
   [
-    'half of it is seen',
+    'a read sees half of a transaction',
     'violation',
     [
       at(0, 9, both('1')),
@@ -195,7 +203,7 @@ const txns: readonly Case<TxnOperation>[] = [
     ],
   ],
   [
-    'its halves are seen in turn',
+    'a read misses one write of a transaction after another was seen',
     'violation',
     [
       at(0, 9, both('1')),
@@ -204,7 +212,7 @@ const txns: readonly Case<TxnOperation>[] = [
     ],
   ],
   [
-    'two that exclude each other',
+    'two transactions that exclude each other both succeed',
     'violation',
     [
       at(0, 3, txn({ compare: [['x', undefined]], puts: [['y', '1']] })),

@@ -29,10 +29,10 @@ t.test('a slow disk delays every sync, and none after the fault has ended', asyn
     await file.write(0, [bytes]);
     const healthy = await took(() => file.sync());
     faults.disk = { fsyncDelayMs: 2_000 };
-    t.ok((await took(() => file.sync())) >= 2_000, 'a file that was open before');
+    t.ok((await took(() => file.sync())) >= 2_000, 'a file that was opened before the fault is slow, too');
     t.ok((await took(() => world.disk.syncDirectory('.'))) >= 2_000);
     t.ok((await took(() => world.disk.writeFileAtomic('g', 'x'))) >= 2_000);
-    t.ok((await took(() => file.read(0, 4))) < 2_000, 'reads are as ever');
+    t.ok((await took(() => file.read(0, 4))) < 2_000, 'reads are not delayed');
     faults.disk = undefined;
     t.ok((await took(() => file.sync())) <= healthy + 100);
     t.same(await file.read(0, 100), bytes);
@@ -91,7 +91,7 @@ t.test('messages of a component with a wrong clock are shown with the right time
     await client.request('echo', { head: {}, payload: noBytes });
     await client.close();
     const times = [a, b].flatMap(({ telemetry }) => telemetry.messages.recent().map(({ timeMs }) => timeMs));
-    t.equal(times.length, 4, 'asked and answered, as both sides saw it');
+    t.equal(times.length, 4, 'both sides record the request and the response');
     t.ok(Math.max(...times) - Math.min(...times) < 1_000);
   });
 });

@@ -3,7 +3,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { type Feed, followFeed } from '../src/follow.js';
 
-t.test('a request for remembered messages gets all of them, and then ends', async (t) => {
+t.test('a request for recent messages gets all of them, and then ends', async (t) => {
   const heads: unknown[] = [];
   const stream: Pick<WireStream, 'signal' | 'send' | 'writable'> = {
     signal: new AbortController().signal,

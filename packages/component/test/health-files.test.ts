@@ -24,7 +24,7 @@ function check(directory: string, state = 'ready') {
 
 async function until(holds: () => boolean): Promise<void> {
   for (let tries = 0; tries < 600 && !holds(); tries += 1) await world.timers.sleep(50);
-  if (!holds()) throw new Error('it does not come true');
+  if (!holds()) throw new Error('timed out waiting for the condition');
 }
 
 t.test('a component reports that it runs, and whether it is ready', async (t) => {
@@ -36,13 +36,13 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   t.same([has('running'), has('ready')], [true, false]);
   const waiting = check(directory);
   ready = true;
-  t.match(await waiting, { code: 0, stdout: 'tiny-0 is ready' }, 'a check waits for it');
+  t.match(await waiting, { code: 0, stdout: 'tiny-0 is ready' }, 'the check waits for readiness');
   ready = false;
   await until(() => !has('ready'));
-  t.match(await check(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'the next one finds it gone');
+  t.match(await check(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'a later check fails');
   t.match(await check(directory, 'running'), { code: 0, stdout: 'tiny-0 is running' });
   health.stop();
-  t.same([has('running'), has('ready')], [false, false], 'it stands down');
+  t.same([has('running'), has('ready')], [false, false], 'stop() removes both files');
 });
 
 t.test('the liveness check finds a component that hangs', async (t) => {
@@ -56,9 +56,9 @@ t.test('the liveness check finds a component that hangs', async (t) => {
   t.equal(await Promise.race([watching, 'it watches']), 'it watches');
   clearInterval(beats);
   t.match(await watching, { code: 1, stdout: 'tiny-0 gives no sign of life' });
-  t.notOk(existsSync(file), 'its earlier status is removed');
+  t.notOk(existsSync(file), 'the stale status file is removed');
   writeFileSync(file, '');
-  t.match(await check(directory), { code: 0 }, 'it woke up');
+  t.match(await check(directory), { code: 0 }, 'the component has recovered');
 });
 
 t.test('a check that a pause interrupted is repeated at once', async (t) => {

@@ -24,14 +24,14 @@ function observed() {
 
 t.test('garbage is collected after a burst', async (t) => {
   const { memory, checks } = observed();
-  t.equal(checks(1), 0, 'it still grows');
-  t.equal(checks(1), 1, 'garbage of the start');
+  t.equal(checks(1), 0, 'no collection while memory grows');
+  t.equal(checks(1), 1, 'the garbage from startup is collected');
   t.equal(checks(200), 0, 'once');
   memory.garbage += 8 * mebibyte;
   t.equal(checks(10), 0, 'a little more is not worth a pause');
   memory.garbage += 100 * mebibyte;
   t.equal(checks(1), 0, 'a burst');
-  t.equal(checks(1), 1, 'it is over');
+  t.equal(checks(1), 1, 'one collection after the burst');
   checks(200);
   memory.buffers += 5 * mebibyte;
   t.equal(checks(2), 1, 'buffers');
@@ -45,12 +45,12 @@ t.test('memory that is released minutes after a burst is collected, too', async 
   memory.live -= 90 * mebibyte;
   memory.garbage += 90 * mebibyte;
   t.equal(checks(2), 1, 'half a minute later');
-  t.equal(checks(60), 4, 'and less and less often');
-  t.equal(checks(1_000), 0, 'then it rests');
+  t.equal(checks(60), 4, 'further collections at growing intervals');
+  t.equal(checks(1_000), 0, 'then the collections stop');
   memory.live += 100 * mebibyte;
   t.equal(checks(2), 1);
   memory.live = 20 * mebibyte;
-  t.equal(checks(1_000), 1, 'it ends when all is released');
+  t.equal(checks(1_000), 1, 'collections stop once all memory is released');
 });
 
 t.test('memory is released also if the first collection came during the work', async (t) => {

@@ -50,7 +50,7 @@ async function get(port: number, path: string, name: string | undefined): Promis
   });
 }
 
-t.test('any component may read the health, monitoring and operators the metrics', async (t) => {
+t.test('any component may read health; only monitoring and operators may read metrics', async (t) => {
   const counts = { etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 1 };
   const requests = componentCertificates({
     ...counts,

@@ -38,13 +38,13 @@ t.test('a file that cannot be used is named, with the reason', async (t) => {
   t.throws(() => readPeersFile(`${folder}/none`, known), /--peers-file .*none cannot be used/);
 });
 
-t.test('a replaced file is followed, and a damaged one leaves the last values', async (t) => {
+t.test('a replaced file is reloaded; if it is damaged, the last values stay', async (t) => {
   const path = `${t.testdir()}/peers.json`;
   const replace = (apiserver: string) => {
     writeFileSync(`${path}.new`, JSON.stringify({ format: 1, flags: { apiserver } }));
     renameSync(`${path}.new`, path);
   };
-  // The watch does not keep a process alive.
+  // The file watch does not keep the process alive, so this timer does.
   const alive = setInterval(() => {}, 1_000);
   t.teardown(() => clearInterval(alive));
   let logged = (_line: string) => {};

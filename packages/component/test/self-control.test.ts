@@ -100,7 +100,7 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
   const untilMs = world.clock.monotonicMs() + patienceMs;
   for (;;) {
     if (await holds().catch(() => false)) return;
-    if (world.clock.monotonicMs() > untilMs) throw new Error('it does not come true');
+    if (world.clock.monotonicMs() > untilMs) throw new Error('timed out waiting for the condition');
     await world.timers.sleep(50);
   }
 }
@@ -162,7 +162,7 @@ t.test('a stopped component does not listen until it is started again', async (t
   await ask(port, 'debug.process', { action: 'stop' });
   await until(async () => (await answers(port)) === undefined);
   t.same(await ask(port + holdPortOffset, 'debug.status'), { held: 'down' });
-  t.equal(child?.exitCode, null, 'its process waits');
+  t.equal(child?.exitCode, null, 'the process keeps running');
   t.notOk(existsSync(machineFile));
   await ask(port + holdPortOffset, 'debug.process', { action: 'start' });
   t.equal(await ended(), 0);

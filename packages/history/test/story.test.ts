@@ -26,10 +26,10 @@ t.test('an ordinary story is shown whole; repetitions for many pods are folded',
   const unmarked = { ...incident, steps: incident.steps.map((step) => ({ ...step, isMain: false })) };
   const shown = storyRows(unmarked, { all: false }).map(({ step }) => step);
   const numbers = shown.map(({ number }) => number);
-  t.equal(shown.length, 7, 'one pod stands for all');
+  t.equal(shown.length, 7, 'one pod represents the others');
   t.ok(
     shown.every(({ causes }) => causes.every(({ step }) => numbers.includes(step))),
-    'causes have rows',
+    'the cause of each shown step is shown, too',
   );
 });
 

@@ -69,14 +69,14 @@ async function leaderOf(cluster: EtcdCluster): Promise<EtcdMember> {
     const only = connect({ endpoints: [member.client], tls: await ownTls() });
     if ((await only.status()).header.memberId === leader) return member;
   }
-  throw new Error('none of them leads');
+  throw new Error('no member is the leader');
 }
 
 async function ownTls() {
   return loadTls(world, await filesOf(`${t.testdirName}/pki`, 'apiserver'));
 }
 
-t.test('clients without a certificate of the CA are refused, and servers of another CA', async (t) => {
+t.test('clients without a certificate of the CA, and servers of another CA, are refused', async (t) => {
   for (const stranger of strangers)
     await t.rejects(stranger.range({ key: bytes('k') }, { deadlineMs: 300 }), {
       code: 'timeout',

@@ -57,7 +57,7 @@ interface Keys {
 
 const noKeys: Keys = {
   version: '3.5.21',
-  range: () => Promise.reject(new Error('not to be asked')),
+  range: () => Promise.reject(new Error('unexpected range request')),
 };
 
 /** Opens a watch whose streams each send the responses of one script, then nothing. */
@@ -298,5 +298,5 @@ t.test('a range in pages is of one revision, and starts again if that was compac
   asked.length = 0;
   compactAt = 0;
   await inPages({ ...range, sortTarget: 'value', sortOrder: 'descend' }, read);
-  t.equal(asked.length, 1, 'what is not in key order is asked for at once');
+  t.equal(asked.length, 1, 'a range that is not sorted by key takes a single request');
 });

@@ -157,12 +157,12 @@ t.test('transactions nest', async (t) => {
 t.test('invalid bytes are refused: incomplete, with wrong lengths, nested too deeply', async (t) => {
   const whole = m.txnRequest.encode({ success: [{ put: { key: bytes('key'), value: bytes('value') } }] });
   for (let end = 1; end < whole.byteLength; end += 1)
-    t.throws(() => m.txnRequest.decode(whole.subarray(0, end)), ProtobufError, `${end} bytes of it`);
+    t.throws(() => m.txnRequest.decode(whole.subarray(0, end)), ProtobufError, `cut after ${end} bytes`);
   t.throws(() => m.putRequest.decode(fromHex('0a ff ff ff ff 0f 61')), ProtobufError);
   t.throws(() => m.putRequest.decode(fromHex('0b 61')), ProtobufError, 'a group');
   t.throws(() => m.putRequest.decode(fromHex('08 01')), ProtobufError, 'a number where bytes belong');
   t.throws(() => m.rangeRequest.decode(fromHex('28 07')), /^etcdserver: invalid sort option$/);
-  t.throws(() => m.alarmRequest.decode(fromHex('08 07')), ProtobufError, 'an action that there is not');
+  t.throws(() => m.alarmRequest.decode(fromHex('08 07')), ProtobufError, 'an unknown alarm action');
   t.throws(() => m.rangeRequest.decode(fromHex(`18 ${'ff'.repeat(11)}01`)), ProtobufError, '77 bits');
   let nested = Buffer.alloc(0);
   for (let depth = 0; depth < 200; depth += 1) {

@@ -179,7 +179,7 @@ t.test('if only the name of the leader is known, its address is found by asking 
     await cluster.run(async () => {
       const store = cluster.client('client');
       t.ok((await timed(cluster, () => store.txn(write))) < 1_000);
-      t.equal(new Set(cluster.dialed).size, cluster.dialed.length, 'none is dialled twice');
+      t.equal(new Set(cluster.dialed).size, cluster.dialed.length, 'no member is dialled twice');
       t.same(cluster.answered, ['b']);
       await store.close();
     });
@@ -272,12 +272,12 @@ t.test('a client leaves a silent member within two seconds', async (t) => {
       if (cluster.leader === home) cluster.leader = hosts.find((host) => host !== home);
       cluster.block(home, 'client');
       const lost = store.txn(write).catch((error: unknown) => error);
-      t.ok((await timed(cluster, () => store.range(range))) < 2_000, 'a read is asked again elsewhere');
+      t.ok((await timed(cluster, () => store.range(range))) < 2_000, 'a read is retried on another member');
       t.ok((await timed(cluster, () => store.txn(write))) < 2_000, 'the next write goes elsewhere');
       const error = await lost;
       t.ok(
         error instanceof StoreError && error.mayHaveExecuted,
-        'the fate of the write under way is unknown',
+        'the write in flight may have been executed',
       );
       await store.close();
     });

@@ -148,7 +148,7 @@ const wrong: readonly (readonly [string, string, RegExp])[] = [
   ['components without names', first.replace('"name":', '"nom":'), /^line 1: components is a list/],
   ['an entry without time', `${first}{"note":"x"}\n`, /^line 2: the field t is missing/],
   [
-    'an entry of no kind',
+    'an entry without a kind',
     `${first}{"t":1,"rumour":1}\n`,
     /^line 2: besides t there must be exactly one of message, status, /,
   ],

@@ -30,7 +30,7 @@ t.test('the last flag of a trace context says whether it is sampled', async (t) 
     t.equal(isSampled(`${base}-${flags}`), sampled, flags);
   t.equal(isSampled(undefined), false);
   t.equal(isSampled('00-1'), false);
-  t.equal(isSampled(newTraceparent(world.random)), false, 'a trace for logs only is not kept');
+  t.equal(isSampled(newTraceparent(world.random)), false, 'a trace for logs only is not sampled');
 });
 
 t.test('new traces are sampled by ratio, based on their ids', async (t) => {
@@ -43,7 +43,11 @@ t.test('new traces are sampled by ratio, based on their ids', async (t) => {
   const half = share(0.5);
   t.ok(half > 0.4 && half < 0.6, `${half} of 0.5`);
   const bytes = { bytes: (length: number) => new Uint8Array(length).fill(7) };
-  t.equal(rootTraceparent(bytes, 0.5), rootTraceparent(bytes, 0.5), 'the same world draws the same');
+  t.equal(
+    rootTraceparent(bytes, 0.5),
+    rootTraceparent(bytes, 0.5),
+    'the same random bytes give the same context',
+  );
 });
 
 t.test('spans that are not sampled have no cost and are not kept', async (t) => {
@@ -72,7 +76,7 @@ t.test('spans keep cause, times, attributes, links and errors', async (t) => {
   t.same(
     spans.map(({ name }) => name),
     ['work done', 'disk', 'request'],
-    'each once, as they ended',
+    'each span once, in the order in which they ended',
   );
   const [work, disk, request] = spans;
   t.equal(work?.error, 'it broke');
@@ -171,7 +175,7 @@ t.test('spans are exported by OTLP; refused ones are dropped and counted', async
   await exporter.stop();
   t.equal(exporter.dropped, 0);
   t.match(bodies[0], /^\/v1\/traces /);
-  t.same(keys, ['a=b, c', 'Bearer secret'], 'what is no header is left out');
+  t.same(keys, ['a=b, c', 'Bearer secret'], 'invalid headers are left out');
   const sent = JSON.parse((bodies[0] ?? '').slice('/v1/traces '.length));
   const [resource] = sent.resourceSpans;
   t.match(JSON.stringify(resource.resource), '"service.name","value":{"stringValue":"tester"}');

@@ -18,9 +18,13 @@ t.test('several faults of a link are combined, each for its kinds of messages', 
     lossRate: 0.75,
     bandwidthBytesPerSecond: 100,
   });
-  t.match(links.fault('a', 'watch podsecurity'), { delayMs: 10 }, 'whole words name a kind');
+  t.match(links.fault('a', 'watch podsecurity'), { delayMs: 10 }, 'a kind matches whole words only');
   links.set('a', [{ delayMs: 1 }, { blocked: true, kinds: ['lost'] }]);
-  t.match(links.fault('a', 'lost'), { blocked: true, kinds: ['lost'] }, 'still a block of one kind only');
+  t.match(
+    links.fault('a', 'lost'),
+    { blocked: true, kinds: ['lost'] },
+    'the block still applies to one kind only',
+  );
   t.match(links.fault('a', 'kept'), { delayMs: 1 });
   t.equal(links.fault('b', 'kept'), undefined);
   links.set('a', []);
@@ -50,7 +54,7 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
     b.links.clear();
     const healed = hosts.simulation.nowMs;
     await client.request('quick', message(4, 5_000));
-    t.ok(hosts.simulation.nowMs - healed < 50, 'at once when the link is whole again');
+    t.ok(hosts.simulation.nowMs - healed < 50, 'no delay after the link is healed');
   });
 });
 
@@ -69,7 +73,7 @@ t.test('a message that a fault delays does not delay messages of other kinds', a
     b.links.set('a', { delayMs: 1_000 });
     const began = hosts.simulation.nowMs;
     await Promise.all([ask('slow'), ask('quick')]);
-    t.same(order.slice(2), ['slow', 'quick'], 'a fault of every kind keeps the order of the connection');
+    t.same(order.slice(2), ['slow', 'quick'], 'a fault for all kinds keeps the messages in order');
     t.ok(hosts.simulation.nowMs - began >= 1_000);
   });
 });

@@ -219,7 +219,7 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
     await c.world.timers.sleep(50);
     const stopped = servers.get(first)?.close();
     await t.rejects(watch[Symbol.asyncIterator]().next(), { code: 'unavailable', retryable: true });
-    t.equal((await underWay).head, first, 'answered by the one that stops');
+    t.equal((await underWay).head, first, 'the stopping server answers');
     t.not((await client.request('who', message(null))).head, first);
     await stopped;
   });
@@ -298,7 +298,10 @@ t.test('a slow reader is disconnected with a clear error, and memory stays bound
       },
       { code: 'resourceExhausted', retryable: true },
     );
-    t.ok(read >= limits.streamWindowBytes / (chunk.byteLength + 64) - 1, 'what was granted arrives first');
+    t.ok(
+      read >= limits.streamWindowBytes / (chunk.byteLength + 64) - 1,
+      "the data within the stream's window arrives first",
+    );
     t.ok(queuedMax <= limits.streamQueueBytesMax + chunk.byteLength + 64);
     t.ok(read < sent);
   });
@@ -372,7 +375,7 @@ t.test('aborting a request informs the server, and removes a waiting one', async
   });
 });
 
-t.test('a connection is tested often only while somebody waits for a response', async (t) => {
+t.test('a connection is pinged often only while a caller waits for a response', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   const { world } = b;
@@ -405,9 +408,9 @@ t.test('a connection is tested often only while somebody waits for a response', 
     t.equal(await sentWithin(20_000), 0, 'nobody waits');
 
     const stream = client.openStream('wait', message(0), { deadlineMs: 60_000 });
-    t.ok((await sentWithin(15_000)) >= 9, 'a stream waits');
+    t.ok((await sentWithin(15_000)) >= 9, 'frequent pings while a stream is open');
     stream.fail(new WireError('canceled', 'enough'));
-    t.equal(await sentWithin(20_000), 0, 'the stream has ended');
+    t.equal(await sentWithin(20_000), 0, 'no pings after the stream has ended');
 
     client.datagram('note', message(0));
     const pings = await sentWithin(20_000);

@@ -40,10 +40,10 @@ t.test('a folder lock has one holder, whose name is shown, and ends with kill -9
   await t.rejects(
     disk.lock(directory, now),
     { code: 'inUse', message: /the test/ },
-    'nor twice in one process',
+    'one process cannot take the lock twice',
   );
   await own.release();
-  t.match(readdirSync(directory), ['lock.3'], 'one small file is all that stays');
+  t.match(readdirSync(directory), ['lock.3'], 'only one file remains');
   await (await disk.lock(directory, now)).release();
 });
 

@@ -92,7 +92,7 @@ t.test('the output of a released process ends, even if others still have the pip
   await world.timers.sleep(50);
   child.release();
   const reference = await world.processes.reference(Number(await text));
-  t.ok(reference, 'what runs in a session of its own goes on');
+  t.ok(reference, 'a process in its own session keeps running');
   if (reference !== undefined) await world.processes.signal(reference, 'SIGKILL');
 });
 

@@ -17,7 +17,7 @@ t.test('a stall of the observer counts as one interval', async (t) => {
   };
   t.equal(await after(300), 300);
   t.equal(await after(700), 1_000);
-  t.equal(await after(90_000), 2_000, 'it was away');
+  t.equal(await after(90_000), 2_000, 'the observer stalled');
   t.equal(await after(1_000), 3_000);
 });
 
@@ -42,7 +42,7 @@ t.test('a timeout is extended if the observer itself was late', async (t) => {
   await pass(simulation, 5_000);
   simulation.resume('observer');
   await pass(simulation, 500);
-  t.equal(expiredMs, 0, 'not when it goes on');
+  t.equal(expiredMs, 0, 'no timeout right after the observer resumes');
   await pass(simulation, 1_000);
   t.ok(expiredMs > 5_500, `after ${expiredMs} ms`);
 

@@ -36,7 +36,7 @@ t.test('a lifeline is an open input without data while this process lives', asyn
   const cat = { command: '/bin/cat', args: [], env: {}, workingDirectory: '/' };
   const held = await processes.spawn({ ...cat, lifeline: true });
   const free = await processes.spawn(cat);
-  t.same(await free.exited, { exitCode: 0, signal: null }, 'without one there is no input');
+  t.same(await free.exited, { exitCode: 0, signal: null }, 'without a lifeline the input ends');
   await timers.sleep(100);
   held.kill('SIGTERM');
   t.same(await held.exited, { exitCode: null, signal: 'SIGTERM' });

@@ -4,7 +4,7 @@ import { createRealWorld } from '../src/index.js';
 
 const { disk } = createRealWorld({ host: 'real-disk-test' });
 
-t.test('a folder is made with those above it, also by several callers at once', async (t) => {
+t.test('a folder is created with its parents, also by several callers at once', async (t) => {
   const root = t.testdir({ file: '' });
   await Promise.all(['a/b/c', 'a/b/c', 'a/b/d'].map((path) => disk.makeDirectory(`${root}/${path}`)));
   t.ok(statSync(`${root}/a/b/d`).isDirectory());

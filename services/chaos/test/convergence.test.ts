@@ -68,9 +68,9 @@ const well: ClusterObjects = {
 };
 
 const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegExp[]])[] = [
-  ['everything is as it was asked for', {}, []],
+  ['everything matches its spec', {}, []],
   [
-    'a Deployment that nobody looked at since it was changed',
+    'a Deployment whose latest generation was not observed',
     { deployments: [deployment({ ...whole, observedGeneration: 1 })] },
     [/^Deployment default\/web is not looked at yet$/],
   ],

@@ -196,7 +196,7 @@ t.test(
         if (!whole(cluster)) t.fail(`killed after ${afterMs} ms: something stays broken`);
       }, afterMs + 1);
     }
-    t.pass('whenever it is killed');
+    t.pass('nothing stays broken, whenever the engine is killed');
   },
 );
 
@@ -207,14 +207,18 @@ t.test('heal without an id also heals faults of others, and names unreachable co
     cluster.simulation.pause('kube-proxy-1');
     cluster.states.set('kube-proxy-1', 'asleep');
     const { healed, notHealed } = await cluster.engine.heal();
-    t.same([...healed].sort(), ['etcd-raft-0', 'kube-proxy-1', 'node-1'], 'the result names them');
+    t.same(
+      [...healed].sort(),
+      ['etcd-raft-0', 'kube-proxy-1', 'node-1'],
+      'the result names the unreachable components',
+    );
     t.same(notHealed, []);
     t.ok(whole(cluster));
     t.same(await cluster.engine.heal(), { healed: [], notHealed: [] });
     const { id } = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson);
     cluster.crash('node-1');
     t.match(await cluster.engine.heal(id), { healed: [], notHealed: [{ id, why: /node-1/ }] });
-    t.equal(cluster.engine.find(id)?.state, 'active', 'it is not over');
+    t.equal(cluster.engine.find(id)?.state, 'active', 'the fault stays active');
     await cluster.start('node-1');
     await cluster.until(() => cluster.engine.find(id)?.state === 'healed');
   });

@@ -91,7 +91,7 @@ t.test('a write counts as kept only after the store was checked beyond the end o
   });
 });
 
-t.test('if a store does not come back, the silence lasts until the end of the report', async (t) => {
+t.test('if the store does not recover, the report counts the outage until its end', async (t) => {
   await besideStore(async (verdict, simulation) => {
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();

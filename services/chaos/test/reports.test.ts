@@ -47,10 +47,10 @@ t.test('the leader is the member that a majority follows, not one that claims to
     member('b', 'follower', 4, ''),
     member('c', 'follower', 4, ''),
   ];
-  t.equal(leaderOf(cutOff, 3), undefined, 'its followers have given it up');
+  t.equal(leaderOf(cutOff, 3), undefined, 'the followers have left the leader');
   const two = [member('a', 'leader', 4, 'a'), member('b', 'leader', 5, 'b'), member('c', 'follower', 5, 'b')];
   t.equal(leaderOf(two, 3), 'b');
-  t.equal(leaderOf(two.slice(0, 2), 3), undefined, 'the newest leader without a majority that answers');
+  t.equal(leaderOf(two.slice(0, 2), 3), undefined, 'no majority responds for the newest leader');
   t.end();
 });
 
@@ -173,9 +173,17 @@ t.test('pods that are not running again are reported', (t) => {
   readiness.set(20, new Map([['ReplicaSet default/web', 1]]));
   const loss = { owner: 'ReplicaSet default/web', before: 2, least: 1, wholeAtMs: Number.POSITIVE_INFINITY };
   t.same(readiness.losses(10, new Map([['ReplicaSet default/web', 2]])), [loss]);
-  t.same(readiness.losses(10, new Map([['ReplicaSet default/web', 1]])), [], 'it wants no more');
-  t.same(readiness.losses(10, new Map()), [], 'it is gone');
-  t.same(readiness.losses(10, new Map([['ReplicaSet default/web', 2]]), 15), [], 'that was later');
+  t.same(
+    readiness.losses(10, new Map([['ReplicaSet default/web', 1]])),
+    [],
+    'the ReplicaSet was scaled down',
+  );
+  t.same(readiness.losses(10, new Map()), [], 'the ReplicaSet was deleted');
+  t.same(
+    readiness.losses(10, new Map([['ReplicaSet default/web', 2]]), 15),
+    [],
+    'the loss is outside the period',
+  );
   t.end();
 });
 

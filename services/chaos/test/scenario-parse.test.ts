@@ -14,12 +14,12 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
   ['an unknown field', 'title: a\nstep: []\n', /^line 2: a scenario has no field 'step'/],
   ['an unknown step', 'steps:\n  - sleep: 1s\n  - slep: 1s\n', /^line 3: a step is one of .*; this has slep/],
   [
-    'two things in one',
+    'two actions in one step',
     'steps:\n  - sleep: 1s\n    wait: ready\n',
     /^line 2: a step does one thing, not wait and sleep/,
   ],
   [
-    'a field too many',
+    'an extra field',
     'steps:\n  - sleep: 1s\n    within: 2s\n',
     /^line 3: a step 'sleep' has no field 'within'/,
   ],
@@ -39,8 +39,16 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
     'steps:\n  - fault:\n      kind: kill\n      target: somebody\n',
     /^line 4: fault.target: must be .*, not "somebody"/,
   ],
-  ['a fault of no kind', 'steps:\n  - fault: { kind: burn }\n', /^line 2: fault.kind: must be one of kill, /],
-  ['who to heal', 'steps:\n  - heal: split\n', /^line 2: heal: no fault before this one is called 'split'/],
+  [
+    'a fault without a valid kind',
+    'steps:\n  - fault: { kind: burn }\n',
+    /^line 2: fault.kind: must be one of kill, /,
+  ],
+  [
+    'an unknown name',
+    'steps:\n  - heal: split\n',
+    /^line 2: heal: no fault before this one is called 'split'/,
+  ],
   [
     'a file that is not there',
     'steps:\n  - apply: web.yaml\n',
@@ -63,7 +71,7 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
     /^line 3: the condition needs exactly one of equals, matches, atLeast, atMost, absent/,
   ],
   [
-    'what to look at',
+    'an invalid entry of look',
     'look:\n  - the report: at the end\nsteps:\n  - sleep: 1s\n',
     /^line 2: look must be a text/,
   ],
@@ -154,7 +162,7 @@ t.test('steps keep their order and their lines, with the defaults of kubectl', (
   );
   t.match(steps[0], { objects: [{ metadata: { name: 'a', namespace: 'default' } }] });
   t.match(steps[1], { fault: { kind: 'kill', target: 'leader', durationMs: 5_000 }, as: 'one' });
-  t.match(steps[2], { expectation: { withinMs: 60_000 } }, 'wait has patience');
+  t.match(steps[2], { expectation: { withinMs: 60_000 } }, 'wait has a default timeout of 60 s');
   t.match(steps[3], {
     expectation: {
       condition: { name: { kind: { kind: 'Deployment', group: 'apps' }, namespace: 'prod', name: 'web' } },

@@ -107,8 +107,8 @@ t.test('step by step: a scenario explains and waits before each lesson', async (
   const passed = events.filter((event) => 'state' in event && event.state === 'passed');
   t.match(passed, [{ step: 1 }, { step: 2 }]);
   const [first, second] = passed.map((event) => ('atMs' in event ? event.atMs : 0));
-  t.ok((second ?? 0) - (first ?? 0) >= 12_000, 'the second step began after the learner');
-  t.equal(proceeds, false, 'nothing waits any more');
+  t.ok((second ?? 0) - (first ?? 0) >= 12_000, 'the second step waited for the learner');
+  t.equal(proceeds, false, 'no step waits for the learner');
   const through = await play(text, 'clean', 'clean');
   t.notOk(through.events.some((event) => 'state' in event && event.state === 'waiting'));
 });

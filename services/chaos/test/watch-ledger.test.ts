@@ -23,7 +23,7 @@ const cases: readonly {
     counts: [0, 0, 0],
   },
   {
-    name: 'one left out',
+    name: 'an event is missing',
     second: (ledger) => {
       for (const at of [11, 12, 14, 15]) ledger.event('b', event(at));
     },
@@ -31,7 +31,7 @@ const cases: readonly {
     example: /b left out MODIFIED watched-0 = v13 at 13, which a knows, and went on to 15/,
   },
   {
-    name: 'the last ones left out, and a bookmark beyond them',
+    name: 'the last events are missing, and a bookmark passes them',
     second: (ledger) => {
       for (const at of [11, 12, 13]) ledger.event('b', event(at));
       ledger.bookmark('b', 20);
@@ -39,14 +39,14 @@ const cases: readonly {
     counts: [2, 0, 0],
   },
   {
-    name: 'behind, which is no gap',
+    name: 'a watch that lags has no gap',
     second: (ledger) => {
       for (const at of [11, 12]) ledger.event('b', event(at));
     },
     counts: [0, 0, 0],
   },
   {
-    name: 'one told twice',
+    name: 'an event arrives twice',
     second: (ledger) => {
       for (const at of [11, 12, 12, 13, 14, 15]) ledger.event('b', event(at));
     },
@@ -54,7 +54,7 @@ const cases: readonly {
     example: /b told .* at 12 twice/,
   },
   {
-    name: 'one told late',
+    name: 'an event arrives out of order',
     second: (ledger) => {
       for (const at of [11, 13, 12, 14, 15]) ledger.event('b', event(at));
     },
@@ -62,7 +62,7 @@ const cases: readonly {
     example: /b told .* at 12 after it had told everything up to 13/,
   },
   {
-    name: 'one told with another content',
+    name: 'an event has different content',
     second: (ledger) => {
       for (const at of [11, 12, 13, 14, 15]) ledger.event('b', event(at, at === 13 ? 'old' : undefined));
     },
@@ -124,7 +124,7 @@ t.test('memory is bounded: judged events are dropped, and a long-lost watch is n
   t.ok(ledger.counts().forgotten > 0, 'the forgotten watch is counted');
   for (let at = 1; at <= 30_000; at += 1) if (at !== 29_000) ledger.event('b', event(at));
   ledger.finish();
-  t.equal(ledger.counts().gaps, 1, 'the one that is still known');
+  t.equal(ledger.counts().gaps, 1, 'the gap of the remaining watch is found');
   t.equal(ledger.resumeFrom('b'), 30_000);
   t.end();
 });

@@ -39,7 +39,7 @@ t.test('the class kubelab is the default until there is another default class', 
   await cluster.advance(1_000);
   t.equal(await isDefault(cluster), 'true');
   await cluster.patch(ingressClassKind, 'nginx', nginx(true));
-  await cluster.until('it gives way', async () => (await isDefault(cluster)) === 'false');
+  await cluster.until('kubelab is not the default', async () => (await isDefault(cluster)) === 'false');
   const ingress = await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
@@ -77,12 +77,12 @@ t.test('a default class that the user deletes is created again only at the next 
   const cluster = await CloudCluster.start(t);
   await cluster.create(ingressClassKind, nginx(true));
   run(cluster);
-  await cluster.until('it is not the default', async () => (await isDefault(cluster)) === 'false');
+  await cluster.until('kubelab is not the default', async () => (await isDefault(cluster)) === 'false');
   await cluster.delete(ingressClassKind, 'kubelab');
   await cluster.advance(60_000);
   t.equal(await isDefault(cluster), undefined);
   await cluster.end();
   run(cluster);
-  await cluster.until('it is back', async () => (await isDefault(cluster)) !== undefined);
+  await cluster.until('the class exists again', async () => (await isDefault(cluster)) !== undefined);
   t.same(cluster.errors, []);
 });

@@ -44,13 +44,13 @@ t.test(
       const service = await cluster.find<Service>(serviceKind, name);
       return service?.spec?.ports?.map(({ nodePort = 0 }) => nodePort).join();
     };
-    await cluster.until('it has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
+    await cluster.until('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
     await cluster.end();
     await cluster.balancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
     run(cluster, { http: 31_080, https: 31_443 });
     await cluster.until('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);
     await cluster.delete(serviceKind, 'other');
-    await cluster.until('it has them', async () => (await nodePorts()) === '31080,31443,0,0');
+    await cluster.until('the NodePorts are set', async () => (await nodePorts()) === '31080,31443,0,0');
 
     const slices = new Client(cluster.transportOf(user)).for<EndpointSlice>(endpointSliceKind);
     const stale = { endpoints: [{ addresses: ['10.0.0.9'] }] };

@@ -44,7 +44,7 @@ t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
   while (!received.includes('GET /a undefined ;')) await once(client, 'data');
   client.write(' ofGET /c HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
   await once(client, 'close');
-  t.match(received, /POST \/b undefined first of;/, 'with its body');
+  t.match(received, /POST \/b undefined first of;/, 'the backend gets the body');
   t.match(received, /GET \/c undefined ;/, 'the connection stays open');
 });
 
@@ -81,7 +81,7 @@ t.test('requests and responses may have 64 KiB of headers', async (t) => {
 t.test('connections that cannot be accepted do not affect others', async (t) => {
   const listening = t.capture(Server.prototype, 'listen', Server.prototype.listen);
   const port = await start(t);
-  const [, ...servers] = listening(); // The first one is the backend.
+  const [, ...servers] = listening(); // The first listener is the backend.
   for (const { receiver } of [...servers, ...servers])
     if (receiver instanceof Server) receiver.emit('error', new Error('accept EMFILE'));
   const client = connect({ host, port });

@@ -44,7 +44,7 @@ t.test(
     };
     cluster.run(cloud);
     const node = () => cluster.get<Node>(nodeKind, 'node-1');
-    await cluster.until('it is initialized', async () => (await node()).spec?.taints?.length === 1);
+    await cluster.until('the node is initialized', async () => (await node()).spec?.taints?.length === 1);
     const { spec, status, metadata: found } = await node();
     t.same(spec?.taints, [other]);
     t.equal(spec?.providerID, 'test://1');

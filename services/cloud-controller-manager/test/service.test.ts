@@ -31,7 +31,7 @@ t.test(
     await cluster.delete(serviceKind, 'a');
     await cluster.until('a is gone', async () => (await cluster.find(serviceKind, 'a')) === undefined);
     await cluster.balancer('c');
-    t.equal(await cluster.published('c'), '127.160.0.3', 'a released address rests for a while');
+    t.equal(await cluster.published('c'), '127.160.0.3', 'a released address is not reused at once');
     t.same(cluster.errors, []);
   },
 );
@@ -125,7 +125,7 @@ t.test(
     cluster.run(machineProvider({ loadBalancers: { range, tryPort: async () => problem } }));
     await cluster.balancer('a');
     await cluster.until(
-      'a node is missed',
+      'the lack of a ready node is reported',
       async () => (await cluster.events('UnAvailableLoadBalancer')).length > 0,
     );
     t.equal(await cluster.addressOf('a'), undefined);
@@ -136,7 +136,7 @@ t.test(
     t.equal(await cluster.addressOf('a'), undefined);
     problem = undefined;
     t.equal(await cluster.published('a'), '127.160.0.1');
-    problem = 'inUse'; // By the kube-proxy, which serves the address from now on.
+    problem = 'inUse'; // kube-proxy uses the port, because it serves the published address.
     await cluster.patch(serviceKind, 'a', { spec: { ports: [{ name: 'other', port: 81 }] } });
     await cluster.advance(30_000);
     t.equal(await cluster.addressOf('a'), '127.160.0.1');

@@ -184,7 +184,7 @@ t.test('pods that arrive together get one attachment, unless the volume allows s
     await cluster.create(csiDriverKind, driver);
     await run('a', 'node-1');
     await run('b', 'node-2');
-    t.same(await holders(), [], 'this driver needs none');
+    t.same(await holders(), [], 'this driver needs no attachments');
     await cluster.delete(csiDriverKind, 'disk.example');
     t.equal((await holders()).length, count, mode);
   }
@@ -233,7 +233,7 @@ t.test(
     t.match(
       await cluster.get(persistentVolumeClaimKind, 'c'),
       { status: { capacity: size } },
-      'expansion is not its job',
+      'the binder does not expand the claim',
     );
     await cluster.patch(persistentVolumeClaimKind, 'c', { metadata: { finalizers: null } });
     await cluster.delete(persistentVolumeClaimKind, 'c');

@@ -46,9 +46,9 @@ const cases: readonly (readonly [
   ['above the target: in proportion', [1000, 1000], 4],
   ['below: in proportion', [250, 250, 250, 250], 2],
   ['within a tenth: nothing', [540, 540], 2],
-  ['missing figures count as idle going up', [1000, undefined], 2],
-  ['missing figures count as busy going down', [100, undefined, undefined], 3],
-  ['no figures at all', [undefined], 'did not receive metrics for targeted pods (pods might be unready)'],
+  ['missing metrics count as idle when scaling up', [1000, undefined], 2],
+  ['missing metrics count as busy when scaling down', [100, undefined, undefined], 3],
+  ['no metrics at all', [undefined], 'did not receive metrics for targeted pods (pods might be unready)'],
 ];
 t.test('replicas by utilization (replica_calculator)', async (t) => {
   for (const [what, usages, replicas] of cases) {
@@ -121,19 +121,19 @@ t.test('behaviour: stabilization, policies and bounds', async (t) => {
   t.match(
     decideReplicas(spec, history, { current: 2, desired: 18, nowMs: at(0) }),
     { replicas: 6, limited: ['ScaleUpLimit'] },
-    'four pods or twice as many in 15 s',
+    'at most four more pods, or twice as many, in 15 s',
   );
   noteScaling(history, 2, 6, at(0));
   t.match(
     decideReplicas(spec, history, { current: 6, desired: 18, nowMs: at(5) }),
     { replicas: 6 },
-    'the period is used up',
+    'the limit of this period is reached',
   );
   t.match(decideReplicas(spec, history, { current: 6, desired: 18, nowMs: at(16) }), { replicas: 12 });
   t.match(
     decideReplicas(spec, history, { current: 12, desired: 3, nowMs: at(60) }),
     { replicas: 12, stabilized: ['ScaleDownStabilized'] },
-    'five minutes of the highest',
+    'the highest recommendation of the last five minutes applies',
   );
   t.match(decideReplicas(spec, history, { current: 12, desired: 3, nowMs: at(400) }), { replicas: 3 });
   t.match(decideReplicas(spec, newHistory(), { current: 19, desired: 50, nowMs: at(0) }), {

@@ -70,7 +70,11 @@ t.test(
       request('person', await pemFor('ann', 'dev'), 'kube-apiserver-client'),
     );
     await cluster.advance(5_000);
-    t.equal((await get(cluster, 'person'))?.status?.conditions, undefined, 'a person decides about people');
+    t.equal(
+      (await get(cluster, 'person'))?.status?.conditions,
+      undefined,
+      "a user's request needs manual approval",
+    );
     await cluster.advance(3_660_000);
     t.equal(await get(cluster, 'node'), undefined);
     const person = await get(cluster, 'person');

@@ -50,7 +50,7 @@ t.test('custom resources with a scale subresource are scaled, and count for budg
     customKind(await cluster.get<CustomResourceDefinition>(definitionKind, definition.metadata.name));
   await cluster.until('the kind is served', async () => (await find()) !== undefined);
   const kind = await find();
-  if (kind === undefined) throw new Error('it was served');
+  if (kind === undefined) throw new Error('the kind is no longer served');
   const apiVersion = 'example.com/v1';
   const rollout = await cluster.create<KubeObject>(kind, {
     apiVersion,
@@ -74,7 +74,7 @@ t.test('custom resources with a scale subresource are scaled, and count for budg
     spec: { selector: { matchLabels: labels }, maxUnavailable: '50%' },
   });
   const budget = async () => (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
-  await cluster.until('half of them may go', async () => (await budget())?.disruptionsAllowed === 2);
+  await cluster.until('two disruptions are allowed', async () => (await budget())?.disruptionsAllowed === 2);
   t.match(await budget(), { expectedPods: 4, desiredHealthy: 2, currentHealthy: 4 });
   await cluster.create<HorizontalPodAutoscaler>(autoscalerKind, {
     apiVersion: 'autoscaling/v2',

@@ -48,7 +48,12 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   ],
   ['a percentage of unavailable pods is rounded up', { maxUnavailable: '60%' }, [aOld, bOld], 'a-old b-old'],
   ['a terminating pod occupies its node', {}, [daemon('a-new', 'Ready', deleting), bOld], ''],
-  ['a terminating pod that has ended does not', {}, [daemon('a-new', 'Failed', deleting), bOld], 'create'],
+  [
+    'a terminating pod that has ended frees its node',
+    {},
+    [daemon('a-new', 'Failed', deleting), bOld],
+    'create',
+  ],
   [
     'a surge does not wait for a terminating pod',
     surge,
@@ -71,7 +76,7 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   ],
   ['an old pod on a tainted node gets no successor', surge, [aNew, bNew, daemon('t-old')], 't-old'],
   [
-    'that pod stays while another node is not served',
+    'the old pod on a tainted node stays while another node has no ready pod',
     surge,
     [aNew, daemon('b-new', 'Running'), daemon('t-old')],
     '',

@@ -109,7 +109,7 @@ t.test(
       most = Math.max(most, pods.length);
       return pods.length === 3 && pods.every((pod) => image(pod) === 'node:2');
     });
-    t.equal(least, 3, 'never one less');
+    t.equal(least, 3, 'never fewer than three');
     t.ok(most >= 4 && most <= 5, `${most} at once`);
   },
 );

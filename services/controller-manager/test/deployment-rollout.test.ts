@@ -142,7 +142,7 @@ t.test('an invalid image stops the rollout, its deadline is reported, and undo r
   t.match(await progressing(cluster), { status: 'False', message: /has timed out progressing\.$/ });
   await cluster.patch(deploymentKind, 'web', withImage('node:1'));
   await cluster.until('restored', () => isDone(cluster));
-  t.equal((await sets(cluster)).length, 2, 'the old set is taken up again');
+  t.equal((await sets(cluster)).length, 2, 'the old set is reused');
   const old = (await sets(cluster)).find((set) => set.spec?.replicas === 4);
   t.match(old?.metadata.annotations, {
     'deployment.kubernetes.io/revision': '3',
@@ -232,10 +232,10 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
   const again = { spec: { template: { metadata: { annotations: { try: 'again' } } } } };
   await cluster.patch(deploymentKind, 'web', again);
   await cluster.advance(20_000);
-  t.equal((await sets(cluster)).length, 3, 'the first, and two that do not get ready');
+  t.equal((await sets(cluster)).length, 3, 'the first set, and two that never become ready');
   await cluster.patch(deploymentKind, 'web', withImage('node:3'));
   await cluster.until('done', () => isDone(cluster));
-  await cluster.until('none is kept', async () => (await sets(cluster)).length === 1, 10_000);
+  await cluster.until('no old set is kept', async () => (await sets(cluster)).length === 1, 10_000);
 });
 
 t.test('scaling during a stuck rollout changes both sets in proportion', async (t) => {
@@ -299,6 +299,9 @@ t.test('minReadySeconds slows a rollout down, and is copied to the existing set'
   await cluster.create(deploymentKind, deployment(2));
   await cluster.until('2', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { minReadySeconds: 10 } });
-  await cluster.until('known to the set', async () => (await sets(cluster))[0]?.spec?.minReadySeconds === 10);
+  await cluster.until(
+    'the set is updated',
+    async () => (await sets(cluster))[0]?.spec?.minReadySeconds === 10,
+  );
   t.equal((await sets(cluster)).length, 1);
 });

@@ -50,7 +50,7 @@ function setOf(
   };
 }
 
-t.test('the surge is rounded up, the unavailable pods down, and they are not both zero', async (t) => {
+t.test('maxSurge is rounded up, maxUnavailable down, and they are not both zero', async (t) => {
   for (const [spec, expected] of [
     [{}, [3, 2]],
     [rolling(0, '5%'), [0, 1]],
@@ -64,7 +64,7 @@ t.test('the surge is rounded up, the unavailable pods down, and they are not bot
     );
 });
 
-t.test('scaling gives the remainder to the larger set, or to the newer up and the older down', async (t) => {
+t.test('scaling favours the larger set; in a tie the newer grows and the older shrinks', async (t) => {
   const cases: [old: number, current: number, spec: object, steps: string][] = [
     [8, 5, { replicas: 15, ...rolling(3) }, 'old=11 new=7'],
     [1, 1, { replicas: 3 }, 'new=2 old=1'],
@@ -207,7 +207,7 @@ t.test('Recreate waits for old pods that have not ended, and for no others', asy
   );
 });
 
-t.test('the history loses its lowest revisions, if they are certainly empty', async (t) => {
+t.test('the oldest revisions are deleted, if they are known to have no pods', async (t) => {
   const busy = { ...setOf('busy', 1, 0), status: { replicas: 1, observedGeneration: 1 } };
   const unobserved = { ...setOf('unobserved', 2, 0), status: { replicas: 0 } };
   const sets = [setOf('kept', 4, 0), busy, unobserved, setOf('empty', 3, 0), setOf('new', 5, 1)];

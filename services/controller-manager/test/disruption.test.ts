@@ -78,7 +78,7 @@ t.test('an unready pod uses up the budget; pods without a controller have no sca
     metadata: { name: 'bare', namespace: 'default', labels },
     spec,
   });
-  await cluster.until('a bare pod is healthy, and nobody asked for it', async () => {
+  await cluster.until('the budget counts three healthy pods', async () => {
     const { currentHealthy, disruptionsAllowed } = (await status(cluster)) ?? {};
     return currentHealthy === 3 && disruptionsAllowed === 1;
   });

@@ -168,7 +168,7 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
   await cluster.patch(endpointsKind, 'web', {
     metadata: { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
   });
-  await cluster.until('not any more', async () => (await slices(cluster)).length === 0);
+  await cluster.until('mirroring stops', async () => (await slices(cluster)).length === 0);
   t.same(cluster.errors, []);
 });
 
@@ -275,9 +275,13 @@ t.test('as few slices as possible are written', async (t) => {
   t.same(
     plan(range(0, 6)),
     { create: [], update: [['b', 3]], remove: [] },
-    'a new one fills the slice with room',
+    'a new endpoint goes to the slice with room',
   );
-  t.same(plan(range(1, 5)), { create: [], update: [['a', 2]], remove: [] }, 'one gone moves nothing else');
+  t.same(
+    plan(range(1, 5)),
+    { create: [], update: [['a', 2]], remove: [] },
+    'a removal moves no other endpoint',
+  );
   t.same(
     plan(range(1, 6)),
     { create: [], update: [['a', 3]], remove: [] },

@@ -24,7 +24,7 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
   ['a reference with a wrong kind has no owner', ownedBy(owner, { kind: 'Pod' }), [owner], 'Background'],
   ["a dependent's finalizer orphan is respected", { finalizers: ['orphan'], ...blocking }, [], 'Orphan'],
   [
-    'so is its finalizer foregroundDeletion',
+    "a dependent's finalizer foregroundDeletion is respected",
     { finalizers: ['foregroundDeletion'], ...blocking },
     [],
     'Foreground',
@@ -35,7 +35,7 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
     [waiting, secret('leaf', ownedBy(secret('x')))],
     'Foreground',
   ],
-  ['a background deletion stays one', blocking, [secret('leaf', ownedBy(secret('x')))], 'Background'],
+  ['a background deletion propagates', blocking, [secret('leaf', ownedBy(secret('x')))], 'Background'],
   ['the end of a chain is deleted at once', blocking, [waiting], 'Background'],
 ];
 for (const [title, metadata, others, policy] of cases)

@@ -86,7 +86,7 @@ t.test('orphan: the dependents stay without their owner', async (t) => {
     return now?.metadata.ownerReferences?.[0]?.kind === 'Deployment';
   });
   await cluster.advance(3_000);
-  t.same(await counts(cluster), [1, 1, 2], 'the same template: nothing new');
+  t.same(await counts(cluster), [1, 1, 2], 'the same template creates no new objects');
 });
 
 t.test('an owner with another uid does not count; the reference to a missing owner is removed', async (t) => {
@@ -242,9 +242,12 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     (await cluster.get<Namespace>(namespaceKind, 'team')).status?.conditions?.find(
       (condition) => condition.type === type,
     );
-  await cluster.until('pods are first', async () => (await why('NamespaceContentRemaining')) !== undefined);
+  await cluster.until(
+    'remaining content is reported',
+    async () => (await why('NamespaceContentRemaining')) !== undefined,
+  );
   t.match(await why('NamespaceContentRemaining'), { status: 'False' }, 'Kubernetes 1.34 does not count pods');
-  t.equal((await cluster.list(deploymentKind)).length, 1, 'the rest is there while pods run');
+  t.equal((await cluster.list(deploymentKind)).length, 1, 'other objects stay while pods run');
   await cluster.until(
     'all but one',
     async () => (await why('NamespaceFinalizersRemaining'))?.status === 'True',

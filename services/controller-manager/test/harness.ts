@@ -7,7 +7,7 @@ import { controllers as every } from '../src/controllers/index.js';
 
 /** How the simulated kubelets treat a pod: when it becomes ready and how it ends. */
 export interface PodScript {
-  /** Undefined: never. */
+  /** If undefined, the pod never becomes ready. */
   readonly readyAfterMs?: number;
   /** The pod ends by itself after this time. */
   readonly exitAfterMs?: number;

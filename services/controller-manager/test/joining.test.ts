@@ -8,7 +8,7 @@ t.test('the first free /24 overlaps no other range', async (t) => {
   t.equal(freePodCidr('10.64.128.0/17', ['10.64.1.0/24', 'fd00::/64']), '10.64.128.0/24');
   t.equal(freePodCidr('10.64.128.0/17', ['10.64.128.0/23', '10.64.130.16/28']), '10.64.131.0/24');
   t.equal(freePodCidr('10.0.0.0/23', [], '10.0.0.0/24'), '10.0.1.0/24', 'the search continues');
-  t.equal(freePodCidr('10.0.0.0/23', [], '10.0.1.0/24'), '10.0.0.0/24', 'and goes round');
+  t.equal(freePodCidr('10.0.0.0/23', [], '10.0.1.0/24'), '10.0.0.0/24', 'the search wraps around');
   for (const range of ['10.64.128.0/24', '10.0.0.0/25', 'fd00::/16', 'none'])
     t.equal(freePodCidr(range, ['10.64.128.0/24']), undefined, range);
 });

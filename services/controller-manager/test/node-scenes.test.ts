@@ -17,7 +17,7 @@ function node(name: string, status = 'True', spec: Node['spec'] = {}, heartbeat 
   return { ...head('Node', name), spec, status: { conditions } };
 }
 
-t.test('a node is lost after 40 s without a heartbeat, once the watch on Leases shows news', async (t) => {
+t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets an event', async (t) => {
   const scene = new Scene(
     nodeLifecycleController,
     node('a'),
@@ -62,7 +62,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the watch on Leases 
   );
 });
 
-t.test('one node in ten seconds is given up, and none if no node is ready', async (t) => {
+t.test('NoExecute is added to one node in ten seconds, and to none if no node is ready', async (t) => {
   const [noSchedule, noExecute] = [taint('not-ready', 'NoSchedule'), taint('not-ready', 'NoExecute')];
   const unready = (name: string, taints = [noSchedule]) => node(name, 'False', { taints });
   const scene = new Scene(nodeLifecycleController, unready('a'), unready('b'), node('c'));
@@ -115,7 +115,7 @@ function watching() {
     ...createSimulation({ seed: 1 }).world('a'),
     clock: { nowMs: () => 0, monotonicMs: () => state.nowMs },
   };
-  /** Only the kubelet at port 1 has answered. All of them end at 2 s. */
+  /** Only the kubelet at port 1 has answered. All kubelets exit at 2 s. */
   const watchProcess: WatchProcess = ({ address: { port }, ended }) => {
     state.open.set(port, () => ended?.());
     return {

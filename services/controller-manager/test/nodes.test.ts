@@ -205,7 +205,10 @@ t.test('status changes by others are kept while a pod is terminated', async (t) 
     await cluster.create(podKind, { ...held, spec, metadata: { ...metadata, finalizers } });
     await giveUp(cluster);
     const find = () => cluster.get<Pod>(podKind, 'held');
-    await cluster.until('it is to go', async () => (await find()).metadata.deletionTimestamp !== undefined);
+    await cluster.until(
+      'the pod terminates',
+      async () => (await find()).metadata.deletionTimestamp !== undefined,
+    );
     const types = (await find()).status?.conditions?.map(({ type }) => type).sort();
     t.same(types, ['DisruptionTarget', 'example.com/gate'], controller);
     t.same(cluster.errors, []);
@@ -249,7 +252,7 @@ t.test('terminating pods of an out-of-service node are removed at once; others s
   t.same(await names(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');
   const known = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...known, outOfService] } });
-  await cluster.until('it is gone', async () => !(await names()).includes('db-0'), 5_000);
+  await cluster.until('db-0 is gone', async () => !(await names()).includes('db-0'), 5_000);
   t.same(await names(), ['stays']);
   await cluster.delete(nodeKind, 'node-1');
   await cluster.advance(1_000);
@@ -293,7 +296,7 @@ t.test('the state of a zone determines its eviction rate', async (t) => {
     ['one of three', zone('a', 2, 1), 0.1],
     ['most of a small zone', zone('a', 2, 3), 0],
     ['most of a large zone', zone('a', 20, 40), 0.01],
-    ['a whole zone, another is well', [...zone('a', 0, 3), ...zone('b', 3, 0)], 0.1],
+    ['a whole zone, while another is healthy', [...zone('a', 0, 3), ...zone('b', 3, 0)], 0.1],
     ['everything: the control plane is cut off', [...zone('a', 0, 3), ...zone('b', 0, 3)], 0],
   ];
   for (const [what, nodes, perSecond] of table) t.equal(evictionsPerSecond('/a', nodes), perSecond, what);

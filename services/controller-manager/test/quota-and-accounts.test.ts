@@ -155,7 +155,7 @@ t.test(
       'kubernetes.io/serviceaccount/secret.name': 'robot-token',
     });
     await cluster.delete(serviceAccountKind, 'robot');
-    await cluster.until('gone with it', async () => (await secret()) === undefined, 10_000);
+    await cluster.until('the Secret is deleted', async () => (await secret()) === undefined, 10_000);
     t.same(cluster.errors, []);
   },
 );

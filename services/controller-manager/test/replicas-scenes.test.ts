@@ -59,7 +59,7 @@ for (const [kind, controller, availableField] of [
     }
   });
 
-  t.test(`${kind}: no pod is created while it is being deleted`, async (t) => {
+  t.test(`${kind}: no pod is created while the owner is being deleted`, async (t) => {
     t.strictSame(await start(ownerWith(deleting)).run(), []);
   });
 
@@ -108,7 +108,7 @@ t.test(
   },
 );
 
-t.test("a ReplicaSet's status tells of missing labels and of a failed deletion", async (t) => {
+t.test("a ReplicaSet's status reports missing labels and a failed deletion", async (t) => {
   const template = { metadata: { labels: { tier: 'front', ...labels } } };
   const set = { ...head('ReplicaSet', 'web'), spec: { ...workload, template, replicas: 0 } };
   const scene = new Scene(replicaSetController, set, podIn('Running', 'x', ownedBy(set)));

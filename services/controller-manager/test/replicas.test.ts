@@ -81,7 +81,7 @@ t.test('for pods that cannot be created: ReplicaFailure, an event, and few attem
   const cluster = await TestCluster.start(t, { controllers: ['replicaset'], refuse });
   await cluster.create(replicaSetKind, set('web', 100));
   const conditions = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status?.conditions;
-  await cluster.until('it says so', async () => (await conditions()) !== undefined);
+  await cluster.until('the set has a condition', async () => (await conditions()) !== undefined);
   t.match(await conditions(), [
     { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: /exceeded quota/ },
   ]);

@@ -13,7 +13,7 @@ import { createSimulation } from '@kubelab/world';
 import { type Controller, runControllers } from '../src/controller.js';
 
 export const startMs = Date.UTC(2026, 0, 1);
-/** The time that many seconds after the start of a scene. */
+/** Returns the time at the given number of seconds after the start of a scene. */
 export const second = (seconds: number): string => timestamp(startMs + seconds * 1000);
 const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === object.kind)?.resource ?? '';
 

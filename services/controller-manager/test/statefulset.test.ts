@@ -175,7 +175,7 @@ t.test('returning to an old template reuses its revision with a new number', asy
   t.same(
     revisions.map(({ revision }) => revision).sort(),
     [4, 5],
-    'the limit keeps one besides the live one',
+    'the limit keeps one old revision besides the current one',
   );
 });
 

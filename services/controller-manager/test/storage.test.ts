@@ -88,7 +88,7 @@ t.test('Retain keeps a volume unbound, Delete without a plugin fails', async (t)
   await cluster.until('released', async () => (await volumePhase(cluster, 'kept')) === 'Released');
   await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi'));
   await cluster.advance(20_000);
-  t.equal(await phase(cluster), 'Pending', 'a claim of the same name is another one');
+  t.equal(await phase(cluster), 'Pending', 'a new claim with the same name does not get the volume');
   t.match(await cluster.events('FailedBinding'), [
     'FailedBinding: no persistent volumes available for this claim and no storage class is set',
   ]);
@@ -96,7 +96,7 @@ t.test('Retain keeps a volume unbound, Delete without a plugin fails', async (t)
     persistentVolumeKind,
     volume('plain', '1Gi', { persistentVolumeReclaimPolicy: 'Delete' }),
   );
-  await cluster.until('bound to it', async () => (await phase(cluster)) === 'Bound');
+  await cluster.until('the claim is bound', async () => (await phase(cluster)) === 'Bound');
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.until('failed', async () => (await volumePhase(cluster, 'plain')) === 'Failed');
 });

@@ -50,12 +50,12 @@ t.test(
     const cases: readonly (readonly [string, readonly Node[], Endpoint[], readonly string[]])[] = [
       ['even', two, endpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],
       [
-        'one is lent',
+        'endpoints are lent to another zone',
         two,
         endpoints('a', 'a', 'a', 'a', 'a', 'b'),
         ['a>a', 'a>a', 'a>a', 'a>b', 'a>b', 'b>b'],
       ],
-      ['a zone without any', two, endpoints('a', 'a'), ['a>a', 'a>b']],
+      ['a zone without endpoints', two, endpoints('a', 'a'), ['a>a', 'a>b']],
       [
         'a bigger zone',
         [node('x', 'a', '6'), node('y', 'b', '2')],

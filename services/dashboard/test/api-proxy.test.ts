@@ -26,7 +26,7 @@ async function certificate(): Promise<TlsMaterial> {
 async function listen(server: Server): Promise<Address> {
   await new Promise<void>((resolve) => server.listen(0, host, resolve));
   const address = server.address();
-  if (address === null || typeof address === 'string') throw new Error('it has no port');
+  if (address === null || typeof address === 'string') throw new Error('the server has no port');
   return { host, port: address.port };
 }
 
@@ -92,7 +92,7 @@ t.test('open requests to a silent apiserver end, and are sent to another one', a
   await held;
   proxy.leave(first.address);
   await upgraded.ended;
-  await t.rejects(watch.text(), 'a watch that is cut off is no watch that ended');
+  await t.rejects(watch.text(), 'an interrupted watch fails instead of ending normally');
   t.equal(await waiting, 'second');
   t.equal(await ask(), 'second');
 });

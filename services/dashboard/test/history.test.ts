@@ -7,7 +7,7 @@ import { answerHistory, listTraces } from '../src/history/history-service.js';
 const traceId = '0af7651916cd43dd8448eb211c80319c';
 const login = { group: '', resource: 'secrets', namespace: 'default', name: 'login' };
 
-/** `answers` are those of history-0, by method. */
+/** `answers` are the responses of history-0, by method. */
 function open(t: Test, answers: Readonly<Record<string, object>>) {
   const world = createRealWorld({ host: 'history' });
   const store = openSoloStore(world, silentTelemetry(world, 'etcd-raft', 'solo'));

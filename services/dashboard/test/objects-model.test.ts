@@ -85,7 +85,7 @@ t.test('listable kinds, each once, in its preferred version', async (t) => {
   if (pods === undefined || nodes === undefined) throw new Error('no kinds');
   t.equal(pathOf(pods, { namespace: 'a', name: 'b' }), '/api/v1/namespaces/a/pods/b');
   t.equal(pathOf(pods), '/api/v1/pods');
-  t.equal(pathOf(nodes, { namespace: 'a', name: 'n' }), '/api/v1/nodes/n', 'a namespace means nothing there');
+  t.equal(pathOf(nodes, { namespace: 'a', name: 'n' }), '/api/v1/nodes/n', 'nodes have no namespace');
 });
 
 t.test('rows of a table keep their columns and their identity', async (t) => {
@@ -138,7 +138,7 @@ t.test('a collection keeps the latest version of each key, sorted, up to its lim
   items.set({ key: 'd' });
   t.equal(items.get('b')?.value, 2);
   t.equal(items.size, 3);
-  t.equal(items.overflow, 1, 'the fourth is counted only');
+  t.equal(items.overflow, 1, 'the fourth item is counted, but not kept');
   items.delete('d');
   t.equal(items.overflow, 0);
   items.delete('a');
@@ -217,7 +217,7 @@ t.test('the tree of owners goes from the topmost to the last dependent, without 
   t.same(
     tree?.children.map(({ object }) => object.name),
     ['set'],
-    'only the way to the object',
+    'only the path to the object',
   );
   t.equal(tree?.children[0]?.isSubject, true);
   t.same(
@@ -251,14 +251,14 @@ t.test('a followed log continues where its stream ended, without missing or repe
     log.push(written.filter((line) => line === '' || line >= since).join('\n'));
     if (textsOf(log).join() !== textsOf(whole).join()) wrong.push(broken);
   }
-  t.same(wrong, [], 'wherever it breaks');
+  t.same(wrong, [], 'the same lines, wherever the stream breaks');
   whole.begin();
   whole.push('09:04 four\n09:05 the next run\n');
   t.same(textsOf(whole).slice(-2), ['09:04 four', '09:05 the next run']);
   const burst = new LogLines(9_999, false);
   t.same(burst.wanted, { tailLines: 2_000 });
   burst.push('09:00 at once\n'.repeat(2_000));
-  t.same(burst.wanted, { sinceTime: '09:00', tailLines: 2_000 }, 'there may have been more of them');
+  t.same(burst.wanted, { sinceTime: '09:00', tailLines: 2_000 }, 'more lines may have this timestamp');
 });
 
 t.test('log lines: split anywhere, limited in number, without terminal codes', async (t) => {
@@ -276,7 +276,7 @@ t.test('log lines: split anywhere, limited in number, without terminal codes', a
   log.end();
   t.equal(log.lines().at(-1)?.text, 'rest');
   log.push(`09:05 ${'x'.repeat(20_000)}`);
-  t.equal(log.lines().length, 3, 'an endless line is broken');
+  t.equal(log.lines().length, 3, 'a very long line is split');
   t.same(
     findLines(
       [

@@ -52,5 +52,5 @@ t.test('an entry has a term if the member has reported it', async (t) => {
   ];
   const found = [4, 5, 7, 8, 9, 10].map((index) => termAt({ ...follower, terms }, index));
   t.same(found, [undefined, 1, 1, 3, 3, undefined]);
-  t.equal(termAt(follower, 9), undefined, 'an older recording has none');
+  t.equal(termAt(follower, 9), undefined, 'an older recording has no terms');
 });

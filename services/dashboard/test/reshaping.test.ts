@@ -68,7 +68,7 @@ t.test('the Raft view shows the members of each moment, and counts voters for th
   t.match(cardOf(state.name, state, []), { look: 'learner', words: 'learner · no vote' });
 });
 
-t.test('a removal is shown as one happening, and not as a failure', async (t) => {
+t.test('a removal is shown as one event, and not as a failure', async (t) => {
   const seen = new Happenings();
   const look = (name: string, state: 'running' | 'down') => ({
     name,

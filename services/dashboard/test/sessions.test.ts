@@ -29,7 +29,7 @@ t.test('a sign-in token works once, for its user, within five minutes', async (t
   const sessions = createSessions(world, 'key');
   const token = sessions.mint(admin);
   t.same(sessions.redeem(token), admin);
-  t.equal(sessions.redeem(token), undefined, 'a second time it is worth nothing');
+  t.equal(sessions.redeem(token), undefined, 'a used token is refused');
   const late = sessions.mint(admin);
   world.pass(5 * 60_000);
   t.equal(sessions.redeem(late), undefined);

@@ -82,7 +82,7 @@ t.test('a stale claim of a former active scheduler is no takeover', async (t) =>
   t.same(linesOf(seen), ['2 scheduler-1 takes over from scheduler-0']);
 });
 
-t.test('a happening leads to the incident of its component and time', async (t) => {
+t.test('an event links to the incident of its component and time', async (t) => {
   const incident = (id: number, startMs: number, subject: string): IncidentSummary =>
     Object({ id, startMs, lastMs: startMs + 2_000, subjects: [subject] });
   const incidents = [

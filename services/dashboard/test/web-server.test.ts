@@ -127,7 +127,7 @@ t.test('a WebSocket sends the session as a subprotocol, which the response does 
   t.equal(ws.protocol, 'v1.page.kubelab.dev');
   ws.send('{"edge":["a",{"toString":1}]}');
   const [code] = await once(ws, 'close');
-  t.equal(code, 1007, 'a message that makes no sense ends its own connection');
+  t.equal(code, 1007, 'an invalid message closes only its own connection');
   const refused = new WebSocket(`ws://${host}:${port}/dashboard/live`, ['v1.page.kubelab.dev'], { origin });
   const [error] = await once(refused, 'error');
   t.match(String(error), /401/);
@@ -149,5 +149,5 @@ t.test('no request can end the server', async (t) => {
   const session = await sessionOf(await signIn(mint()));
   t.match(await upgradeOf('/api/v1/pods?watch=1', `authorization: Bearer ${session}`), / 400 /);
   t.equal((await fetch(`${origin}//`)).status, 404);
-  t.equal((await who({ authorization: 'Bearer .', cookie: '=;;' })).status, 401, 'it still answers');
+  t.equal((await who({ authorization: 'Bearer .', cookie: '=;;' })).status, 401, 'the server still answers');
 });

@@ -146,7 +146,11 @@ t.test('a file that is not a database is refused; one valid meta page is enough'
   await t.rejects(read(good.subarray(0, 50)), /no bbolt database/);
   await t.rejects(read(Buffer.alloc(20_000)), /no bbolt database/);
   t.same(await spoilt((bytes) => bytes.fill(0, 0, 200)), { many }, 'the second meta is enough');
-  t.same(await spoilt((bytes) => bytes.fill(0, pageBytes, pageBytes + 200)), { many }, 'so is the first');
+  t.same(
+    await spoilt((bytes) => bytes.fill(0, pageBytes, pageBytes + 200)),
+    { many },
+    'the first meta is enough',
+  );
   await t.rejects(
     spoilt((bytes) => bytes.fill(0, 0, 2 * pageBytes)),
     /no bbolt database/,

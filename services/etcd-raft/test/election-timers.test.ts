@@ -70,8 +70,8 @@ t.test('heartbeats reset the reported timer, and a leader has none', async (t) =
       elapsed.push(timeoutMs - leftMs);
       await cluster.wait(40);
     }
-    t.ok(Math.min(...elapsed) < 80 && Math.max(...elapsed) > 180, `it runs down: ${elapsed}`);
-    t.ok(Math.max(...elapsed) < heartbeatIntervalMs + 50, 'no further than to the next heartbeat');
+    t.ok(Math.min(...elapsed) < 80 && Math.max(...elapsed) > 180, `the timer runs down: ${elapsed}`);
+    t.ok(Math.max(...elapsed) < heartbeatIntervalMs + 50, 'each heartbeat resets the timer');
   });
 });
 

@@ -67,7 +67,7 @@ t.test('a member that wakes up late waits longer for its leader, but not for eve
   const raft = follower();
   const time = clocked(raft, 400);
   await time.pass(2 * electionTimeoutMs);
-  t.equal(raft.role, 'follower', 'it was held up, so the leader may have been');
+  t.equal(raft.role, 'follower', 'the member was delayed, so the leader may have been, too');
   await time.pass(4 * electionTimeoutMs);
   t.equal(raft.role, 'preCandidate');
 });

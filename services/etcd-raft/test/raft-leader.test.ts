@@ -1,4 +1,4 @@
-// A single leader, whose followers the tests play.
+// A single leader. The tests act as its followers.
 import t from 'tap';
 import type { Configuration, MembershipChange } from '../src/contract.js';
 import type { Raft } from '../src/raft/raft.js';
@@ -126,7 +126,7 @@ t.test('heartbeats ask for replies twice per election timeout, or always if some
     t.equal(roundsOf(raft), '1234567');
 });
 
-t.test('a follower is spare if enough voters are at least as far', async (t) => {
+t.test('a follower is spare if enough voters have at least as much of the log', async (t) => {
   const sparesOf = (raft: Raft) => [...'abcd'].filter((id) => raft.isSpare(id)).join('');
   t.strictSame(
     ['bcd', 'b', 'c', 'd'].map((responding) => sparesOf(leader(responding))),

@@ -324,5 +324,9 @@ t.test('followers answer only heartbeats whose replies are needed', async (t) =>
     follower.step(message);
     return settle(follower);
   });
-  t.match(replies, [{ type: 'heartbeatReply' }, { type: 'heartbeatReply' }], 'a read waits for them');
+  t.match(
+    replies,
+    [{ type: 'heartbeatReply' }, { type: 'heartbeatReply' }],
+    'followers reply while a read waits',
+  );
 });

@@ -67,7 +67,7 @@ scenario("a scheduler's decision is found by its pod's uid, also after a restart
   t.same(await ask('decision', { uid: '3' }), {});
 });
 
-scenario('an object has its history after deletion, creation anew, and a restart', async (parts) => {
+scenario('an object keeps its history after deletion, recreation and a restart', async (parts) => {
   const { t, a, b, report, settle, ask } = parts;
   report(b, 2, { object: { phase: 'Running' } });
   report(a, 1, { type: 'created', uid: 'first' });
@@ -90,7 +90,7 @@ scenario('an object has its history after deletion, creation anew, and a restart
   await t.rejects(ask('object', web), { code: 'invalidArgument' });
 });
 
-scenario('heartbeats are joined, and are no changes', async ({ t, a, report, settle, ask }) => {
+scenario('heartbeats are merged, and do not count as changes', async ({ t, a, report, settle, ask }) => {
   report(a, 1, { type: 'created' });
   for (const revision of [2, 3, 5]) report(a, revision, { heartbeats: 1 });
   await settle();

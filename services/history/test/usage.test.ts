@@ -21,7 +21,7 @@ async function finish<T>(simulation: ReturnType<typeof createSimulation>, work: 
   return work;
 }
 
-/** The keeper alone, with a clock that the test sets. `startMs` is a full hour. */
+/** The keeper alone, with a clock that the test sets. `startMs` is on the hour. */
 async function openKeeper(bytesMax = 64 * 2 ** 20) {
   const simulation = createSimulation({ seed: 1 });
   const simulated = simulation.world('history-0');
@@ -129,7 +129,7 @@ t.test('long periods count each sample once, also late ones and after a restart'
   t.strictSame(await check(6 * hourMs, minuteMs), [...Array(10).fill(3), ...Array(15).fill(2)]);
   t.strictSame(await check(24 * hourMs, 10 * minuteMs), [3, 2, 2]);
   await add(31 * minuteMs, []);
-  t.strictSame(await check(24 * hourMs, 10 * minuteMs), [3, 2, 2], 'the same once they are summarized');
+  t.strictSame(await check(24 * hourMs, 10 * minuteMs), [3, 2, 2], 'the summaries give the same values');
   await check(168 * hourMs, 20 * minuteMs);
   t.ok((await ask({ sinceMs: 0, untilMs: Number.MAX_SAFE_INTEGER })).points <= 720);
 });

@@ -73,7 +73,7 @@ t.test('a snapshot copies only nodes that changed', async (t) => {
   const untouched = snapshot.node('n1');
   cache.assume(info('x', asks('1')), 'n0');
   cache.putNode(node('n2', { cpu: '8' }));
-  t.equal(snapshot.node('n0')?.milliCpu, 0, 'nothing changes under a cycle');
+  t.equal(snapshot.node('n0')?.milliCpu, 0, 'the snapshot does not change during a cycle');
   t.equal(snapshot.update(cache), 2);
   t.equal(snapshot.node('n0')?.milliCpu, 1_000);
   t.equal(snapshot.node('n2')?.allocatable.milliCpu, 8_000);
@@ -146,7 +146,7 @@ t.test('counts that missed too many changes are computed again, with the same re
   t.equal(snapshot.count(byZone).in('a'), 1);
 });
 
-t.test('the lowest count, assuming another count for one domain', async (t) => {
+t.test('lowest() returns the lowest count, and can override the count of one domain', async (t) => {
   const cache = new SchedulerCache();
   const counts = new DomainCounts(byZone);
   t.equal(counts.lowest(), 0, 'without domains');
@@ -160,7 +160,7 @@ t.test('the lowest count, assuming another count for one domain', async (t) => {
     counts.take(name, cache.node(name));
   }
   t.equal(counts.lowest(), 1);
-  t.equal(counts.lowest('b', 5), 2, 'then another is lowest');
+  t.equal(counts.lowest('b', 5), 2, 'another domain becomes the lowest');
   t.equal(counts.lowest('a', 0), 0);
   t.equal(counts.lowest('c', 9), 1);
 });

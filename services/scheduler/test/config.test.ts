@@ -102,7 +102,7 @@ const wrong: readonly (readonly [string, string, RegExp])[] = [
   ['two profiles of one name', `${head}profiles: [{}, {}]`, /schedulerName must be unique/],
   ['a percentage above 100', `${head}percentageOfNodesToScore: 101`, /whole number from 0 to 100/],
   [
-    'backoff the wrong way round',
+    'an initial backoff above the maximum',
     `${head}podInitialBackoffSeconds: 9\npodMaxBackoffSeconds: 3`,
     /podMaxBackoffSeconds/,
   ],

@@ -73,7 +73,7 @@ const cases: [
   ],
   [
     'NodeUnschedulable',
-    'an open node or a toleration',
+    'a schedulable node or a toleration',
     {},
     [joins({}), tainted(cordon, {}), tolerates()],
     [joins(cordon), tainted(taint, {}), tainted(cordon, cordon), tolerates('k')],
@@ -123,7 +123,7 @@ const cases: [
   ],
   [
     'PodTopologySpread',
-    'other counts or domains',
+    'a change of the counts or domains',
     spreading(),
     [
       comes(web),

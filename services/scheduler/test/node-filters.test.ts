@@ -51,9 +51,9 @@ kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: ${args} }] }]`;
 
 const resources: readonly Case[] = [
-  { title: 'cpu that is exactly there', wanted: pod('p', asks('4')), nodes: [node('a')], want: 'a' },
+  { title: 'exactly enough cpu', wanted: pod('p', asks('4')), nodes: [node('a')], want: 'a' },
   {
-    title: 'cpu of a thousandth too much',
+    title: 'one millicore too much',
     wanted: pod('p', asks('4001m')),
     nodes: [node('a')],
     want: none(1, '1 Insufficient cpu'),
@@ -65,13 +65,13 @@ const resources: readonly Case[] = [
     want: none(1, '1 Insufficient memory'),
   },
   {
-    title: 'both, each counted',
+    title: 'both missing resources are reported',
     wanted: pod('p', asks('5', '9Gi')),
     nodes: [node('a'), node('b')],
     want: none(2, '2 Insufficient cpu, 2 Insufficient memory'),
   },
   {
-    title: 'what bound pods ask for is gone',
+    title: 'the requests of bound pods count',
     wanted: pod('p', asks('2')),
     nodes: [node('a')],
     there: [pod('x', { on: 'a', ...asks('2500m') })],
@@ -209,7 +209,7 @@ const placement: readonly Case[] = [
   { title: 'NoSchedule', wanted: pod('p'), nodes: [tainted('NoSchedule')], want: noTaint },
   { title: 'NoExecute', wanted: pod('p'), nodes: [tainted('NoExecute')], want: noTaint },
   {
-    title: 'PreferNoSchedule keeps nobody away',
+    title: 'PreferNoSchedule rejects no pod',
     wanted: pod('p'),
     nodes: [tainted('PreferNoSchedule')],
     want: 'a',
@@ -233,7 +233,7 @@ const placement: readonly Case[] = [
     want: 'a',
   },
   {
-    title: 'Equal is what no operator means',
+    title: 'the default operator is Equal',
     wanted: tolerating({ key: 'k', value: 'v' }),
     nodes: [tainted('NoSchedule')],
     want: 'a',
@@ -301,7 +301,12 @@ const placement: readonly Case[] = [
   { title: 'Gt', wanted: affinity('size', 'Gt', ['4']), nodes: [ssd], want: 'a' },
   { title: 'Gt of an equal number', wanted: affinity('size', 'Gt', ['5']), nodes: [ssd], want: noAffinity },
   { title: 'Lt', wanted: affinity('size', 'Lt', ['6']), nodes: [ssd], want: 'a' },
-  { title: 'Lt of what is no number', wanted: affinity('disk', 'Lt', ['6']), nodes: [ssd], want: noAffinity },
+  {
+    title: 'Lt of a value that is not a number',
+    wanted: affinity('disk', 'Lt', ['6']),
+    nodes: [ssd],
+    want: noAffinity,
+  },
   {
     title: 'matchFields by name',
     wanted: affinity('metadata.name', 'In', ['b'], 'matchFields'),
@@ -422,7 +427,7 @@ profiles:
     want: 'a',
   },
   {
-    title: 'every address is any address',
+    title: '0.0.0.0 conflicts with every address',
     wanted: ports('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
     there: [ports('x', 80, { on: 'a', hostIP: '0.0.0.0' })],
@@ -442,7 +447,7 @@ const texts: readonly Case[] = [
     want: none(3, '1 Insufficient cpu, 1 node(s) had untolerated taint(s), 1 node(s) were unschedulable'),
   },
   {
-    title: 'ten is before two',
+    title: '10 sorts before 2',
     wanted: pod('p', asks('5')),
     nodes: [
       ...Array.from({ length: 10 }, (_, at) => node(`n${at}`)),

@@ -42,9 +42,9 @@ const filters: readonly (Partial<ClusterShape> & {
     pods: [db('b1')],
     want: 'b1',
   },
-  { title: 'affinity: nobody is there', wanted: pod('p', near(term('db'))), want: friends },
+  { title: 'affinity: no pod matches', wanted: pod('p', near(term('db'))), want: friends },
   {
-    title: 'affinity: the first of a group that wants itself',
+    title: 'affinity: the first pod of a group with affinity to itself',
     wanted: pod('p', { labels: { app: 'db' }, ...near(term('db')) }),
     want: 'a1',
   },
@@ -93,7 +93,7 @@ const filters: readonly (Partial<ClusterShape> & {
     want: 'a2',
   },
   {
-    title: 'affinity: matchLabelKeys demands the own value',
+    title: "affinity: matchLabelKeys requires the pod's own value",
     wanted: pod('p', { labels: { version: '2' }, ...near(term('db', { matchLabelKeys: ['version'] })) }),
     pods: [
       db('a1', { labels: { app: 'db', version: '1' } }),
@@ -135,13 +135,13 @@ const filters: readonly (Partial<ClusterShape> & {
     want: 'b1',
   },
   {
-    title: 'anti-affinity: each term counts for itself',
+    title: 'anti-affinity: each term applies separately',
     wanted: pod('p', far(term('db', host), term('x', host))),
     pods: [db('a1'), pod('y', { on: 'a2', labels: { app: 'x' } })],
     want: 'b1',
   },
   {
-    title: 'symmetry: a pod that is there objects',
+    title: 'symmetry: the anti-affinity of an existing pod applies',
     wanted: pod('p', { labels: { app: 'web' } }),
     pods: [db('a1', far(term('web')))],
     want: 'b1',
@@ -153,7 +153,7 @@ const filters: readonly (Partial<ClusterShape> & {
     want: none("node(s) didn't satisfy existing pods anti-affinity rules"),
   },
   {
-    title: 'symmetry: it speaks of its own namespace',
+    title: "symmetry: an existing pod's term covers only its own namespace",
     wanted: pod('p', { labels: { app: 'web' }, namespace: 'prod' }),
     pods: [db('a1', far(term('web')))],
     want: 'b1',
@@ -216,21 +216,21 @@ const scores: readonly (Partial<ClusterShape> & {
     pods: [db('a1')],
     want: { a1: 0, a2: 0, b1: 100 },
   },
-  { title: 'nobody to like', wanted: pod('p', likes(5, 'db')), want: undefined },
+  { title: 'no pod matches', wanted: pod('p', likes(5, 'db')), want: undefined },
   {
-    title: 'symmetry: liked by a pod that is there',
+    title: 'symmetry: preferred affinity of an existing pod',
     wanted: pod('p', { labels: { app: 'web' } }),
     pods: [db('b1', likes(3, 'web'))],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
-    title: 'symmetry: disliked by a pod that is there',
+    title: 'symmetry: preferred anti-affinity of an existing pod',
     wanted: pod('p', { labels: { app: 'web' } }),
     pods: [db('b1', dislikes(3, 'web'))],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
-    title: 'symmetry: required by a pod that is there counts 1',
+    title: 'symmetry: required affinity of an existing pod has weight 1',
     wanted: pod('p', { labels: { app: 'web' } }),
     pods: [db('b1', near(term('web')))],
     want: { a1: 0, a2: 0, b1: 100 },

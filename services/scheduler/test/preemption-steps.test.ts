@@ -97,35 +97,29 @@ t.test('the search ends with enough candidates, if one of them violates no budge
   }
 });
 
-t.test(
-  'a nominated pod waits only for its own kind of victims, on a node that it can still use',
-  async (t) => {
-    const cases: [PodShape, condition: object, victims: string][] = [
-      [{}, {}, ''],
-      [{ deleting: false }, {}, 'y'],
-      [{ priority: 100 }, {}, 'y'],
-      [{ on: 'b' }, {}, 'y'],
-      [{}, { status: 'False' }, 'y'],
-      [{}, { reason: 'EvictionByEvictionAPI' }, 'y'],
+t.test('a nominated pod waits only for victims of preemption, on a node that it can still use', async (t) => {
+  const cases: [PodShape, condition: object, victims: string][] = [
+    [{}, {}, ''],
+    [{ deleting: false }, {}, 'y'],
+    [{ priority: 100 }, {}, 'y'],
+    [{ on: 'b' }, {}, 'y'],
+    [{}, { status: 'False' }, 'y'],
+    [{}, { reason: 'EvictionByEvictionAPI' }, 'y'],
+  ];
+  for (const [shape, difference, victims] of cases) {
+    const conditions = [
+      { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler', ...difference },
     ];
-    for (const [shape, difference, victims] of cases) {
-      const conditions = [
-        { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler', ...difference },
-      ];
-      const pods = [
-        { ...pod('x', { on: 'a', deleting: true, ...shape }), status: { conditions } },
-        pod('y', { on: 'a', ...whole }),
-      ];
-      t.equal(
-        await victimsOf(
-          { nodes: onlyA, pods },
-          { ...high(), status: { nominatedNodeName: shape.on ?? 'a' } },
-        ),
-        victims,
-      );
-    }
-  },
-);
+    const pods = [
+      { ...pod('x', { on: 'a', deleting: true, ...shape }), status: { conditions } },
+      pod('y', { on: 'a', ...whole }),
+    ];
+    t.equal(
+      await victimsOf({ nodes: onlyA, pods }, { ...high(), status: { nominatedNodeName: shape.on ?? 'a' } }),
+      victims,
+    );
+  }
+});
 
 t.test('a pod is held back while its victims are deleted, and lower nominations are cleared', async (t) => {
   for (const [isDue, isRefused, expected] of [

@@ -34,7 +34,7 @@ interface Case extends Partial<ClusterShape> {
 
 const cases: readonly Case[] = [
   {
-    title: 'a less important pod goes',
+    title: 'a pod with a lower priority is preempted',
     nodes: [a],
     pods: [low('x', 'a')],
     node: 'a',
@@ -57,7 +57,7 @@ const cases: readonly Case[] = [
     victims: ['x', 'y'],
   },
   {
-    title: 'of equals the one that runs shorter',
+    title: 'among equal priorities, the youngest pod is preempted',
     nodes: [a],
     pods: [
       low('old', 'a', { started: '2026-01-01T00:00:00Z' }),
@@ -68,7 +68,7 @@ const cases: readonly Case[] = [
     victims: ['new'],
   },
   {
-    title: 'pods as important stay',
+    title: 'pods with the same priority stay',
     nodes: [a],
     pods: [low('x', 'a', { priority: 100 })],
     message: `${all(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${all(1, 'No preemption victims found for incoming pod')}`,
@@ -94,7 +94,7 @@ const cases: readonly Case[] = [
       '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable. no new claims to deallocate, preemption: 0/2 nodes are available: 1 No preemption victims found for incoming pod, 1 Preemption is not helpful for scheduling.',
   },
   {
-    title: 'not enough even without them',
+    title: 'preempting all lower-priority pods frees too little',
     nodes: [a],
     pods: [low('x', 'a', { ...asks('1') }), low('y', 'a', { priority: 100, ...asks('3') })],
     message: `${all(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${all(1, 'Insufficient cpu')}`,
@@ -139,7 +139,7 @@ const cases: readonly Case[] = [
     victims: ['x'],
   },
   {
-    title: 'those with a violated budget are spared first',
+    title: 'pods whose budget would be violated are spared first',
     nodes: [a],
     pods: [low('x', 'a', { labels: { app: 'x' } }), low('y', 'a', { priority: 5 })],
     ...budgets(budget('x', 0)),
@@ -148,7 +148,7 @@ const cases: readonly Case[] = [
     victims: ['y'],
   },
   {
-    title: 'the lowest highest priority',
+    title: 'the node whose most important victim has the lowest priority',
     nodes: [a, b],
     pods: [low('x', 'a', { priority: 5 }), low('y', 'b', { priority: 3 })],
     node: 'b',
@@ -273,7 +273,7 @@ t.test('resources for a nominated pod are not given to pods with a lower priorit
   world.nominator.set(createPodInfo(high()), 'a');
   t.match(world.decide(pod('less', { priority: 1, ...asks('2') })), { kind: 'unfit' });
   t.match(world.decide(pod('more', { priority: 200, ...asks('2') })), { kind: 'fits' });
-  t.match(world.decide(high()), { kind: 'fits', node: { name: 'a' } }, 'its own place is its own');
+  t.match(world.decide(high()), { kind: 'fits', node: { name: 'a' } }, 'the nominated pod fits');
 });
 
 t.test('a what-if request does not preempt pods', async (t) => {

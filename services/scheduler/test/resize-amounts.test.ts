@@ -23,10 +23,10 @@ t.test('the maximum of requested and allocated resources, without infeasible one
   const cases: readonly [string, Pod, number][] = [
     ['no resize', pod('100m', '100m'), 100],
     ['not reported yet', pod('100m', undefined), 100],
-    ['it is to have more', pod('300m', '100m'), 300],
-    ['it is to have less', pod('100m', '300m'), 300],
-    ['it waits', pod('300m', '100m', 'Deferred'), 300],
-    ['it will never have it', pod('300', '100m', 'Infeasible'), 100],
+    ['an increase is pending', pod('300m', '100m'), 300],
+    ['a decrease is pending', pod('100m', '300m'), 300],
+    ['the resize is deferred', pod('300m', '100m', 'Deferred'), 300],
+    ['the resize is infeasible', pod('300', '100m', 'Infeasible'), 100],
   ];
   for (const [name, resizing, milliCpu] of cases)
     t.equal(podRequests(resizing, { withDefaults: false }).milliCpu, milliCpu, name);

@@ -136,7 +136,7 @@ const cases: readonly Case[] = [
     want: { a: 100, b: 87 },
   },
   {
-    title: 'balance: nothing to say of a pod that asks for nothing',
+    title: 'balance: no score for a pod without requests',
     plugin: balanced,
     wanted: pod('p'),
     nodes: two,
@@ -158,7 +158,7 @@ const cases: readonly Case[] = [
     want: { a: 0, b: 50, c: 100 },
   },
   {
-    title: 'tolerated ones do not',
+    title: 'tolerated PreferNoSchedule taints do not count',
     plugin: 'TaintToleration',
     wanted: pod('p', { tolerations: [{ key: 'k', operator: 'Exists' }] }),
     nodes: [node('a', { taints: soft('k') }), node('b', { taints: soft('l') })],

@@ -94,7 +94,7 @@ const filters: readonly (Partial<ClusterShape> & { title: string; wanted: Pod; w
     want: 'a1',
   },
   {
-    title: 'pods that are going do not count',
+    title: 'terminating pods do not count',
     wanted: spread(constraint()),
     pods: [there('a1'), there('b1', { app: 'a' }, { deleting: true })],
     want: 'b1',
@@ -130,7 +130,7 @@ const filters: readonly (Partial<ClusterShape> & { title: string; wanted: Pod; w
     want: 'a2',
   },
   {
-    title: 'nodeAffinityPolicy Ignore: they do',
+    title: 'nodeAffinityPolicy Ignore: domains that the pod may not use count',
     wanted: {
       ...spread(constraint()),
       spec: { ...spread(constraint({ nodeAffinityPolicy: 'Ignore' })).spec, containers: [], ...inA },
@@ -146,7 +146,7 @@ const filters: readonly (Partial<ClusterShape> & { title: string; wanted: Pod; w
     want: "0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match pod topology spread constraints.",
   },
   {
-    title: 'nodeTaintsPolicy Honor: it does not',
+    title: 'nodeTaintsPolicy Honor: a tainted domain does not count',
     wanted: spread(constraint({ nodeTaintsPolicy: 'Honor' })),
     nodes: [...nodes, taintedC],
     pods: [there('a1'), there('b1')],
@@ -202,7 +202,7 @@ const scores: readonly (Partial<ClusterShape> & {
   wanted: Pod;
   want: Record<string, number> | undefined;
 })[] = [
-  { title: 'nothing there: all alike', wanted: spread(soft()), want: { a1: 100, a2: 100, b1: 100 } },
+  { title: 'no pods: equal scores', wanted: spread(soft()), want: { a1: 100, a2: 100, b1: 100 } },
   // Zone a has two pods, which gives 2 ln 4 = 3; the other zone has none, which gives 0.
   {
     title: 'fewer is better',
@@ -217,7 +217,7 @@ const scores: readonly (Partial<ClusterShape> & {
     want: { a1: 0, a2: 33, b1: 100 },
   },
   {
-    title: 'a larger maxSkew waters it down',
+    title: 'a larger maxSkew reduces the difference',
     wanted: spread(soft({ maxSkew: 5 })),
     pods: [there('a1')],
     want: { a1: 80, a2: 80, b1: 100 },
@@ -251,7 +251,7 @@ const scores: readonly (Partial<ClusterShape> & {
     pods: [there('x')],
     want: { x: 66, y: 100 },
   },
-  { title: 'defaults: a pod of nobody', wanted: plain, pods: [there('a1')], want: undefined },
+  { title: 'defaults: a bare pod', wanted: plain, pods: [there('a1')], want: undefined },
   {
     title: 'defaults: none when the pod has its own',
     wanted: spread(constraint({ maxSkew: 9 })),

@@ -45,7 +45,7 @@ const cases: readonly Case[] = [
     want: none('persistentvolumeclaim "data" bound to non-existent persistentvolume "v"'),
   },
   {
-    title: 'a claim that is going',
+    title: 'a claim that is being deleted',
     wanted: using('data'),
     claims: [claim('data', {}, { metadata: { ...meta('data'), deletionTimestamp: 'now' } })],
     want: none('persistentvolumeclaim "data" is being deleted'),
@@ -63,7 +63,7 @@ const cases: readonly Case[] = [
     want: none('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
-    title: 'a bound volume says where',
+    title: 'a bound volume determines the node',
     wanted: using('data'),
     claims: [boundTo('data', 'v')],
     volumes: [volume('v', onHost('b'))],
@@ -216,7 +216,7 @@ const cases: readonly Case[] = [
     want: 'a',
   },
   {
-    title: 'as many volumes as a node attaches',
+    title: 'a node at its volume limit is rejected',
     wanted: using('y'),
     claims: [boundTo('x', 'v1'), boundTo('y', 'v2')],
     volumes: [volume('v1', csi('1')), volume('v2', csi('2'))],
@@ -235,7 +235,7 @@ const cases: readonly Case[] = [
     want: 'a',
   },
   {
-    title: 'no node attaches more',
+    title: 'all nodes are at their volume limit',
     wanted: using('y'),
     claims: [boundTo('y', 'v2')],
     volumes: [volume('v2', csi('2'))],

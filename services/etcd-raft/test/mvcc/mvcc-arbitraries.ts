@@ -43,7 +43,7 @@ const deletionOf = (keys: fc.Arbitrary<KeyRange>) =>
     .tuple(keys, fc.boolean())
     .map(([range, prevKv]): Operation => ({ type: 'deleteRange', ...range, prevKv }));
 /**
- * Deletes without end are excluded, unless they are alone. Only with them can a transaction change a key
+ * Open-ended deletes are excluded, unless they are alone. Only with them can a transaction change a key
  * twice, which another test covers.
  */
 const deletion = deletionOf(

@@ -41,7 +41,7 @@ export class TestLeases implements Leases {
   }
 
   detach(key: Key, id: LeaseId): void {
-    if (this.keys.get(text(key)) !== id) throw new Error(`${text(key)} does not hang on lease ${id}`);
+    if (this.keys.get(text(key)) !== id) throw new Error(`${text(key)} is not attached to lease ${id}`);
     this.keys.delete(text(key));
   }
 }

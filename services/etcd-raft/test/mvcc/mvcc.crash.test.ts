@@ -36,7 +36,7 @@ t.test('an LMDB store that was killed while writing has each commit once and com
     };
     t.equal(value('n'), index);
     t.equal(value('sum'), (index * (index + 1)) / 2);
-    t.equal(Number(text(store.meta.get('n') ?? bytes(''))), index, 'meta is of the same moment');
+    t.equal(Number(text(store.meta.get('n') ?? bytes(''))), index, 'the metadata is from the same commit');
     t.equal(store.revision, 1 + 2 * index);
     await store.physicallyCompacted();
     applied = index;

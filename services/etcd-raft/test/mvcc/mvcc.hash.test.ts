@@ -28,7 +28,7 @@ for (const kind of kinds)
     store.txn(request(remove('key-1', 'key-3'), put('key-0', '')), undefined);
     t.equal(await hashKv(store, 0), 1877310824);
     store.compact(150);
-    t.equal(await hashKv(store, 0), 2740790480, 'whether compaction has freed anything yet');
+    t.equal(await hashKv(store, 0), 2740790480, 'the hash does not depend on the physical compaction');
     store.commit(2);
     await store.physicallyCompacted();
     t.equal(await hashKv(store, 0), 2740790480, 'or not');

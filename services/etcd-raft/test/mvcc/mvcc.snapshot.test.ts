@@ -94,7 +94,7 @@ for (const kind of kinds)
       store.commit(3);
       abandoned.return?.();
       await store.physicallyCompacted();
-      t.equal(store.counts.versions, 10_001, 'a reader that gives up holds up nothing');
+      t.equal(store.counts.versions, 10_001, 'an abandoned snapshot does not block compaction');
       await end();
     },
   );

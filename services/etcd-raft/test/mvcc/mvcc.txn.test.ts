@@ -72,7 +72,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
   t.match(
     store.txn(failing(put('c', '1', 77n)), undefined),
     { succeeded: true, revision: 2 },
-    'not taken, not checked',
+    'the branch that is not taken is not checked',
   );
   await end();
 });

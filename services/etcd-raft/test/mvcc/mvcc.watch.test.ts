@@ -172,7 +172,7 @@ function check(watching: Watching, model: Model): void {
     throw new Error(`received ${received.join(', ')}\nwanted ${expected.join(', ')}`);
   const next = wanted[received.length];
   if (reason !== undefined && reason.compactRevision > model.compactRevision)
-    throw new Error(`canceled by a compaction that was not: ${reason.compactRevision}`);
+    throw new Error(`canceled by a compaction that never happened: ${reason.compactRevision}`);
   if (
     reason !== undefined &&
     next !== undefined &&
@@ -180,7 +180,8 @@ function check(watching: Watching, model: Model): void {
     received.length > 0
   )
     for (const event of wanted.slice(0, received.length))
-      if (event.revision > reason.compactRevision) throw new Error('canceled, though it was further');
+      if (event.revision > reason.compactRevision)
+        throw new Error('canceled although it had passed the compacted revision');
   for (const [at, event] of reader.events.entries()) {
     const before = wanted[at]?.prevValue;
     const hasPrevKv = event.prevKv !== undefined;
@@ -191,7 +192,7 @@ function check(watching: Watching, model: Model): void {
   }
   let revision = 0;
   for (const response of reader.responses) {
-    if (response.header.revision < revision) throw new Error('headers go back');
+    if (response.header.revision < revision) throw new Error('the revision of the headers decreases');
     revision = response.header.revision;
   }
 }
@@ -208,7 +209,7 @@ for (const kind of kinds)
       store.txn(request(put(`k${at % 7}`, `${at}`)), undefined);
       store.commit(at + 1);
     }
-    t.equal(fast.events.length, 5000, 'the fast one has everything at once');
+    t.equal(fast.events.length, 5000, 'the fast reader gets all events at once');
     t.equal(slow.events.length, 1);
     t.same(store.hub.counts, { watches: 2, behind: 1 });
     await turn();
@@ -246,7 +247,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
   store.txn(request(...puts), undefined);
   store.txn(request(put('z', '')), undefined);
   store.commit(1);
-  t.equal(whole.responses[0]?.events.length, 12, 'else a revision stays whole');
+  t.equal(whole.responses[0]?.events.length, 12, 'without fragments a revision stays whole');
   t.equal(parts.responses.length, 2);
   parts.goOn(1);
   await turn();
@@ -320,7 +321,7 @@ t.test(
       idle.responses.map(({ header, events }) => [header.revision, events.length]),
       [[2, 0]],
     );
-    t.equal(busy.responses.length, 1, 'events are news enough');
+    t.equal(busy.responses.length, 1, 'a watch that got events gets no progress');
     asking.goOn();
     await level(store);
     t.same(
@@ -384,7 +385,11 @@ t.test('watches continue after a restored snapshot', async (t) => {
   ahead.store.commit(12);
   await store.restore(ahead.store.snapshot());
   await level(store);
-  t.equal(reader.canceledWith[0]?.compactRevision, 11, 'unless that is compacted there');
+  t.equal(
+    reader.canceledWith[0]?.compactRevision,
+    11,
+    "a watch behind the snapshot's compaction is cancelled",
+  );
   await Promise.all([end(), ahead.end()]);
 });
 

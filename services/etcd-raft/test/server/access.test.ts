@@ -45,7 +45,7 @@ t.test('certificates of nodes, proxies, schedulers and members give no access ov
     await t.rejects(client.ask(kvMethods.deleteRange, everything), denied);
     t.match(await endOf(client.open(watchMethod)), denied);
     t.match(await endOf(client.open(leaseKeepAliveMethod)), denied);
-    t.same((await client.ask(healthMethods.check, {})).status, 'serving', 'health is for all');
+    t.same((await client.ask(healthMethods.check, {})).status, 'serving', 'any client may check health');
   }
   t.equal((await member.ask(kvMethods.range, everything)).count, 1, 'nothing was deleted');
 });

@@ -23,7 +23,7 @@ t.test('any member grants and renews leases; their keys are deleted with them in
   await group.run(async () => {
     const server = group.follower();
     const short = await server.leaseGrant({ id: 0n, ttl: 0 }, caller());
-    t.equal(short.ttl, 1, 'three halves of an election timeout, at least');
+    t.equal(short.ttl, 1, 'the minimum TTL is 1.5 election timeouts');
     t.ok(short.id > 0n && short.id < 2n ** 63n);
     const { id } = await server.leaseGrant({ id: 7n, ttl: 4 }, caller());
     t.equal(await refused(server.leaseGrant({ id, ttl: 4 }, caller())), 'etcdserver: lease already exists');
@@ -101,7 +101,7 @@ t.test(
       group.crash(group.leaderName() ?? '');
       await group.until(() => group.leaderName() !== undefined);
       const renewed = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
-      t.ok(renewed.ttl >= 1_000, `${renewed.ttl} s left: the renewal took the checkpoint back`);
+      t.ok(renewed.ttl >= 1_000, `${renewed.ttl} s left: the renewal cleared the checkpoint`);
     }, 1_000_000);
   },
 );

@@ -26,7 +26,7 @@ async function idOf(group: EtcdCluster, name: string): Promise<string> {
   return found?.id ?? '0'.repeat(16);
 }
 
-t.test('members identify each other by name, with ids that all compute equally', async (t) => {
+t.test('members identify each other by name, and all compute the same ids', async (t) => {
   const group = await cluster(1);
   await group.run(async () => {
     const members = await list(group);

@@ -62,7 +62,7 @@ t.test('an election has one leader, and observers see each of them with its valu
 
   const { leader: alice } = await campaign('alice');
   const { ttl } = await member.ask(leaseMethods.timeToLive, { id: alice?.lease ?? 0n });
-  t.ok(ttl > 50 && ttl <= 60, "without a lease of one's own, it is for a minute");
+  t.ok(ttl > 50 && ttl <= 60, 'a campaign without a lease gets one of 60 s');
   const elected = campaign('bob');
   await inLine('office', 2);
   const { kv } = await member.ask(electionMethods.leader, { name });

@@ -187,6 +187,6 @@ t.test('logins wait in a limited queue, and cancelled ones are not hashed', asyn
   await t.rejects(hasher.matches('secret', ''), { code: 'tooManyRequests' });
   gone.abort();
   const answered = (await Promise.allSettled(logins)).filter(({ status }) => status === 'fulfilled');
-  t.equal(answered.length, 2, 'those that were at work');
+  t.equal(answered.length, 2, 'only the logins that were already being hashed finish');
   t.equal(await hasher.matches('secret', ''), false);
 });

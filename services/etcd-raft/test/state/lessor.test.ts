@@ -39,8 +39,8 @@ t.test(
     t.equal(after.remainingMs(2n, 1_000), 5_500, 'an election timeout longer');
     t.same(after.takeExpired(6_499), []);
     t.same(after.takeExpired(6_500), [2n]);
-    t.same(after.takeExpired(6_500 + leaseLimits.revokeRetryMs - 1), [], 'not asked for twice');
-    t.same(after.takeExpired(6_500 + leaseLimits.revokeRetryMs), [2n], 'until nothing came of it');
+    t.same(after.takeExpired(6_500 + leaseLimits.revokeRetryMs - 1), [], 'no early retry');
+    t.same(after.takeExpired(6_500 + leaseLimits.revokeRetryMs), [2n], 'the revocation is retried');
     t.same(after.takeExpired(201_500), [2n, 0x7fffffffffffffffn]);
   },
 );

@@ -71,7 +71,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
   t.match(stateWith({}, { numberReady: 0 }, [pod('', {})]).reasons, ['a waits for a scheduler']);
 });
 
-t.test('a cluster that cannot run images gets the remedy', async (t) => {
+t.test('if a cluster cannot run images, the error says what to do', async (t) => {
   const nodes = (...runtimes: readonly string[]) =>
     runtimes.map((name) => ({ status: { nodeInfo: { containerRuntimeVersion: `${name}://1` } } }) as Node);
   t.equal(whyNoImages(nodes('hollow', 'namespace'), false), undefined);

@@ -74,7 +74,7 @@ t.test('every changed or missing byte is noticed, as are foreign and newer files
     [top, entry('volumes/a/etc', 'symlink'), entry('volumes/a/etc/new', 'file')],
     [top, entry('volumes/b', 'directory'), top],
   ])
-    t.match(await refusal(await archiveOf(...entries)), /is damaged/, 'although its checksum is right');
+    t.match(await refusal(await archiveOf(...entries)), /is damaged/, 'the checksum alone is not enough');
 });
 
 t.test('the file is private, and an earlier one stays if the new one is not finished', async (t) => {
@@ -159,7 +159,7 @@ t.test('members that join become voters, and one that leaves gets no data', asyn
   t.same(withSettledMembers({ ...cluster, own }).own, { ...own, 'etcd-raft-1': { joins: true } });
 });
 
-/** Keys for objects by their places below /registry/. */
+/** Builds store keys from objects, which are given by their paths below /registry/. */
 function keysOf(objects: Record<string, object>) {
   const values = new Map<string, string>();
   for (const [place, object] of Object.entries(objects)) {
@@ -232,7 +232,7 @@ t.test('objects are adapted to another cluster', async (t) => {
   t.same(at('core/secrets/default/token').data, {});
 });
 
-t.test('Nodes keep the labels and taints that the cluster has for them', async (t) => {
+t.test('Nodes keep the labels and taints that the cluster configures for them', async (t) => {
   const saved = {
     metadata: { labels: { old: 'a', mine: 'b' }, annotations: { 'kubelab.dev/given': 'old' } },
   };
@@ -244,7 +244,7 @@ t.test('Nodes keep the labels and taints that the cluster has for them', async (
   t.same(at('core/nodes/node-2').metadata.labels, saved.metadata.labels);
 });
 
-t.test('the volumes of a missing node avoid a tainted one', async (t) => {
+t.test('the volumes of a missing node move to a node without taints', async (t) => {
   const { keys, at } = keysOf(fromCompose);
   const own = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
   adapt(keys, targetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));

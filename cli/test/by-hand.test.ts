@@ -46,7 +46,7 @@ t.test('the steps are the numbered sections of the guide', async (t) => {
   );
 });
 
-t.test('the next step follows the last one that is done; only needed ones count as skipped', async (t) => {
+t.test('the next step follows the last finished step; only required steps count as skipped', async (t) => {
   t.match(progressOf(facts({})).next, { number: 2 });
   const objects = { hasDeployment: true, hasNode: true, hasBoundPod: false };
   t.match(

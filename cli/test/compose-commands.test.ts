@@ -73,7 +73,7 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
   t.match(
     ownFiles(),
     [before[0], 'https://127.0.0.1:26443', before[2], before[3]],
-    'later it takes the kubeconfig',
+    'once the lock is free, set-up replaces the kubeconfig',
   );
 });
 
@@ -82,7 +82,7 @@ t.test('commands use published ports from the machine, and service names inside 
   t.same(addressesOf(machine, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
   t.same(addressesOf(tools, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
   t.same(nodePortAddress(machine, 30_080), { host: '127.0.0.1', port: 20_080 });
-  t.equal(nodePortAddress(machine, 32_000), undefined, 'it is not published');
+  t.equal(nodePortAddress(machine, 32_000), undefined, 'port 32000 is not published');
   t.same(supervisorAddress(machine), { host: '127.0.0.1', port: 26_495 });
   t.same(supervisorAddress(tools), { host: 'supervisor', port: 6495 });
   t.same(
@@ -147,10 +147,10 @@ t.test('commands prefer a running cluster (processes first), then the one starte
   t.equal(await chosen(3), 'compose', 'only the containers run');
   await t.rejects(kubelab(out, 'down', '--wipe'), /'docker compose down --volumes'/);
   await ofCompose.close(0);
-  t.same([await chosen(1), await chosen(3)], ['compose', 'processes'], 'none runs');
+  t.same([await chosen(1), await chosen(3)], ['compose', 'processes'], 'neither cluster runs');
 });
 
-t.test('commands that find no container name the command that starts them', async (t) => {
+t.test('if no container runs, the error says how to start the containers', async (t) => {
   const { cluster } = await known(`${out}/compose`);
   const server = await serveWire(context, { address: local(0), tls: (await known(out)).tls, services: [] });
   t.teardown(() => server.close(0));

@@ -19,7 +19,7 @@ const composeFile = (...args: readonly string[]) =>
     encoding: 'utf8',
   });
 
-t.test('no service depends on a component, so that starting one undoes no other fault', async (t) => {
+t.test('no service depends on a component, so starting a service starts no other component', async (t) => {
   const { services } = parse(composeFile('--nodes=3', '--members=5').stdout, {
     merge: true,
     maxAliasCount: -1,

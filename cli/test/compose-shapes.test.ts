@@ -90,10 +90,10 @@ t.test('the shape file adds services, and keeps removed ones for Docker to delet
   const second = parsed(shapeFile(file, shrunk, servicesIn(file, first))).services;
   t.match(second['etcd-raft-3'], { profiles: ['removed'], image: String });
   t.same(second.supervisor, services.supervisor, 'the supervisor stays');
-  t.ok(second['node-1'].command.includes('--node-cpu=2'), 'a name that comes back has its new size');
+  t.ok(second['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');
 });
 
-t.test('a program is mounted, also for a name of the compose file', async (t) => {
+t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {
   const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
   const cluster = after(usual, remove('scheduler-1'), add('scheduler', { program }));
   const { command, volumes } = parsed(shapeFile(file, cluster, servicesIn(file, ''))).services['scheduler-1'];
@@ -102,7 +102,7 @@ t.test('a program is mounted, also for a name of the compose file', async (t) =>
   t.same(String(command).match(/\$\W?\w*/g), ['${KUBELAB_TIMINGS'], 'Compose finds no other variable');
 });
 
-t.test(".env gets one line, which keeps the user's files", async (t) => {
+t.test(".env gets a COMPOSE_FILE line that keeps the user's compose files", async (t) => {
   const shape = `.compose/shape\${KUBELAB_PORT_PREFIX:-}.yml`;
   const line = (text: string, separator = ':', more: readonly string[] = []) =>
     /^COMPOSE_FILE=(.*)/m.exec(envAddition(text, separator, ['docker-compose.yml', ...more]))?.[1];
@@ -115,7 +115,7 @@ t.test(".env gets one line, which keeps the user's files", async (t) => {
   );
   t.equal(line(`${own}COMPOSE_FILE="large.yml;my file.yml"\r\n`, ';'), `large.yml;${shape};my file.yml`);
   t.equal(line('export COMPOSE_FILE=large.yml # mine'), `large.yml:${shape}`);
-  t.equal(line(`${own}KUBELAB_PORT_PREFIX=2\n`), `docker-compose.yml:${shape}`, 'it follows the prefix');
+  t.equal(line(`${own}KUBELAB_PORT_PREFIX=2\n`), `docker-compose.yml:${shape}`, 'repeated below the prefix');
   t.match(envAddition('A=1', ':', []), /^\n#/);
 });
 
@@ -153,7 +153,7 @@ t.test(
       const child = admit();
       t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 waits');
       await Promise.all([once(child, 'exit'), release()]);
-      t.same(readdirSync(data), ['.erased', 'started'], 'it starts empty');
+      t.same(readdirSync(data), ['.erased', 'started'], 'the member starts without data');
     };
     const small = { ...usual, nodes: 1, members: 1, dataDirectory: folder };
     await writeCluster(world, small);
@@ -168,13 +168,13 @@ t.test(
     await machinery.erase('etcd-raft-1');
     await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
     await machinery.apply(after(small, add('etcd-raft'), remove('etcd-raft-0')));
-    t.same(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed one loses its keys');
+    t.same(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
     t.notOk(existsSync(`${keys}/erase`));
     t.same((await chooseInstances({ world, env: {} }, folder, file)).numbers, { 'etcd-raft': [1] });
   },
 );
 
-t.test('new volumes get the last shape as a new store; a file cannot change the members', async (t) => {
+t.test('new volumes start with the last shape; a file cannot change existing members', async (t) => {
   const state = t.testdir({ old: {} });
   const text = shapeFile(file, after(usual, add('etcd-raft'), remove('etcd-raft-0')), servicesIn(file, ''));
   const env = parsed(text).services['set-up'].environment;
@@ -194,7 +194,7 @@ t.test('new volumes get the last shape as a new store; a file cannot change the 
   );
 });
 
-/** The container of the command line, with the volumes of a cluster that docker-compose.yml has started. */
+/** Mocks the CLI's container, with the volumes of a cluster that docker-compose.yml has started. */
 async function tools(t: Test, variables: object = {}) {
   const root = t.testdir({
     checkout: { 'docker-compose.yml': '', '.env': 'A=1\n' },
@@ -241,7 +241,7 @@ async function tools(t: Test, variables: object = {}) {
   };
 }
 
-t.test('the steps for Docker are repeated until the wrapper has taken them', async (t) => {
+t.test('the steps for Docker are repeated until the wrapper has run them', async (t) => {
   const { cluster, places, open, read } = await tools(t);
   const docker = await open();
   await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
@@ -264,7 +264,7 @@ t.test('the steps for Docker are repeated until the wrapper has taken them', asy
   t.same((await readCluster(world, places.machineCopy))?.numbers, { kubelet: [2, 3] });
 });
 
-t.test('a change whose answer is lost continues', async (t) => {
+t.test('a change continues if the response of the supervisor is lost', async (t) => {
   const { cluster, open } = await tools(t);
   const request = async () => {
     await writeCluster(world, begin(cluster, add('etcd-raft')).cluster);
@@ -294,7 +294,7 @@ t.test('finish starts a cluster that is down, without the containers of removed 
   );
 });
 
-t.test('a COMPOSE_FILE of the shell is extended for the steps, and .env stays', async (t) => {
+t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is unchanged', async (t) => {
   const { cluster, open, read } = await tools(t, {
     KUBELAB_COMPOSE_FILE: 'C:/lab/a.yml;b.yml',
     KUBELAB_HOST_DIRECTORY: 'C:/lab',

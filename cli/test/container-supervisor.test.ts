@@ -159,7 +159,7 @@ t.test('stop leaves the pods, and --whole-node ends them even after a stop', asy
   while (!podsEnded()) await world.timers.sleep(10);
   t.same(await act('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
   await supervisor.untilReady();
-  t.match((await client.status()).components, [{ restarts: 1 }, { restarts: 0 }], 'a start is no restart');
+  t.match((await client.status()).components, [{ restarts: 1 }, { restarts: 0 }], 'start does not count');
 });
 
 t.test('an expired certificate is shown, and renew replaces it', async (t) => {
@@ -171,7 +171,7 @@ t.test('an expired certificate is shown, and renew replaces it', async (t) => {
   t.same(reissued, ['node-1']);
 });
 
-t.test("Docker's own faults are told apart, with the command that undoes each", async (t) => {
+t.test('faults caused with Docker are told apart, with the command that undoes each', async (t) => {
   const container = docker.get('kube-proxy-1');
   container?.pause();
   t.match(await statusOf('kube-proxy-1'), {
@@ -190,7 +190,7 @@ t.test("Docker's own faults are told apart, with the command that undoes each", 
   await t.rejects(client.shutdown(), /'docker compose stop'/);
 });
 
-t.test('a disconnected machine is created anew with all containers that share its network', async (t) => {
+t.test('a disconnected machine gets the advice to recreate all containers in its network', async (t) => {
   const all = ['etcd-raft-0', 'node-1', 'kube-proxy-1', 'node-2'];
   t.match(dockerAdvice('node-1', 'gone', all), /--force-recreate machine-1 node-1 kube-proxy-1'$/);
   t.match(dockerAdvice('etcd-raft-0', 'gone', all), /--force-recreate etcd-raft-0'$/);

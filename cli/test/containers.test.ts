@@ -28,7 +28,7 @@ t.test('files from the container belong to the owner of the checkout', async (t)
   await kubelab('set-up-containers', '--net', '172.30.64', '--port', '6443', ...where);
   const { uid, gid } = statSync(sample);
   for (const path of ['out', 'out/kubeconfig']) t.match(statSync(at(path)), { uid, gid }, path);
-  t.equal(statSync(at('out/kubeconfig')).mode & 0o777, 0o600, 'and nobody else reads it');
+  t.equal(statSync(at('out/kubeconfig')).mode & 0o777, 0o600, 'only the owner can read the kubeconfig');
   t.same(readdirSync(at('identities/scheduler-0')).sort(), [
     'ca.crt',
     'scheduler-0.crt',
@@ -57,7 +57,7 @@ t.test('the kubeconfig of a published cluster has its public address', async (t)
   );
 });
 
-t.test('settings of nodes that do not go together are refused', async (t) => {
+t.test('incompatible node settings are refused', async (t) => {
   const where = ['--net', '172.30.64', '--port', '6443', '--kubeconfig', at('other')];
   const run = (runtime: string) =>
     kubelab('set-up-containers', ...where, '--proxy-mode', 'nftables', '--runtime', runtime);
@@ -91,7 +91,7 @@ t.test('new volumes get containers; existing ones keep their runtime unless the 
   };
   t.equal(await runtimeAfter(''), 'namespace');
   writeFileSync(`${own}/state/cluster.json`, JSON.stringify({ port: 6443, nodes: 2, containers: true }));
-  t.equal(await runtimeAfter(''), 'process', 'earlier versions did not record it');
+  t.equal(await runtimeAfter(''), 'process', 'earlier versions did not record the runtime');
   t.equal(await runtimeAfter('namespace'), 'namespace');
   t.equal(await runtimeAfter(''), 'namespace');
 });

@@ -20,7 +20,7 @@ t.test('kill accepts an instance, a kind or a role, like faults', async (t) => {
   t.same(instancesOf('scheduler-0', components), ['scheduler-0']);
   t.same(instancesOf('active etcd-raft', components), []);
   const former = { name: 'etcd-raft-2', kind: 'etcd-raft', role: 'leader' } as const;
-  t.equal(instancesOf('leader', [...components, former]).length, 1, 'a former leader does not know it yet');
+  t.equal(instancesOf('leader', [...components, former]).length, 1, 'a stale leader is not counted too');
 });
 
 t.test('commands without an effect say so, others say how to undo them', async (t) => {
@@ -32,7 +32,7 @@ t.test('commands without an effect say so, others say how to undo them', async (
     undoOf({ action, name: 'node-1', wholeNode }, wholeNode ? ['node-1', 'kube-proxy-1'] : ['node-1']);
   t.equal(undo('pause'), "to undo: 'kubelab resume node-1'");
   t.equal(undo('kill', true), "to undo: 'kubelab start node-1 --whole-node'");
-  t.equal(undo('kill'), undefined, 'the supervisor starts it again');
+  t.equal(undo('kill'), undefined, 'the supervisor restarts a killed component');
   t.equal(undo('start'), undefined);
 });
 
@@ -93,7 +93,7 @@ t.test('a kill can be reported while the store has no majority', async (t) => {
     range: (request) => (isDown ? refused() : store.range(request)),
     txn: (request) => (isDown ? refused() : store.txn(request)),
   };
-  t.equal(await new WriteProbe(broken, world).start(), false, 'before the kill');
+  t.equal(await new WriteProbe(broken, world).start(), false, 'the store is down from the start');
   isDown = false;
   const probe = new WriteProbe(broken, world);
   t.equal(await probe.start(), true);

@@ -153,7 +153,7 @@ class TestNode extends SimulatedCluster {
     return (await this.get<Node>(nodeKind, 'node-1')).status?.volumesInUse;
   }
 
-  /** Returns the names of the calls since the last time. */
+  /** Returns the names of the calls since this method last ran. */
   taken(): string[] {
     return this.calls.splice(0).map(({ name }) => name);
   }
@@ -292,7 +292,7 @@ t.test(
   },
 );
 
-t.test('a volume in the pod itself needs a driver that allows it, and no attachment', async (t) => {
+t.test('an inline volume needs a driver that supports ephemeral volumes, but no attachment', async (t) => {
   const node = await TestNode.start(t, {
     volumeLifecycleModes: ['Ephemeral'],
     tokenRequests: [{ audience: 'vault' }],

@@ -89,7 +89,7 @@ t.test('the programs behave as envtest expects', async (t) => {
     `--token-auth-file=${directory}/tokens.csv`,
   ]);
   t.same(await json(`GET ${core}/pods/first`), created, 'objects survive a restart');
-  t.equal((await call('GET /api', undefined, token)).code, 200, 'and so do tokens');
+  t.equal((await call('GET /api', undefined, token)).code, 200, 'tokens survive a restart');
   const second = await json(`POST ${core}/pods`, pod('second'));
   t.ok(Number(second.metadata.resourceVersion) > Number(created.metadata.resourceVersion));
   t.match(second.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 7 }]);

@@ -23,7 +23,7 @@ const write = (path: string, content: object | string) => {
   writeFileSync(join(directory, path), typeof content === 'string' ? content : JSON.stringify(content));
 };
 
-/** Runs a command without blocking this process, in which the registry answers. */
+/** Runs a command asynchronously, because the test's registry runs in this process. */
 function kubelab(...args: readonly string[]): Promise<{ code: number | null; text: string }> {
   const env = { PATH: `${directory}/bin:${process.env.PATH}`, HOME: directory };
   const child = spawn(process.execPath, [main, '--data', data, ...args], {
@@ -35,7 +35,7 @@ function kubelab(...args: readonly string[]): Promise<{ code: number | null; tex
   return new Promise((done) => child.on('close', (code) => done({ code, text })));
 }
 
-t.test('images need a cluster whose nodes have them', async (t) => {
+t.test('the images command needs a cluster whose pods are containers', async (t) => {
   t.match(await kubelab('images'), {
     code: 1,
     text: /there is no cluster in\s\S+;\sstart one with 'npm start'/,

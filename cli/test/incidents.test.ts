@@ -149,7 +149,7 @@ t.test("without history-0, kill's report has upper bounds", async (t) => {
   });
 });
 
-t.test('chaos report is about a kill that is later than the last fault', async (t) => {
+t.test('chaos report describes a kill if the kill came after the last fault', async (t) => {
   const ask = historyOf(() => [incidentOf(kill)]);
   const report = await latestKillReport(ask, startMs - 1);
   t.match(report, {
@@ -174,11 +174,11 @@ t.test('chaos report is about a kill that is later than the last fault', async (
       startMs,
     ),
     undefined,
-    'it belongs to the fault',
+    'a kill that a fault caused gets no report of its own',
   );
 });
 
-t.test('a recording gets the kill and its main chain', async (t) => {
+t.test('a recording includes the kill and the main steps of its incident', async (t) => {
   t.match(
     await incidentEntries(
       historyOf(() => [incidentOf(kill)]),

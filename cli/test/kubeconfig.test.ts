@@ -40,7 +40,7 @@ t.test('the context is added, selected and removed again', async (t) => {
   const merged = addContext(theirs, entry);
   t.equal(currentContext(merged), 'kubelab');
   t.match(merged, /# work.*name: prod # careful.*extension: 7/s);
-  t.equal(addContext(merged, entry), merged, 'a second time changes nothing');
+  t.equal(addContext(merged, entry), merged, 'adding the context again changes nothing');
   const removed = removeContext(merged, { name: 'kubelab', authority: undefined, previous: 'prod' });
   t.same(parseYaml(removed ?? ''), parseYaml(theirs));
   t.equal(removeContext(theirs, { name: 'kubelab', authority: undefined, previous: undefined }), undefined);
@@ -140,14 +140,14 @@ t.test(
     ]);
     chmodSync(path, 0o600);
     warnings.length = 0;
-    t.equal(await first.merge(), 'kubelab', 'after it was killed');
+    t.equal(await first.merge(), 'kubelab', 'a killed cluster reuses its context');
     t.same(warnings, []);
     t.equal(await second.merge(), 'kubelab-2');
     t.match(warnings, [/has a context kubelab of another cluster, so this one is called kubelab-2/]);
     t.same(contexts(), ['kubelab-2', 'kubelab', 'kubelab-2']);
-    t.equal(await third.merge(), 'kubelab', 'the first one no longer listens there');
+    t.equal(await third.merge(), 'kubelab', 'a new cluster on the same port takes over the context');
     await first.unmerge();
-    t.same(contexts(), ['kubelab', 'kubelab-2', 'kubelab'], 'it has no context any more');
+    t.same(contexts(), ['kubelab', 'kubelab-2', 'kubelab'], 'the first cluster has no context to remove');
     await third.unmerge();
     await second.unmerge();
     t.same(parseYaml(readFileSync(path, 'utf8')), { ...Object(parseYaml(theirs)), 'current-context': '' });

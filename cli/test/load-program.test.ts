@@ -12,7 +12,7 @@ function used() { return new Error('here').stack.split('\\n')[1].trim(); }
 console.log(used(), require('node:path').basename(__filename));
 setTimeout(() => {}, 100);`;
 
-t.test('a program keeps its compiled code for the next start', async (t) => {
+t.test('a program caches its compiled code for the next start', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const main = join(folder, 'main.cjs');
@@ -33,20 +33,20 @@ t.test('a program keeps its compiled code for the next start', async (t) => {
     t.match(location, /^at used \(file:.*main\.cjs:2:\d+\) main\.cjs$/);
     return rejected;
   };
-  t.equal(start(), 'undefined', 'nothing is kept before the first start');
-  t.equal(start(), 'false', 'the second one uses it');
-  t.equal(start('--max-lazy'), 'true', 'other flags of V8 need other code');
-  t.equal(start('--max-lazy'), 'false', 'which replaces it');
+  t.equal(start(), 'undefined', 'nothing is cached before the first start');
+  t.equal(start(), 'false', 'the second start uses the cache');
+  t.equal(start('--max-lazy'), 'true', 'V8 rejects code that was cached with other flags');
+  t.equal(start('--max-lazy'), 'false', 'the rejected cache was replaced');
   const whole = readFileSync(cache);
   const half = whole.length >> 1;
   for (const damaged of [whole.subarray(0, 0), whole.subarray(0, half), Buffer.from(whole).fill(0, half)]) {
     writeFileSync(cache, damaged);
     t.equal(start('--max-lazy'), 'undefined', 'V8 does not get damaged code, which could crash it');
-    t.equal(start('--max-lazy'), 'false', 'whole code replaces it');
+    t.equal(start('--max-lazy'), 'false', 'the damaged cache was replaced');
   }
   rmSync(cache);
   mkdirSync(cache);
-  t.equal(start(), 'undefined', 'code that cannot be kept is no error');
+  t.equal(start(), 'undefined', 'the program starts even if the cache cannot be written');
   t.same(readdirSync(folder).sort(), ['load-program.cjs', 'main.cjs', 'main.cjs.cache']);
 });
 

@@ -28,7 +28,7 @@ t.test('targets are named as for kubectl, and components as for kubelab', async 
   t.throws(() => selected({ trace: '.*' }), /hexadecimal/);
 });
 
-t.test('times are ages, times of day in UTC, or whole times', async (t) => {
+t.test('times are ages, times of day in UTC, or full timestamps', async (t) => {
   const since = (text: string) => new Date(selected({ since: text }).sinceMs).toISOString();
   t.equal(since('1h30m'), '2026-01-31T10:30:00.000Z');
   t.equal(since('11:59:01.5'), '2026-01-31T11:59:01.500Z');
@@ -85,7 +85,7 @@ function command(texts: readonly (string | Partial<LogLine>)[]) {
   return { simulation, world, history, printed, add, gap, start, run };
 }
 
-t.test('many answers are printed in order, with each gap at its place', async (t) => {
+t.test('several pages of lines are printed in order, with each gap in its place', async (t) => {
   const { run, gap } = command([...'abcdefghijk']);
   t.same(await run({}), [...'abcdefghijk']);
   t.same(await run({}, { tail: 7 }), [...'efghijk']);
@@ -123,7 +123,7 @@ t.test('--follow prints every line and gap once, also after history-0 was down',
   ]);
 });
 
-t.test('lines of components are readable, and no line controls the terminal', async (t) => {
+t.test('lines of components are readable, and control characters are escaped', async (t) => {
   const text = 'a\u001b[2J\u009b\r\ufdd2b';
   const json = { level: 'warn', time: '2026-01-31T12:00:00.000Z', instance: 'dns-0', msg: 'slow', ms: 7 };
   const { run } = command([text, { component: 'dns-0', text: JSON.stringify(json) }]);
@@ -135,7 +135,7 @@ t.test('lines of components are readable, and no line controls the terminal', as
   t.equal(JSON.parse(object).text, text);
 });
 
-t.test('--trace takes the beginning of an id', async (t) => {
+t.test('--trace takes a prefix of a trace id', async (t) => {
   const traceId = '0af76519'.repeat(4);
   const { run } = command([{ text: traceId, traceId }, 'only mentions 0af76519']);
   t.same(await run({ traceId: '0af76519' }), [traceId]);

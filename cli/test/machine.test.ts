@@ -43,7 +43,7 @@ t.test('the first runtime that starts a container is chosen', async (t) => {
     'a test container to start, but crun and runc failed (no space); built-in failed (exit code 1); try this',
   ];
   t.hasStrict(await search({ runtimes }, 'user-namespace'), { missing });
-  t.same(Reflect.get(await search({ runtimes }), 'missing'), missing, 'root is not told the same twice');
+  t.same(Reflect.get(await search({ runtimes }), 'missing'), missing, 'root gets each failure once');
 });
 
 t.test('root gets containers wherever an ordinary user would', async (t) => {
@@ -65,14 +65,14 @@ t.test('an existing cluster keeps its placement', async (t) => {
   t.same(await search({ network: 'forwarding' }, 'machine'), { missing: ['forwarding'], attempts: [] });
   t.same((await search({}, 'namespaces')).attempts, ['namespaces crun']);
   const [root, user, runtime] = [{ uid: 0 }, { uid: 1000 }, 'namespace'];
-  t.equal(placementOf(root, { runtime }), 'machine', 'folders of earlier releases');
+  t.equal(placementOf(root, { runtime }), 'machine', 'earlier releases stored no placement');
   t.equal(placementOf(user, { runtime }), 'user-namespace');
   t.equal(placementOf(root, { runtime, placement: 'user-namespace' }), 'user-namespace');
   t.equal(placementOf(user, { runtime: 'process' }), 'machine');
   t.equal(placementOf(user, { runtime, containerRuntimeEndpoint: 'unix:///run/a.sock' }), 'machine');
 });
 
-t.test('proofs are kept until a program or a script changes', async (t) => {
+t.test('the results of test containers are cached until a program or a script changes', async (t) => {
   const root = t.testdir({ node: 'a', supervisor: { assets: {} }, services: { kubelet: { assets: {} } } });
   const { disk } = createRealWorld({ host: 'machine-test' });
   const path = `${root}/outcomes.json`;

@@ -74,7 +74,7 @@ t.test('heartbeats are not shown and are not gaps, but count for the version', a
   ]);
 });
 
-t.test('a failover has its first cause, and a foreign binding its author', async (t) => {
+t.test('a failover names its root cause, and a binding names the custom scheduler', async (t) => {
   const request = { 'http.request.method': 'POST', 'enduser.id': 'my-scheduler' };
   const chain: readonly (readonly [string, string, SpanRecord['attributes']])[] = [
     ['controller-manager-0', 'node lost', { 'k8s.object': 'node-1' }],

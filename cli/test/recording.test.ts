@@ -120,8 +120,8 @@ t.test('replay prints messages as they were, and changes between them', async (t
   t.match(
     filtered.stdout.trim(),
     /^12:00:00\.010 .* AppendEntries .*$/,
-    'the filters of --follow, and nothing beside',
+    'replay takes the filters of --follow, and prints only matches',
   );
   t.equal(replay(path, '--speed', 'max', '--kind', 'txn', '-o', 'json').stdout.split('\n').length, 2);
-  t.equal(replay(path, '--speed', '0').status, 2, 'a speed is more than nothing');
+  t.equal(replay(path, '--speed', '0').status, 2, 'the speed must be above 0');
 });

@@ -104,7 +104,7 @@ t.test('a kind that was left out comes back', async (t) => {
   t.throws(() => withoutKinds(plain, ['apiserver']), /not without 'apiserver'/);
 });
 
-t.test('cluster.json keeps the shape, and has format 1 without one', async (t) => {
+t.test('cluster.json keeps the shape, and has format 1 if the shape is unchanged', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('machine');
   const stored = async (cluster: ClusterOptions) => {

@@ -49,7 +49,7 @@ t.test('new clusters have containers where the machine allows them', async (t) =
     );
   t.same(await choose({}, {}), { runtime: 'namespace', ...found });
   t.same(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
-  t.same(await choose({}, { before: {} }), { runtime: 'process' }, 'clusters of earlier releases stay');
+  t.same(await choose({}, { before: {} }), { runtime: 'process' }, 'old clusters keep processes');
   t.same(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');
   t.same(lines, []);
   t.same(await choose({}, {}, 'a setting', 'a program'), { runtime: 'process' });

@@ -44,7 +44,7 @@ t.setTimeout(timeout);
 t.jobs = 2;
 
 t.test(
-  'a finding of an operator with leader election has a command that repeats it',
+  'a finding for an operator with leader election comes with a command to reproduce it',
   { timeout },
   async (t) => {
     const operator = `${node} ${file("it's elected.mjs")} state-in-memory '--kubeconfig={kubeconfig}'`;

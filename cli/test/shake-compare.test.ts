@@ -5,7 +5,7 @@ import { builtInIgnores, parseIgnore } from '../src/shake/ignores.js';
 import { Recorder } from '../src/shake/recorder.js';
 import { change, runOf, stages } from './shake-records.js';
 
-/** `scenario` returns the entries of a run from a digit that differs in each run. */
+/** `scenario` returns the entries of a run. Its argument is a digit that differs in each run. */
 function differences(
   scenario: (digit: number) => Entry[],
   actual = scenario(3),

@@ -62,14 +62,14 @@ t.same(
 
 for (const [operator, command] of Object.entries(commands))
   t.test(
-    `each mistake of ${operator} differs under its plan, and the correct operator does not`,
+    `each mistake of ${operator} shows under its plan, and the correct operator passes`,
     { timeout: 450_000 },
     async (t) => {
       const { scenario } = await readScenarioFile(world.disk, join(directory, `${operator}.yaml`), {
         customKinds: true,
       });
       const stages = stagesOf(operator, scenario.steps);
-      // Without faults, all variants do the same.
+      // Without faults, all variants of the operator behave the same.
       let baseline = new Baseline(stages, [], builtInIgnores);
       while (baseline.runs.length < 2) {
         const run = await runInNewCluster(settingsOf(command, 2_000), { baseline });

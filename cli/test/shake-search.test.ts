@@ -73,7 +73,7 @@ t.test('--plan takes the name of each plan', async (t) => {
     t.equal(parsePlan(text), undefined, text);
 });
 
-t.test('a plan passes only if its fault fired, and differs only if it does so twice', async (t) => {
+t.test('a plan passes only if its fault fired, and a difference counts only if it repeats', async (t) => {
   const rows: [string, (request: RunRequest) => Partial<Run>][] = [
     ['notFired', () => ({ hasFired: false })],
     ['inconclusive', () => ({ hasFired: false, differences: [missing] })],

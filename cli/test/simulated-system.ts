@@ -1,5 +1,5 @@
-// For `node --import`: gives the process those limits of macOS or Windows (SIMULATED_SYSTEM=darwin or win32)
-// that kubelab could run into. Paths keep the form of Linux.
+// For `node --import`: simulates the limitations of macOS or Windows (SIMULATED_SYSTEM=darwin or win32)
+// that kubelab could run into. Paths stay Linux paths.
 import childProcess from 'node:child_process';
 import promises from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';

@@ -16,7 +16,7 @@ function buildOf(folder: string): string | undefined {
   return /name="kubelab-tab" content="(\w+)"/.exec(readFileSync(join(folder, 'index.html'), 'utf8'))?.[1];
 }
 
-t.test("a teacher's files make another build, and only those in use are published", async (t) => {
+t.test("a teacher's files change the build id, and unused files are not published", async (t) => {
   const directory = t.testdir({
     labs: {
       'README.md': '',
@@ -36,7 +36,7 @@ t.test("a teacher's files make another build, and only those in use are publishe
   t.notOk(existsSync(join(folder, `assets/worker-${first}.js`)));
   t.ok(existsSync(join(folder, 'CNAME')));
   t.ok(existsSync(join(folder, 'assets/slides.pdf')));
-  t.equal(statSync(join(folder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'servers can read it');
+  t.equal(statSync(join(folder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'world-readable');
   const { files } = JSON.parse(readFileSync(join(folder, `assets/site-${buildOf(folder)}.json`), 'utf8'));
   const paths = [...new Map<string, string>(files).keys()];
   t.same(

@@ -22,7 +22,7 @@ t.test('each component runs in one container of the stack', async (t) => {
   t.same(placed.toSorted(), all.toSorted());
 });
 
-t.test('without any one machine, each kind still runs, except for those that only observe', async (t) => {
+t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {
   const needed = descriptions.filter(({ observer, count }) => !observer && count(swarmShape) > 0);
   for (const failed of machines) {
     const left = containers
@@ -42,7 +42,7 @@ t.test('the network has addresses for all tasks, and for the replacements of a f
   t.ok(containers.length + machines.length + replacements <= swarmAddresses('10.0.77').length);
 });
 
-t.test('volumes stay on the machines on which existing stacks have them', async (t) => {
+t.test('each volume stays on the same machine as in released versions', async (t) => {
   const places = Object.values(stack.services).flatMap(({ volumes = [], deploy }) =>
     volumes.map((volume) => `${volume} ${deploy.placement.constraints}`),
   );
@@ -51,7 +51,7 @@ t.test('volumes stay on the machines on which existing stacks have them', async 
     t.ok(places.includes(`${volume}:/data node.labels.kubelab == ${machine}`), volume);
 });
 
-t.test("each file of /pki in a flag is a secret, and the authority's key is not", async (t) => {
+t.test('each /pki file that a flag names is a Swarm secret, and the CA key is left out', async (t) => {
   const files = [...text.matchAll(/=\/pki\/([\w.-]+)/g)].map(([, file]) => `kubelab-${file}`);
   t.same(new Set(files), new Set(Object.keys(stack.secrets)));
   t.notMatch(text, /\bca\.key/);

@@ -29,7 +29,7 @@ function run(t: Test, [program = '', ...args]: readonly string[], env: object = 
   return { child, printed, ended };
 }
 
-t.test('the command gets the cluster, its arguments and the streams, and leaves nothing', async (t) => {
+t.test('the command gets the cluster, its arguments and the streams, and no file is left', async (t) => {
   const script =
     'setsid sleep 600 & cat; grep -c server: "$KUBECONFIG"; echo "$@$KUBERNETES_SERVICE_HOST"; exit 7';
   const { child, ended } = run(t, [...light, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
@@ -54,8 +54,8 @@ t.test('a signal reaches the command, and an interrupted run is not kept', async
   t.same(await ended, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
 });
 
-t.test('in a terminal, the command can open it and gets Ctrl-C once', async (t) => {
-  // kubelab passes SIGTERM on after any second SIGINT.
+t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', async (t) => {
+  // If kubelab forwarded SIGINT too, that second SIGINT would arrive before the forwarded SIGTERM.
   const counter = `require('fs').openSync('/dev/tty'); let count = 0; setInterval(() => {}, 1000);
     process.on('SIGINT', () => { count += 1; process.kill(process.ppid, 'SIGTERM'); });
     process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
@@ -84,7 +84,7 @@ t.test('--keep prints a link that signs in to the page of the cluster', async (t
   t.same([code, files, stdout], [3, [], '']);
 });
 
-t.test('a wrong flag is named, and leaves nothing', async (t) => {
+t.test('the error names a wrong flag, and no file is left', async (t) => {
   const { code, files, stderr } = await run(t, [...light, '--crds', 'missing', '--', 'true']).ended;
   t.same([code, files], [2, []]);
   t.match(stderr, /^kubelab: --crds names '.*missing', which cannot be read/);

@@ -68,7 +68,7 @@ t.test('for an unknown component, the error lists the existing ones', async (t) 
 const message = (kind: string, key: string, timeMs = 0): MessageRecord => ({ ...record(timeMs), kind, key });
 
 t.test(
-  'leases, heartbeats and health checks are routine, and so is the replication of leases only',
+  'leases, heartbeats and health checks are routine, and so is replication that carries only leases',
   async (t) => {
     const lease = message('store.txn', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1', 1_000);
     const pod = message('store.txn', '/registry/core/pods/default/web', 5_000);
@@ -133,7 +133,7 @@ t.test("the messages of history-0 and the commands' own reads are hidden unless 
   }
   t.ok(routine.hides(sent('node-1', 'history-0', 'kubelet.logs'), { all: false, from: 'node-1' }));
   t.notOk(routine.hides(sent('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }), 'a change is shown');
-  t.notOk(routine.hides(sent('client', 'apiserver-0', 'GET /api/v1/pods'), { all: false }), 'so is kubectl');
+  t.notOk(routine.hides(sent('client', 'apiserver-0', 'GET /api/v1/pods'), { all: false }), 'kubectl too');
 });
 
 t.test("reads of the store are hidden if only a command's request can have caused them", async (t) => {
@@ -154,5 +154,5 @@ t.test("reads of the store are hidden if only a command's request can have cause
     ],
   );
   const own = { ...message('store.range', '/x', 1_010), from: 'kubelab-trace' };
-  t.notOk(routine.hides(own, { all: false, from: 'kubelab-trace' }), 'unless the command is asked for');
+  t.notOk(routine.hides(own, { all: false, from: 'kubelab-trace' }), 'shown if --from asks for them');
 });

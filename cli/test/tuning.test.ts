@@ -33,7 +33,7 @@ const argsOf = (cluster: ClusterOptions, wanted: string) =>
     .find(({ name }) => name === wanted)
     ?.args.join(' ');
 
-t.test('the options reach the components, and later starts keep those that are not given', async (t) => {
+t.test('the options reach the components, and later starts keep the values of omitted options', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const flags = flagsOf('--history-mib', '64', '--history-hours', '8', '--elect-on-disconnect', 'false');
@@ -67,7 +67,7 @@ t.test('a wrong value is refused with the name of its option or variable', async
   t.doesNotThrow(() => requireUsableVariables({ KUBELAB_HISTORY_MIB: '16', KUBELAB_HISTORY_HOURS: '' }));
 });
 
-t.test('docker compose and Swarm have a variable for each', async (t) => {
+t.test('docker compose and Swarm have a variable for each tuning option', async (t) => {
   const shape = shapeOf({ nodes: 2, containers: true });
   for (const text of [composeFile({ nodes: 2 }), swarmFile(inSwarm(shape))]) {
     t.match(text, `--max-size=\${KUBELAB_HISTORY_MIB:-1024}`);

@@ -26,13 +26,13 @@ async function outcome(...components: object[]): Promise<string> {
   return result;
 }
 
-t.test('up goes on without a minority of members, but not without a majority', async (t) => {
+t.test('up continues if a minority of members cannot start, but fails for a majority', async (t) => {
   const [first, second, third] = [ready('etcd-raft-0'), ready('etcd-raft-1'), broken('etcd-raft-2')];
   t.match(await outcome(first, second, third), /^warning: .*no disk.*kubelab replace etcd-raft-2/);
   t.equal(await outcome(first, broken('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
 });
 
-t.test("up goes on without the user's program and without a change that is stuck", async (t) => {
+t.test("up only warns if the user's program cannot start or a node is still joining", async (t) => {
   const api = ready('apiserver-0');
   t.match(
     await outcome(api, { ...broken('scheduler-2'), program: '/mine' }),

@@ -35,7 +35,7 @@ const scheduled = (uid: string, component: string): Event => ({
   source: { component },
 });
 
-t.test('the history names the user who bound the pod, not that of an earlier pod of its name', async (t) => {
+t.test('the history names the user who bound the pod, and ignores an earlier pod of that name', async (t) => {
   const changes = [binding('old', 'system:kube-scheduler'), binding('new', 'jane')];
   t.equal(
     binderText({ pod: podWith(creator), events: [scheduled('new', 'somebody')], changes }),
@@ -51,7 +51,7 @@ t.test('without the history, managedFields or the Event name the scheduler', asy
   t.match(binderText({ pod: podWith(creator), events, changes }), 'by mine, according to its Event');
 });
 
-t.test('a pod names its node itself only if its author wrote that field', async (t) => {
+t.test('a pod counts as assigned by its author only if the author wrote spec.nodeName', async (t) => {
   const author = { ...creator, fieldsV1: nodeName };
   t.match(binderText({ pod: podWith(author), events: [], changes: [] }), 'names its node node-2 itself');
   t.equal(

@@ -74,7 +74,7 @@ t.test('a decision without a node says so, with the number of nodes', async (t) 
   t.match(lines, /NodeResourcesFit +Insufficient cpu +n1 and 4999 more/);
 });
 
-t.test('the pod of a manifest, or of the template of a workload', async (t) => {
+t.test('the pod is read from a manifest, or from the template of a workload', async (t) => {
   const spec = { containers: [] };
   const job = {
     apiVersion: 'batch/v1',

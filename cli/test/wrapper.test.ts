@@ -35,37 +35,34 @@ function machine(t: Test, mocks: readonly string[]) {
   return { home, run, recorded: () => readFileSync(record, 'utf8').split('\n').slice(0, -1) };
 }
 
-t.test(
-  'in the checkout, the wrapper mounts all of it and passes on arguments, input and exit code',
-  async (t) => {
-    const { run, recorded } = machine(t, ['docker', 'docker-compose']);
-    const result = run(join(checkout, 'examples'), ['../kubelab', 'why', 'a b', '', '$(id) *'], {
-      code: '3',
-    });
-    t.has(result, { status: 3, stdout: 'piped', stderr: 'a message\n' });
-    t.same(recorded(), [
-      checkout,
-      ...'compose run --rm --no-deps -T'.split(' '),
-      '--volume',
-      `${checkout}:/work`,
-      '--workdir',
-      '/work/examples',
-      '-e',
-      `KUBELAB_SHARED_DIRECTORY=${checkout}`,
-      '-e',
-      `KUBELAB_HOST_DIRECTORY=${checkout}`,
-      '-e',
-      'KUBELAB_COMMAND=../kubelab',
-      'kubelab',
-      'why',
-      'a b',
-      '',
-      '$(id) *',
-    ]);
-  },
-);
+t.test('the wrapper mounts the whole checkout, and passes on arguments, input and exit code', async (t) => {
+  const { run, recorded } = machine(t, ['docker', 'docker-compose']);
+  const result = run(join(checkout, 'examples'), ['../kubelab', 'why', 'a b', '', '$(id) *'], {
+    code: '3',
+  });
+  t.has(result, { status: 3, stdout: 'piped', stderr: 'a message\n' });
+  t.same(recorded(), [
+    checkout,
+    ...'compose run --rm --no-deps -T'.split(' '),
+    '--volume',
+    `${checkout}:/work`,
+    '--workdir',
+    '/work/examples',
+    '-e',
+    `KUBELAB_SHARED_DIRECTORY=${checkout}`,
+    '-e',
+    `KUBELAB_HOST_DIRECTORY=${checkout}`,
+    '-e',
+    'KUBELAB_COMMAND=../kubelab',
+    'kubelab',
+    'why',
+    'a b',
+    '',
+    '$(id) *',
+  ]);
+});
 
-t.test('elsewhere, it mounts the working directory, and finds the checkout through a link', async (t) => {
+t.test('elsewhere, the wrapper mounts the working directory, and follows its own symlink', async (t) => {
   const { home, run, recorded } = machine(t, ['docker']);
   run(home, ['kubelab', 'status']);
   t.equal(recorded()[0], checkout);
@@ -76,7 +73,7 @@ t.test('elsewhere, it mounts the working directory, and finds the checkout throu
   t.equal(recorded()[0], home, 'Compose finds the files of COMPOSE_FILE');
 });
 
-t.test('with docker-compose 1.29, its reports are left out', async (t) => {
+t.test('the wrapper hides the progress messages of docker-compose 1.29', async (t) => {
   const { home, run } = machine(t, ['docker-compose']);
   t.has(run(home, ['kubelab', 'status'], { code: '3' }), {
     status: 3,
@@ -85,7 +82,7 @@ t.test('with docker-compose 1.29, its reports are left out', async (t) => {
   });
 });
 
-t.test('for a change, it takes the steps that the command leaves, and then runs finish', async (t) => {
+t.test('the wrapper runs the Docker steps that a command writes, and then runs finish', async (t) => {
   const { home, run, recorded } = machine(t, []);
   mkdirSync(join(home, '.compose'));
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
@@ -110,7 +107,7 @@ esac`;
   t.same(readdirSync(join(home, '.compose')), []);
 });
 
-t.test('without Docker, it says where to get it', async (t) => {
+t.test('without Docker, the wrapper says where to get Docker', async (t) => {
   const { home, run } = machine(t, []);
   t.match(run(home, ['kubelab', 'status']), { status: 127, stderr: /needs Docker with Compose: https:/ });
 });

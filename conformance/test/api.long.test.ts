@@ -23,5 +23,5 @@ t.test('behaviours that need only the API agree with docs/conformance.md', async
     isKnown: () => true, // No check gets a second try.
   });
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
-  t.same(regressions(record, outcomes), [], 'none fails that passes in the record');
+  t.same(regressions(record, outcomes), [], 'every behaviour that is recorded as passing still passes');
 });

@@ -58,7 +58,7 @@ async function tryExercise(t: Test, type: TypeLine, name: string, idleSeconds: n
   t.match(
     await mustType(type, 'kubelab exercise check --wait 90s'),
     /Solved/,
-    'it passes after the solution',
+    'the check passes after the solution',
   );
   // All other goals are reached by now, so only the missing workload can fail the check.
   await mustType(type, 'kubectl -n exercise scale deployment --all --replicas=0');

@@ -40,7 +40,7 @@ export interface StoreProcess {
   stop(): Promise<void>;
 }
 
-/** Certificates and keys: those of a member, and the operator's for clients. */
+/** Paths of the CA, of a member's certificate and key, and of the operator's client certificate and key. */
 export interface PkiFiles {
   readonly ca: string;
   readonly cert: string;

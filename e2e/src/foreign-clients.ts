@@ -4,7 +4,7 @@ import { root } from './cluster.js';
 import { npm } from './npm.js';
 import { mustRun, run } from './run.js';
 
-/** Programs that tests use, and that few machines have. They are fetched once. */
+/** The cache for programs that tests need and few machines have. Each is downloaded once. */
 export const cacheFolder = join(root, 'node_modules/.cache/clients');
 const fetchMs = 300_000;
 /** Helm 4.1 and kubectl 1.35. */
@@ -20,7 +20,7 @@ export async function cached(folder: string, fetch: (directory: string) => Promi
   const directory = mkdtempSync(join(cacheFolder, 'new-'));
   try {
     await fetch(directory);
-    // Another test file may have fetched the same meanwhile.
+    // Another test file may have filled this folder in the meantime.
     if (!existsSync(place)) renameSync(directory, place);
   } finally {
     rmSync(directory, { recursive: true, force: true });
@@ -50,7 +50,7 @@ export function fetchHelmAndKubectl(): Promise<string> {
 
 /**
  * Returns the path of the Prometheus in the variable PROMETHEUS, or else of conda-forge's. Debian's is built
- * without the discovery of Kubernetes.
+ * without Kubernetes service discovery.
  */
 export async function fetchPrometheus(): Promise<string> {
   return process.env.PROMETHEUS ?? join(await fetchFromCondaForge('prometheus'), 'bin/prometheus');

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 
 export interface Printed {
-  /** Standard output and standard error, in their order. */
+  /** Standard output and standard error, interleaved as they were written. */
   readonly output: string;
   readonly code: number;
 }
@@ -11,7 +11,7 @@ export interface Printed {
 /** One shell for all commands of a guide, so that its aliases and variables stay. */
 export interface GuideShell {
   type(command: string): Promise<Printed>;
-  /** Ends the shell's input, and waits for its end. */
+  /** Closes the shell's input, and waits until the shell exits. */
   close(): Promise<void>;
 }
 

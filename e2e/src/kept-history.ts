@@ -31,7 +31,7 @@ export const nodeChain = [
 export const mainChainOf = ({ steps }: Incident): string[] =>
   steps.filter(({ isMain, kind }) => isMain && kind !== 'command.given').map(({ kind }) => kind);
 
-/** Leaves out silences and elections after a timeout, which a busy machine can cause at any time. */
+/** Lists incidents, except silences and elections after a timeout: a busy machine can cause these. */
 export async function incidentsOf({ kubelab }: Cluster): Promise<IncidentSummary[]> {
   const all: IncidentSummary[] = JSON.parse(await kubelab('incidents', '-o', 'json'));
   return all.filter(({ title }) => !/fell silent|heard nothing|no majority/.test(title));

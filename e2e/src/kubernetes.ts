@@ -34,13 +34,13 @@ interface ControllerFlags {
 /** Kubernetes' apiserver with Debian's etcd, on free ports of 127.0.0.1. It has no nodes. */
 export interface RealControlPlane {
   readonly directory: string;
-  /** It has the rights of the administrator. */
+  /** A client with the administrator's permissions. */
   readonly client: Client;
   /** Returns the path of a kubeconfig with the user's certificate. */
   kubeconfig(user: User): string;
   /** Starts Kubernetes' scheduler and controller-manager, without ports and without waiting for them. */
   startControllers(flags?: ControllerFlags): Promise<void>;
-  /** Starts a program that ends with the control plane. The result returns its output so far. */
+  /** Starts a program that ends with the control plane. Returns a function that reads its output. */
   run(name: string, command: string, args: readonly string[]): () => string;
   /** Kills all programs, and deletes their data. */
   stop(): Promise<void>;
@@ -59,7 +59,7 @@ export async function startRealControlPlane(
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubernetes-'));
   const file = (name: string) => join(directory, name);
   const ports = await freePorts();
-  // etcd before 3.4.31 must send progress on its own, or watches of quiet kinds time out in the apiserver.
+  // etcd before 3.4.31 must send periodic progress notifications, or the apiserver's idle watches time out.
   const progress = '--experimental-watch-progress-notify-interval=1s';
   const etcd = await startEtcd({ name: 'etcd', dataDirectory: file('etcd'), ports, flags: [progress] });
   const { client: port } = await freePorts();

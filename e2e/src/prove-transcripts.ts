@@ -24,9 +24,9 @@ export async function proveTranscripts(options: {
   const all = versioned();
   const older = all.slice(0, -1).filter((_, at) => at % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
   const chosen = kubectls === 'newest' ? all.slice(-1) : older;
-  await t.test('a cluster, and a kubectl', async (t) => {
+  await t.test('a kubectl is installed, and the cluster starts', async (t) => {
     if (chosen.length === 0)
-      t.fail('no kubectl.1.NN is on this machine: put some into a folder, and it into KUBECTL_DIRS');
+      t.fail('no kubectl.1.NN is on this machine: add a folder that has one to KUBECTL_DIRS');
     await cluster.up();
   });
   if (kubectls === 'older') t.jobs = 2;

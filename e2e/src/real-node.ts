@@ -29,13 +29,13 @@ export function missingForRealNode(): string[] {
 
 /** A sandboxed node with containerd and Kubernetes' programs. It cannot change the host (e2e/real-node). */
 export interface RealNode {
-  /** A process in its network namespace. */
+  /** The id of a process in the node's network namespace. */
   readonly pid: number;
-  /** Runs a line of the shell as root, and returns its output. */
+  /** Runs a shell command as root, and returns its output. */
   shell(line: string): Promise<string>;
   /** Starts a program that keeps running. Its output is in /var/log/NAME.log. */
   daemon(name: string, line: string): void;
-  /** Does what the unit of systemd does: starts the kubelet as soon as kubeadm has configured it. */
+  /** Replaces the systemd unit: starts the kubelet as soon as kubeadm has configured it. */
   startKubelet(): void;
   /** Returns the last lines of all daemons. */
   logs(): Promise<string>;

@@ -104,7 +104,9 @@ export async function until<T>(
       last = error instanceof Error ? error.message : error;
     }
     if (performance.now() - startedMs > options.timeoutMs) {
-      throw new Error(`waited ${options.timeoutMs} ms in vain until ${what}; last error: ${String(last)}`);
+      throw new Error(
+        `timed out after ${options.timeoutMs} ms waiting until ${what}; last error: ${String(last)}`,
+      );
     }
     const pauseMs = Math.min(2 * (performance.now() - probedMs), pauseMaxMs);
     await sleep(Math.max(options.everyMs ?? 100, pauseMs));

@@ -61,7 +61,7 @@ function ask(url: string, agent: Agent): Promise<void> {
     });
     call.on('timeout', () => call.destroy(new Error(`no answer within ${answerTimeoutMs} ms`)));
     call.on('error', (error: NodeJS.ErrnoException) => {
-      // A server may close a kept connection at the moment of the next request. Clients then repeat it
+      // A server may close a keep-alive connection just as the next request is sent. Clients then retry
       // (RFC 9112, 9.3.1), as browsers and Go do.
       const isStale = call.reusedSocket && error.code === 'ECONNRESET';
       if (isStale) ask(url, agent).then(done, failed);

@@ -7,7 +7,7 @@ import { mustRun, until } from '../src/run.js';
 
 const logCharactersMax = 200_000;
 const commandTimeoutMs = 180_000;
-/** The settings of the real machine's Docker client must not lead to its engine. */
+/** A clean environment, so that the host's Docker settings cannot direct commands to the host's engine. */
 const env = { PATH: process.env.PATH, HOME: '/var/lib', DOCKER_HOST: 'unix:///run/docker.sock' };
 
 /** A simulated machine with a Docker engine (machine.sh). */
@@ -25,7 +25,7 @@ export class Machine {
     this.#workDirectory = workDirectory;
   }
 
-  /** The latest warnings and errors of its engine. */
+  /** The latest warnings and errors of the machine's Docker engine. */
   get complaints(): string[] {
     return this.#log.split('\n').filter((line) => !line.includes('level=info'));
   }
@@ -39,7 +39,7 @@ export class Machine {
     return `m${this.number}-${this.#boots}`;
   }
 
-  /** Resolves when its engine answers. */
+  /** Resolves when the machine's Docker engine answers. */
   async boot(): Promise<void> {
     this.#boots += 1;
     const { KUBELAB_SWARM_DIRECTORY, KUBELAB_SWARM_CGROUP } = process.env;
@@ -63,7 +63,7 @@ export class Machine {
     throw new Error(`machine ${this.number} did not boot:\n${this.#log}`);
   }
 
-  /** Like a power cut. The link goes down first, so that the others do not see its connections close. */
+  /** Like a power cut. The link goes down first, so that other machines see no connection close. */
   async kill(): Promise<void> {
     const child = this.#running();
     await mustRun('ip', ['link', 'delete', this.#link]);

@@ -7,8 +7,8 @@ const address = '192.0.2.254';
 const noSuchName = 0x8183;
 
 /**
- * Starts the DNS server of the machines' network, which knows no name. Docker asks it for the services that
- * have no running task. Returns the function that stops it.
+ * Starts the DNS server of the machines' network, which always answers NXDOMAIN. Docker asks it for services
+ * that have no running task. Returns the function that stops it.
  */
 export async function startNameServer(): Promise<() => void> {
   const socket = createSocket('udp4', (message, sender) => {

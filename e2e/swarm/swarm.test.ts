@@ -29,7 +29,7 @@ const nodeOf = ({ number }: Machine) => `node-${number}`;
 const secondsSince = (startMs: number) => `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
 
 let hasFailed = false;
-/** Each step needs the cluster that the one before it leaves, so none runs after a failure. */
+/** Each step needs the cluster that the previous step leaves, so no step runs after a failure. */
 function step(title: string, body: (t: Test) => Promise<void>): void {
   t.test(title, async (t) => {
     if (hasFailed) throw new Error('an earlier step has failed');
@@ -172,7 +172,7 @@ step('the web page has a link, and the rules of "Access" close the ports to othe
   await t.resolves(open(), 'the page answers');
   await first.type(commandsWith('DOCKER-USER'));
   await Promise.all([t.rejects(open(), /no answer/), t.rejects(callApi(first, '/version'), /no answer/)]);
-  t.match(await first.type(commandsWith('kubectl get nodes')), /node-3 +Ready/, 'the machine itself gets in');
+  t.match(await first.type(commandsWith('kubectl get nodes')), /node-3 +Ready/, 'local access still works');
   await first.run('iptables', '--flush', 'DOCKER-USER');
 });
 
@@ -183,7 +183,7 @@ for (const victim of machines.toReversed()) {
     const writers = startWriters(`without-${victim.number}`);
     t.teardown(() => Promise.all([...writers.values()].map((load) => load.stop())));
     await untilWriting(writers, machines);
-    t.ok([...(await readyPods(survivor)).values()].includes(nodeOf(victim)), 'it runs a pod');
+    t.ok([...(await readyPods(survivor)).values()].includes(nodeOf(victim)), 'the victim runs a pod');
 
     await victim.kill();
     const killedMs = performance.now();
@@ -192,7 +192,7 @@ for (const victim of machines.toReversed()) {
     await untilPodsOn(others);
     t.comment(`the pods have moved after ${secondsSince(killedMs)}`);
     await untilServed(others);
-    t.comment(`they answer after ${secondsSince(killedMs)}`);
+    t.comment(`the pods answer after ${secondsSince(killedMs)}`);
     t.same(await lostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
     // Swarm's own election can outlast kubelab's whole recovery: each round takes 10 to 20 s.
     const listNodes = () => survivor.run('docker', 'node', 'ls');
@@ -201,13 +201,13 @@ for (const victim of machines.toReversed()) {
     const bootedMs = performance.now();
     await victim.boot();
     await untilWriting(writers, machines);
-    t.comment(`its port accepts writes ${secondsSince(bootedMs)} after the boot`);
+    t.comment(`the victim's port accepts writes ${secondsSince(bootedMs)} after the boot`);
     await untilWhole();
     await untilServed(machines);
-    t.comment(`all is ready ${secondsSince(bootedMs)} after the boot`);
+    t.comment(`the cluster is ready ${secondsSince(bootedMs)} after the boot`);
     t.same(await lostWrites(writers, victim), [], 'no acknowledged write is lost');
     const pausesMs = [...writers].filter(([at]) => at !== victim).map(([, load]) => longestPauseMs(load));
-    t.comment(`the longest pause between writes on the others: ${Math.round(Math.max(...pausesMs))} ms`);
+    t.comment(`the longest pause between writes on the survivors: ${Math.round(Math.max(...pausesMs))} ms`);
   });
 }
 

@@ -135,7 +135,7 @@ async function assertLister(t: Test, { kubectl }: Session): Promise<void> {
   t.equal(await until('the restricted pod ends', lastPhase, { timeoutMs }), 'Succeeded');
   const logs = await kubectl('logs', ...pod);
   t.match(logs, /^100\n.*CapBnd:\s+0+\n.*NoNewPrivs:\s+1\nSeccomp:\s+2\n/s, 'the pod is restricted');
-  t.match(logs, /"kind": ?"PodList".*"name": ?"lister"/s, 'and lists pods through the API');
+  t.match(logs, /"kind": ?"PodList".*"name": ?"lister"/s, 'the pod can list pods');
 }
 
 /** nginx, postgres and a client of the API, as people write them. */
@@ -156,6 +156,6 @@ export async function runApplications(t: Test, session: Session): Promise<void> 
   await session.kubelab('down');
   await session.up();
   for (const { name } of databases)
-    t.equal(await query(session, name, 'table notes'), `kept by ${name}\n`, 'data after down and up');
+    t.equal(await query(session, name, 'table notes'), `kept by ${name}\n`, 'data survives down and up');
   await assertNginx(t, session);
 }

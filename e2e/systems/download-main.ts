@@ -1,4 +1,4 @@
-// Fills the cache, so that CI can do it beside other steps.
+// Downloads each system's Debian and Node.js into the cache. CI can run this in parallel with other steps.
 import { fetchDebian, fetchNode } from './downloads.js';
 import { systems } from './table.js';
 

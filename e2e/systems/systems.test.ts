@@ -50,5 +50,5 @@ for (const system of chosen)
     const root = join(directory, system.name);
     t.teardown(() => rmSync(root, { recursive: true, force: true }));
     await install(system, root);
-    await t.spawn('bash', sessionArguments(system, root), { timeout: sessionSeconds * 1_000 }, 'the user');
+    await t.spawn('bash', sessionArguments(system, root), { timeout: sessionSeconds * 1_000 }, 'session');
   });

@@ -127,7 +127,7 @@ export const systems: readonly System[] = [
   },
 ];
 
-/** Together these have each Debian, each Node.js, each kind of user and each runtime. */
+/** Together these systems cover each version of Debian and Node.js, each kind of user and each runtime. */
 export const briefNames: readonly string[] = ['applications', 'like-wsl', 'like-ubuntu', 'without-cgroups'];
 
 export function describe({ name, debian, node, user, traits, without, runtime }: System): string {

@@ -25,7 +25,7 @@ export async function assertSystem(t: Test, system: System): Promise<void> {
     [system.debian, system.node, [...system.traits].sort()],
     'the system is as described',
   );
-  t.equal(process.getuid?.() === 0, system.user === 'root', 'and so is the user');
+  t.equal(process.getuid?.() === 0, system.user === 'root', 'the user is as described');
 }
 
 /** The first steps of the README, and a pod of a registry's image that has a USER. */
@@ -95,7 +95,7 @@ export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Pro
     throw new Error(others.map((pid) => read(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'));
   };
   t.ok(await until('all processes have ended', isAlone, { timeoutMs: 30_000 }), 'down leaves no process');
-  t.notOk(existsSync(dirname(kubeconfig)), 'no file');
-  t.notMatch(read('/proc/self/mounts'), 'kubelab', 'no mount');
-  t.notMatch(read('/proc/net/dev'), /kl|veth/, 'and no interface');
+  t.notOk(existsSync(dirname(kubeconfig)), 'down leaves no file');
+  t.notMatch(read('/proc/self/mounts'), 'kubelab', 'down leaves no mount');
+  t.notMatch(read('/proc/net/dev'), /kl|veth/, 'down leaves no network interface');
 }

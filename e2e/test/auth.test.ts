@@ -94,7 +94,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: whole }
 subjects: [{ kind: User, name: bob, apiGroup: rbac.authorization.k8s.io }]
 `;
 
-t.test('a cluster', async (t) => {
+t.test('the cluster starts', async (t) => {
   await cluster.up();
   await cluster.untilReady();
 
@@ -124,9 +124,9 @@ t.test('a cluster', async (t) => {
     await apply(inCluster);
     await newest('wait', 'pod/in-cluster', '--for=condition=Ready', '--timeout=60s');
     const ask = async () => (await newest('exec', 'in-cluster', '--', 'node', '-e', program)).trim();
-    await until('the binding is known', async () => (await ask()) === '200', { timeoutMs: patienceMs });
+    await until('the binding grants access', async () => (await ask()) === '200', { timeoutMs: patienceMs });
     await newest('delete', 'rolebinding', 'reader');
-    await until('and its end', async () => (await ask()) === '403', { timeoutMs: patienceMs });
+    await until('access is revoked', async () => (await ask()) === '403', { timeoutMs: patienceMs });
     await newest('delete', 'pod', 'in-cluster');
     await newest('delete', 'role', 'reader');
   });
@@ -140,17 +140,17 @@ type: kubernetes.io/service-account-token
 ---`;
     await apply(`${secret('kept', 'robot')}${secret('orphan', 'ghost')}`);
     const data = async () => (await newest.json('get', 'secret', 'kept')).at('data.token');
-    const filled = await until('it is filled', data, { timeoutMs: patienceMs });
+    const filled = await until('the Secret has a token', data, { timeoutMs: patienceMs });
     const token = Buffer.from(String(filled), 'base64').toString();
     const me = await withToken(token)('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
     t.equal(me, 'system:serviceaccount:default:robot');
     const names = async () => newest('get', 'secrets', '-o', 'name');
-    await until('the orphan goes', async () => !(await names()).includes('orphan'), {
+    await until('the Secret without an account is deleted', async () => !(await names()).includes('orphan'), {
       timeoutMs: patienceMs,
     });
     await newest('delete', 'secret', 'kept');
     const gone = async () => (await withToken(token).result(['get', 'pods'])).stderr.includes('logged in');
-    await until('its token ends with it', gone, { timeoutMs: patienceMs });
+    await until('the token of the deleted Secret is rejected', gone, { timeoutMs: patienceMs });
   });
 
   t.test('expired bootstrap tokens are deleted automatically', async (t) => {
@@ -168,7 +168,7 @@ stringData:
     await apply(`${token('aaaaaa', '2020-01-01T00:00:00Z')}${token('bbbbbb', '2099-01-01T00:00:00Z')}`);
     const names = () => newest('get', 'secrets', '-n', 'kube-system', '-o', 'name');
     const onlyOne = async () => !(await names()).includes('aaaaaa');
-    await until('the old one goes', onlyOne, { timeoutMs: patienceMs });
+    await until('the expired token is deleted', onlyOne, { timeoutMs: patienceMs });
     t.match(await names(), 'bootstrap-token-bbbbbb');
   });
 
@@ -183,7 +183,7 @@ stringData:
       const can = async (...args: readonly string[]) =>
         (await kubectl.result(['auth', 'can-i', ...args])).stdout.trim();
       const dev = ['--as', 'ann', '--as-group', 'devs'];
-      await until('aggregated', async () => (await can('get', '/metrics', ...dev)) === 'yes', {
+      await until('the role is aggregated', async () => (await can('get', '/metrics', ...dev)) === 'yes', {
         timeoutMs: patienceMs,
       });
       t.equal(await can('get', '/metrics', '--as', 'ann'), 'no', title);
@@ -198,7 +198,7 @@ stringData:
       const reconciled = await kubectl.result(['auth', 'reconcile', '-f', '-'], wider);
       t.match(reconciled.stdout, /clusterrole.rbac.authorization.k8s.io\/part reconciled/, title);
       const verbs = await kubectl('get', 'clusterrole', 'part', '-o', 'jsonpath={.rules[*].verbs[*]}');
-      t.equal(verbs, 'get list', `${title}: what was there stays`);
+      t.equal(verbs, 'get list', `${title}: reconcile keeps the existing verbs`);
       const names = ['get', 'clusterrolebinding', 'whole', '-o', 'jsonpath={.subjects[*].name}'];
       t.equal(await kubectl(...names), 'devs bob', title);
       await kubectl('delete', 'clusterrole/part', 'clusterrole/whole', 'clusterrolebinding/whole');

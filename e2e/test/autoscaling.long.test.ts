@@ -89,7 +89,7 @@ t.test('pods scale up under load and down after it, and no request fails', async
 
   load = serviceLoad([`http://127.0.0.1:${nodePort}/`], { clients: 4, pauseMs: 1 });
   await until(
-    'the pods are as many as they may be',
+    'the Deployment has the maximum number of replicas',
     async () => (await replicas()) === replicasMax,
     patience,
   );
@@ -105,11 +105,11 @@ t.test('pods scale up under load and down after it, and no request fails', async
       '-o=jsonpath={.status.currentMetrics[0].resource.current.averageUtilization}',
     ),
   );
-  t.ok(current > 0, `${current} % of what was asked for`);
+  t.ok(current > 0, `${current} % of the CPU request`);
   t.match(await kubectl('top', 'pods'), /web-\S+\s+\d+m\s+\d+Mi/);
 
   await load.stop();
-  await until('one is left', async () => (await replicas()) === 1, patience);
+  await until('one replica is left', async () => (await replicas()) === 1, patience);
   t.match(await kubectl('describe', 'hpa', 'web'), /New size: 1; reason: All metrics below target/);
   t.same(
     load.failures().map(({ what }) => what),

@@ -6,7 +6,7 @@ import { echoWithoutNodePort, patienceMs, untilPods } from '../src/echo.js';
 import { requireEtcd } from '../src/etcd.js';
 import { mustRun, run, until } from '../src/run.js';
 
-/** reshape.long.test.ts restores after the loss of two disks, under a verdict. */
+/** reshape.long.test.ts tests a restore after the loss of two disks, while a verdict runs. */
 const cluster = testCluster({ port: 29_443 });
 const other = testCluster({ port: 29_643, nodes: 1 });
 const kubectl = cluster.kubectl();
@@ -112,14 +112,14 @@ t.test('watches, controllers and kubelets follow a restore', { timeout }, async 
 
   await cluster.kubelab('restore', backup, '--no-volumes', '--yes');
   t.notOk(await hasConfigMap('lost'));
-  t.ok((await versionOf('kept')) > highest, 'not even the version of an old object goes back');
+  t.ok((await versionOf('kept')) > highest, 'resourceVersions grow, even for restored objects');
   await until(
     'the watch is told to list again',
     async () => /Expired|too old/.test(JSON.stringify(watch.output())),
     patience,
   );
   await until('the kubelets follow', async () => (await runs('36001')) && !(await runs('36002')), patience);
-  t.same(await untilPods(kubectl, 3), pods, 'other pods go on');
+  t.same(await untilPods(kubectl, 3), pods, 'other pods keep running');
   t.equal(readFileSync(noteIn(cluster), 'utf8'), 'changed');
   await kubectl('scale', 'deployment', 'echo', '--replicas=1');
   await untilPods(kubectl, 1);

@@ -82,7 +82,7 @@ async function create(name: string, spec: object): Promise<void> {
   );
 }
 
-t.test('lines of init containers and containers are stored, and those of a deleted pod', async (t) => {
+t.test('lines of init containers, containers and deleted pods are stored', async (t) => {
   await create('short', {
     initContainers: [shell('init', 'echo prepared')],
     containers: [shell('main', "trap 'printf bye; exit' TERM; echo hello >&2; while :; do sleep 0.1; done")],
@@ -146,7 +146,7 @@ t.test('no line is lost or repeated when history-0 is down and the kubelet is ki
   await ask(credentials, `${pods}/counter`, { method: 'DELETE' });
   const folders = (path: string) => readdirSync(join(cluster.dataDirectory, 'node-1', path));
   await until(
-    'only the static pod is left, without history-0',
+    'only the static pod is left, while history-0 is down',
     async () => folders('pods').length === 1,
     patience,
   );

@@ -34,7 +34,7 @@ t.test('a certificate request that kubectl approves results in a working certifi
   t.match(await kubectl('get', 'csr', 'jane'), /Pending/);
   t.match(await kubectl('certificate', 'approve', 'jane'), /certificatesigningrequest.* approved/);
   const certificate = await until(
-    'it is signed',
+    'the certificate is issued',
     async () => (await kubectl('get', 'csr', 'jane', '-o=jsonpath={.status.certificate}')) || false,
     { timeoutMs: 30_000 },
   );
@@ -111,7 +111,7 @@ t.test('a claim gets a volume on the node of its pod, and the data survive the p
   t.equal(
     await kubectl('get', 'pvc', 'data', '-o=jsonpath={.status.phase}'),
     'Pending',
-    'it waits for a pod',
+    'the claim waits for a pod',
   );
   await apply(pod('writer', 'echo kept > note'));
   await finished('writer');
@@ -125,7 +125,7 @@ t.test('a claim gets a volume on the node of its pod, and the data survive the p
   t.equal(
     await kubectl('get', 'pod', 'reader', '-o=jsonpath={.spec.nodeName}'),
     node,
-    'it went where the volume is',
+    'the pod is scheduled to the node of the volume',
   );
 
   await kubectl('delete', 'pod', 'reader');

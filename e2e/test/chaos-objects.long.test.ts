@@ -56,13 +56,13 @@ t.test('faults of all kinds at once; deleting the objects ends them', async (t) 
         ? phase === 'Injected' || phase === 'Healed'
         : phase === 'Injected' && effect();
     });
-  await eventually('what has a schedule comes again', async () => {
+  await eventually('the fault with a schedule is injected again', async () => {
     return (await statusOf('pods', 'injections')) === '2';
   });
   await eventually('the status has the hits', async () => Number(await statusOf('api', 'hits')) > 0);
   t.match(await kubectl('get', 'faults'), /NAME\s+KIND\s+TARGET\s+PHASE\s+INJECTIONS\s+HITS\s+AGE/);
   t.match(await kubectl('get', 'events', '--field-selector', 'reason=Injected'), /fault\/partition/);
-  t.match(await cluster.kubelab('trace', 'fault/partition'), /status\.phase .*Injected/, 'its own story');
+  t.match(await cluster.kubelab('trace', 'fault/partition'), /status\.phase .*Injected/, 'fault is traced');
   const patch = ['patch', 'fault', 'stop', '--type=merge', '-p', '{"spec":{"target":"leader"}}'];
   t.match((await kubectl.result(patch)).stderr, /cannot change/);
   await kubectl('delete', 'faults', '--all', '--timeout=60s');
@@ -78,14 +78,14 @@ t.test('a killed chaos engine heals its faults; a killed target gets its fault a
   const { pid } = await patient.component('chaos-0');
   await cluster.kubelab('kill', 'chaos-0');
   await cluster.kubelab('kill', 'scheduler-0');
-  await eventually('both are back', async () => {
+  await eventually('chaos-0 and scheduler-0 are ready again', async () => {
     const engine = await patient.component('chaos-0');
     return engine.pid !== pid && engine.ready && (await patient.component('scheduler-0')).ready;
   });
-  await eventually('the link is late again', async () => {
+  await eventually('the link is delayed again', async () => {
     return 'apiserver-0' in (await patient.suffers('scheduler-0')).links;
   });
-  await eventually('node-2 is awake', () => patient.isInState('node-2', 'running'));
+  await eventually('node-2 is resumed', () => patient.isInState('node-2', 'running'));
   // The command may get no answer, because it kills the engine that should answer.
   await cluster.kubelabResult('chaos', 'inject', 'kill', 'chaos-0');
   await eventually('the engine heals', async () => {

@@ -115,7 +115,7 @@ t.test('pods', async (t) => {
   const output = await cluster.kubelab('chaos', 'inject', 'pod', 'default/app=echo', '--count', '2');
   const gone = before.filter((pod) => output.includes(pod.replace('pod/', '')));
   t.equal(gone.length, 2, output.trim());
-  await eventually('others take their place', async () => {
+  await eventually('new pods replace the deleted pods', async () => {
     const now = await echoPods();
     return now.length === before.length && gone.every((pod) => !now.includes(pod));
   });

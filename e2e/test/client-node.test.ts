@@ -37,7 +37,7 @@ const path = `/api/v1/namespaces/${namespace}/configmaps`;
 
 t.teardown(() => cluster.remove());
 
-t.test('a cluster', async () => {
+t.test('the cluster starts', async () => {
   await cluster.up();
   await cluster.untilReady();
   config.loadFromFile(cluster.kubeconfig);
@@ -54,7 +54,7 @@ async function refusal(request: Promise<unknown>): Promise<{ code: number; statu
     if (error instanceof ApiException) return { code: error.code, status: JSON.parse(String(error.body)) };
     throw error;
   }
-  throw new Error('the request was granted');
+  throw new Error('the request succeeded, but was expected to fail');
 }
 
 const deployment: V1Deployment = {
@@ -256,11 +256,11 @@ t.test('an informer continues when its apiserver ends: no event is missing or re
   const names = Array.from({ length: 30 }, (_, index) => `seen-${index}`);
   const { items } = await list();
   t.same(items.map(({ metadata }) => metadata?.name).sort(), [...names].sort());
-  await until('the informer has all', async () => informer.list().length === 30, { timeoutMs: patienceMs });
-  t.same([...added].sort(), [...names].sort(), 'each once');
+  await until('all 30 are cached', async () => informer.list().length === 30, { timeoutMs: patienceMs });
+  t.same([...added].sort(), [...names].sort(), 'each ConfigMap is added once');
   t.same(removed, []);
   await core().deleteCollectionNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
-  await until('the informer has none', async () => informer.list().length === 0, { timeoutMs: patienceMs });
+  await until('the informer is empty', async () => informer.list().length === 0, { timeoutMs: patienceMs });
   t.same([...removed].sort(), [...names].sort());
   stopped = true;
   await informer.stop();
@@ -268,7 +268,7 @@ t.test('an informer continues when its apiserver ends: no event is missing or re
 });
 
 interface WatchEnd {
-  /** The server answered or sent 410. A restarted apiserver may not remember such old revisions. */
+  /** The watch got 410, as a status or as an event. A restarted apiserver may lack old revisions. */
   readonly expired: boolean;
 }
 
@@ -327,17 +327,17 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   };
   const following = follow();
   await writeWhile('resumed', 30, killInTurn);
-  await until('all are seen', async () => seen.length >= 30, { timeoutMs: patienceMs }).finally(() => {
+  await until('all events are seen', async () => seen.length >= 30, { timeoutMs: patienceMs }).finally(() => {
     stopped = true;
     current?.abort();
   });
   await following;
   const names = Array.from({ length: 30 }, (_, index) => `resumed-${index}`);
   t.same(seen, names, 'in order, without gap and without repetition');
-  t.ok(breaks >= 2, 'and it broke');
+  t.ok(breaks >= 2, 'the watch broke at least twice');
 });
 
-t.test('a Lease elects one leader, and another one when that stops renewing', async (t) => {
+t.test('a Lease elects one leader, and a new leader when the first stops renewing', async (t) => {
   await cluster.untilReady();
   const leases = config.makeApiClient(CoordinationV1Api);
   const name = 'elected';
@@ -348,11 +348,11 @@ t.test('a Lease elects one leader, and another one when that stops renewing', as
   const tries = await Promise.allSettled(
     ['a', 'b', 'c'].map((who) => leases.createNamespacedLease({ namespace, body: body(who) })),
   );
-  t.equal(tries.filter(({ status }) => status === 'fulfilled').length, 1, 'one of three that begin at once');
+  t.equal(tries.filter(({ status }) => status === 'fulfilled').length, 1, 'one of three candidates wins');
   const first = await leases.readNamespacedLease({ namespace, name });
   const leader = first.spec?.holderIdentity;
   await sleep(1_100);
-  t.ok(new Date(String(first.spec?.renewTime)).getTime() + 1_000 < Date.now(), 'it has expired');
+  t.ok(new Date(String(first.spec?.renewTime)).getTime() + 1_000 < Date.now(), 'the Lease has expired');
   const takeOver = (who: string) =>
     leases.replaceNamespacedLease({
       namespace,
@@ -361,11 +361,11 @@ t.test('a Lease elects one leader, and another one when that stops renewing', as
     });
   const others = ['a', 'b', 'c'].filter((who) => who !== leader);
   const taken = await Promise.allSettled(others.map(takeOver));
-  t.equal(taken.filter(({ status }) => status === 'fulfilled').length, 1, 'one of two that saw it expire');
+  t.equal(taken.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
   const renewal = await refusal(
     leases.replaceNamespacedLease({ namespace, name, body: { ...first, spec: body(String(leader)).spec } }),
   );
-  t.equal(renewal.code, 409, 'who was leader learns that it is no more');
+  t.equal(renewal.code, 409, 'the former leader cannot renew the Lease');
   const now = await leases.readNamespacedLease({ namespace, name });
   t.ok(others.includes(now.spec?.holderIdentity ?? ''));
   t.equal(now.spec?.leaseTransitions, 1);
@@ -418,7 +418,7 @@ t.test('exec, attach, logs and ports of a pod', async (t) => {
   const attached = await new Attach(config).attach(namespace, 'box', 'side', heard, null, typed, false);
   typed.write('hello\n');
   await until('the container answers', async () => text().includes('got hello'), { timeoutMs: patienceMs });
-  await until('the log goes on', async () => logText().includes('got hello'), { timeoutMs: patienceMs });
+  await until('the line is logged', async () => logText().includes('got hello'), { timeoutMs: patienceMs });
   attached.close();
   following.abort();
 

@@ -71,7 +71,7 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
   });
 
   await t.test(
-    'an invalid image stops a rollout; undo restores the previous one, for every kind',
+    'an invalid image stops a rollout; undo restores the previous image, for every kind',
     async (t) => {
       for (const what of ['deployment/web', 'statefulset/db', 'daemonset/agent']) {
         await kubectl('set', 'image', what, 'main=no-such-image:1');
@@ -86,15 +86,15 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
               '-o=jsonpath={.items[*].spec.containers[0].image}',
             )
           ).split(' ');
-        await until('a new pod', async () => (await images()).includes('no-such-image:1'), patience);
-        t.ok((await images()).includes('busybox'), `${what}: what works goes on`);
+        await until('a new pod exists', async () => (await images()).includes('no-such-image:1'), patience);
+        t.ok((await images()).includes('busybox'), `${what}: pods with the old image remain`);
         await kubectl('rollout', 'undo', what);
         // A StatefulSet waits for pods that are not ready. Kubernetes documents that such
         // a pod must be deleted manually.
         if (what === 'statefulset/db') await kubectl('delete', 'pod', 'db-1', '--wait=false');
         await kubectl('rollout', 'status', what, '--timeout=60s');
         await until(
-          'all restored',
+          'all pods have the previous image',
           async () => (await images()).every((image) => image === 'busybox'),
           patience,
         );
@@ -105,7 +105,7 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
   await t.test('the cron job ran', async (t) => {
     const ran = async () =>
       (await kubectl('get', 'cronjob', 'tick', '-o=jsonpath={.status.lastSuccessfulTime}')) !== '';
-    await until('it succeeded', ran, patience);
-    t.pass('it succeeded');
+    await until('the cron job has succeeded', ran, patience);
+    t.pass('the cron job has succeeded');
   });
 });

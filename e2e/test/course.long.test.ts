@@ -35,7 +35,7 @@ for (const file of ['README.md', ...chapterFiles].filter((name) => courseText(na
     t.match(
       await must('kubectl get deployments,pods,pvc,networkpolicies'),
       /No resources found/,
-      'it leaves nothing behind',
+      'the chapter leaves no objects behind',
     );
     await must('kubelab status');
   });

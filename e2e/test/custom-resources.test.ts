@@ -280,7 +280,7 @@ t.test('custom resources with kubectl', async (t) => {
       const inside = file('inside.yaml', database('inside', '{ storage: { size: 1Gi } }'));
       await kubectl('apply', '-n', 'full', '-f', inside);
       await kubectl('delete', 'namespace', 'full', '--timeout=30s');
-      t.ok(await gone('namespace', 'full'), 'a namespace goes with what is in it');
+      t.ok(await gone('namespace', 'full'), 'a namespace with custom resources can be deleted');
       await kubectl('apply', '-f', inside);
       await kubectl('delete', 'crd', 'clusters.postgres.example.com', '--timeout=20s');
       t.ok(await gone('crd', 'clusters.postgres.example.com'));

@@ -98,20 +98,20 @@ function open(): DashboardPage {
   return dashboard;
 }
 
-t.test('the cluster and the page', { timeout: 360_000 }, async (t) => {
+t.test('the cluster starts, and the page opens', { timeout: 360_000 }, async (t) => {
   await cluster.up('--hollow-nodes', '12');
   await apply(...manifests);
   dashboard = await openDashboard(cluster);
   await until('pods run', async () => (await field('sts', 'db', 'status.readyReplicas')) === 1, patience);
   await until(
-    '1,000 pods',
+    '1,000 pods exist',
     async () => {
       const ready = await cluster.kubectl().json('get', 'deployment', 'crowd', '-n', 'crowd');
       return ready.at('status.readyReplicas') === crowd;
     },
     { timeoutMs: 240_000 },
   );
-  t.pass('they are there');
+  t.pass('the cluster and the page are ready');
 });
 
 t.test(
@@ -122,7 +122,7 @@ t.test(
     await go('#/objects/pods?ns=crowd');
     const grid = page.getByRole('grid', { name: 'pods' });
     await page.locator(`[aria-rowcount="${crowd + 1}"]`).waitFor();
-    t.ok((await page.locator('.o-grid-row').count()) < 60, 'only rows in sight are elements');
+    t.ok((await page.locator('.o-grid-row').count()) < 60, 'only the visible rows are rendered');
 
     const name = String(await page.locator('.o-grid-row .o-name').first().textContent());
     await cluster.kubectl()(
@@ -137,7 +137,7 @@ t.test(
     );
     await page.locator(`[id="row-crowd/${name}"]`).waitFor({ state: 'detached' });
     await page.locator(`[aria-rowcount="${crowd + 1}"]`).waitFor();
-    t.pass('a deleted pod goes, the one in its place comes, without asking');
+    t.pass('the table drops a deleted pod and shows its replacement without a reload');
 
     await page.getByRole('searchbox', { name: 'Find' }).fill('hollow-3');
     await page.getByText(/^\d+ of 1000 pods$/).waitFor();
@@ -147,14 +147,14 @@ t.test(
     t.equal(await page.getByRole('columnheader', { name: 'Name' }).getAttribute('aria-sort'), 'descending');
     const names = await page.locator('.o-grid-row .o-name').allTextContents();
     const { compare } = new Intl.Collator('en', { numeric: true });
-    t.same(names, [...names].sort(compare).reverse(), 'sorted the other way round');
+    t.same(names, [...names].sort(compare).reverse(), 'sorted in descending order');
 
     await grid.focus();
     await page.keyboard.press('End');
     await page.locator(`.o-grid-row[aria-rowindex="${crowd + 1}"][aria-selected=true]`).waitFor();
     await page.keyboard.press('Enter');
     await page.getByRole('tab', { name: 'YAML' }).waitFor();
-    t.match(page.url(), /#\/objects\/pods\/crowd\/crowd-/, 'End and Enter open the last one');
+    t.match(page.url(), /#\/objects\/pods\/crowd\/crowd-/, 'End and Enter open the last pod');
   },
 );
 
@@ -199,9 +199,9 @@ t.test(
     const edit = async (from: string | RegExp, to: string) =>
       editor.fill((await editor.inputValue()).replace(from, to));
     await edit('replicas: 3', 'replicas: 2\n  unheardOf: 1');
-    t.ok(await page.getByRole('button', { name: 'Apply' }).isDisabled(), 'nothing is applied unchecked');
+    t.ok(await page.getByRole('button', { name: 'Apply' }).isDisabled(), 'Apply needs a check first');
     await page.getByRole('button', { name: 'Check' }).click();
-    t.match(await page.getByRole('alert').textContent(), /unheardOf/, 'an unknown field is told');
+    t.match(await page.getByRole('alert').textContent(), /unheardOf/, 'an unknown field is reported');
     await edit('\n  unheardOf: 1', '');
     await page.getByRole('button', { name: 'Check' }).click();
     await page.locator('.o-line-added', { hasText: 'replicas: 2' }).waitFor();
@@ -254,7 +254,7 @@ t.test('deletions need a confirmation, and missing objects are reported', { time
   const dialog = page.getByRole('dialog', { name: 'Delete ConfigMap short-lived?' });
   await page.keyboard.press('Escape');
   await dialog.waitFor({ state: 'detached' });
-  t.equal(await field('configmap', 'short-lived', 'data.a'), 'b', 'Escape is no');
+  t.equal(await field('configmap', 'short-lived', 'data.a'), 'b', 'Escape cancels the deletion');
   await page.getByRole('button', { name: 'Delete' }).click();
   await dialog.getByRole('button', { name: 'Delete' }).click();
   await page.waitForURL(/#\/objects\/configmaps\?ns=default/);
@@ -266,28 +266,28 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
   await go('#/objects/pods/default/db-0?tab=logs');
   const count = async () =>
     Number(/(\d+) lines/.exec((await page.locator('.o-logs [role=status]').textContent()) ?? '')?.[1] ?? 0);
-  await until('lines', async () => (await count()) > 5, patience);
+  await until('lines appear', async () => (await count()) > 5, patience);
   const before = await count();
-  await until('more lines', async () => (await count()) > before, patience);
+  await until('more lines appear', async () => (await count()) > before, patience);
 
   await cluster.kubelab('kill', 'dashboard-0');
   const cut = await count();
-  await until('lines after a broken connection', async () => (await count()) > cut, patience);
+  await until('lines appear after a reconnect', async () => (await count()) > cut, patience);
   const seen = (await page.locator('.o-log-line').allTextContents()).map(
     (text) => /line \d+$/.exec(text)?.[0],
   );
   const [first = ''] = seen;
   const numbers = seen.map((_, index) => `line ${Number(first.slice(5)) + index}`);
-  t.same(seen, numbers, 'none is lost, none comes twice');
+  t.same(seen, numbers, 'no line is lost or repeated');
 
   await page.getByRole('searchbox', { name: 'Find' }).fill('LINE ');
-  t.match(await page.locator('mark').first().textContent(), /^line $/, 'whatever its case');
+  t.match(await page.locator('mark').first().textContent(), /^line $/, 'the search ignores case');
   await page.getByLabel('Before its last restart').check();
   await page.getByText('The container was not restarted').waitFor();
 
   await apply(restless);
   await go('#/objects/pods/default/restless?tab=logs');
-  await until('what a later run wrote', async () => (await count()) > 1, patience);
+  await until('lines of a later run appear', async () => (await count()) > 1, patience);
   await go('#/objects/pods/default/db-0');
 
   await page.getByRole('tab', { name: 'Terminal' }).click();
@@ -299,7 +299,7 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
   t.notMatch(
     await page.locator('.xterm-accessibility').textContent(),
     /24 80/,
-    'the terminal has the size of its place',
+    'the terminal does not keep the default size',
   );
   await page.keyboard.type('exit 3\n');
   await page.locator('.o-terminal-tab [role=status]', { hasText: 'exit status 3' }).waitFor();
@@ -344,7 +344,7 @@ t.test('nodes: capacity, and no new pods after a cordon', { timeout: 150_000 }, 
   await go('#/nodes');
   const card = page.locator('[data-node="hollow-3"]');
   await card.getByText('Ready', { exact: true }).waitFor();
-  await until('its pods', async () => (await card.locator('a.o-cell').count()) > 50, patience);
+  await until('the card shows pods', async () => (await card.locator('a.o-cell').count()) > 50, patience);
   t.match(await card.locator('meter').first().getAttribute('aria-label'), /CPU: .* requested/);
   await page.getByRole('button', { name: 'Cordon hollow-3' }).click();
   await card.getByText('cordoned').waitFor();
@@ -428,7 +428,7 @@ t.test('the scheduler explains its decision for each node', { timeout: 150_000 }
   await page.locator('tr.o-chosen', { hasText: 'node-1' }).waitFor();
   await page.getByRole('button', { name: 'Try again now' }).click();
   await page.getByText(/It would be placed/).waitFor();
-  t.pass('and what it would say now');
+  t.pass('the page also shows where the pod would be placed now');
 });
 
 t.test('the page did not violate its own policy, and no script failed', async (t: Test) => {

@@ -37,7 +37,7 @@ async function cookieOf(url: string): Promise<string> {
   return answer.headers.get('set-cookie')?.split(';')[0] ?? '';
 }
 
-t.test('a cluster, and a link that signs in', async (t) => {
+t.test('the cluster starts, and its link signs in', async (t) => {
   const welcome = await cluster.up();
   t.match(welcome, /http:\/\/127\.0\.0\.1:18299\/login\?token=[\w-]{32}/);
   dashboard = await openDashboard(cluster);
@@ -49,7 +49,7 @@ t.test('requests without credentials, with a used link or from foreign pages are
   const first = await fetch(url, { redirect: 'manual' });
   t.equal(first.status, 303);
   t.match(first.headers.get('set-cookie'), /; HttpOnly; SameSite=Strict/);
-  t.equal((await fetch(url, { redirect: 'manual' })).status, 403, 'it works once');
+  t.equal((await fetch(url, { redirect: 'manual' })).status, 403, 'the link works only once');
   for (const path of ['/api/v1/pods', '/dashboard/session', '/dashboard/traces'])
     t.equal((await fetch(`${origin}${path}`)).status, 401, path);
   const cookie = first.headers.get('set-cookie')?.split(';')[0] ?? '';
@@ -59,7 +59,7 @@ t.test('requests without credentials, with a used link or from foreign pages are
       headers: { cookie, ...headers },
       body: JSON.stringify({ component: 'etcd-raft-0', method: 'debug.status' }),
     });
-  t.equal((await post({})).status, 403, 'a write must say its origin');
+  t.equal((await post({})).status, 403, 'a write needs an Origin header');
   t.equal((await post({ origin: 'https://evil.example' })).status, 403);
   const own = await post({ origin });
   t.equal(own.status, 200);
@@ -69,7 +69,7 @@ t.test('requests without credentials, with a used link or from foreign pages are
     headers: { cookie, origin },
     body: JSON.stringify({ component: 'etcd-raft-0', method: 'store.txn' }),
   });
-  t.equal(store.status, 403, 'what no view needs may not be called');
+  t.equal(store.status, 403, 'methods that no view needs are forbidden');
   const forged = await fetch(`${origin}/api/v1/pods`, { headers: { cookie: `${cookie}x` } });
   t.equal(forged.status, 401);
 });
@@ -86,7 +86,7 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
   t.teardown(() => other.close().closeAllConnections());
   const bound = other.address();
   const port = typeof bound === 'object' && bound !== null ? bound.port : 0;
-  t.equal(new URL(page.url()).pathname, '/', 'the token is out of the address');
+  t.equal(new URL(page.url()).pathname, '/', 'the token is removed from the URL');
   await page.reload();
   await page.waitForSelector('[data-component=etcd-raft-0]');
   const tab = await page.context().newPage();
@@ -131,10 +131,10 @@ t.test('requests of the page are made as the visitor', async (t) => {
   t.equal(
     await withCertificate(certificate('admin'), 18_298, '/dashboard/session'),
     200,
-    'HTTPS knows certificates',
+    'a client certificate authenticates over HTTPS',
   );
   const node = await withCertificate(certificate('node-1'), 18_298, '/dashboard/traces');
-  t.equal(node, 403, 'who is no operator sees no messages');
+  t.equal(node, 403, 'only operators may read traces');
 });
 
 function withCertificate(
@@ -177,7 +177,7 @@ t.test('the topology shows components, traffic, and the messages of a link', asy
   await page.getByLabel('Close the details').click();
   const drawn = () => page.locator('canvas').evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
   const before = await drawn();
-  await t.resolves(until('a further frame', async () => (await drawn()) > before, { timeoutMs: 5_000 }));
+  await t.resolves(until('a new frame is drawn', async () => (await drawn()) > before, { timeoutMs: 5_000 }));
 });
 
 t.test('a component is killed on the page, which shows its recovery', async (t) => {
@@ -194,7 +194,7 @@ t.test('a component is killed on the page, which shows its recovery', async (t) 
   await page.waitForSelector('text=/Kill scheduler-0: done/');
   await page.locator('[data-component=scheduler-0] .node-restarts').waitFor({ timeout: patienceMs });
   await page.locator('[data-component=scheduler-0].node-running').waitFor({ timeout: patienceMs });
-  t.not((await cluster.component('scheduler-0')).pid, before, 'another process');
+  t.not((await cluster.component('scheduler-0')).pid, before, 'the scheduler has a new process');
   const notice = page.locator('.happenings li', { hasText: /scheduler-0 (is back after|was started again)/ });
   await notice.first().waitFor({ timeout: patienceMs });
   await open('#/chaos');
@@ -223,7 +223,7 @@ t.test('the Raft view shows a new leader, and earlier moments', async (t) => {
   t.equal(
     (await page.locator('.raft-leader h2').textContent()) ?? '',
     leader,
-    'before the kill the old one led',
+    'a moment before the kill shows the old leader',
   );
   await page.getByRole('button', { name: 'Go to live' }).click();
 });
@@ -308,7 +308,7 @@ t.test('faults of every kind are injected on the page, shown and healed, with a 
   await page.unrouteAll({ behavior: 'wait' });
 });
 
-t.test('while an apiserver is paused, lists continue at the other one', async (t) => {
+t.test('while an apiserver is paused, lists are updated through the other apiserver', async (t) => {
   const { page, open } = shown();
   await open('#/objects/configmaps?ns=default');
   await page.getByRole('gridcell', { name: 'kube-root-ca.crt' }).waitFor();
@@ -320,7 +320,7 @@ t.test('while an apiserver is paused, lists continue at the other one', async (t
     await page.getByRole('gridcell', { name: made }).waitFor();
     await cluster.kubelab('chaos', 'heal', id);
   }
-  t.pass('each was paused');
+  t.pass('the list was updated during the pause of each apiserver');
 });
 
 t.test(

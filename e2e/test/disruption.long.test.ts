@@ -82,23 +82,23 @@ t.test('200 clients notice nothing while 3 pods become 30, are replaced, and bec
   await scale(3);
   load = serviceLoad(urls, { clients: 100, pauseMs: 500 });
   await scale(30);
-  noneFailed(t, load, 'while it grew');
+  noneFailed(t, load, 'during the scale-up');
   await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-  noneFailed(t, load, 'while a new release came');
+  noneFailed(t, load, 'during the rolling update');
   await scale(3);
   await load.stop();
-  noneFailed(t, load, 'while it shrank');
+  noneFailed(t, load, 'during the scale-down');
   t.ok(load.answered() > 1_000, `${load.answered()} requests`);
   await scale(replicas);
   load = serviceLoad(urls, { clients: 2, pauseMs: 10 });
 });
 
-t.test('a drain waits for the disruption budget, and continues when that allows it', async (t) => {
+t.test('a drain waits for the disruption budget, and continues when the budget allows it', async (t) => {
   const kubectl = cluster.kubectl();
   const allowed = '-o=jsonpath={.status.disruptionsAllowed}';
   await until(
-    'the budget is counted',
+    'the budget allows no disruption',
     async () => (await kubectl('get', 'pdb', 'web', allowed)) === '0',
     patience,
   );
@@ -124,7 +124,7 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
   await cluster.kubelab('kill', 'node-1', '--whole-node');
   const killedAtMs = performance.now();
   await until(
-    'all pods are ready on the others',
+    'all pods are ready on the other nodes',
     async () => {
       const nodes = await nodesOfPods();
       return nodes.filter((node) => node !== 'node-1').length === replicas;
@@ -148,5 +148,5 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
   );
   t.ok(list.items().length >= replicas);
   await load.stop();
-  t.equal(load.failures().length, known, 'its return disturbs nobody');
+  t.equal(load.failures().length, known, 'no request fails when the node returns');
 });

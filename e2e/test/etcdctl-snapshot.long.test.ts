@@ -174,7 +174,7 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   await verify(t, restored, filled);
   await enableAuth(restored);
   const reader = ['--user', 'reader:word'];
-  t.equal(await restored.etcdctl(...reader, 'put', 'open/a', '1'), 'OK\n', 'passwords come along');
+  t.equal(await restored.etcdctl(...reader, 'put', 'open/a', '1'), 'OK\n', 'passwords are kept');
   t.match((await restored.etcdctl.result(...reader, 'put', 'closed', '1')).stderr, /permission denied/);
 });
 
@@ -193,14 +193,14 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
   await enableAuth(own);
   t.equal(await own.etcdctl('--user', 'reader:other', 'put', 'open/a', '1'), 'OK\n', 'with a new password');
 
-  t.comment('a copy of the member directory has no hash behind it');
+  t.comment('a copy of the member directory has no trailing hash');
   copyFileSync(join(options.dataDirectory, 'member/snap/db'), path('copy.db'));
   const copied = { ...(await member('copied')), snapshot: path('copy.db') };
   await t.rejects(restoreMember(copied), /it has no hash at its end/);
   await restoreMember({ ...copied, restoreFlags: ['--skip-hash-check'] });
   await verify(t, await keep(startMember(copied)), filled);
 
-  t.comment('a spoilt one is refused');
+  t.comment('a corrupt snapshot is refused');
   const bytes = readFileSync(path('real.db'));
   bytes.writeUInt8(bytes.readUInt8(30_000) ^ 1, 30_000);
   writeFileSync(path('spoilt.db'), bytes);
@@ -227,7 +227,7 @@ t.test('a bumped revision is compacted, and survives another snapshot', async (t
 t.test('a snapshot of an empty store is valid', async (t) => {
   const own = await keep(startMember(await member('empty')));
   await own.etcdctl('snapshot', 'save', path('empty.db'));
-  t.equal((await statusOf(path('empty.db'))).revision, 0, 'as etcd: no key has any');
+  t.equal((await statusOf(path('empty.db'))).revision, 0, 'as in etcd, the revision is 0 without keys');
   const restored = await member('empty-again');
   const { stdout } = await restoreMember({ ...restored, snapshot: path('empty.db') });
   t.match(stdout, /^restored revision 1 /);
@@ -245,7 +245,7 @@ t.test('a full quota raises an alarm, until there is room and the alarm is disar
   t.match(await etcdctl('alarm', 'list'), /^memberID:\d+ alarm:NOSPACE \n$/);
   t.match(await etcdctl('endpoint', 'status'), /memberID:\d+ alarm:NOSPACE/);
   t.match((await etcdctl.result('put', 'small', '1')).stderr, /database space exceeded/);
-  t.match(await etcdctl('del', 'k', '--prefix'), /^\d+\n$/, 'deleting goes on');
+  t.match(await etcdctl('del', 'k', '--prefix'), /^\d+\n$/, 'deletes still work');
   const { Status }: { Status: { header: { revision: number } } } = JSON.parse(
     await etcdctl('endpoint', 'status', '-w', 'json'),
   )[0];

@@ -111,7 +111,7 @@ t.test('watch: from a revision, by prefix, with previous values', async (t) => {
   });
   t.equal(watch.output().stdout, expected);
   await etcdctl('put', 'w/b', 'live');
-  await until('a later one is seen', async () => watch.output().stdout.includes('live'), {
+  await until('a later event is seen', async () => watch.output().stdout.includes('live'), {
     timeoutMs: 10_000,
   });
   await watch.stop();
@@ -127,7 +127,7 @@ t.test('interactive watch: several on one stream, progress, invalid commands', a
     { env: etcdctl.environment },
   );
   t.match(stdout, /^(progress notify: \d+\n)+(PUT\ni\/b\nnow\n)+$/);
-  t.ok(stdout.split('PUT').length <= 6, 'by the watch of the range, not by the one of a single key');
+  t.ok(stdout.split('PUT').length <= 6, 'only the range watch reports the puts');
   t.match(stderr, /Invalid command bogus \(only support watch\)/);
 });
 
@@ -149,19 +149,19 @@ t.test('leases: grant, time-to-live, keep-alive, list, revoke', async (t) => {
   const kept = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
   const keeping = background('lease', 'keep-alive', kept);
   await until(
-    'it is renewed again and again',
+    'the lease is renewed repeatedly',
     async () => keeping.output().stdout.split('keepalived with TTL(2)').length > 6,
     { timeoutMs: 20_000 },
   );
   t.match(await etcdctl('lease', 'timetolive', kept), /granted with TTL\(2s\), remaining\([012]s\)/);
   await etcdctl('lease', 'revoke', kept);
-  await until('it ends with its lease', async () => keeping.output().stdout.includes('expired or revoked'), {
+  await until('the revocation is seen', async () => keeping.output().stdout.includes('expired or revoked'), {
     timeoutMs: 10_000,
   });
   await keeping.stop();
   const short = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
   await etcdctl('put', 'short', 'v', `--lease=${short}`);
-  await until('it ends by itself', async () => (await etcdctl('get', 'short')) === '', { timeoutMs: 15_000 });
+  await until('the key expires', async () => (await etcdctl('get', 'short')) === '', { timeoutMs: 15_000 });
 });
 
 t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) => {
@@ -192,7 +192,7 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
   t.equal(await etcdctl('alarm', 'list'), '');
   t.equal(await etcdctl('alarm', 'disarm'), '');
   await until(
-    'members hash alike',
+    'all members have the same hash',
     async () => {
       const hashes: { HashKV: { hash: number } }[] = await json('endpoint', 'hashkv');
       return new Set(hashes.map((answer) => answer.HashKV.hash)).size === 1 && hashes.length === 3;
@@ -249,7 +249,7 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
   });
   try {
     await until(
-      'it has started',
+      'the learner has started',
       async () =>
         new RegExp(`^${id}, started, ${name}, .*, true$`, 'm').test(await etcdctl('member', 'list')),
       { timeoutMs: 10_000 },
@@ -258,7 +258,7 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
     await etcdctl('put', 'for/learner', 'too');
     t.equal(await learner.etcdctl('get', 'for/learner', '--consistency=s', '--print-value-only'), 'too\n');
     await until(
-      'it is promoted',
+      'the learner is promoted',
       async () => (await etcdctl('member', 'promote', id)).includes('promoted in cluster'),
       { timeoutMs: 10_000 },
     );
@@ -279,7 +279,9 @@ t.test('lock, elect, make-mirror', async (t) => {
     timeoutMs: 10_000,
   });
   const listening = background('elect', '--listen', 'office');
-  await until('it is told', async () => listening.output().stdout.includes('alice'), { timeoutMs: 10_000 });
+  await until('the listener sees alice', async () => listening.output().stdout.includes('alice'), {
+    timeoutMs: 10_000,
+  });
   await Promise.all([elected.stop(), listening.stop()]);
   await etcdctl('put', 'from/a', '1');
   const [endpoint = ''] = endpoints();
@@ -303,7 +305,7 @@ t.test('lock, elect, make-mirror', async (t) => {
     { env: etcdctl.environment },
   );
   await until(
-    'the mirror has it',
+    'the key is mirrored',
     async () => (await etcdctl('get', 'to/a', '--print-value-only')) === '1\n',
     {
       timeoutMs: 15_000,

@@ -64,7 +64,7 @@ t.test('an exercise can be ended without a repair', options, async (t) => {
   t.match(await type('kubelab exercise hint'), { code: 1, output: /no exercise is open/ });
 });
 
-t.test("a teacher's exercise keeps its secrets, and survives a restart of chaos-0", options, async (t) => {
+t.test("a teacher's exercise hides its answers, and survives a restart of chaos-0", options, async (t) => {
   t.match(await startOwn(), { code: 0, output: /Since the holidays/ });
   t.notMatch((await type('kubelab exercise check -o json')).output, /How many|replicas|asks for/);
   t.match(await must('kubelab exercise hint'), /Hint 1 of 1: How many/);

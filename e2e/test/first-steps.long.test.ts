@@ -85,7 +85,7 @@ t.test('a link shows the same message of an election on a phone', patience, asyn
   await other.close();
 });
 
-t.test('the election goes on message by message', patience, async (t) => {
+t.test('the user steps through the election message by message', patience, async (t) => {
   const story = [await wordsOf(page)];
   while (story.length < messagesMax && !story.at(-1)?.includes('is over')) {
     await page.keyboard.press('n');

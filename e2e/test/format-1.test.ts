@@ -19,7 +19,7 @@ for (const [folder, backend] of [
   ['etcd-raft-0', 'memory'],
   ['etcd-raft-lmdb', 'lmdb'],
 ] as const)
-  t.test(`a member's data opens whole: --backend ${backend}`, async (t) => {
+  t.test(`a member's data is complete after opening: --backend ${backend}`, async (t) => {
     const dataDirectory = join(scratch, folder);
     cpSync(join(released, folder), dataDirectory, { recursive: true });
     const member = async () =>
@@ -42,7 +42,7 @@ for (const [folder, backend] of [
       );
       t.same({ revision: header.revision, count }, { revision, count: 24 }, start);
       t.equal(await etcdctl('get', 'key/7', '--print-value-only'), 'value-7\n');
-      t.equal(await etcdctl('get', 'count', '--rev=10', '--print-value-only'), '8\n', 'history too');
+      t.equal(await etcdctl('get', 'count', '--rev=10', '--print-value-only'), '8\n', 'history is kept');
       t.match(await etcdctl('role', 'get', 'reads'), /KV Read:\s+\[key\/, key0\)/);
       t.match(await etcdctl('lease', 'list'), /found 1 leases/);
       await etcdctl('put', 'later', start);

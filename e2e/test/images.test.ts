@@ -35,9 +35,9 @@ spec:
 
 t.test('images from a registry', async (t) => {
   const missing = await missingForNamespaces(createRealWorld({ host: 'test' }));
-  for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
+  for (const requirement of missing) t.comment(`the namespace runtime needs ${requirement}`);
   if (missing.length > 0) {
-    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'skipped on this machine: see above');
     return;
   }
   const registry = await MockRegistry.start();

@@ -22,7 +22,7 @@ t.test("kill's report, chaos report, --follow and a recording show the same elec
   const follower = cluster.kubelabInBackground('incidents', '--follow');
   t.teardown(() => Promise.all([recorder.stop(), follower.stop()]));
   await until(
-    'both have started',
+    'the recorder and --follow have started',
     async () => [recorder, follower].every((command) => command.output().stderr !== ''),
     patience,
   );
@@ -53,7 +53,7 @@ t.test('the story is listed, printed and saved', async (t) => {
   t.match(await cluster.kubelabResult('incidents', '999'), { code: 1, stderr: /no incident 999/ });
 });
 
-t.test('the page draws the story, links its steps, offers the file, and shows what comes next', async (t) => {
+t.test('the page draws the story, links its steps, offers the file, and shows new incidents', async (t) => {
   const dashboard = await openDashboard(cluster);
   t.teardown(() => dashboard.close());
   const { page } = dashboard;

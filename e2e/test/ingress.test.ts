@@ -36,7 +36,7 @@ t.before(async () => {
   const { port } = backend.address() as AddressInfo;
   const kubectl = cluster.kubectl();
   await until(
-    'the class is there',
+    'the IngressClass exists',
     async () => (await kubectl.result(['get', 'ingressclass', 'kubelab'])).code === 0,
     { timeoutMs: 20_000 },
   );
@@ -199,9 +199,9 @@ t.test('a LoadBalancer Service is served at its address, and follows changes of 
   const address = async () =>
     (await kubectl('get', 'service', 'balancer', '-o=jsonpath={.status.loadBalancer.ingress[0].ip}')) ||
     false;
-  const host = await until('it has an address', address, { timeoutMs: 20_000 });
+  const host = await until('the Service has an address', address, { timeoutMs: 20_000 });
   const answers = (number: number) => async () => (await fetch(`http://${host}:${number}/`)).ok;
-  t.ok(await until('it is served', answers(18_181), { timeoutMs: 10_000 }));
+  t.ok(await until('the first port is served', answers(18_181), { timeoutMs: 10_000 }));
   await apply(balancer(18_182));
   t.ok(await until('the new port is served', answers(18_182), { timeoutMs: 10_000 }));
   t.equal(await address(), host);
@@ -241,12 +241,12 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
 });
 
 t.test(
-  'an Ingress names the address of the load balancer; deleting the last deletes the Service',
+  'an Ingress names the address of the load balancer; the Service goes with the last Ingress',
   async (t) => {
     const kubectl = cluster.kubectl();
     const ip = '-o=jsonpath={.status.loadBalancer.ingress[0].ip}';
     const address = await until(
-      'it has an address',
+      'the Ingress has an address',
       async () => (await kubectl('get', 'ingress', 'web', ip)) || false,
       {
         timeoutMs: 20_000,

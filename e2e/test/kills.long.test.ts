@@ -12,7 +12,7 @@ const cluster = testCluster({ port: 16_443 });
 
 t.teardown(() => cluster.remove());
 
-t.test('a cluster with the example', async (t) => {
+t.test('the cluster starts and serves the example', async (t) => {
   await reserveEchoPort();
   await cluster.up();
   const kubectl = cluster.kubectl();
@@ -74,12 +74,12 @@ t.test('a watch continues when an apiserver is killed', async (t) => {
   // kubectl ends a watch when its connection breaks, unlike clients with informers. So start a second one.
   const again = kubectl.background('get', 'configmaps', '-w', '-o', 'name');
   await kubectl('create', 'configmap', 'after-both-kills');
-  await until('the watch shows it', async () => again.output().stdout.includes('after-both-kills'), {
+  await until('the watch shows the write', async () => again.output().stdout.includes('after-both-kills'), {
     timeoutMs: patienceMs,
   });
   await watch.stop();
   await again.stop();
-  t.pass('seen');
+  t.pass('the watch shows the write after both kills');
 });
 
 t.test('pods survive the kill of their kubelet, which finds them again', async (t) => {
@@ -120,7 +120,7 @@ t.test('a killed process of a pod is started again', async (t) => {
 
 let lostNodeIncident = 0;
 
-t.test('pods of a node that goes down move to the other one', async (t) => {
+t.test('pods of a node that goes down move to the other node', async (t) => {
   const kubectl = cluster.kubectl();
   const pods = await untilPods(kubectl, 3);
   const node = pods[0]?.node ?? 'node-1';
@@ -135,7 +135,7 @@ t.test('pods of a node that goes down move to the other one', async (t) => {
   });
   const story = await storyOf(cluster, node);
   lostNodeIncident = story.id;
-  t.same(mainChainOf(story), nodeChain, 'its incident has each step');
+  t.same(mainChainOf(story), nodeChain, 'the incident has each step');
   const history = await cluster.kubelab('trace', 'deployment/echo');
   t.notMatch(history, /not traced/, 'each revision of the Deployment has a reason');
   await cluster.kubelab('start', node, '--whole-node');
@@ -143,10 +143,10 @@ t.test('pods of a node that goes down move to the other one', async (t) => {
   await until('the node is Ready again', async () => /\sReady\s/.test(await kubectl('get', 'node', node)), {
     timeoutMs: patienceMs,
   });
-  t.pass('moved');
+  t.pass('the pods have moved, and the node is Ready again');
 });
 
-t.test('a kill -9 from outside has its story, and all stories are there after down and up', async (t) => {
+t.test('an external kill -9 becomes an incident, and all incidents survive down and up', async (t) => {
   const { name, pid } = await cluster.withRole('etcd-raft', 'leader');
   process.kill(Number(pid), 'SIGKILL');
   const isListed = async () => (await incidentsOf(cluster)).at(-1)?.title === `${name} (the leader) ended`;

@@ -34,7 +34,7 @@ t.test('the labs are listed with their purpose', async (t) => {
   );
   for (const { name, title, goal, look, steps } of labs) {
     t.ok(title && goal && steps.length > 5, name);
-    t.ok(look.length > 1 && look.every((line) => /^kube(lab|ctl) /.test(line)), 'commands to look with');
+    t.ok(look.length > 1 && look.every((line) => /^kube(lab|ctl) /.test(line)), 'inspection commands');
   }
 });
 
@@ -50,7 +50,7 @@ t.test(
     const { code, stdout } = await cluster.kubelabResult('scenario', 'run', path);
     t.equal(code, 1);
     t.match(stdout, /FAILED {2}line 4: expect pods nobody ready 3: seen: 0\n/);
-    t.notMatch(stdout, /sleep 1s/, 'what comes after it is not run');
+    t.notMatch(stdout, /sleep 1s/, 'steps after the failure do not run');
     t.match(stdout, /1 passed, 1 failed/);
     writeFileSync(path, 'title: wrong\nsteps:\n  - expect: pods are fine\n');
     const wrong = await cluster.kubelabResult('scenario', 'run', path);

@@ -48,12 +48,16 @@ t.test(
     owner.kill('SIGKILL');
     // Start again immediately, like the second attempt of a killed test.
     await second.up();
-    t.same(pids.filter(isAlive), [], 'no component and no pod of the first is left');
-    t.notOk(existsSync(join(first.dataDirectory, 'supervisor.pid')), 'it went in an orderly way');
-    await until('the second is ready', async () => (await second.components()).every(({ ready }) => ready), {
-      timeoutMs: 60_000,
-    });
+    t.same(pids.filter(isAlive), [], 'no component and no pod of the first cluster is left');
+    t.notOk(existsSync(join(first.dataDirectory, 'supervisor.pid')), 'the supervisor shut down cleanly');
+    await until(
+      'the new cluster is ready',
+      async () => (await second.components()).every(({ ready }) => ready),
+      {
+        timeoutMs: 60_000,
+      },
+    );
     const pods = await second.kubectl()('get', 'pods', '-o', 'name');
-    t.equal(pods, '', 'and is another cluster');
+    t.equal(pods, '', 'the new cluster has no pods');
   },
 );

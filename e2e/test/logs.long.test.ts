@@ -34,7 +34,7 @@ const runPod = (name: string, script: string) =>
 
 t.test('a cluster with pods that write lines', async () => {
   await cluster.up();
-  // Prometheus takes ten seconds until it has scraped everything, so the last test asks it.
+  // Prometheus needs ten seconds to scrape everything, so it starts here and the last test queries it.
   writeFileSync(config, await cluster.kubelab('env', 'prometheus'));
   prometheus = runInBackground(await fetchPrometheus(), [
     `--config.file=${config}`,
@@ -67,10 +67,10 @@ t.test('--follow loses and repeats nothing when history-0 is killed', async (t) 
   const follower = cluster.kubelabInBackground('logs', '-l', 'run=counter', '-f', '--since=1h', '-o', 'raw');
   t.teardown(() => follower.stop());
   const printed = () => linesOf(follower.output().stdout);
-  await until('it prints', async () => printed().length > 0, patience);
+  await until('--follow prints', async () => printed().length > 0, patience);
   await cluster.kubelab('kill', 'history-0', '--no-wait');
   const before = printed().length;
-  await until('it prints again', async () => printed().length > before + 10, patience);
+  await until('--follow prints again', async () => printed().length > before + 10, patience);
   await follower.interrupt();
   t.same(
     printed(),
@@ -119,5 +119,5 @@ t.test('Prometheus has accepted the configuration, and scrapes every target', as
     throw new Error(down.map(({ scrapeUrl, lastError }) => `${scrapeUrl} ${lastError}`).join('; '));
   };
   await until('all targets are up', areUp, patience);
-  t.ok(wanted > (await cluster.components()).length, 'all components, and the further pages of the kubelet');
+  t.ok(wanted > (await cluster.components()).length, 'there are more targets than components');
 });

@@ -1,4 +1,4 @@
-// `up` and `doctor` on machines that lack something. Each is a mount and network namespace of this one.
+// `up` and `doctor` on machines that lack something. Mount and network namespaces simulate each machine.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -60,7 +60,7 @@ function test(name: string, body: (t: Test) => Promise<void>): void {
   t.test(name, async (t) => {
     if (missing.length === 0) return body(t);
     t.comment(`these machines need root with ${missing.join('; ')}`);
-    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'skipped on this machine: see above');
   });
 }
 
@@ -84,7 +84,7 @@ test("without forwarding, root's cluster has a network of its own, and keeps it"
   await inside('sysctl', '-w', 'net.ipv4.ip_forward=1');
   t.equal((await kubelab('up', ...flags)).code, 0);
   t.match(stored(), { placement: 'namespaces' });
-  t.equal(proved(), before, 'the proof is kept');
+  t.equal(proved(), before, 'the cached result of the test container is reused');
   process.kill(Number(readFileSync(join(data, 'supervisor.pid'), 'utf8')), 'SIGKILL');
   const group = nodeNames(data).cgroup;
   const isGone = async () =>
@@ -105,7 +105,7 @@ test("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => 
   t.notOk(existsSync(data));
 });
 
-test('a runtime that fails is passed over, with its reason', async (t) => {
+test('a runtime that fails is skipped, and the reason is printed', async (t) => {
   const { directory, inside, kubelab, stored } = await machine(t);
   const bin = join(directory, 'bin');
   mkdirSync(bin);

@@ -179,7 +179,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   const started = await up();
   if (/--runtime namespace needs|--ip-families ipv4,ipv6 needs|EACCES/.test(started.stderr)) {
     t.comment(started.stderr);
-    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'skipped on this machine: see above');
     return;
   }
   t.equal(started.code, 0, started.stderr);
@@ -193,13 +193,13 @@ t.test('an ordinary user can run real containers', async (t) => {
     timeoutMs,
   });
   const isSingle = started.stderr.includes('images that need several users cannot run');
-  t.equal(answer.body, isSingle ? 'user 0' : 'user 33', 'from outside, by a server that changed its user');
+  t.equal(answer.body, isSingle ? 'user 0' : 'user 33', 'the server answers as the expected user');
   const balancer = await kubectl('get', 'service/web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}');
   for (const [host, port] of [
     ['127.0.0.1', nodePort],
     [balancer, 5300],
   ] as const) {
-    const echoed = await until('UDP', () => answerTo('hello', host, port), { timeoutMs });
+    const echoed = await until('the datagram is echoed', () => answerTo('hello', host, port), { timeoutMs });
     t.equal(echoed, 'hello', `UDP at ${host}:${port}`);
   }
   const reason = 'jsonpath={.status.containerStatuses[0].state.terminated.reason}';
@@ -231,13 +231,13 @@ t.test('an ordinary user can run real containers', async (t) => {
     kubectl('get', 'nodes', '-o', 'jsonpath={..conditions[?(@.type=="ResourceLimits")].status}');
   const isLimited = isRoot && (await giveGroup());
   const again = await up();
-  t.equal(again.code, 0, 'it starts again with its data');
+  t.equal(again.code, 0, 'the cluster starts again with its data');
   if (isLimited) {
     t.notMatch(again.stderr, 'CPU limits of containers have no effect');
-    t.equal(await limits(), 'True', 'a control group of the user serves for limits');
+    t.equal(await limits(), 'True', 'limits use the control group of the user');
   } else t.comment('without a control group for the user');
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');
   t.equal((await kubelab('down', '--wipe')).code, 0);
-  t.notOk(existsSync(data), 'also files of other users are deleted');
+  t.notOk(existsSync(data), 'files of other users are deleted too');
   t.same(processes(), []);
 });

@@ -86,7 +86,7 @@ t.test("Kubernetes' programs join as standbys, and take over when ours are gone"
   await forEach(ours, 'pause');
   await Promise.all(kinds.map((kind) => untilActive(kind, /-2$/)));
   t.equal(
-    await until('which answers', () => cluster.kubelab('which', 'active', 'scheduler'), patience),
+    await until('`which` answers', () => cluster.kubelab('which', 'active', 'scheduler'), patience),
     'scheduler-2\n',
   );
   await forEach(ours, 'kill', '--no-wait');
@@ -114,7 +114,7 @@ t.test('the examples work beside them, without a Lease', async (t) => {
   const pods = (await kubectl.json('get', 'pods', '-l', 'app=own')).items();
   t.same(pods.map((pod) => pod.at('spec.nodeName')).sort(), ['node-1', 'node-2']);
   const logs = () => cluster.kubelab('logs', 'scheduler-3');
-  await until('its output is in the logs', async () => / goes to node-2/.test(await logs()), patience);
+  await until('the decision is logged', async () => / goes to node-2/.test(await logs()), patience);
   await kubectl('create', 'configmap', 'counted', '--from-literal=a=1', '--from-literal=b=2');
   await kubectl('label', 'configmap', 'counted', 'count-keys=');
   const keys = async () =>
@@ -151,17 +151,17 @@ t.test('the replacement components roll out a Deployment with a local volume, in
   t.equal(await keptPods(), podsBefore, 'the takeover has replaced no pod');
 });
 
-t.test('a pause reaches the program, and it does not survive its host', async (t) => {
+t.test('a pause stops the program, and the program ends when its host process is killed', async (t) => {
   const children = await childrenOf('scheduler-3');
   await cluster.kubelab('pause', 'scheduler-3');
-  t.match(children.map(stateOf).sort(), ['S', 'T'], 'the watchdog and the program');
+  t.match(children.map(stateOf).sort(), ['S', 'T'], 'the program is stopped, the watchdog is not');
   process.kill(await pidOf('scheduler-3'), 'SIGKILL');
-  await until('both have ended', async () => children.every((pid) => stateOf(pid) === 'Z'), patience);
+  await until('the children exit', async () => children.every((pid) => stateOf(pid) === 'Z'), patience);
 });
 
-t.test('ours take over again', async (t) => {
+t.test('kubelab components take over again', async (t) => {
   await forEach(theirs, 'kill', '--no-wait');
-  // Otherwise they would compete for the Leases after their restart.
+  // Otherwise Kubernetes' programs would compete for the Leases after their restart.
   await forEach(theirs, 'stop');
   await Promise.all(kinds.map((kind) => untilActive(kind, /-[01]$/)));
   await kubectl('create', 'deployment', 'again', '--image=kubelab/echo');

@@ -36,7 +36,7 @@ async function installed(t: Test, name: string, source: string): Promise<string>
   writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n');
   await npm(project, 'install', '--no-audit', '--no-fund', source);
   const packages = readdirSync(join(project, 'node_modules')).filter((entry) => !entry.startsWith('.'));
-  t.same(packages, ['kubelab'], 'it brings no other package');
+  t.same(packages, ['kubelab'], 'the package has no dependencies');
   return project;
 }
 
@@ -74,7 +74,7 @@ t.test('the file of npm pack contains the command, the library and its types', a
   t.match(
     await kubelab('pause', 'scheduler-0'),
     /scheduler-0 paused/,
-    'programs that components start are there',
+    'programs that components start are included',
   );
   t.match(await kubelab('resume', 'scheduler-0'), /scheduler-0 resumed/);
 });

@@ -41,7 +41,7 @@ t.test('stack traces have lines of the sources, although the program is one file
 });
 
 t.test(
-  'V8 accepts the code that a component has kept, and that of Node.js, with the flags of up',
+  'with the flags of up, a component caches its code and keeps the default cache tag of V8',
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kubelab-programs-'));
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));

@@ -19,7 +19,7 @@ t.teardown(async () => {
   await cluster.remove();
 });
 
-t.test('the history has the limits of the options', patience, async (t) => {
+t.test('the history has the limits that the options set', patience, async (t) => {
   const { ageMaxMs, parts }: HistoryStatus = JSON.parse(await cluster.kubelab('history', '-o', 'json'));
   t.equal(ageMaxMs, 8 * 3_600_000);
   const mebibytes = parts.reduce((sum, { bytesMax }) => sum + bytesMax, 0) / 2 ** 20;
@@ -35,7 +35,7 @@ t.test('followers have timers that run, and the log shows where a new term begin
   const term = Number(await page.locator('.raft-leader .raft-facts dd').first().textContent());
   const showsLaterTerm = async () =>
     (await page.locator('.cell-new-term').allTextContents()).some((text) => Number.parseInt(text, 10) > term);
-  const shown = until('an entry of a later term', showsLaterTerm, { timeoutMs: 60_000 });
+  const shown = until('a later term is shown', showsLaterTerm, { timeoutMs: 60_000 });
   await t.resolves(Promise.all([shown, cluster.kubelab('kill', 'leader')]));
 });
 

@@ -16,7 +16,7 @@ import { createKubectl, findKubectls } from '../src/kubectl.js';
 import { startRealControlPlane } from '../src/kubernetes.js';
 import { mustRun, until } from '../src/run.js';
 
-/** kubelab's roles, scheduler and controllers beside Kubernetes' own apiserver, which lacks one kind. */
+/** kubelab's roles, scheduler and controllers beside Kubernetes' own apiserver, with autoscaling off. */
 t.setTimeout(400_000);
 const plane = await startRealControlPlane(['--runtime-config=autoscaling/v1=false,autoscaling/v2=false']);
 t.teardown(() => plane.stop());
@@ -125,7 +125,7 @@ t.test('our scheduler and controllers roll out a Deployment over HTTPS', async (
     await actAsKubelet(plane.client);
     return (await kubectl.json('get', 'replicasets,pods')).items().length === 0;
   };
-  await until('its ReplicaSets and pods are gone', isCollected, patience);
+  await until('the ReplicaSets and pods are gone', isCollected, patience);
   t.match(await kubectl('get', 'configmap', 'kube-root-ca.crt', '-o', 'yaml'), /BEGIN CERTIFICATE/);
   t.match(await kubectl('get', 'clusterrole', 'view', '-o', 'yaml'), /- deployments/, 'roles are aggregated');
   t.match(controllers(), /horizontalpodautoscalers.*does not serve this kind/);

@@ -24,7 +24,7 @@ const missing = [
 ];
 const isIsolated = process.argv[2] === 'isolated';
 if (missing.length > 0) {
-  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at without: ${missing.join('; ')}`);
+  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `skipped, requires: ${missing.join('; ')}`);
   process.exit();
 }
 const programsOf = async (name: string) => join(await fetchFromCondaForge(`${name}=1.34.3`), 'bin');
@@ -98,7 +98,7 @@ t.test('kubeadm joins with the printed commands', async (t) => {
   await cluster.up('--runtime', 'namespace', '--advertise-address', machineIp);
   await writeBusybox(join(cluster.dataDirectory, 'busybox'));
   await cluster.kubelab('image', 'load', join(cluster.dataDirectory, 'busybox'));
-  t.equal(await anonymous('kube-public/configmaps/cluster-info'), '403', 'nothing is prepared unasked');
+  t.equal(await anonymous('kube-public/configmaps/cluster-info'), '403', 'no anonymous access at first');
 
   const steps = JSON.parse(await cluster.kubelab('join-command', '-o', 'json'));
   t.equal(await anonymous('kube-public/configmaps/cluster-info'), '200');
@@ -124,7 +124,7 @@ t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', as
   const [id] = (await kubeadm('create')).split('.');
   t.match(await kubeadm('list'), new RegExp(`^(?=[^]*${id}\\.)(?=[^]*made by kubelab join-command)`));
   const signatures = () => kubectl('get', '-n', 'kube-public', 'configmap', 'cluster-info', '-o', 'yaml');
-  await until('it has signed', async () => (await signatures()).includes(`jws-kubeconfig-${id}`), limit);
+  await until('the map is signed', async () => (await signatures()).includes(`jws-kubeconfig-${id}`), limit);
 
   await node.shell(renewal);
   const isSigned = () => field('csr/renewal', '.status.certificate').then((text) => text !== '');

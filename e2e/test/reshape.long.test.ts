@@ -116,7 +116,7 @@ t.test('a drain waits for a budget, and the next start finishes it after kill -9
   await cluster.kubelab('remove', node, '--no-wait');
   const status = async () => (await cluster.kubelabResult('status')).stdout;
   await until(
-    'the budget objects',
+    'the disruption budget blocks the drain',
     async () => /is leaving.*disruption budget/.test(await status()),
     patience,
   );

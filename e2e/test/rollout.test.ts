@@ -55,19 +55,19 @@ t.test('a rolling update and its undo', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-  noneFailed(t, load, 'while a new release came');
+  noneFailed(t, load, 'during the rolling update');
   await kubectl('rollout', 'undo', 'deployment/web');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-  noneFailed(t, load, 'while the former one came back');
+  noneFailed(t, load, 'during the undo');
 });
 
-t.test('down to two and up again', async (t) => {
+t.test('no request fails while scaling down to two replicas and up again', async (t) => {
   const kubectl = cluster.kubectl();
   for (const replicas of ['2', '8']) {
     await kubectl('scale', 'deployment/web', `--replicas=${replicas}`);
     await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
   }
-  noneFailed(t, load, 'while it was scaled');
+  noneFailed(t, load, 'during scaling');
 });
 
 t.test('an image that does not exist stops a rollout at its deadline; undo restores', async (t) => {
@@ -80,7 +80,7 @@ t.test('an image that does not exist stops a rollout at its deadline; undo resto
   const progressing = '-o=jsonpath={.status.conditions[?(@.type=="Progressing")].reason}';
   t.equal(await kubectl('get', 'deployment', 'web', progressing), 'ProgressDeadlineExceeded');
   const available = await kubectl('get', 'deployment', 'web', '-o=jsonpath={.status.availableReplicas}');
-  t.equal(available, '8', 'what ran goes on');
+  t.equal(available, '8', 'the old pods stay available');
   await kubectl('patch', 'deployment', 'web', '-p={"spec":{"progressDeadlineSeconds":600}}');
   await kubectl('rollout', 'undo', 'deployment/web');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');

@@ -44,9 +44,9 @@ t.test('the scheduler decides, explains, and continues after a kill', { timeout:
   await apply(podOf('selective', { nodeSelector: { disk: 'ssd' } }));
   const message =
     "0/2 nodes are available: 2 node(s) didn't match Pod's node affinity/selector. no new claims to deallocate, preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling.";
-  await until('a condition', async () => (await messageOf('selective')) === message, patience);
+  await until('the condition is set', async () => (await messageOf('selective')) === message, patience);
   const events = await until(
-    'an event',
+    'an event is recorded',
     async () => {
       const text = await kubectl('get', 'events', '--field-selector', 'involvedObject.name=selective');
       return text.includes('FailedScheduling') && text;
@@ -66,24 +66,24 @@ t.test('the scheduler decides, explains, and continues after a kill', { timeout:
   );
 
   await kubectl('label', 'node', 'node-2', 'disk=ssd');
-  await until('a node', async () => (await nodeOf('selective')) === 'node-2', patience);
+  await until('the pod is on node-2', async () => (await nodeOf('selective')) === 'node-2', patience);
   t.match(await cluster.kubelab('why', 'selective'), /was scheduled to node-2/);
 
   await kubectl('cordon', 'node-1');
   await kubectl('cordon', 'node-2');
   await apply(podOf('waiting', {}));
   await until(
-    'why',
+    'the condition says that the nodes are unschedulable',
     async () => String(await messageOf('waiting')).includes('2 node(s) were unschedulable'),
     patience,
   );
   const file = join(cluster.dataDirectory, 'what-if.json');
   writeFileSync(file, podOf('question', { tolerations: [{ operator: 'Exists' }] }));
   t.match(await cluster.kubelab('why', '-f', file), /would be scheduled to node-[12]/);
-  t.notOk((await kubectl('get', 'pods')).includes('question'), 'a question makes no pod');
+  t.notOk((await kubectl('get', 'pods')).includes('question'), 'asking why creates no pod');
   await cluster.kubelab('kill', (await cluster.withRole('scheduler', 'active')).name);
   await kubectl('uncordon', 'node-1');
-  await until('the other node', async () => (await nodeOf('waiting')) === 'node-1', patience);
+  await until('the pod is on node-1', async () => (await nodeOf('waiting')) === 'node-1', patience);
   t.match(
     await cluster.kubelab('why', 'selective'),
     /was scheduled to node-2/,
@@ -99,15 +99,15 @@ t.test('a pod with a higher priority replaces one with a lower priority', { time
   const most = `${Math.floor(Number.parseInt(cpus, 10) * 600)}m`;
   for (const name of ['low-1', 'low-2']) await apply(podOf(name, {}, most));
   await until(
-    'both',
+    'both low-priority pods are scheduled',
     async () => (await nodeOf('low-1')) !== undefined && (await nodeOf('low-2')) !== undefined,
     patience,
   );
   await apply(podOf('high', { priorityClassName: 'system-cluster-critical' }, most));
-  const where = await until('a place', async () => nodeOf('high'), patience);
+  const where = await until('the high-priority pod is scheduled', async () => nodeOf('high'), patience);
   const left = await kubectl.json('get', 'pods', '-l', 'app in (low-1,low-2)');
   const staying = left.items().filter((pod) => pod.at('metadata.deletionTimestamp') === undefined);
-  t.equal(staying.length, 1, 'one of the two went');
+  t.equal(staying.length, 1, 'one low-priority pod is preempted');
   t.not(staying[0]?.at('spec.nodeName'), where);
   t.match(
     await kubectl('get', 'events', '--field-selector', 'reason=Preempted'),
@@ -131,7 +131,7 @@ t.test('why names who bound a pod, and says when nothing runs', { timeout: 120_0
   await cluster.kubectl().result(['create', '-f', '-'], JSON.stringify(binding));
   const namesBinder = async () =>
     /was bound to node-2 by .*kubectl/.test((await cluster.kubelabResult('why', 'by-hand')).stderr);
-  await until('the client that bound it', namesBinder, patience);
+  await until('why names the client that bound the pod', namesBinder, patience);
   await cluster.kubelab('stop', 'scheduler');
   t.match(await errorOf('why', 'by-hand'), /^kubelab: no scheduler runs/);
   await cluster.down();

@@ -92,14 +92,14 @@ t.test('exec: output, errors, input, exit code', async (t) => {
     t.equal(ended.stdout, 'green\n');
     t.equal(ended.stderr, 'bad\ncommand terminated with exit code 7\n');
     const hashed = await kubectl.result(['exec', '-i', ...main, '--', 'sha256sum'], megabyte);
-    t.match(hashed.stdout, sum, `${name}: all of the input, and its end`);
+    t.match(hashed.stdout, sum, `${name}: all input and its EOF arrive`);
     const echoed = await kubectl.result(['exec', '-i', ...main, '--', 'cat'], megabyte);
     t.equal(echoed.stdout, megabyte, `${name}: all of the output`);
     const named = await kubectl.result(
       ['exec', '-i', ...main, '--', 'sh', '-c', 'cat /dev/stdin >/dev/stderr'],
       'x',
     );
-    t.equal(named.stderr, 'x', `${name}: streams by their names`);
+    t.equal(named.stderr, 'x', `${name}: /dev/stdin and /dev/stderr work`);
     const nobody = await kubectl.result(['exec', 'box', '-c', 'nobody', '--', 'true']);
     t.equal(nobody.code, 1);
     t.match(nobody.stderr, /container nobody is not valid for pod box/, name);
@@ -118,11 +118,11 @@ t.test('exec -it: the terminal has the size of the local one', async (t) => {
   }
 });
 
-t.test('attach: output from now on', async (t) => {
+t.test('attach: shows new output', async (t) => {
   for (const { name, kubectl } of versions()) {
     const attached = kubectl.background('attach', 'box', '-c', 'side');
     await until(
-      `${name} hears three`,
+      `${name} prints three ticks`,
       async () => (attached.output().stdout.match(/tick/g) ?? []).length >= 3,
       { timeoutMs: patienceMs },
     );
@@ -181,7 +181,7 @@ t.test('port-forward: several connections at a time, and a port without a listen
       name,
     );
     await curl(`http://127.0.0.1:${ports.get('9')}/`).catch(() => undefined);
-    await until(`${name} says why`, async () => /connection refused/.test(forward.output().stderr), {
+    await until(`${name} reports an error`, async () => /connection refused/.test(forward.output().stderr), {
       timeoutMs: patienceMs,
     });
     await forward.stop();

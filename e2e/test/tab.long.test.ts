@@ -61,7 +61,7 @@ t.test('Chromium', async (t) => {
   page.on('console', (message) => message.type() === 'error' && problems.push(message.text()));
 
   await page.goto(`${site.url}#/start?moment=${moment}`);
-  t.equal(await momentOf(page), moment, 'a link reaches the hash of Node.js');
+  t.equal(await momentOf(page), moment, 'a link replays to the same hash as in Node.js');
   await page.getByRole('button', { name: 'Terminal', exact: true }).click();
   await page.getByText('kubectl logs deployment/web').first().waitFor();
   await page.evaluate('document.fonts.ready.then(() => true)');
@@ -94,7 +94,7 @@ t.test('Chromium', async (t) => {
   );
 });
 
-t.test('Firefox reaches the hash of Node.js', async (t) => {
+t.test('Firefox replays a link to the same hash as Node.js', async (t) => {
   const firefox = await openInFirefox(`${site.url}report.html#/?moment=${moment}`);
   t.teardown(() => firefox.close());
   const reached = () => site.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];

@@ -93,7 +93,7 @@ t.test('the page shows the pod of a lost node being replaced', async (t) => {
   await page.getByRole('button', { name: 'Kill the whole node' }).click();
   await page.locator(`.machine-lost[data-machine=${node}]`, { hasText: 'NotReady' }).waitFor();
   await page.locator('.machine:not(.machine-lost) .pod-ready[aria-label^=mover-]').waitFor();
-  t.ok((await flights.jsonValue()).includes('mover'), 'the replacement has travelled');
+  t.ok((await flights.jsonValue()).includes('mover'), 'the page animates the new pod');
   await page.emulateMedia({ reducedMotion: 'reduce' });
 });
 

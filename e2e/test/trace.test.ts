@@ -74,7 +74,7 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   for (let at = spans.find(({ name }) => name === 'first proxied byte'); at !== undefined; )
     at = byId.get(way[way.push(at) - 1]?.parentSpanId ?? '');
   const steps = way.map(({ name }) => name).reverse();
-  t.match(steps[0], /^kubelab trace apply/, 'it began with the apply');
+  t.match(steps[0], /^kubelab trace apply/, 'the trace begins with the apply');
   const wanted = [
     /^apply /,
     /^PATCH /,
@@ -95,7 +95,7 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   t.same(
     all.filter((name) => !components.has(name)),
     [],
-    'every kind of component has its part',
+    'every kind of component has a span',
   );
   for (const name of [
     'admission mutate',
@@ -128,7 +128,7 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   const durable = spans.filter(
     (span) => span.name === 'raft append+fsync' && span.parentSpanId === txn?.spanId,
   );
-  t.equal(new Set(durable.map(({ instance }) => instance)).size, 3, 'each member tells of its own fsync');
+  t.equal(new Set(durable.map(({ instance }) => instance)).size, 3, 'each member reports its own fsync');
   const cycle = spans.find(({ name }) => name === 'scheduling cycle');
   const timings = Object.keys(cycle?.attributes ?? {}).filter((name) => name.startsWith('scheduler.plugin.'));
   t.ok(timings.includes('scheduler.plugin.NodeResourcesFit/filter_ms'), 'plugins are timed');
@@ -146,7 +146,7 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   t.match(
     changes,
     /How revision \d+ came to be: \d+ ms in \d+ steps\n.* container start /s,
-    'and the way to it',
+    'the steps that led to the revision are listed',
   );
   t.match(await cluster.kubelab('trace', 'deployment/calm', '--all'), /first proxied byte/);
   const deployment = await cluster.kubectl().json('get', 'deployment', 'calm');
@@ -214,7 +214,7 @@ t.test('a session can be recorded and replayed', { timeout: 240_000 }, async (t)
   await cluster.untilReady();
   const path = join(cluster.dataDirectory, 'recording.ndjson.gz');
   const recording = cluster.kubelabInBackground('trace', 'record', path);
-  await until('it records', async () => /recording to/.test(recording.output().stderr), {
+  await until('recording starts', async () => /recording to/.test(recording.output().stderr), {
     timeoutMs: 30_000,
   });
   await cluster.kubelab('trace', 'apply', '-f', manifestOf('recorded', 1));

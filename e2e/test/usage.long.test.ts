@@ -32,7 +32,7 @@ t.test("Prometheus and the apiserver's proxy read cAdvisor's series", async (t) 
   t.match(scraped, series);
 });
 
-t.test('a deleted pod has its curve, with the rollout and an incident on the axis', async (t) => {
+t.test('a deleted pod keeps its chart, with the rollout and an incident on the axis', async (t) => {
   await cluster.kubelab('kill', 'scheduler-0');
   await open('#/usage?namespace=default&by=workload');
   await page.getByRole('link', { name: 'Deployment/web', exact: true }).waitFor();
@@ -47,7 +47,7 @@ t.test('a deleted pod has its curve, with the rollout and an incident on the axi
   t.match(await chart('memory').locator('.g-rollout a').last().textContent(), 'Deployment default/web');
 });
 
-t.test('components have their figures, and all charts follow the keys and the zoom', async (t) => {
+t.test('components have their charts, and all charts follow the keyboard and the zoom', async (t) => {
   await open('#/usage?of=components');
   for (const figure of ['commit', 'fsync', 'requests', 'queued', 'pending', 'connections', 'questions'])
     await t.resolves(chart(figure).locator('canvas').waitFor(), figure);

@@ -27,7 +27,7 @@ interface Verdict {
 }
 
 t.test(
-  'a member with a planted bug does not start unless a test says so',
+  'a member with a planted bug does not start without KUBELAB_TEST_ONLY',
   { timeout: 120_000 },
   async (t) => {
     const { code, stderr } = await cluster.kubelabResult(
@@ -56,7 +56,7 @@ t.test(
     process.env.KUBELAB_TEST_ONLY = '1';
     await cluster.up();
     await cluster.kubelab('verdict', 'start');
-    // This delay makes the followers' data old enough to be noticed soon, and in a key of its own.
+    // This delay makes the followers' data stale enough that the verdict soon notices a stale read.
     await cluster.kubelab('chaos', 'inject', 'link', 'leader', 'etcd-raft', '--delay', '100ms');
     const picture = join(cluster.dataDirectory, 'counterexample.html');
     const verdict = async () => {
@@ -65,7 +65,7 @@ t.test(
       return { code, ...parsed };
     };
     const red = await until(
-      'a history that no order explains',
+      'the verdict has a counterexample',
       async () => {
         const now = await verdict();
         return now.store.counterexample?.html === undefined ? undefined : now;
@@ -84,7 +84,7 @@ t.test(
     t.equal(readFileSync(picture, 'utf8'), html);
 
     const ended = await cluster.kubelabResult('verdict', 'stop', '--picture', picture);
-    t.match(ended.stdout, /^verdict: violated\n/, 'and it stays so to the end');
+    t.match(ended.stdout, /^verdict: violated\n/, 'the verdict stays violated');
     t.match(ended.stdout, /NOT linearizable/);
     t.equal(ended.code, 1);
   },

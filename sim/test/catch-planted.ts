@@ -3,7 +3,7 @@ import type { StoreBug } from '../src/planted/bugs.js';
 import { runSeed } from '../src/run.js';
 
 /**
- * A seed that notices each bug, and the property that it violates. Changes of messages or random numbers may
+ * For each bug, a seed that exposes it, and the violated property. Changes of messages or random numbers may
  * move the seed; the test then tries the next ones, and `npm run sim -- --planted all` prints new values.
  */
 const caught: Readonly<Record<StoreBug, { seed: number; property: string }>> = {

@@ -11,10 +11,10 @@ t.test('a cluster under faults keeps its invariants, converges, and replays iden
   if (first.violation !== undefined) t.comment(first.story.join('\n'));
   t.same(first.violation, undefined, 'every property holds');
   const { faults, clients } = first.schedule;
-  t.ok(faults.length > 0 && clients.length > 0, 'something was done to it, and with it');
+  t.ok(faults.length > 0 && clients.length > 0, 'the schedule has faults and clients');
   const lines: string[] = [];
   const again = await runClusterSeed({ seed: 2, minutes, record: (text) => void lines.push(text) });
-  t.same([again.hash, again.story], [first.hash, first.story], 'the same, also when it is recorded');
+  t.same([again.hash, again.story], [first.hash, first.story], 'a recorded replay is identical');
   checkRecording(t, lines.join(''), faults.length);
 });
 

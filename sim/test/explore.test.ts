@@ -7,7 +7,7 @@ t.test('every run with two elections and one entry has the required properties',
   const bounds = { members: 3, campaigns: 2, proposals: 1, crashes: 0, deviations: 0 };
   const { complete, violation, states } = explore(bounds, { statesMax });
   t.equal(violation, undefined);
-  t.ok(complete, 'the search came to its end');
+  t.ok(complete, 'the search is complete');
   t.ok(states > 1_000, `${states} states`);
   t.end();
 });
@@ -26,7 +26,7 @@ t.test('the simulation detects an acknowledgement before the write, with a short
   t.equal(violation?.property, 'election safety', 'a member votes twice');
   t.ok(
     violation?.story.some((line) => line.includes('crashes')),
-    'a crash is part of it',
+    'the counterexample includes a crash',
   );
   t.end();
 });

@@ -100,7 +100,7 @@ t.test('a machine failure is detected within 7 s, without affecting others', asy
   t.ok(seconds > 4 && seconds <= 7, `after ${seconds} s`);
   t.same(await scene.lost(), ['node-1']);
   scene.cluster.restart('node-1');
-  const back = await scene.secondsUntil('it is back', async () => (await scene.lost()).length === 0);
+  const back = await scene.secondsUntil('node-1 is back', async () => (await scene.lost()).length === 0);
   t.ok(back < 2, `back after ${back} s`);
 });
 
@@ -146,25 +146,25 @@ t.test('while the store is unavailable, no component counts as silent', async (t
   scene.cluster.crash('etcd-raft-0');
   await scene.pass(100);
   scene.cluster.restart('etcd-raft-0');
-  await scene.secondsUntil('it serves again', () => scene.cluster.ready());
+  await scene.secondsUntil('the cluster is ready again', () => scene.cluster.ready());
   await scene.loseNobody(t, 50);
 });
 
-t.test('an ended leader is replaced at once, a silent one within 20 s', async (t) => {
+t.test('a crashed leader is replaced at once, a paused leader within 20 s', async (t) => {
   const first = scene.active;
   scene.cluster.crash(first);
   const replaced = () => scene.active !== '' && scene.active !== first;
-  const killed = await scene.secondsUntil('another leads', replaced);
+  const killed = await scene.secondsUntil('another instance leads', replaced);
   t.ok(killed < 1, `killed: after ${killed} s`);
   scene.cluster.restart(first);
   await scene.pass(20);
   const second = scene.active;
   scene.simulation.pause(second);
-  const silent = await scene.secondsUntil('the first leads', () => scene.cluster.role(first) === 'active');
+  const silent = await scene.secondsUntil('the standby leads', () => scene.cluster.role(first) === 'active');
   t.ok(silent > 10 && silent <= 20, `paused: after ${silent} s`);
   scene.simulation.resume(second);
   await scene.pass(5);
-  t.not(scene.cluster.role(second), 'active', 'it gives way when it goes on');
+  t.not(scene.cluster.role(second), 'active', 'the resumed leader steps down');
 });
 
 t.test("with Kubernetes' timings, an exited process is detected as late as a hung one", async (t) => {

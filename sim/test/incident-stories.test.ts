@@ -30,7 +30,7 @@ function compare(
       (step) => witnessed.test(step.kind) && !step.inferred && !facts.some((fact) => isSame(step, fact)),
     ),
     [],
-    'no step that did not happen, or at another time',
+    'every step happened, and at the reported time',
   );
   // A kubelet reports an evicted pod as not ready when it stops the pod. That is not a separate fact.
   const isNews = (fact: Fact) =>
@@ -116,7 +116,7 @@ for (const seed of seeds)
   await t.test(`seed ${seed}`, { timeout: 180_000 }, async (t) => {
     const scene = await StoryScene.start(seed);
     const { cluster, simulation } = scene;
-    t.same(await scene.incidents(), [], 'the start of a cluster and a rollout are no incidents');
+    t.same(await scene.incidents(), [], 'the start of a cluster and a rollout are not incidents');
 
     await t.test('the leader ends', async (t) => {
       const leader = cluster.store.leader() ?? '';
@@ -193,7 +193,7 @@ for (const seed of seeds)
       t.match(stepOf(incident, 'pod.evicted')?.wait, { value: '30 s', kubernetes: '300 s' });
       const traces = new Set(eviction.slice(0, 6).map((kind) => stepOf(incident, kind)?.traceId));
       t.match([...traces], [/^[0-9a-f]{32}$/], 'the failover is traced');
-      t.equal(traces.size, 1, 'its trace continues across timers');
+      t.equal(traces.size, 1, 'the trace continues across timers');
       await play(t, scene, async () => {
         scene.restart('node-1');
         await scene.pass(15);

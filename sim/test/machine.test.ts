@@ -3,7 +3,7 @@ import t from 'tap';
 import { checkIdentities } from '../src/kubernetes/invariants.js';
 import { Machine } from '../src/kubernetes/machine.js';
 
-t.test('two containers of one pod name violate its identity until a machine fails', async (t) => {
+t.test('one pod name on two nodes violates the identity check until a machine fails', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const machines = new Map(
     [1, 2].map((number) => [`node-${number}`, new Machine(simulation, `node-${number}`, number)]),

@@ -25,7 +25,7 @@ t.test('an edit that no longer matches the code is reported', async (t) => {
   t.throws(() => plant('x = 1; x = 1;', [edit]), { message: /2 times/ });
 });
 
-t.test('planting a bug in a service does not change the one without', async (t) => {
+t.test('planting a bug in a service leaves the plain import of that service unchanged', async (t) => {
   const [edit] = storeBugs.followerReadsLocally.edits;
   const plain = await importWith('@kubelab/etcd-raft/core', undefined);
   const planted = await importWith('@kubelab/etcd-raft/core', 'followerReadsLocally');

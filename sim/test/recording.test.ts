@@ -19,7 +19,7 @@ t.test('recording does not change a run, and the recording is complete', async (
   const leaders = entries.flatMap((entry) =>
     'raft' in entry ? entry.raft.filter(({ role }) => role === 'leader').map(({ name }) => name) : [],
   );
-  t.ok(new Set(leaders).size > 1, 'the lead changes');
+  t.ok(new Set(leaders).size > 1, 'the leader changes');
   t.ok(entries.filter((entry) => 'message' in entry && entry.message.kind === 'AppendEntries').length > 50);
   const faults = entries.flatMap((entry) => ('fault' in entry ? [entry.fault] : []));
   const states = (state: string) => faults.filter((fault) => fault.state === state).map(({ id }) => id);

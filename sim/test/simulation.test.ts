@@ -2,7 +2,7 @@ import t from 'tap';
 import { runSeed } from '../src/run.js';
 import { catchPlanted, quicklyCaught } from './catch-planted.js';
 
-t.test('the same seed gives the same bytes, another seed others', async (t) => {
+t.test('the same seed gives the same hash, and another seed a different hash', async (t) => {
   const [first, again, other] = [
     await runSeed({ seed: 11 }),
     await runSeed({ seed: 11 }),
@@ -12,8 +12,8 @@ t.test('the same seed gives the same bytes, another seed others', async (t) => {
   t.equal(first.events, again.events);
   t.not(first.hash, other.hash);
   t.equal(first.violation, undefined);
-  t.ok(first.operations > 100, 'clients get somewhere between the faults');
+  t.ok(first.operations > 100, 'clients make progress between the faults');
 });
 
-// planted-store.long.test.ts plants the others.
+// planted-store.long.test.ts plants the remaining bugs.
 for (const bug of quicklyCaught) t.test(`the planted bug ${bug} is caught`, (t) => catchPlanted(t, bug));

@@ -2,7 +2,7 @@ import type { LabSummary } from '@kubelab/chaos';
 import t from 'tap';
 import { call, perform, shell, startRun } from './support.js';
 
-/** These depend most on the tab's supervisor. KUBELAB_ALL_LABS=1 runs the others too. */
+/** These labs depend most on the tab's supervisor. KUBELAB_ALL_LABS=1 runs the remaining labs too. */
 const chosen = ['leader-failover', 'full-disk'];
 
 const run = await startRun();

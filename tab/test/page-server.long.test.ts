@@ -52,7 +52,7 @@ async function readEverything(page: TestPage): Promise<string[]> {
     .map(({ text }) => text);
 }
 
-t.test('reads, watches and speeds leave the run as it is', async (t) => {
+t.test('reads, watches and speed changes do not affect the run', async (t) => {
   const page = open(t);
   await page.call('setSpeed', 5);
   const live = page.socket('/dashboard/live');

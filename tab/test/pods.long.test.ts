@@ -21,7 +21,7 @@ const env = (name: string, value: string) => ({ env: [{ name, value }] });
 const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
 const mount = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
 
-t.test('pods fail for the reasons that real ones have', async (t) => {
+t.test('pods fail for the same reasons as real pods', async (t) => {
   await pod('tag', { image: 'nginx:1.161' });
   await pod('crash', env('REQUIRED_ENV', 'TOKEN'));
   await pod('hungry', { ...env('MEMORY_MB', '100'), resources: { limits: { memory: '64Mi' } } });

@@ -59,7 +59,7 @@ t.test('a dropped request breaks its connection, and never arrives', async (t) =
   t.match(await shell(run, 'kubectl get namespace lost'), { code: 1, output: 'NotFound' });
 });
 
-t.test('an input that no link could hold is refused', async (t) => {
+t.test('an input that is too large for a link is refused', async (t) => {
   const before = run.moment();
   await t.rejects(
     run.apply({ type: 'file', name: 'large', text: 'x'.repeat(limits.inputBytesMax) }),

@@ -25,7 +25,7 @@ t.test('a Deployment answers through its Service', async (t) => {
   t.same(await shell(run, 'curl nope'), { code: 6, output: 'curl: (6) Could not resolve host: nope\n' });
 });
 
-t.test('exec passes input and the exit code, and needs the right to it', async (t) => {
+t.test('exec passes input and the exit code, and needs permission', async (t) => {
   t.match(await shell(run, "echo grün | k exec -i deploy/web -- sh -c 'cat; exit 3'"), {
     code: 3,
     output: /^grün\n/,

@@ -11,7 +11,7 @@ const samples = fc.sample(fc.tuple(fc.string({ unit: 'binary' }), fc.uint8Array(
   numRuns: 200,
 });
 
-t.test('Buffer gives the results of Node.js', async (t) => {
+t.test('Buffer gives the same results as in Node.js', async (t) => {
   const resultsOf = (Class: typeof Buffer) =>
     samples.map(([text, bytes, at]) => {
       const buffer = Class.from(bytes);
@@ -31,7 +31,7 @@ t.test('Buffer gives the results of Node.js', async (t) => {
   t.strictSame(resultsOf(Object(Substitute)), resultsOf(Buffer));
 });
 
-t.test('hashes and checksums are those of Node.js', async (t) => {
+t.test('hashes and checksums are the same as in Node.js', async (t) => {
   const resultsOf = (hashes: typeof crypto | typeof nodeCrypto, { crc32 }: Pick<typeof zlib, 'crc32'>) =>
     samples.map(([text, bytes]) => [
       ['sha1', 'sha256', 'sha512'].map((name) =>

@@ -58,7 +58,7 @@ export const nodeServices: readonly Behaviour[] = [
   },
   {
     name: 'hostPath /var/log, /var/log/pods and /var/log/containers show the logs of the node’s pods',
-    not: { process: 'only in words that begin with the mount’s path' },
+    not: { process: 'only in arguments that begin with the mount path' },
     run: async (node) => {
       const talker = create(node, 'talker', { containers: [script('echo collect me; exec sleep 300')] });
       const files = [

@@ -219,7 +219,7 @@ export const files: readonly Behaviour[] = [
   },
   {
     name: 'mounted paths work everywhere, also within scripts and programs',
-    not: { process: 'only in words that begin with one; KUBELAB_MOUNTS lists all mounts' },
+    not: { process: 'only in arguments that begin with a mount path; KUBELAB_MOUNTS lists all mounts' },
     run: async (node) => {
       const pod = create(node, 'mounted', {
         ...never,

@@ -40,7 +40,7 @@ export function boundClaim({ api }: Node, name: string, spec: object, annotation
 /** Tests of the owners and modes of files in volumes. Expected values follow Kubernetes' pkg/volume. */
 export const owners: readonly Behaviour[] = [
   {
-    name: 'a token is readable for the image’s user; with runAsUser or fsGroup only for these',
+    name: 'the image’s user can read a token; runAsUser or fsGroup restrict it to that user or group',
     not,
     run: async (node) => {
       // The test's API answers a TokenRequest with the fields of the stored object.
@@ -99,7 +99,7 @@ export const owners: readonly Behaviour[] = [
     },
   },
   {
-    name: 'fsGroup gets the files of a local volume, unless fsGroupChangePolicy finds that it has them',
+    name: 'fsGroup owns the files of a local volume; OnRootMismatch skips a volume whose root it owns',
     not,
     run: async (node) => {
       const path = `${node.directory}/local`;

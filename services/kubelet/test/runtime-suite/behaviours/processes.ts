@@ -10,7 +10,7 @@ const ofMachine = 'a container is an ordinary process of the machine';
 /** Tests of the state in which a container's processes start, and of how they end. */
 export const processes: readonly Behaviour[] = [
   {
-    name: 'a workingDir is created, and is only text',
+    name: 'a workingDir is created, and no shell interprets its name',
     not: { process: 'it must exist on the machine' },
     run: async (node) => {
       const odd = "/a\"b 'c' `id` $(id -u)";

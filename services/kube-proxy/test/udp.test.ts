@@ -27,14 +27,26 @@ function bind(t: Test, address: string, port = 0): Promise<Socket> {
 }
 
 /** A server that answers `NAME:DATAGRAM`, and notes what it received. */
-async function backend(t: Test, name: string): Promise<Backend & { received: string[]; stop(): void }> {
+async function backend(
+  t: Test,
+  name: string,
+): Promise<Backend & { received: string[]; sourcePorts: number[]; stop(): void }> {
   const socket = await bind(t, '127.0.0.1');
   const received: string[] = [];
+  const sourcePorts: number[] = [];
   socket.on('message', (data, { port, address }) => {
     received.push(data.toString());
+    sourcePorts.push(port);
     socket.send(`${name}:${data}`, port, address);
   });
-  return { host: '127.0.0.1', port: socket.address().port, name, received, stop: () => socket.close() };
+  return {
+    host: '127.0.0.1',
+    port: socket.address().port,
+    name,
+    received,
+    sourcePorts,
+    stop: () => socket.close(),
+  };
 }
 
 async function freePort(t: Test): Promise<number> {
@@ -153,9 +165,10 @@ t.test('the number of UDP flows is limited: the flow that was idle longest is cl
   const { port, serve, proxy } = await proxyFor(t, 2);
   await serve([a]);
   const clients = [await client(t, port), await client(t, port), await client(t, port)];
-  for (const [index, ask] of clients.entries()) t.equal(await ask(`${index}`), `a:${index}`);
+  for (const index of [0, 1, 0, 2, 0]) t.equal(await clients[index]?.(`${index}`), `a:${index}`);
   t.equal(proxy.flows(), 2);
-  t.equal(await clients[0]?.('again'), 'a:again', 'a closed flow is reopened on demand');
+  t.equal(a.sourcePorts[4], a.sourcePorts[0], 'the oldest flow stays, because it was used again');
+  t.equal(await clients[1]?.('again'), 'a:again', 'a closed flow is reopened on demand');
 });
 
 t.test('with session affinity, all UDP flows of a client use the same backend', async (t) => {

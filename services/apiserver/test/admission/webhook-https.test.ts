@@ -61,12 +61,22 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   t.same(seen, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
   await callWebhook(target('//check', { caPem: read(directory, 'hook.crt') }), '{}');
   t.equal(seen.at(-1)?.path, '/check', 'as in envtest: two slashes, and the server certificate as CA');
-  await t.rejects(callWebhook(target('/', { caPem: read(other, 'hook.crt') }), '{}'), 'another server as CA');
+  const untrusted = { message: /certificate/ };
+  await t.rejects(
+    callWebhook(target('/', { caPem: read(other, 'hook.crt') }), '{}'),
+    untrusted,
+    'another server as CA',
+  );
   t.equal((await callWebhook(target('/moved'), '{}')).code, 302, 'redirects are not followed');
-  await t.rejects(callWebhook(target('/', { caPem: read(other, 'ca.crt') }), '{}'), 'an unrelated CA');
-  await t.rejects(callWebhook(target('/', { caPem: undefined }), '{}'), 'not in the system CAs');
+  await t.rejects(
+    callWebhook(target('/', { caPem: read(other, 'ca.crt') }), '{}'),
+    untrusted,
+    'an unrelated CA',
+  );
+  await t.rejects(callWebhook(target('/', { caPem: undefined }), '{}'), untrusted, 'not in the system CAs');
   await t.rejects(
     callWebhook(target('/', { url: 'https://else.default.svc:443/' }), '{}'),
+    { message: /else\.default\.svc/ },
     'the certificate is for another host name',
   );
   await t.rejects(callWebhook(target('/slow', { timeoutMs: 200 }), '{}'), {

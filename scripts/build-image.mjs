@@ -63,16 +63,16 @@ function run(...args) {
  */
 function filesOf(patterns) {
   const matches = (path, pattern) => new RegExp(`^${expressionOf(pattern)}(/|$)`).test(path);
-  const taken = patterns.filter((pattern) => !pattern.startsWith('!'));
-  const left = patterns.filter((pattern) => pattern.startsWith('!')).map((pattern) => pattern.slice(1));
-  const folders = new Set(taken.map((pattern) => pattern.replace(/\/[^/]*\*.*/, '')));
+  const included = patterns.filter((pattern) => !pattern.startsWith('!'));
+  const excluded = patterns.filter((pattern) => pattern.startsWith('!')).map((pattern) => pattern.slice(1));
+  const folders = new Set(included.map((pattern) => pattern.replace(/\/[^/]*\*.*/, '')));
   return [...folders]
     .flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
     )
     .filter((path) => statSync(join(root, path)).isFile())
-    .filter((path) => taken.some((pattern) => matches(path, pattern)))
-    .filter((path) => !left.some((pattern) => matches(path, pattern)));
+    .filter((path) => included.some((pattern) => matches(path, pattern)))
+    .filter((path) => !excluded.some((pattern) => matches(path, pattern)));
 }
 
 function expressionOf(pattern) {

@@ -301,7 +301,7 @@ t.test('snapshots of a large state are written in proportion to new data', async
     const large = await images();
     await propose(group, 100);
     await group.wait(1_000);
-    t.same(await images(), large, 'a hundred small entries are not worth one');
+    t.same(await images(), large, 'a hundred small entries cause no snapshot');
     await propose(group, 16, 400_000);
     while ((await images()).at(-1) === large.at(-1)) await group.wait(10);
   });
@@ -314,7 +314,7 @@ t.test('after the state has shrunk, the large entries do not stay in the log', a
     await group.wait(1_000);
     const { node } = group.leader();
     const { snapshotIndex, lastIndex } = node.status();
-    t.ok(snapshotIndex < lastIndex - 5, 'the log keeps some of them');
+    t.ok(snapshotIndex < lastIndex - 5, 'the log keeps some entries');
     for (const { journal } of group.running.values()) journal.lines = [];
     await propose(group, 20);
     await group.until(() => node.status().snapshotIndex >= lastIndex);
@@ -327,7 +327,7 @@ t.test('a member whose only snapshot is damaged does not start as a new cluster'
   await group.run(async () => {
     await disk.makeDirectory('/data/snapshots');
     await disk.writeFileAtomic('/data/snapshots/0000000000000001.snap', Buffer.from('no snapshot'));
-    await t.rejects(group.start('a', ['a']), /no whole snapshot/);
+    await t.rejects(group.start('a', ['a']), /no intact snapshot/);
   });
 });
 
@@ -340,7 +340,7 @@ t.test('timeouts can be changed at any time; impossible ones are refused', async
   const from = group.simulation.nowMs;
   group.cutOff(node.status().id);
   await group.run(() => group.until(() => group.hasLeader()));
-  t.ok(group.simulation.nowMs - from >= 2_500, 'the others waited the new time');
+  t.ok(group.simulation.nowMs - from >= 2_500, 'the followers waited for the new timeout');
 });
 
 t.test('a leader whose process has exited is replaced without an election timeout', async (t) => {
@@ -353,6 +353,6 @@ t.test('a leader whose process has exited is replaced without an election timeou
     const from = group.simulation.nowMs;
     group.crash(group.leader().node.status().id);
     await group.run(() => group.until(() => group.hasLeader()));
-    t.ok(group.simulation.nowMs - from < 1_000, `three ticks and the way of the votes, seed ${seed}`);
+    t.ok(group.simulation.nowMs - from < 1_000, `three ticks plus the votes' round trip, seed ${seed}`);
   }
 });

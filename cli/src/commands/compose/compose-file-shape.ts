@@ -23,7 +23,7 @@ export async function chosenInstances(
   if (config === undefined) return instancesIn(withoutKinds(plain, without));
   if (nodes !== undefined || members !== undefined)
     throw new UsageError(
-      'with --config, its fields nodes and members take the place of --nodes and --members',
+      '--nodes and --members cannot be used with --config: set nodes and members in that file',
       2,
     );
   const described = await readForContainers(host, host.resolvePath(config));

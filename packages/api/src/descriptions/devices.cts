@@ -31,8 +31,8 @@ DeviceConstraint: What devices of several requests must have in common. Exactly 
   distinctAttribute: Attribute in which all devices must differ, as domain/name.
   matchAttribute: Attribute in which all devices must agree, as domain/name. Devices without it do not fit.
   requests: The requests it is for. Empty: all.
-DeviceRequest: A request for devices: exactly this, or the first of several that can be had.
-  exactly: What must be had.
+DeviceRequest: A request for devices: exactly this, or the first of several that is available.
+  exactly: The devices that are required.
   firstAvailable: Alternatives in order of preference, at most 8.
   name: A DNS label, unique in the claim; containers and constraints refer to it.
 ExactDeviceRequest, DeviceSubRequest:
@@ -42,7 +42,7 @@ ExactDeviceRequest, DeviceSubRequest:
   deviceClassName: Class of the devices.
   selectors: Expressions that a device must satisfy besides those of the class, at most 32.
   tolerations: Taints of devices that are put up with, at most 16.
-ExactDeviceRequest: Devices that must be had.
+ExactDeviceRequest: Devices that are required.
   adminAccess: True to get devices, for monitoring, even if others use them. Only in namespaces labelled for
       it. Default false.
 DeviceSubRequest: One of several alternatives.

@@ -17,15 +17,15 @@ const flags = parseFlags(
     pid: { kind: 'int', description: 'id of the process to pause' },
     'program-pid': { kind: 'int', description: 'id of its child, which pauses with it', default: '0' },
     'ca-file': { kind: 'path', description: "the cluster's CA certificate" },
-    'cert-file': { kind: 'path', description: "the sleeper's certificate" },
-    'key-file': { kind: 'path', description: "the sleeper's key" },
+    'cert-file': { kind: 'path', description: "this helper's certificate" },
+    'key-file': { kind: 'path', description: "this helper's key" },
   },
   process.argv.slice(2),
 );
 
 /** Delay, so that the response is sent first. */
-const answerMs = 100;
-const lookMs = 1_000;
+const resumeDelayMs = 100;
+const livenessPollMs = 1_000;
 
 const world = createRealWorld({ host: flags.name });
 const tls = await loadTls(world, {
@@ -40,7 +40,7 @@ await serveWire(
   {
     address: flags.listen,
     tls,
-    services: [holdService('asleep', 'resume', () => void setTimeout(wake, answerMs))],
+    services: [holdService('asleep', 'resume', () => void setTimeout(wake, resumeDelayMs))],
   },
 );
 process.stdout.write('listening\n');
@@ -48,7 +48,7 @@ process.stdout.on('error', () => undefined);
 // The process closes this stdin after it has sent its response.
 process.stdin.on('end', () => signal('SIGSTOP')).resume();
 setTimeout(wake, sleepMsMax);
-setInterval(() => signal(0), lookMs);
+setInterval(() => signal(0), livenessPollMs);
 process.on('SIGTERM', wake);
 process.on('SIGINT', wake);
 
@@ -57,12 +57,17 @@ function wake(): void {
   process.exit(0);
 }
 
-/** Sends a signal. Ends this helper if the process no longer exists. */
+/** Signals the process and its child. Ends this helper if the process no longer exists. */
 function signal(what: NodeJS.Signals | 0): void {
+  if (!reaches(flags.pid, what)) process.exit(0);
+  // The child may have ended, and the process must still be continued later.
+  if (flags['program-pid'] > 0) reaches(flags['program-pid'], what);
+}
+
+function reaches(pid: number, what: NodeJS.Signals | 0): boolean {
   try {
-    process.kill(flags.pid, what);
-    if (flags['program-pid'] > 0 && what !== 0) process.kill(flags['program-pid'], what);
+    return process.kill(pid, what);
   } catch {
-    process.exit(0); // The process was killed.
+    return false; // The process has ended.
   }
 }

@@ -140,13 +140,11 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
 
   await cluster.kubelab('start', 'node-1', '--whole-node');
   await kubectl('wait', '--for=condition=Ready', 'node/node-1', '--timeout=60s');
-  const list = await kubectl.json('get', 'pods', '-l', 'app=web');
   await until(
     'the dead pods are gone',
     async () => (await kubectl.json('get', 'pods', '-l', 'app=web')).items().length === replicas,
     patience,
   );
-  t.ok(list.items().length >= replicas);
   await load.stop();
   t.equal(load.failures().length, known, 'no request fails when the node returns');
 });

@@ -136,7 +136,7 @@ export const scheduling: readonly Behaviour[] = [
     await startPod(lab, { spec: { nodeSelector: { lab: 'none' } } });
     await lab.until('pods', 'pod', unschedulable);
   }),
-  check('a hostPort on all addresses is taken on each', async (lab) => {
+  check('a hostPort without a hostIP conflicts with the same port on 127.0.0.1', async (lab) => {
     await ownNode(lab);
     await startPod(lab, { name: 'first', container: hostPort(), spec: place(lab) });
     await lab.until('pods', 'first', scheduled);
@@ -144,23 +144,27 @@ export const scheduling: readonly Behaviour[] = [
     await lab.until('pods', 'second', unschedulable);
   }),
   check('preemption evicts no more pods than needed', async (lab) => {
-    const pods = 'example.com/place';
-    await ownNode(lab, { [pods]: '5' });
-    const places = (count: string) => ({
-      resources: { requests: { [pods]: count }, limits: { [pods]: count } },
+    const resourceName = 'example.com/place';
+    await ownNode(lab, { [resourceName]: '5' });
+    const requesting = (count: string) => ({
+      resources: { requests: { [resourceName]: count }, limits: { [resourceName]: count } },
     });
     const counts = { 1: '2', 2: '1', 3: '1' };
     for (const [value, count] of Object.entries(counts)) {
       const priorityClassName = await priorityClass(lab, Number(value));
       await startPod(lab, {
         name: `of-${value}`,
-        container: places(count),
+        container: requesting(count),
         spec: place(lab, { priorityClassName }),
       });
       await lab.until('pods', `of-${value}`, scheduled);
     }
     const priorityClassName = await priorityClass(lab, 4);
-    await startPod(lab, { name: 'of-4', container: places('4'), spec: place(lab, { priorityClassName }) });
+    await startPod(lab, {
+      name: 'of-4',
+      container: requesting('4'),
+      spec: place(lab, { priorityClassName }),
+    });
     await lab.until('pods', 'of-4', scheduled);
     await Promise.all([lab.gone('pods', 'of-1'), lab.gone('pods', 'of-2')]);
     expect(await lab.read('pods', 'of-3'), { metadata: { deletionTimestamp: absent } });
@@ -179,7 +183,7 @@ export const scheduling: readonly Behaviour[] = [
   check('a critical pod takes the place of the least important one', (lab) =>
     preempts(lab, { priorityClassName: 'system-cluster-critical' }, 'kube-system'),
   ),
-  check('a preempted pod tells why it goes', async (lab) => {
+  check('a preempted pod gets the condition DisruptionTarget', async (lab) => {
     await preempts(lab, { priorityClassName: await priorityClass(lab, 1_000) }, lab.id, ['example.com/lab']);
   }),
 ];

@@ -45,7 +45,7 @@ async function outcome(expected: string, during: VerdictState, atEnd: VerdictSta
   return events.at(-1);
 }
 
-/** Runs a scenario. A learner needs ten seconds before each lesson. */
+/** Runs a scenario. Calls proceed() ten seconds after a step begins to wait for the user. */
 async function play(text: string, during: VerdictState, atEnd: VerdictState, stepwise = false) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');

@@ -45,7 +45,8 @@ void runComponent({
     },
     'egress-socket': {
       kind: 'path',
-      description: 'Unix socket at which ports are tried, if load balancers listen outside of this network',
+      description:
+        'Unix socket of a process that checks whether a port is free outside this network namespace',
       default: '',
     },
     network: {

@@ -66,7 +66,7 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
   t.same(cluster.errors, []);
 });
 
-t.test('the status of a new Deployment is written once, based on its own write', async (t) => {
+t.test('the status of a new Deployment is written exactly once', async (t) => {
   const written: string[] = [];
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment'],
@@ -294,7 +294,7 @@ t.test('if the name exists, another hash is used (collisionCount)', async (t) =>
   t.equal((await status(cluster))?.collisionCount, 1);
 });
 
-t.test('minReadySeconds slows a rollout down, and is copied to the existing set', async (t) => {
+t.test('a changed minReadySeconds is copied to the existing ReplicaSet', async (t) => {
   const cluster = await start(t);
   await cluster.create(deploymentKind, deployment(2));
   await cluster.until('2', () => isDone(cluster));

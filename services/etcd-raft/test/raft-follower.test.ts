@@ -162,30 +162,37 @@ t.test('elections are repeated early, unless leases or the configuration forbid 
   receive(voter, 'c', heartbeat);
   voter.setTicks({ electionTicks: 20, heartbeatTicks: 1 });
   voter.unreachable('a');
-  t.equal(voter.ticksUntilDue, 30, "a follower's end changes nothing");
+  t.equal(voter.ticksUntilDue, 30, 'an unreachable follower does not shorten the timeout');
   voter.unreachable('c');
-  t.strictSame(timeoutsOf(voter), [5, 3], "after the leader's end, a has the first turn");
+  t.strictSame(
+    timeoutsOf(voter),
+    [5, 3],
+    'if the leader is unreachable, b campaigns early, but after member a',
+  );
 });
 
-t.test('a follower commits only entries that the leader has confirmed, and never fewer', async (t) => {
-  const raft = following();
-  for (const [message, commit, reply] of [
-    [append(1, 1, [], 3), 1, 'match=1'],
-    [append(3, 1, [], 3), 1, 'rejected=3 hint=1@1'],
-    [append(2, 2, [], 0), 1, 'match=2'],
-    [append(3, 2, [], 2), 2, 'match=3'],
-    [append(0, 0, entriesOf(1), 1), 2, 'match=2'],
-  ] as const)
-    t.strictSame(
-      [receive(raft, 'a', message), raft.log.commit],
-      [[`b -> a appendReply term=2 ${reply}`], commit],
-    );
-  for (const commit of [9, 1])
-    for (const type of ['commit', 'heartbeat'] as const) {
-      receive(raft, 'a', { type, commit, round: 1 });
-      t.equal(raft.log.commit, 3);
-    }
-});
+t.test(
+  'a follower commits only entries that the leader has confirmed, and its commit index never decreases',
+  async (t) => {
+    const raft = following();
+    for (const [message, commit, reply] of [
+      [append(1, 1, [], 3), 1, 'match=1'],
+      [append(3, 1, [], 3), 1, 'rejected=3 hint=1@1'],
+      [append(2, 2, [], 0), 1, 'match=2'],
+      [append(3, 2, [], 2), 2, 'match=3'],
+      [append(0, 0, entriesOf(1), 1), 2, 'match=2'],
+    ] as const)
+      t.strictSame(
+        [receive(raft, 'a', message), raft.log.commit],
+        [[`b -> a appendReply term=2 ${reply}`], commit],
+      );
+    for (const commit of [9, 1])
+      for (const type of ['commit', 'heartbeat'] as const) {
+        receive(raft, 'a', { type, commit, round: 1 });
+        t.equal(raft.log.commit, 3);
+      }
+  },
+);
 
 t.test('an entry that is replaced during its write is written again before it is applied', async (t) => {
   const raft = following();

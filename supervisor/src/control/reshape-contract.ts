@@ -39,6 +39,6 @@ export interface Machinery {
   stop(name: string): Promise<void>;
   /** Deletes the data of a stopped instance, so that another one with its name starts empty. */
   erase(name: string): Promise<void>;
-  /** Starts a new instance, if that needs no Docker, or undoes `stop`. */
+  /** Starts a new or stopped instance. With containers it only undoes `stop`, and creates none. */
   start(name: string): Promise<void>;
 }

@@ -193,10 +193,7 @@ function attributesOf(spec: Spec): Attributes {
   };
 }
 
-/**
- * Reads requirements with one value: `{ requirements: [{ key, operator: In, values:
- * [one] }] }`. Others are ignored.
- */
+/** Returns the `In` and `NotIn` requirements that have exactly one value. Others are ignored. */
 function fieldRequirements(selector: unknown) {
   const requirements =
     isObject(selector) && Array.isArray(selector.requirements) ? selector.requirements : [];

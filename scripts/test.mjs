@@ -26,10 +26,8 @@ const isLong = (file) => file.endsWith('.long.test.js');
 /** These repeat other tests with further versions of kubectl, other OCI runtimes, etcd, or real processes. */
 const repeats =
   /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd|exercises-level-\d)\.long\.test\.js$/;
-/** Too slow for CI. The test of docker compose changes shapes and applies Fault objects too. */
-const slowest = /\/(reshape|chaos-objects|labs-workloads|by-hand)\.long\.test\.js$/;
 const isLeftOut = (file) =>
-  isBrief && (repeats.test(file) || slowest.test(file) || (file.startsWith('conformance/') && isLong(file)));
+  isBrief && (repeats.test(file) || (file.startsWith('conformance/') && isLong(file)));
 const files = testFiles().filter((file) =>
   words.length === 0 ? isLong(file) === long && !isLeftOut(file) : words.some((word) => file.includes(word)),
 );

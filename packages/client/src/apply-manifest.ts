@@ -15,9 +15,10 @@ export async function applyManifest<T>(
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (isUntypedIntent(error)) throw statusErrors.badRequest(error.message);
+    if (error.reason !== 'Invalid') throw error;
     const refused = new Set(error.status.details?.causes?.map(({ field }) => field));
     const corrected = structuredClone(object);
-    if (error.reason !== 'Invalid' || removeNulls(corrected, '', refused) === 0) throw error;
+    if (removeNulls(corrected, '', refused) === 0) throw error;
     return applyManifest(corrected, send);
   }
 }

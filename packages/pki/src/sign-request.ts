@@ -46,14 +46,19 @@ const signatureErrors = new Map([
   ['Ed25519', 'x509: Ed25519 verification failure'],
 ]);
 
+/** The object identifier id-ecPublicKey, which is a key's algorithm if its curve has no name in WebCrypto. */
+const unknownCurve = '1.2.840.10045.2.1';
+
 /** Returns why a certificate request is malformed or wrongly signed, or undefined if it is valid. */
 export async function requestDefect(pem: string): Promise<string | undefined> {
   try {
     const request = new Pkcs10CertificateRequest(pem);
-    // WebCrypto rejects for curves that it lacks, such as P-224. Kubernetes accepts these requests, and
-    // kubelab's signers refuse them later.
-    if (await request.verify().catch(() => true)) return undefined;
-    return signatureErrors.get(request.publicKey.algorithm.name) ?? 'crypto/rsa: verification error';
+    const { algorithm } = request.publicKey;
+    // WebCrypto lacks some curves, such as P-224, so their signatures stay unchecked here. kubelab's signers
+    // refuse these requests.
+    if (algorithm.name === unknownCurve) return undefined;
+    if (await request.verify()) return undefined;
+    return signatureErrors.get(algorithm.name) ?? 'crypto/rsa: verification error';
   } catch (error) {
     return `cannot read the certificate request: ${error instanceof Error ? error.message : error}`;
   }

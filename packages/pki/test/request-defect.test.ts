@@ -1,0 +1,32 @@
+import t from 'tap';
+import { readRequest, requestDefect } from '../src/sign-request.js';
+
+// Made by `openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:CURVE -subj /CN=a`.
+const p224 = `-----BEGIN CERTIFICATE REQUEST-----
+MIGzMGMCAQAwDDEKMAgGA1UEAwwBYTBOMBAGByqGSM49AgEGBSuBBAAhAzoABL3g
+fQOd6tUuSCXdsgpDkEXwZMLO4lykqEPuW9iMz/Zr03/n6XtmwV4hinmPMsBa6Q0/
+XXYMFZSCoAAwCgYIKoZIzj0EAwIDQAAwPQIcBozcFTq5Cy2O1QKEzifwBYUuJd4E
+4HyTyQXsnQIdAIKp0FOhEIY0hg6n7kj9GJQDW8vd7l7NWdLY9jI=
+-----END CERTIFICATE REQUEST-----`;
+const p256 = `-----BEGIN CERTIFICATE REQUEST-----
+MIHGMG4CAQAwDDEKMAgGA1UEAwwBYTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IA
+BL4n0xele0XzLy4/v7ojAanYwZfMgJlDkAUzHBvOXWN7WuSoNimb5amg3xqM4XiN
+iNS+j5OXhfCbPRMcmaJ0/fmgADAKBggqhkjOPQQDAgNIADBFAiBTiWD79ulx+Md5
+g8VYJptXAZg5lb0ToZ0dnD93lUSPlgIhAJ0sazemoH+lvu+/Us6gNtNjw5udEPCl
+s6AnwakkOCpy
+-----END CERTIFICATE REQUEST-----`;
+
+t.test('a request with a curve that WebCrypto lacks is valid, but is not read for signing', async (t) => {
+  t.equal(await requestDefect(p224), undefined);
+  t.equal(await readRequest(p224), undefined);
+});
+
+t.test('a signature that is not DER is a defect', async (t) => {
+  t.equal(await requestDefect(p256), undefined);
+  const der = Buffer.from(p256.replace(/-----[^-]+-----/g, ''), 'base64');
+  // The signature follows the identifier of ecdsa-with-SHA256 and the head of a bit string.
+  const algorithm = Buffer.from('2a8648ce3d040302', 'hex');
+  der.fill(0xff, der.lastIndexOf(algorithm) + algorithm.length + 3);
+  const pem = `-----BEGIN CERTIFICATE REQUEST-----\n${der.toString('base64')}\n-----END CERTIFICATE REQUEST-----`;
+  t.type(await requestDefect(pem), 'string');
+});

@@ -1,4 +1,5 @@
 import type { StepKind, StepWait } from '@kubelab/telemetry';
+import type { Effect } from './availability.js';
 import type { Gap } from './status.js';
 
 /**
@@ -25,6 +26,10 @@ export interface IncidentSummary {
   /** The things that failed: `component/node-1`, `pod/default/web-1`, and the fault as `fault/ID`. */
   readonly subjects: readonly string[];
   readonly stepCount: number;
+  /** Absent in incidents that an earlier version stored, as are the following fields. */
+  readonly effect?: Effect | undefined;
+  /** What a person has to do, each as a sentence with its command. Empty if nothing waits for a person. */
+  readonly remedies?: readonly string[] | undefined;
 }
 
 export interface IncidentStep {

@@ -66,7 +66,13 @@ export type StepKind =
   | 'proxy.removed'
   | 'proxy.added'
   // Subject `address/HOST:PORT`.
-  | 'proxy.tookOver';
+  | 'proxy.tookOver'
+  // Subject `KIND/NAMESPACE/NAME`, with the kind in lower case. `app.failing` is a symptom, and lasts until
+  // the `app.recovered` of its subject. Its causes lead through `app.affected` back to `app.changed`.
+  | 'app.changed'
+  | 'app.affected'
+  | 'app.failing'
+  | 'app.recovered';
 
 /**
  * Names an earlier step, which another component may have recorded: the latest one of this kind about this
@@ -120,6 +126,12 @@ export interface Step {
   readonly group?: string | undefined;
   /** The step or its time was concluded from other observations. */
   readonly inferred?: true | undefined;
+  /** Who acted, if that is not the component that records the step: the author of a change, a machine. */
+  readonly actor?: string | undefined;
+  /** The title of the incident, if this step is its first symptom: `Service default/web has no pod`. */
+  readonly title?: string | undefined;
+  /** A sentence with the command that ends the problem which begins with this step. */
+  readonly remedy?: string | undefined;
 }
 
 /** A line of the journal's lane `steps`. */

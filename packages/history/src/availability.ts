@@ -1,0 +1,68 @@
+/** What clients got from the API and from Services over time. Times are milliseconds since the epoch. */
+
+export interface Interval {
+  readonly fromMs: number;
+  /** Absent while it lasts. */
+  readonly toMs?: number | undefined;
+}
+
+/** Each list is sorted, and its intervals do not overlap. At all other times the API served. */
+export interface ApiAvailability {
+  /** No apiserver completed a write. */
+  readonly noWrites: readonly Interval[];
+  /** No apiserver answered a consistent read. */
+  readonly noReads: readonly Interval[];
+  /** Nothing is known about these times. */
+  readonly unmeasured: readonly Interval[];
+}
+
+/** New connections to a Service through one kube-proxy, in a short period. Idle periods have no entry. */
+export interface ConnectionCount {
+  /** The times of the first and the last of these connections. */
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly succeeded: number;
+  /** Connections that reached no pod. One that succeeds with a second pod has not failed. */
+  readonly failed: number;
+  /** When the first and the last of the failed connections were opened. Absent if none failed. */
+  readonly failedFromMs?: number | undefined;
+  readonly failedToMs?: number | undefined;
+}
+
+export interface ServiceAvailability {
+  /** `NAMESPACE/NAME` */
+  readonly service: string;
+  /** Each change of the number of ready endpoints, sorted. The first is the last one before the period. */
+  readonly endpoints: readonly { readonly timeMs: number; readonly ready: number }[];
+  /** Sorted by `fromMs`. Entries of different kube-proxies overlap. */
+  readonly connections: readonly ConnectionCount[];
+}
+
+/** The answer of `history.availability { sinceMs?, untilMs? }`, for operators. */
+export interface Availability {
+  readonly api: ApiAvailability;
+  readonly services: readonly ServiceAvailability[];
+}
+
+export interface ServiceEffect {
+  readonly service: string;
+  /** The Service had no ready endpoint. */
+  readonly noPod: readonly Interval[];
+  /** Some or all connections failed. */
+  readonly failing: readonly Interval[];
+  /** The connections during these intervals. */
+  readonly failed: number;
+  readonly succeeded: number;
+}
+
+/** The part of the measurements that belongs to one incident. An outage belongs to one incident only. */
+export interface Effect extends ApiAvailability {
+  /** What failed, as a sentence: `etcd-raft-2, the leader of the store, was killed.` */
+  readonly failure: string;
+  /** What clients noticed: `Writes stalled for 3.1 s; no Service was affected.` */
+  readonly noticed: string;
+  /** Only those that were affected. */
+  readonly services: readonly ServiceEffect[];
+  /** The first moment at which clients were served again. Absent until then, and if they noticed nothing. */
+  readonly servedMs?: number | undefined;
+}

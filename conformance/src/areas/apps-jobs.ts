@@ -64,12 +64,20 @@ export const jobs: readonly Behaviour[] = [
     const podFailurePolicy = {
       rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }],
     };
-    await indexed(lab, 'sleep 2', 1, { backoffLimit: 0, podFailurePolicy });
+    await indexed(lab, 'sleep 3600', 1, { backoffLimit: 0, podFailurePolicy });
     const [pod] = await lab.untilList('pods', 'app=job', [{ status: { phase: 'Running' } }]);
     const { name = '' } = pod?.metadata ?? {};
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
     await lab.ask('POST', lab.path('pods', name, { sub: 'eviction' }), { body });
-    await until(lab, { ...ended('Complete'), succeeded: 1 });
+    // A counted failure would end the Job, and no second pod would run.
+    const isNew = (other: unknown) => other !== name;
+    await lab.untilList(
+      'pods',
+      'app=job',
+      [{ metadata: { name: isNew }, status: { phase: 'Running' } }],
+      45_000,
+    );
+    await until(lab, { active: 1, failed: absent, conditions: absent });
   }),
   check('a Job fails at once on a chosen exit code', async (lab) => {
     await lab.create('jobs', job('exit 3', { backoffLimit: 6, podFailurePolicy: exitCode('FailJob') }));

@@ -9,17 +9,25 @@ import { fileURLToPath } from 'node:url';
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const nodeMinimum = [20, 19];
 
-/** Checks Node, installs and builds where needed. Exits the process with a clear message on failure. */
-export function prepare() {
+/** Checks Node, installs and compiles where needed. Exits the process with a clear message on failure. */
+export function compile() {
   requireNode();
   install();
-  once('node_modules/.kubelab-built', hashOf(sources()), () => {
+  const hash = hashOf(sources());
+  once('node_modules/.kubelab-compiled', hash, () => {
     printStatus('compiling ...');
     run(
       process.execPath,
       [join(root, 'node_modules/typescript/bin/tsc'), '-b'],
       'the sources do not compile',
     );
+  });
+  return hash;
+}
+
+/** Compiles, and then bundles the programs, the tab's worker and the web page. */
+export function prepare() {
+  once('node_modules/.kubelab-built', compile(), () => {
     run(process.execPath, [join(root, 'scripts/build-programs.mjs')], 'the programs cannot be built');
     run(process.execPath, [join(root, 'scripts/build-types.mjs')], "the library's types cannot be built");
     run(process.execPath, [join(root, 'scripts/build-tab.mjs')], "the browser tab's worker cannot be built");

@@ -1,70 +1,151 @@
 // `npm test`: set up, then run the compiled tap tests; `npm run test:long`: those named *.long.test.ts.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { availableParallelism, totalmem } from 'node:os';
+import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { prepare, root } from './prepare.mjs';
+import { changedFiles, isLong, testsForChange, testsOf } from './changed-tests.mjs';
+import { bundles, compiledOf, FileGraph, workspaceOf } from './file-graph.mjs';
+import { compile, root } from './prepare.mjs';
 import { pathWithTestPrograms } from './test-programs.mjs';
 import { runTests, testEnvironment } from './tests.mjs';
 
-const usage = `usage: npm test [-- [--jobs=N] [--long] [--again=N] WORD...]
+const usage = `usage: npm test [-- [FLAG...] [WORD...]]
+       npm test -- --changed [COMMIT]
 
-Runs the tests whose path holds one of the words. Without a word: all but the long ones.
-  --jobs=N    processes with unit tests or long tests at a time, 2 by default; beside them, as many files that start a cluster
-  --long      only the long ones (*.long.test.ts): browser, faults, older kubectls
-  --again=N   run up to N failing files once more, alone, and name those that pass then as flaky; 0 by default
+Runs all tests but the long ones, or those whose path has one of the words.
+  --changed   the tests that the changes since the last commit, or since COMMIT, can reach. It names the
+              tests of whole clusters, the long tests and the steps of CI that it leaves out
+  --long      the long tests (*.long.test.ts) instead: browser, faults, older kubectls. A word with ".long"
+              selects them too
+  --list      print the files, and run nothing
+  --jobs=N    processes at a time; by default one for each processor, if there are 2 GiB of memory for each
+  --again=N   run up to N failing files once more, alone, and name those that pass then as flaky
 
-  npm test                              what a change can break
-  npm run test:long                     the rest
-  npm test -- services/scheduler wire   one service, and what has "wire" in its path`;
+  npm test -- --changed main            after some commits on a branch
+  npm test -- services/scheduler wire   one service, and the files with "wire" in their path`;
 
-const { values, positionals: words } = argumentsOrUsage();
-const { long } = values;
-
-prepare();
-const { isBrief } = await import('../e2e/dist/src/brief.js');
-const isLong = (file) => file.endsWith('.long.test.js');
 /** These repeat other tests with further versions of kubectl, other OCI runtimes, etcd, or real processes. */
 const repeats =
-  /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd|exercises-level-\d)\.long\.test\.js$/;
-const isLeftOut = (file) =>
-  isBrief && (repeats.test(file) || (file.startsWith('conformance/') && isLong(file)));
-const files = testFiles().filter((file) =>
-  words.length === 0 ? isLong(file) === long && !isLeftOut(file) : words.some((word) => file.includes(word)),
-);
-if (files.length === 0) {
-  console.error(`no test matches ${words.join(' ')}`);
-  process.exit(1);
-}
-// End-to-end tests mostly wait for their cluster, so unit tests run in parallel with them. Long tests run
-// alone, because some start a browser or load their cluster.
-const how = {
-  jobs: Number(values.jobs),
-  again: Number(values.again),
-  limitSeconds: 480,
-  waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
-  waitingJobs: Number(values.jobs),
-  groupOf: partOf,
-  env: { ...testEnvironment(), PATH: pathWithTestPrograms(process.env.PATH) },
-};
-const failed = await runTests(files, how);
+  /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd|exercises-level-\d)\.long\.test|^conformance\/.*\.long/;
+/** A job may have two clusters, or a cluster and a browser. */
+const jobBytes = 2 * 1024 ** 3;
+
+const { values, positionals: words } = argumentsOrUsage();
+const changed = values.changed ? changesSince(words[0] ?? 'HEAD') : undefined;
+const graph = new FileGraph(root, changed);
+const { tests, notes } = changed === undefined ? selectByWords() : selectByChange(changed);
+if (values.list) for (const test of tests) console.log(test);
+const failed = values.list ? [] : await run(tests);
+for (const note of notes) console.log(`# ${note}`);
 process.exit(failed.length === 0 ? 0 : 1);
 
-function argumentsOrUsage() {
-  const text = { type: 'string' };
-  const options = {
-    jobs: { ...text, default: '2' },
-    again: { ...text, default: '0' },
-    long: { type: 'boolean', default: false },
-    help: { type: 'boolean' },
-  };
+/** @type {(tests: string[]) => Promise<string[]>} */
+async function run(tests) {
+  compile();
+  if (tests.length === 0) return [];
+  const users = graph.usersOf([bundles]);
+  const needBundles = new Set(tests.filter((test) => users.has(test)).map(compiledOf));
+  const bundled = needBundles.size > 0 ? bundle() : undefined;
+  return runTests(tests.map(compiledOf), {
+    jobs: Number(values.jobs),
+    again: Number(values.again),
+    limitSeconds: 480,
+    // End-to-end tests mostly wait for their cluster, so unit tests run beside them.
+    waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
+    groupOf: partOf,
+    setUpOf: (file) => (needBundles.has(file) ? bundled : undefined),
+    env: { ...testEnvironment(), PATH: pathWithTestPrograms(process.env.PATH) },
+  });
+}
+
+/** Runs the bundlers beside the unit tests. Resolves to whether they succeeded. */
+async function bundle() {
+  const child = spawn(process.execPath, [join(root, 'scripts/build.mjs')], { stdio: ['ignore', 2, 2] });
+  const [code] = await once(child, 'exit');
+  return code === 0;
+}
+
+/** @type {() => { tests: string[], notes: string[] }} */
+function selectByWords() {
+  const all = testsOf(graph);
+  const isRightLength = (test) => isLong(test) === values.long;
+  const isLeftOut = (test) => process.env.KUBELAB_BRIEF === '1' && repeats.test(test);
+  if (words.length === 0)
+    return { tests: all.filter((test) => isRightLength(test) && !isLeftOut(test)), notes: [] };
+  const selected = words.flatMap((word) => {
+    const matching = all.filter((test) => test.includes(word) || compiledOf(test).includes(word));
+    const found = word.includes('.long') ? matching : matching.filter(isRightLength);
+    if (found.length > 0) return found;
+    const advice = matching.length === 0 ? '' : `; some do ${values.long ? 'without' : 'with'} --long`;
+    return fail(`no test matches ${word}${advice}`, 1);
+  });
+  return { tests: [...new Set(selected)], notes: [] };
+}
+
+/** @type {(changed: string[]) => { tests: string[], notes: string[] }} */
+function selectByChange(changed) {
+  if (changed.length === 0) return { tests: [], notes: [`nothing has changed since ${words[0] ?? 'HEAD'}`] };
+  const { near, clusters, long, steps } = testsForChange(graph, changed);
+  const [tests, shortLeft, longLeft] = values.long
+    ? [long, [...near, ...clusters], []]
+    : [near, clusters, long];
+  const notes = [
+    ...(tests.length === 0 ? ['no test was selected'] : []),
+    'not run, though the change can reach them:',
+    ...namesByWorkspace(shortLeft).map((names) => `  tests in ${names}`),
+    ...namesByWorkspace(longLeft).map((names) => `  long tests in ${names}`),
+    `  .ci/run ${steps.join(' ')}`,
+  ];
+  return { tests, notes };
+}
+
+/** @type {(tests: string[]) => string[]} */
+function namesByWorkspace(tests) {
+  return [...new Set(tests.map(workspaceOf))].map((workspace) => {
+    const own = tests.filter((test) => workspaceOf(test) === workspace);
+    return `${workspace}: ${own.map((test) => basename(test).replace(/(\.long)?\.test\.ts$/, '')).join(' ')}`;
+  });
+}
+
+/** @type {(commit: string) => string[]} */
+function changesSince(commit) {
   try {
-    const parsed = parseArgs({ allowPositionals: true, options });
-    if (!parsed.values.help) return parsed;
+    return changedFiles(root, commit);
+  } catch (error) {
+    return fail(error.message, 2);
+  }
+}
+
+/** @type {(message: string, code: number) => never} */
+function fail(message, code) {
+  console.error(message);
+  process.exit(code);
+}
+
+function argumentsOrUsage() {
+  const jobs = Math.max(1, Math.min(availableParallelism(), Math.round(totalmem() / jobBytes)));
+  const flag = { type: 'boolean', default: false };
+  const options = {
+    jobs: { type: 'string', default: String(jobs) },
+    again: { type: 'string', default: '0' },
+    changed: flag,
+    long: flag,
+    list: flag,
+    help: flag,
+  };
+  const args = process.argv.slice(2).flatMap((word) => /^(--changed)=(.*)/.exec(word)?.slice(1) ?? word);
+  try {
+    const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
+    if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error('--jobs takes a number from 1');
+    if (!/^\d+$/.test(values.again)) throw new Error('--again takes a number');
+    if (values.changed && positionals.length > 1) throw new Error('--changed takes one commit, and no words');
+    if (!values.help) return { values, positionals };
     console.log(usage);
     process.exit(0);
   } catch (error) {
-    console.error(`${error.message}\n\n${usage}`);
-    process.exit(2);
+    fail(`${error.message}\n\n${usage}`, 2);
   }
 }
 
@@ -81,23 +162,4 @@ function partOf(file) {
   if (part === undefined || isLong(file) || path.startsWith('runtime-suite/')) return undefined;
   const source = readFileSync(join(root, part, 'test', `${path}.ts`), 'utf8');
   return /^\/\/ Own process: /m.test(source) ? undefined : part;
-}
-
-/** Compiled tests whose source still exists: deleting a test leaves its output behind. */
-function testFiles() {
-  const places = ['packages', 'services'].flatMap((top) =>
-    readdirSync(join(root, top)).map((name) => join(top, name)),
-  );
-  const programs = ['kubectl', 'library', 'supervisor', 'cli'];
-  return [...places, ...programs, 'sim', 'tab', 'compare', 'conformance', 'e2e', 'examples/operator'].flatMap(
-    (place) => {
-      const folder = join(root, place, 'test');
-      if (!existsSync(folder)) return [];
-      return readdirSync(folder, { recursive: true })
-        .map(String)
-        .filter((name) => name.endsWith('.test.ts'))
-        .map((name) => join(place, 'dist/test', name.replace(/\.ts$/, '.js')))
-        .sort();
-    },
-  );
 }

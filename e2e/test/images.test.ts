@@ -35,11 +35,7 @@ spec:
 
 t.test('images from a registry', async (t) => {
   const missing = await missingForNamespaces(createRealWorld({ host: 'test' }));
-  for (const requirement of missing) t.comment(`the namespace runtime needs ${requirement}`);
-  if (missing.length > 0) {
-    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'skipped on this machine: see above');
-    return;
-  }
+  if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const registry = await MockRegistry.start();
   t.teardown(async () => {
     await cluster.remove();

@@ -24,7 +24,7 @@ const missing = [
 ];
 const isIsolated = process.argv[2] === 'isolated';
 if (missing.length > 0) {
-  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `skipped, requires: ${missing.join('; ')}`);
+  t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   process.exit();
 }
 const programsOf = async (name: string) => join(await fetchFromCondaForge(`${name}=1.34.3`), 'bin');

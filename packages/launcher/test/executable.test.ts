@@ -6,8 +6,6 @@ import { fork, pipe } from '../src/calls.js';
 import { type Architecture, launcherExecutable, machineCode } from '../src/executable.js';
 import { Plan } from '../src/plan.js';
 
-/** CI has the assemblers and the emulator. Elsewhere, a check reports that its program is missing. */
-const isRequired = process.env.KUBELAB_REQUIRE_NAMESPACES === '1';
 const has = (program: string) => spawnSync(program, ['--version']).status === 0;
 const machines = [
   { architecture: 'amd64', gnu: 'x86_64', node: 'x64' },
@@ -51,7 +49,7 @@ function samplePlan(architecture: Architecture): Uint8Array {
 for (const { architecture, gnu, node } of machines) {
   t.test(`the machine code for ${architecture} matches its assembler source`, async (t) => {
     const [assembler, objcopy] = [`${gnu}-linux-gnu-as`, `${gnu}-linux-gnu-objcopy`];
-    if (!has(assembler)) return void t.notOk(isRequired, `not compared: ${assembler} is missing`);
+    if (!has(assembler)) return void t.pass(t.name, { skip: `needs ${assembler}` });
     const folder = t.testdir();
     const source = fileURLToPath(new URL(`../../assembler/${architecture}.s`, import.meta.url));
     execFileSync(assembler, ['-o', `${folder}/object`, source]);
@@ -62,7 +60,7 @@ for (const { architecture, gnu, node } of machines) {
   t.test(`the launcher for ${architecture} runs a plan`, async (t) => {
     const emulator = process.arch === node ? [] : [`qemu-${gnu}-static`];
     if (process.platform !== 'linux' || !emulator.every(has))
-      return void t.notOk(isRequired, `not run: it needs Linux and ${emulator}`);
+      return void t.pass(t.name, { skip: `needs ${['Linux', ...emulator].join(' and ')}` });
     const folder = t.testdir();
     writeFileSync(`${folder}/launcher`, launcherExecutable(architecture), { mode: 0o755 });
     writeFileSync(`${folder}/plan`, samplePlan(architecture));

@@ -124,7 +124,7 @@ t.test('stock kubectl', async (t) => {
   const all = findKubectls();
   // Normally only the first kubectl runs. e2e/test/kubectl covers the newest, and the long tests cover all.
   const kubectls = process.env.KUBELAB_TEST_STORE === 'etcd' ? all : all.slice(0, 1);
-  if (kubectls.length === 0) t.comment('no stock kubectl on this machine');
+  if (kubectls.length === 0) return void t.pass(t.name, { skip: 'needs kubectl' });
   const server = await readyServer();
   t.teardown(() => server.stop());
   const kubeconfig = server.kubeconfig('admin');

@@ -209,7 +209,7 @@ t.test('a watch reports the first write to a real log, and not its reading', asy
     watchOnce(`${folder}/absent`, () => t.fail('changed')),
     undefined,
   );
-  if (process.platform !== 'linux') return;
+  if (process.platform !== 'linux') return void t.pass(t.name, { skip: 'needs Linux' });
   let changes = 0;
   t.ok(watchOnce(folder, () => (changes += 1)));
   await readStep(world, folder, new LineJoiner());

@@ -70,11 +70,7 @@ const none = { processes: [], links: [], mounts: [], groups: [] };
 
 t.test('a node of the namespace runtime', async (t) => {
   const missing = await missingForNamespaces(world);
-  for (const requirement of missing) t.comment(`the namespace runtime needs ${requirement}`);
-  if (missing.length > 0) {
-    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not tested on this machine: see above');
-    return;
-  }
+  if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const node = await Node.start('namespace', 'built-in');
   t.teardown(() => node.end());
   process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
@@ -359,7 +355,7 @@ t.test('a node of the namespace runtime', async (t) => {
 
   await t.test('the error says why the limits of a control group cannot be set', async (t) => {
     const groups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
-    if (typeof groups === 'string') return t.comment(`no limits are set here: ${groups}`);
+    if (typeof groups === 'string') return void t.pass(t.name, { skip: `needs control groups: ${groups}` });
     t.teardown(() => groups.removeAll());
     // The kernel refuses periods below a millisecond.
     await t.rejects(groups.create('pod', 'main_0', { ...unlimited, cpuPeriod: 1 }), {

@@ -145,10 +145,8 @@ t.test('an ordinary user has a copy of /etc without its private files', async (t
   const { status, stderr } = spawnSync(program, [...words, `echo made >&2\n${copy}`, 'copy', '/etc', to], {
     encoding: 'utf8',
   });
-  if (!stderr.includes('made')) {
-    t.comment(`user namespaces are not allowed here: ${stderr}`);
-    return;
-  }
+  if (!stderr.includes('made'))
+    return void t.pass(t.name, { skip: `needs user namespaces: ${stderr.trim()}` });
   t.equal(status, 0, stderr);
   t.equal(readFileSync(`${to}/passwd`, 'utf8'), readFileSync('/etc/passwd', 'utf8'));
   t.notOk(existsSync(`${to}/shadow`));

@@ -1,0 +1,91 @@
+// Selects the tests for `npm test -- --changed`, and finds the tests and steps of CI that it leaves out.
+import { spawnSync } from 'node:child_process';
+import { bundles, workspaceOf } from './file-graph.mjs';
+
+/** A change to one of these can break any test. */
+const common =
+  /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test|prepare|no-async-hooks|processor-time).*)$/;
+
+/** The files with which the steps of .ci/run begin, besides those that run on every change and the tests. */
+const stepEntries = {
+  'sim-store': /^sim\/src\/(?!kubernetes\/|main\.ts|index\.ts)[\w-]+\.ts$/,
+  'sim-cluster': /^sim\/src\/main\.ts$/,
+  compare: /^compare\/src\/main\.ts$/,
+  namespaces: /^\.ci\/test-namespaces$|\/runtime-suite\/namespace|^e2e\/test\/images\.test\.ts$/,
+  systems: /^e2e\/systems\//,
+  containers: /^(e2e\/containers\/|Dockerfile$|\.dockerignore$|docker-compose|kubelab$)/,
+  swarm: /^(e2e\/swarm\/|Dockerfile$)/,
+};
+
+/** @type {(path: string) => boolean} */
+export const isLong = (path) => /\.long\.test\.[jt]s$/.test(path);
+
+/** @type {(graph: import('./file-graph.mjs').FileGraph) => string[]} */
+export const testsOf = (graph) =>
+  [...graph.files].filter(
+    (path) => path.startsWith(`${workspaceOf(path)}/test/`) && path.endsWith('.test.ts'),
+  );
+
+/**
+ * Returns the files that differ from `commit`, new and deleted ones too. Throws if git does not know it.
+ * @type {(root: string, commit: string) => string[]}
+ */
+export function changedFiles(root, commit) {
+  const git = (/** @type {string[]} */ ...args) => {
+    const { status, stdout, stderr, error } = spawnSync('git', args, { cwd: root, encoding: 'utf8' });
+    if (status !== 0)
+      throw new Error(
+        `git cannot list the changes since ${commit}: ${error?.message ?? stderr.split('\n')[0]}`,
+      );
+    return stdout.split('\0').filter(Boolean);
+  };
+  return [
+    ...git('diff', '-z', '--name-only', '--no-renames', '--relative', '--end-of-options', commit, '--'),
+    ...git('ls-files', '-z', '--others', '--exclude-standard'),
+  ];
+}
+
+/**
+ * Divides the tests that `changed` can reach. Nearly every change to a service or package reaches all tests of
+ * whole clusters, which take minutes. So these are left out for such a change, like the long tests.
+ * @param {import('./file-graph.mjs').FileGraph} graph
+ * @param {readonly string[]} changed
+ * @returns {{ near: string[], clusters: string[], long: string[], steps: string[] }}
+ */
+export function testsForChange(graph, changed) {
+  const paths = changed.flatMap((path) => widened(graph, path));
+  const reached = graph.usersOf(paths);
+  const isPart = (/** @type {string} */ path) => /^(packages|services)\//.test(path);
+  const reachedFromAbove = graph.usersOf(paths.filter((path) => !isPart(path)));
+  const withCluster = graph.usersOf([bundles, 'sim/src/kubernetes/control-plane.ts']);
+  const workspaces = new Set(paths.map(workspaceOf));
+  const isNear = (/** @type {string} */ test) =>
+    !withCluster.has(test) ||
+    workspaces.has(workspaceOf(test)) ||
+    (reachedFromAbove.has(test) && !(test.startsWith('e2e/') && reachedFromAbove.has(bundles)));
+  const tests = testsOf(graph).filter((test) => reached.has(test));
+  const long = tests.filter(isLong);
+  const near = tests.filter((test) => !isLong(test) && isNear(test));
+  const clusters = tests.filter((test) => !isLong(test) && !isNear(test));
+  const steps = Object.entries(stepEntries)
+    .filter(([, entry]) => [...reached].some((path) => entry.test(path)))
+    .map(([name]) => name);
+  if (long.length > 0) steps.unshift('long');
+  if (clusters.length > 0) steps.unshift('test');
+  return { near, clusters, long, steps: ['check', ...steps] };
+}
+
+/**
+ * Settings, and data that no code names, count as a change of all files that they may affect.
+ * @type {(graph: import('./file-graph.mjs').FileGraph, path: string) => string[]}
+ */
+function widened(graph, path) {
+  if (common.test(path)) return [...graph.files];
+  if (/\.(tsx?|md|mjs)$/.test(path)) return [path];
+  const isNamed = [...graph.usersOf([path])].some((user) => user.endsWith('.ts'));
+  if (isNamed && !/\/(package|tsconfig)\.json$/.test(path)) return [path];
+  return [
+    path,
+    ...[...graph.files].filter((file) => workspaceOf(file) === workspaceOf(path) && file.endsWith('.ts')),
+  ];
+}

@@ -1,0 +1,143 @@
+// Finds the files that each source file uses when it runs: those that it imports, and those that it names in a
+// string, such as a program that it starts or a folder of samples. All paths begin at the project's root.
+import { readdirSync, readFileSync } from 'node:fs';
+import { posix } from 'node:path';
+
+const { dirname, join } = posix;
+
+/** Stands for the output of the bundlers: the programs, the web page and the tab's worker. */
+export const bundles = '(bundles)';
+const bundledEntry = /^(packages|services|cli|tab)\/.*src\/.*main\.tsx?$|^library\/src\/index\.ts$/;
+const bundledData =
+  /^(examples|images|deploy|docs\/course|services\/dashboard\/page)\/|^scripts\/(build-|load-program|stacks|licenses)/;
+
+const isCode = (/** @type {string} */ path) => /\.(c?ts|tsx|mjs)$/.test(path);
+const isTestCode = (/** @type {string} */ path) => /^e2e\/|\/test\//.test(path);
+
+/** @type {(path: string) => string} */
+export const workspaceOf = (path) => /^((packages|services|examples)\/)?[^/]+/.exec(path)?.[0] ?? path;
+
+/** @type {(source: string) => string} */
+export function compiledOf(source) {
+  const workspace = workspaceOf(source);
+  return `${workspace}/dist${source.slice(workspace.length).replace(/\.ts$/, '.js')}`;
+}
+
+export class FileGraph {
+  /** @type {Set<string>} */
+  files;
+  /** @type {Map<string, string[]>} From a file or folder to the files that use it. */
+  #users = new Map();
+
+  /**
+   * @param {string} root
+   * @param {readonly string[]} [deleted] Files that others may still name.
+   */
+  constructor(root, deleted = []) {
+    this.files = new Set(filesBelow(root, ''));
+    const read = (/** @type {string} */ path) => readFileSync(join(root, path), 'utf8');
+    const exported = exportedFiles([...this.files], read);
+    const known = new Set([...this.files, ...deleted]);
+    for (const file of this.files) {
+      if (bundledEntry.test(file) || bundledData.test(file)) this.#add(file, bundles);
+      if (!isCode(file)) continue;
+      const text = read(file);
+      for (const path of [...importedPaths(file, text, exported), ...namedPaths(file, text)])
+        this.#add(sourcesOf(path).find((source) => known.has(source)) ?? path, file);
+    }
+  }
+
+  /**
+   * Returns `paths` and all files that use one of them, also indirectly.
+   * @type {(paths: readonly string[]) => Set<string>}
+   */
+  usersOf(paths) {
+    // Code names these folders only to begin other paths there.
+    const isBase = (/** @type {string} */ folder) =>
+      ['packages', 'services'].includes(folder) || this.files.has(`${folder}/package.json`);
+    const found = new Set([...paths, ...paths.flatMap(foldersOf).filter((folder) => !isBase(folder))]);
+    for (const path of found) for (const user of this.#users.get(path) ?? []) found.add(user);
+    return found;
+  }
+
+  /** @type {(used: string, user: string) => void} */
+  #add(used, user) {
+    if (!this.#users.has(used)) this.#users.set(used, []);
+    this.#users.get(used)?.push(user);
+  }
+}
+
+/** @type {(root: string, folder: string) => string[]} */
+function filesBelow(root, folder) {
+  return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((file) => {
+    if (/^(\.|dist$|node_modules$)/.test(file.name)) return [];
+    const path = join(folder, file.name);
+    if (file.isDirectory()) return filesBelow(root, path);
+    return file.isFile() ? [path] : [];
+  });
+}
+
+/**
+ * The folders above a file of data. Code is left out, because it is reached by its own name.
+ * @type {(path: string) => string[]}
+ */
+function foldersOf(path) {
+  if (/\.tsx?$/.test(path) && !path.startsWith('examples/')) return [];
+  const names = path.split('/');
+  return names.slice(1).map((_, at) => names.slice(0, at + 1).join('/'));
+}
+
+/**
+ * Maps names such as `@kubelab/client/https` to files.
+ * @type {(files: string[], read: (path: string) => string) => Map<string, string>}
+ */
+function exportedFiles(files, read) {
+  const exported = new Map();
+  for (const file of files.filter((path) => path === `${workspaceOf(path)}/package.json`)) {
+    const { name, exports = {} } = JSON.parse(read(file));
+    for (const [part, target] of Object.entries(exports))
+      exported.set(join(name, part), join(dirname(file), target.default ?? target));
+  }
+  return exported;
+}
+
+/** @type {(path: string) => string[]} */
+function sourcesOf(path) {
+  const source = path.replace('/dist/', '/');
+  return [path, source.replace(/js$/, 'ts'), source.replace(/js$/, 'tsx')];
+}
+
+/**
+ * Imports of types are left out: the compiler checks those.
+ * @type {(file: string, text: string, exported: Map<string, string>) => string[]}
+ */
+function importedPaths(file, text, exported) {
+  const imports = /^(?:import|export) (?!type )[\w\s{},*$]*from '([^']+)'|\bimport[ (]\s*'([^']+)'/gm;
+  return [...text.matchAll(imports)].flatMap(([, fixed, name = fixed]) => {
+    if (name.startsWith('.')) return [join(dirname(file), name)];
+    for (const [pattern, target] of exported) {
+      if (pattern === name) return [target];
+      if (pattern.endsWith('*') && name.startsWith(pattern.slice(0, -1)))
+        return [target.replace('*', name.slice(pattern.length - 1))];
+    }
+    return [];
+  });
+}
+
+/**
+ * The product finds its files relative to the compiled module. Tests also begin at their workspace or at the
+ * root. A path with a variable stands for the folder before it.
+ * @type {(file: string, text: string) => string[]}
+ */
+function namedPaths(file, text) {
+  const own = dirname(file.endsWith('.ts') ? compiledOf(file) : file);
+  const [strings, bases] = isTestCode(file)
+    ? [/(?<!from )(?:['`]|\}\/| )([\w.-]*[./][\w./-]*)(?=['` $])/g, [own, workspaceOf(file), '']]
+    : [/new URL\(['`]([\w./-]+)/g, [own]];
+  const paths = [...text.matchAll(strings)].flatMap(([, name]) =>
+    bases.map((base) => join(base, name).replace(/\/$/, '')),
+  );
+  const needsBundles =
+    paths.some((path) => /^dist($|\/[\w-]+\.mjs$)/.test(path)) || /\/dist\/(site|worker)\b/.test(text);
+  return needsBundles ? [...paths, bundles] : paths;
+}

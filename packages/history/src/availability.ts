@@ -24,6 +24,8 @@ export interface ConnectionCount {
   readonly succeeded: number;
   /** Connections that reached no pod. One that succeeds with a second pod has not failed. */
   readonly failed: number;
+  /** How many of the failed ones a NetworkPolicy has refused. */
+  readonly denied?: number | undefined;
   /** When the first and the last of the failed connections were opened. Absent if none failed. */
   readonly failedFromMs?: number | undefined;
   readonly failedToMs?: number | undefined;
@@ -33,7 +35,12 @@ export interface ServiceAvailability {
   /** `NAMESPACE/NAME` */
   readonly service: string;
   /** Each change of the number of ready endpoints, sorted. The first is the last one before the period. */
-  readonly endpoints: readonly { readonly timeMs: number; readonly ready: number }[];
+  readonly endpoints: readonly {
+    readonly timeMs: number;
+    readonly ready: number;
+    /** The Service was deleted. This ends an outage, and begins none. */
+    readonly isDeleted?: true | undefined;
+  }[];
   /** Sorted by `fromMs`. Entries of different kube-proxies overlap. */
   readonly connections: readonly ConnectionCount[];
 }

@@ -17,6 +17,7 @@ import { keepIncidents } from './incidents/keeper.js';
 import type { Keeper, KeeperContext } from './keeper.js';
 import { keepLogs } from './logs/keeper.js';
 import { readerOf } from './reader.js';
+import { keepServices } from './services/keeper.js';
 import { DataFolder } from './storage/data-folder.js';
 import { Gaps } from './storage/gaps.js';
 import type { LogLimits } from './storage/segment-log.js';
@@ -24,8 +25,8 @@ import { keepUsage } from './usage/keeper.js';
 
 const tidyEveryMs = 60_000;
 
-/** The keepers' shares of the disk space add up to less than 1: 0.06, 0.5, 0.28, 0.005 and 0.15. */
-const keepers = [keepIncidents, keepLogs, keepChanges, keepDecisions, keepUsage];
+/** The keepers' shares of the disk space add up to less than 1 (docs/history.md). */
+const keepers = [keepIncidents, keepLogs, keepDecisions, keepUsage];
 
 export interface HistoryConfig extends ComponentConfig {
   /** The wire addresses of all other components, and of the supervisor if there is one. */
@@ -58,6 +59,8 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   const started: Keeper[] = [keepStatus(context)];
   for (const keep of keepers) started.push(await keep(context));
   const api = connectApiserver(wire, { addresses: config.apiservers, tls });
+  const ofChanges = await keepChanges(context);
+  started.push(ofChanges, await keepServices(context, api, ofChanges.changes));
   const services = [config.debug, historyService(api, started)];
   const server = await serveWire(wire, { address: config.listen, tls, services });
   const sinks = Object.assign({}, ...started.map(({ lanes }) => lanes));

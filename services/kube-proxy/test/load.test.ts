@@ -200,9 +200,10 @@ t.test('without Node.js internals, the proxy falls back to ordinary sockets', as
       connect: SocketStream.connect,
       choose: () => target,
       connected: () => undefined,
+      settled: () => undefined,
       closed: () => closed.push('closed'),
     };
-    new TcpConnection(client, options).dial();
+    new TcpConnection(client, options, 0).dial();
   });
   const port = await listen(server, host);
   t.teardown(() => server.close());

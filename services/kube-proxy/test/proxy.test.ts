@@ -1,7 +1,8 @@
 import { connect, createServer, type Server } from 'node:net';
-import { silentTelemetry } from '@kubelab/telemetry';
+import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
+import { ConnectionCounter } from '../src/proxy/connection-counter.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 import type { DesiredListener } from '../src/rules/rules.js';
 
@@ -50,7 +51,16 @@ t.test(
       backends: to,
       affinityMs: undefined,
     });
-    const proxy = new TcpProxy({ world, telemetry: silentTelemetry(world, 'kube-proxy', 'test') });
+    const telemetry = createTelemetry({
+      component: 'kube-proxy',
+      instance: 'test',
+      world,
+      destination: { write: () => undefined },
+      keepsJournal: true,
+    });
+    const counter = new ConnectionCounter(world.timers, telemetry.journal);
+    let isPermitted = true;
+    const proxy = new TcpProxy({ world, telemetry, counter, permits: () => isPermitted });
     t.teardown(() => {
       proxy.stop();
       for (const server of servers) server.close();
@@ -61,7 +71,20 @@ t.test(
     const dead = { host: '127.64.9.9', port: 9, name: 'dead' };
     proxy.apply([listener([dead, ...backends.slice(0, 1)])]);
     t.same([await ask(port), await ask(port)], ['127.64.9.2', '127.64.9.2']);
+    proxy.apply([listener([dead])]);
+    t.equal(await ask(port), 'ECONNRESET');
+    isPermitted = false;
+    t.equal(await ask(port), 'ECONNRESET');
     proxy.apply([listener([])]);
     t.equal(await ask(port), 'ECONNREFUSED');
+    const balancer = new TcpProxy({ world, telemetry, counter, listensAlways: true });
+    t.teardown(() => balancer.stop());
+    balancer.apply([listener([])]);
+    await balancer.settled();
+    t.equal(await ask(port), 'ECONNRESET');
+    counter.flush();
+    const lines = telemetry.journal.read('connections', 0, 10_000)?.lines ?? [];
+    const sum = (field: string) => lines.reduce((total, line) => total + (JSON.parse(line)[field] ?? 0), 0);
+    t.same(['succeeded', 'failed', 'denied'].map(sum), [4, 3, 1], 'each connection counts once');
   },
 );

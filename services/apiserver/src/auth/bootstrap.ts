@@ -90,7 +90,8 @@ const narrowed: RoleTable = {
  *   includes reading all Secrets, because certificates are in any namespace.
  * - `disks`: the cloud-controller-manager does the work of a CSI driver's sidecars.
  * - `dashboard`: the dashboard does nothing as itself. It impersonates the user who is signed in.
- * - `history`: history-0 asks whether a reader may see logs and objects.
+ * - `history`: history-0 asks whether a reader may see logs and objects, and looks for the causes of
+ *   outages. It reads neither Secrets nor ConfigMaps.
  */
 const kubelabRoles: readonly ClusterRole[] = [
   clusterRole('kubelab:controllers', [
@@ -111,7 +112,18 @@ const kubelabRoles: readonly ClusterRole[] = [
     ].map(ruleOf),
   ),
   clusterRole('kubelab:dashboard', [ruleOf('impersonate | - | groups serviceaccounts users')]),
-  clusterRole('kubelab:history', [ruleOf('create | authorization.k8s.io | subjectaccessreviews')]),
+  clusterRole(
+    'kubelab:history',
+    [
+      'create | authorization.k8s.io | subjectaccessreviews',
+      'list | - | events namespaces nodes persistentvolumeclaims persistentvolumes pods replicationcontrollers services',
+      'list | apps | daemonsets deployments replicasets statefulsets',
+      'list | batch | cronjobs jobs',
+      'list | discovery.k8s.io | endpointslices',
+      'list | networking.k8s.io | networkpolicies',
+      'list | storage.k8s.io | storageclasses volumeattachments',
+    ].map(ruleOf),
+  ),
   clusterRole('kubelab:node-routes', [ruleOf('read | - | nodes')]),
   clusterRole('kubelab:network-policies', [
     ruleOf('read | - | namespaces pods'),

@@ -141,7 +141,9 @@ chaos: create patch: rbac.authorization.k8s.io/clusterroles rbac.authorization.k
 chaos: create delete: -/nodes: no
 chaos: patch: -/nodes: yes
 history: create: authorization.k8s.io/subjectaccessreviews: yes
-history: get list watch: -/pods -/pods/log@team -/secrets -/configmaps@team: no
+history: list: -/pods -/services apps/deployments: yes
+history: create patch delete: -/pods@team -/services@team: no
+history: get list watch: -/pods/log@team -/secrets -/configmaps@team: no
 history: impersonate: -/users -/groups -/serviceaccounts@team: no
 unnamed: get list: -/secrets@team -/pods: no
 node1: get list watch: -/secrets@team#mounted -/secrets@team#pulled -/secrets@team#env -/configmaps@team#mounted: yes

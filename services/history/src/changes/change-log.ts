@@ -46,6 +46,7 @@ const objectField = ',"object":';
 /** Stores the lane `changes` of the apiservers. */
 export class ChangeLog implements LaneSink {
   readonly log: TaggedLog<ChangeHead>;
+  readonly #followers: ((found: FoundChange) => void)[] = [];
 
   constructor(log: TaggedLog<ChangeHead>) {
     this.log = log;
@@ -55,7 +56,12 @@ export class ChangeLog implements LaneSink {
     return this.log.cursor(source);
   }
 
-  append({ cursor }: Batch['head'], body: Uint8Array): Promise<void> {
+  /** Reports each change once it is stored. */
+  follow(follower: (found: FoundChange) => void): void {
+    this.#followers.push(follower);
+  }
+
+  async append({ cursor }: Batch['head'], body: Uint8Array): Promise<void> {
     const found = splitLines(body).map(parse);
     const times = found.map(({ change }) => change.timeMs);
     const revisions = found.map(({ change }) => change.revision);
@@ -66,7 +72,8 @@ export class ChangeLog implements LaneSink {
       revisions: [Math.min(...revisions), Math.max(...revisions)],
       tags: tagHashes(found.flatMap(tagsOf)),
     };
-    return this.log.append(head, body);
+    await this.log.append(head, body);
+    for (const follower of this.#followers) found.forEach(follower);
   }
 
   /**

@@ -7,12 +7,16 @@ import { type SpanHead, SpanLog } from './span-log.js';
 import { type TaggedHead, TaggedLog } from './tagged-log.js';
 import { listSpans, listTraces } from './traces.js';
 
-const changesShare = 0.18;
+const changesShare = 0.17;
 const notableSpansShare = 0.09;
 const routineSpansShare = 0.01;
 
 /** Keeps the changes of objects, which include Events, and the spans of sampled traces. */
-export async function keepChanges({ world, folder, gaps }: KeeperContext): Promise<Keeper> {
+export async function keepChanges({
+  world,
+  folder,
+  gaps,
+}: KeeperContext): Promise<Keeper & { readonly changes: ChangeLog }> {
   const open = async <Head extends TaggedHead>(name: string, share: number) =>
     new TaggedLog(world, await folder.openLog<Head>(name, share));
   const changes = new ChangeLog(await open<ChangeHead>('changes', changesShare));
@@ -21,6 +25,7 @@ export async function keepChanges({ world, folder, gaps }: KeeperContext): Promi
     routine: await open<SpanHead>('routine-spans', routineSpansShare),
   });
   return {
+    changes,
     lanes: { changes, spans },
     methods: {
       changes: (question) => listChanges(changes, gaps, question),

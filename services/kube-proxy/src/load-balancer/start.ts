@@ -14,6 +14,7 @@ import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { ClusterNodes } from '../cluster-nodes.js';
+import { ConnectionCounter } from '../proxy/connection-counter.js';
 import { TcpProxy } from '../proxy/tcp-proxy.adapter.js';
 import { balancerListeners, type ListenersInput, targetNodes } from './listeners.js';
 import { type HealthPorts, NodeHealth } from './node-health.js';
@@ -42,7 +43,18 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   const events = new EventRecorder({ world, log, client, component: 'load-balancer' });
   const checks = new HealthChecks(world, wireProbes(context, tls));
   const health = new NodeHealth(checks, config.healthPorts);
-  const proxy = new TcpProxy({ world, telemetry, health });
+  const failures = new ConnectionCounter(world.timers, telemetry.journal);
+  const proxy = new TcpProxy({
+    world,
+    telemetry,
+    health,
+    // Docker's proxy accepts connections to a published port in any case, so its clients see no difference.
+    listensAlways: true,
+    // A connection that reaches a node is counted there.
+    counter: {
+      add: (port, outcome, openedMs) => outcome === 'failed' && failures.add(port, outcome, openedMs),
+    },
+  });
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   let isReady = false;
   const listeners = listenerController(config.nodeNames, (known) => {
@@ -61,6 +73,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
       stopping.abort();
       await running;
       for (const part of [proxy, checks, events]) part.stop();
+      failures.flush();
       await server.close();
       await transport.close();
     },

@@ -4,6 +4,7 @@ import type { Permits } from '../policy/permits.js';
 import type { ProxySpans } from '../proxy-spans.js';
 import type { HealthCheck } from '../rules/health-checks.js';
 import type { DesiredListener } from '../rules/rules.js';
+import { ConnectionCounter } from './connection-counter.js';
 import { HealthCheckServer } from './health-check-server.adapter.js';
 import type { OpenLink } from './link.js';
 import { LocalNeighbours } from './neighbours.adapter.js';
@@ -29,6 +30,7 @@ export type ServicePlane = Pick<DataPlane, 'reportsShared' | 'apply' | 'stop'>;
 export class DataPlane {
   readonly #spans: ProxySpans;
   readonly #neighbours: LocalNeighbours | undefined;
+  readonly #counter: ConnectionCounter;
   readonly #tcp: TcpProxy;
   readonly #udp: UdpProxy;
   readonly #health: readonly HealthCheckServer[];
@@ -37,7 +39,8 @@ export class DataPlane {
     const { world, telemetry, spans } = options;
     this.#spans = spans;
     this.#neighbours = meetingAddress === undefined ? undefined : new LocalNeighbours(world, meetingAddress);
-    this.#tcp = new TcpProxy({ ...options, neighbours: this.#neighbours });
+    this.#counter = new ConnectionCounter(world.timers, telemetry.journal);
+    this.#tcp = new TcpProxy({ ...options, counter: this.#counter, neighbours: this.#neighbours });
     this.#udp = new UdpProxy({ ...options, neighbours: this.#neighbours });
     this.#health = healthHosts.map((host) => new HealthCheckServer({ world, log: telemetry.log, host }));
   }
@@ -64,6 +67,7 @@ export class DataPlane {
   stop(): void {
     for (const server of this.#health) server.stop();
     this.#tcp.stop();
+    this.#counter.flush();
     this.#udp.stop();
     this.#neighbours?.close();
   }

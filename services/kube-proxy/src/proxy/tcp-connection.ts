@@ -1,6 +1,7 @@
 import type { Timer, Timers } from '@kubelab/world';
 import type { ProxiedConnection } from '../policy/permits.js';
 import type { Backend } from '../rules/endpoints.js';
+import type { Outcome } from './connection-counter.js';
 import { DelayLine } from './delay-line.js';
 import type { Link, OpenLink, Way } from './link.js';
 import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
@@ -15,9 +16,11 @@ export interface TcpConnectionOptions {
   readonly openLink?: OpenLink | undefined;
   /**
    * Returns the backend to try next. `refused` are those that did not accept the
-   * connection. None: the client is refused.
+   * connection. None, or `denied` by a NetworkPolicy: the client is refused.
    */
-  readonly choose: (client: TcpStream, refused: readonly Backend[]) => Backend | undefined;
+  readonly choose: (client: TcpStream, refused: readonly Backend[]) => Backend | 'denied' | undefined;
+  /** Called once, when the connection has reached a backend or is given up. */
+  readonly settled: (outcome: Outcome, openedMs: number) => void;
   /** A backend has accepted the connection. Returns a function to call when it sends its first byte. */
   readonly connected: (client: TcpStream, backend: Backend) => (() => void) | undefined;
   readonly closed: (connection: TcpConnection) => void;
@@ -34,6 +37,7 @@ export function proxiedConnection(client: TcpStream, backend: Backend): ProxiedC
 export class TcpConnection {
   readonly #options: TcpConnectionOptions;
   readonly #client: TcpStream;
+  readonly #openedMs: number;
   readonly #refused: Backend[] = [];
   #backend: TcpStream | undefined;
   #timeout: Pick<Timer, 'cancel'> | undefined;
@@ -43,7 +47,8 @@ export class TcpConnection {
   /** Directions that have not ended. */
   #open = 2;
 
-  constructor(client: TcpStream, options: TcpConnectionOptions) {
+  constructor(client: TcpStream, options: TcpConnectionOptions, openedMs: number) {
+    this.#openedMs = openedMs;
     this.#client = client;
     this.#options = options;
   }
@@ -52,7 +57,8 @@ export class TcpConnection {
   dial(): void {
     const client = this.#client;
     const target = this.#options.choose(client, this.#refused);
-    if (target === undefined) {
+    if (target === undefined || target === 'denied') {
+      this.#options.settled(target ?? 'failed', this.#openedMs);
       client.reset(); // The client notices the rejection immediately, as with a packet filter.
       this.destroy();
       return;
@@ -73,8 +79,10 @@ export class TcpConnection {
   #connectAfterPartition(target: Backend, link: Link, untilMs: number): void {
     const leftMs = untilMs - link.monotonicMs();
     if (Number.isFinite(link.delayMs('toBackend'))) this.#connect(target);
-    else if (leftMs <= 0) this.broken(this.#client);
-    else this.#timeout = link.wait(leftMs, () => this.#connectAfterPartition(target, link, untilMs));
+    else if (leftMs <= 0) {
+      this.#options.settled('failed', this.#openedMs);
+      this.broken(this.#client);
+    } else this.#timeout = link.wait(leftMs, () => this.#connectAfterPartition(target, link, untilMs));
   }
 
   #connect(target: Backend): void {
@@ -104,6 +112,7 @@ export class TcpConnection {
 
   #relay(backend: TcpStream, target: Backend): void {
     const client = this.#client;
+    this.#options.settled('succeeded', this.#openedMs);
     const first = this.#options.connected(client, target);
     const toClient = new Direction(this, { way: 'toClient', from: backend, to: client, first });
     const toBackend = new Direction(this, { way: 'toBackend', from: client, to: backend, first: undefined });

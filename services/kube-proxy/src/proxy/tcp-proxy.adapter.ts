@@ -8,6 +8,7 @@ import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { Balancer } from './balancer.js';
 import { Binding } from './binding.js';
+import type { ConnectionCounter } from './connection-counter.js';
 import { type ConnectionCounts, connectionMetrics } from './connection-metrics.js';
 import type { OpenLink } from './link.js';
 import { backendListens } from './listening.adapter.js';
@@ -41,6 +42,9 @@ export interface TcpProxyOptions {
   readonly openLink?: OpenLink;
   readonly neighbours?: Neighbours | undefined;
   readonly health?: BackendHealth;
+  readonly counter?: Pick<ConnectionCounter, 'add'>;
+  /** Accepts and resets connections to an address without backends, so that they can be counted. */
+  readonly listensAlways?: boolean;
   /** Called for a Service with a port at which this process may not listen. Default: it is logged. */
   readonly denied?: ((service: string) => void) | undefined;
   /** The time that connections of a removed listener have to end. */
@@ -118,6 +122,9 @@ class ProxyListener {
       openLink: options.openLink,
       choose: (client, refused) => this.#choose(client, refused),
       connected: (client, backend) => this.#connected(client.remoteAddress().address, backend),
+      settled: (outcome, openedMs) => {
+        if (this.#spec.isHostPort !== true) options.counter?.add(this.#spec.service, outcome, openedMs);
+      },
       closed: (connection) => {
         if (this.#connections.delete(connection)) counts.closed += 1;
       },
@@ -135,7 +142,7 @@ class ProxyListener {
 
   update(spec: DesiredListener): void {
     this.#spec = spec;
-    if (!isServed(spec)) {
+    if (!isServed(spec) && this.#options.listensAlways !== true) {
       if (this.listening) this.#options.neighbours?.announce();
       this.#unbind();
     } else if (this.#binding === undefined) this.#bind();
@@ -190,11 +197,13 @@ class ProxyListener {
   }
 
   #accept(client: TcpStream): void {
+    const openedMs = Math.round(this.#options.telemetry.tracer.nowMs());
     if (this.#connections.size >= connectionsMax) {
+      this.#connectionOptions.settled('failed', openedMs);
       client.reset();
       return;
     }
-    const connection = new TcpConnection(client, this.#connectionOptions);
+    const connection = new TcpConnection(client, this.#connectionOptions, openedMs);
     this.#connections.add(connection);
     this.#counts.accepted += 1;
     const { health } = this.#options;
@@ -203,14 +212,14 @@ class ProxyListener {
   }
 
   /** Returns the backend to try next. None: the client is refused. */
-  #choose(client: TcpStream, refused: readonly Backend[]): Backend | undefined {
+  #choose(client: TcpStream, refused: readonly Backend[]): Backend | 'denied' | undefined {
     const nowMs = this.#options.world.clock.monotonicMs();
     const last = refused.at(-1);
     if (last !== undefined) this.#balancer.failed(last, nowMs);
     if (refused.length >= attemptsMax) return undefined;
     const choice = { client: client.remoteAddress().address, nowMs, refused };
     const backend = this.#balancer.choose(this.#options.health?.usable(this.#spec) ?? this.#spec, choice);
-    return backend !== undefined && this.#isPermitted(client, backend) ? backend : undefined;
+    return backend === undefined || this.#isPermitted(client, backend) ? backend : 'denied';
   }
 
   #connected(from: string, backend: Backend): (() => void) | undefined {

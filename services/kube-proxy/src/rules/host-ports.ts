@@ -35,6 +35,7 @@ export function hostPortListeners({ pods, hosts }: HostPortsInput): DesiredListe
             host: at,
             port: hostPort,
             service: `${namespace}/${name}`,
+            isHostPort: true,
             backends: [{ host, port: containerPort, name }],
             afterBackend: hostPort === containerPort,
             affinityMs: undefined,

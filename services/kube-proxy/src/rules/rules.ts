@@ -35,6 +35,8 @@ export interface DesiredListener {
   readonly port: number;
   /** `default/echo:http` */
   readonly service: string;
+  /** Then `service` names a pod. */
+  readonly isHostPort?: true;
   /** Without backends, nothing listens at the address, so the system refuses connections. */
   readonly backends: readonly Backend[];
   /**

@@ -1,6 +1,7 @@
 import {
   type Backend,
   Balancer,
+  ConnectionCounter,
   type DataPlaneOptions,
   type DesiredListener,
   type Link,
@@ -20,11 +21,13 @@ interface Listener {
 export class SimulatedPlane implements ServicePlane {
   readonly reportsShared = true;
   readonly #options: DataPlaneOptions;
+  readonly #counter: ConnectionCounter;
   readonly #nodeIp: string;
   #listeners = new Map<string, Listener>();
 
   constructor(options: DataPlaneOptions, nodeIp: string) {
     this.#options = options;
+    this.#counter = new ConnectionCounter(options.world.timers, options.telemetry.journal);
     this.#nodeIp = nodeIp;
   }
 
@@ -46,6 +49,7 @@ export class SimulatedPlane implements ServicePlane {
 
   stop(): void {
     this.#listeners.clear();
+    this.#counter.flush();
   }
 
   serves(target: Target): boolean {
@@ -70,19 +74,26 @@ export class SimulatedPlane implements ServicePlane {
     const { rule, balancer } = listener;
     const nowMs = world.clock.monotonicMs();
     const refused: Backend[] = [];
+    const openedMs = this.#options.telemetry.tracer.nowMs();
+    const counter = target.protocol === 'UDP' || rule.isHostPort ? undefined : this.#counter;
     for (;;) {
       const backend = balancer.choose(rule, { client, nowMs, refused });
-      if (backend === undefined) throw new ConnectError(refused.length === 0 ? 'refused' : 'reset', target);
+      if (backend === undefined) {
+        counter?.add(rule.service, 'failed', openedMs);
+        throw new ConnectError(refused.length === 0 ? 'refused' : 'reset', target);
+      }
       const endpoint = { ...target, host: backend.host, port: backend.port };
       const connection = () => connectionOf(client, rule, endpoint);
       if (!permits(connection)) {
         this.#record(rule, client, backend, 'refused by a NetworkPolicy');
+        counter?.add(rule.service, 'denied', openedMs);
         if (target.protocol === 'UDP') return dropped();
         throw new ConnectError('reset', target);
       }
       await awaitLinkDelay(openLink(connection));
       const server = serverAt(endpoint);
       if (server !== undefined) {
+        counter?.add(rule.service, 'succeeded', openedMs);
         balancer.connected(rule, client, backend, nowMs);
         this.#record(rule, client, backend, 'connect');
         spans.connection(rule.service)?.(backend.name);

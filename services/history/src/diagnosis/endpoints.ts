@@ -1,0 +1,21 @@
+import type { EndpointSlice } from '@kubelab/api';
+
+/** Returns `NAMESPACE/NAME` of the slice's Service. */
+export function serviceOf({ metadata }: EndpointSlice): string {
+  return `${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name'] ?? ''}`;
+}
+
+/** Names the ready endpoints. A pod has the same name in the slices of both IP families. */
+export function readyIn({ metadata, ports, endpoints }: EndpointSlice): string[] {
+  const isHeadless = metadata.labels?.['service.kubernetes.io/headless'] !== undefined;
+  // Pods that lack a named targetPort are listed without a port, and get no connections.
+  if ((ports ?? []).length === 0 && !isHeadless) return [];
+  return (endpoints ?? [])
+    .filter(({ conditions }) => conditions?.ready !== false)
+    .map(({ targetRef, addresses }) => targetRef?.name ?? `${addresses[0]}`);
+}
+
+/** Returns the number of ready endpoints of the Service `NAMESPACE/NAME`. */
+export function readyCount(service: string, slices: readonly EndpointSlice[]): number {
+  return new Set(slices.filter((slice) => serviceOf(slice) === service).flatMap(readyIn)).size;
+}

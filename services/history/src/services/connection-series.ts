@@ -1,0 +1,55 @@
+import type { ConnectionCount } from '@kubelab/history/availability';
+import type { Batch, LaneSink } from '../keeper.js';
+import { type Cursor, parseLines } from '../storage/block.js';
+import type { SegmentLog } from '../storage/segment-log.js';
+
+/** Limit of counts in memory. Older ones are read from the disk. */
+const recentMax = 10_000;
+/** Limit of counts in an answer. The oldest are left out. */
+const answerMax = 40_000;
+
+/** A line of the journal's lane `connections`. */
+export interface ConnectionRecord extends ConnectionCount {
+  readonly service: string;
+}
+
+/** Stores the counts of kube-proxies and of the load balancer. */
+export class ConnectionSeries implements LaneSink {
+  readonly #log: SegmentLog;
+  readonly #arrived: (record: ConnectionRecord) => void;
+  readonly #recent: ConnectionRecord[] = [];
+  /** `#recent` has all counts that end after this time. */
+  #recentAfterMs: number;
+
+  constructor(log: SegmentLog, arrived: (record: ConnectionRecord) => void) {
+    this.#log = log;
+    this.#arrived = arrived;
+    this.#recentAfterMs = Math.max(Number.NEGATIVE_INFINITY, ...log.segments().map(({ toMs }) => toMs));
+  }
+
+  cursor(source: string): Cursor | undefined {
+    return this.#log.cursor(source);
+  }
+
+  async append(head: Batch['head'], body: Uint8Array): Promise<void> {
+    const records = parseLines<ConnectionRecord>(body);
+    await this.#log.append({ ...head, fromMs: Math.min(...records.map(({ fromMs }) => fromMs)) }, body);
+    this.#recent.push(...records);
+    if (this.#recent.length > recentMax)
+      for (const { toMs } of this.#recent.splice(0, recentMax / 2))
+        this.#recentAfterMs = Math.max(this.#recentAfterMs, toMs);
+    for (const record of records) this.#arrived(record);
+  }
+
+  /** Returns the counts of a period, sorted by `fromMs`. */
+  async within(period: { readonly sinceMs: number; readonly untilMs: number }): Promise<ConnectionRecord[]> {
+    const isInMemory = period.sinceMs > this.#recentAfterMs;
+    const records = isInMemory ? this.#recent : [];
+    if (!isInMemory)
+      for await (const { body } of this.#log.blocks({ ...period, newestFirst: true }))
+        if (records.push(...parseLines<ConnectionRecord>(body)) >= answerMax) break;
+    return records
+      .filter(({ fromMs, toMs }) => toMs >= period.sinceMs && fromMs <= period.untilMs)
+      .sort((a, b) => a.fromMs - b.fromMs);
+  }
+}

@@ -1,0 +1,87 @@
+import type { EndpointSlice } from '@kubelab/api';
+import type { ServiceAvailability } from '@kubelab/history/availability';
+import { readyIn, serviceOf } from '../diagnosis/endpoints.js';
+
+/** Limits of Services, and of the changes of each. Those that changed least recently are forgotten. */
+const servicesMax = 10_000;
+const pointsMax = 500;
+
+type Point = ServiceAvailability['endpoints'][number];
+
+/** A line of the part `endpoints`. */
+export interface EndpointRecord extends Point {
+  readonly service: string;
+}
+
+interface Entry {
+  readonly points: Point[];
+  /** The ready endpoints, by the name of their slice. */
+  readonly slices: Map<string, readonly string[]>;
+  isDeleted: boolean;
+}
+
+/** The number of ready endpoints of each Service over time. */
+export class EndpointSeries {
+  readonly #entries = new Map<string, Entry>();
+  readonly #changed: (record: EndpointRecord) => void;
+
+  constructor(changed: (record: EndpointRecord) => void) {
+    this.#changed = changed;
+  }
+
+  /** Adds a record without reporting it. */
+  load({ service, ...point }: EndpointRecord): void {
+    const { points } = this.#entry(service);
+    if (points.push(point) > pointsMax) points.shift();
+  }
+
+  noteService(service: string, timeMs: number, isDeleted: boolean): void {
+    const entry = this.#entry(service);
+    entry.isDeleted = isDeleted;
+    if (isDeleted) this.#add(service, { timeMs, ready: 0, isDeleted });
+  }
+
+  noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
+    const service = serviceOf(slice);
+    const entry = this.#entry(service);
+    if (isDeleted) entry.slices.delete(slice.metadata.name);
+    else entry.slices.set(slice.metadata.name, readyIn(slice));
+    if (!entry.isDeleted)
+      this.#add(service, { timeMs, ready: new Set([...entry.slices.values()].flat()).size });
+  }
+
+  /** Returns the changes since the Service was created. */
+  of(service: string): readonly Point[] {
+    const points = this.#entries.get(service)?.points ?? [];
+    return points.slice(points.findLastIndex(({ isDeleted }) => isDeleted) + 1);
+  }
+
+  /** Returns the changes in a period, each list with the last change before it. */
+  within({ sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number }): Map<string, Point[]> {
+    const found = new Map<string, Point[]>();
+    for (const [service, { points }] of this.#entries) {
+      const before = points.findLastIndex(({ timeMs }) => timeMs < sinceMs);
+      const first = points[before]?.isDeleted ? before + 1 : Math.max(before, 0);
+      const wanted = points.slice(first).filter(({ timeMs }) => timeMs <= untilMs);
+      if (wanted.length > 0) found.set(service, wanted);
+    }
+    return found;
+  }
+
+  #add(service: string, point: Point): void {
+    const last = this.#entry(service).points.at(-1);
+    if (last?.ready === point.ready && last.isDeleted === point.isDeleted) return;
+    const record = { service, ...point, timeMs: Math.max(point.timeMs, last?.timeMs ?? 0) };
+    this.load(record);
+    this.#changed(record);
+  }
+
+  #entry(service: string): Entry {
+    const entry = this.#entries.get(service) ?? { points: [], slices: new Map(), isDeleted: false };
+    this.#entries.delete(service);
+    this.#entries.set(service, entry);
+    const [oldest = ''] = this.#entries.keys();
+    if (this.#entries.size > servicesMax) this.#entries.delete(oldest);
+    return entry;
+  }
+}

@@ -1,0 +1,64 @@
+import type { Journal } from '@kubelab/telemetry';
+import type { Timer, Timers } from '@kubelab/world';
+
+const periodMs = 1_000;
+
+/** `denied`: a NetworkPolicy forbids the connection. It counts as failed, too. */
+export type Outcome = 'succeeded' | 'failed' | 'denied';
+
+/** Becomes a ConnectionCount of packages/history. */
+interface Count {
+  fromMs: number;
+  toMs: number;
+  succeeded: number;
+  failed: number;
+  denied?: number;
+  failedFromMs?: number;
+  failedToMs?: number;
+}
+
+/**
+ * Counts new connections for history-0. Each port of a Service that is in use costs one line a second in the
+ * journal's lane `connections`. Without connections no timer runs.
+ */
+export class ConnectionCounter {
+  readonly #timers: Timers;
+  readonly #journal: Journal;
+  readonly #counts = new Map<string, Count>();
+  #timer: Timer | undefined;
+
+  constructor(timers: Timers, journal: Journal) {
+    this.#timers = timers;
+    this.#journal = journal;
+  }
+
+  /** `port` is `NAMESPACE/SERVICE` or `NAMESPACE/SERVICE:PORT`. */
+  add(port: string, outcome: Outcome, openedMs: number): void {
+    if (!this.#journal.isKept) return;
+    let count = this.#counts.get(port);
+    if (count === undefined) {
+      count = { fromMs: openedMs, toMs: openedMs, succeeded: 0, failed: 0 };
+      this.#counts.set(port, count);
+      this.#timer ??= this.#timers.setTimeout(() => this.flush(), periodMs);
+    }
+    count.fromMs = Math.min(count.fromMs, openedMs);
+    count.toMs = Math.max(count.toMs, openedMs);
+    if (outcome === 'succeeded') {
+      count.succeeded += 1;
+      return;
+    }
+    count.failed += 1;
+    if (outcome === 'denied') count.denied = (count.denied ?? 0) + 1;
+    count.failedFromMs = Math.min(count.failedFromMs ?? openedMs, openedMs);
+    count.failedToMs = Math.max(count.failedToMs ?? openedMs, openedMs);
+  }
+
+  /** Reports the counts so far. */
+  flush(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    for (const [port, count] of this.#counts)
+      this.#journal.add('connections', JSON.stringify({ service: port.split(':')[0], ...count }));
+    this.#counts.clear();
+  }
+}

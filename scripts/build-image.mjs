@@ -16,6 +16,7 @@ const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const more = [
   'LICENSE',
   'package.json',
+  'deploy/close-ranges.sh',
   'deploy/healthy.sh',
   ...filesOf(['deploy/compose/*.sh']),
   'deploy/swarm/run.sh',

@@ -69,6 +69,7 @@ t.test('a new node gets routes to the pods of all others', async (t) => {
     node('10.244.0.0/14', '172.30.64.202', 'v1.34.3'),
   ];
   t.same(routes(networkCommands(containerSite('172.30.64.10:6443'), containers)), [
+    'unreachable 10.244.0.0/16',
     '10.244.1.0/24 via 172.30.64.101',
   ]);
 });

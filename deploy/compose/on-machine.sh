@@ -24,6 +24,15 @@ trap 'exit 0' TERM INT
 wait_for_machine
 read -r network <&9
 [ "$network" = "$(readlink /proc/self/ns/net)" ] || exit 1
+# A component that may not set routes waits for one that may.
+tries=0
+until said=$(deploy/close-ranges.sh 2>&1); do
+  ! flock --shared --nonblock 9 || { wait_for_machine && exit 1; }
+  tries=$((tries + 1))
+  [ $tries != 120 ] || echo "this component waits until the kubelet or the kube-proxy of $machine sets routes: $said" >&2
+  sleep 0.5
+done
+[ -z "$said" ] || echo "$said" >&2
 
 "$@" 9<&- &
 component=$!

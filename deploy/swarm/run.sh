@@ -7,6 +7,7 @@
 set -euo pipefail
 ip=$(hostname -i)
 set -- "${@//OWN_IP/$ip}"
+[[ " $* " != *" dist/kubelet.mjs "* ]] || deploy/close-ranges.sh
 
 keep_running() {
   while :; do

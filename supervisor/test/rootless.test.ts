@@ -144,7 +144,7 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, 'egress');
-  const egress = await serveEgress(path);
+  const egress = await serveEgress(path, ['127.96.0.0/16']);
   t.equal(statSync(path).mode & 0o777, 0o600, 'for this user only');
   const target = createServer({ allowHalfOpen: true }, (socket) => void socket.pipe(socket));
   const port = await listening(target);
@@ -159,6 +159,7 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   t.match(await ask('CONNECT 127.0.0.1 HTTP/1.1\r\nhost: x\r\n\r\n'), /^HTTP\/1.1 400 /);
   t.match(await ask('no HTTP at all\r\n\r\n'), /^HTTP\/1.1 400 /);
   t.match(await ask(`CONNECT x:1 HTTP/1.1\r\nhost: ${'x'.repeat(9_000)}\r\n\r\n`), /^HTTP\/1.1 431 /);
+  t.match(await ask('CONNECT 127.96.0.7:5000 HTTP/1.1\r\nhost: x\r\n\r\n'), /^HTTP\/1.1 502 EHOSTUNREACH/);
   const tryOutside = tryPortThrough(path);
   t.equal(await tryOutside('127.0.0.1', port, 'TCP'), 'inUse');
   t.equal(await tryOutside('127.0.0.2', port, 'TCP'), undefined);

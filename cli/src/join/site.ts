@@ -45,6 +45,7 @@ export function networkCommands({ podRange, gateway }: JoinSite, nodes: readonly
     return isValid && (gateway === undefined || hasForeignKubelet(node)) ? [`${cidr} via ${via}`] : [];
   });
   return [
+    ...(gateway === undefined ? [`ip route replace unreachable ${podRange}`] : []),
     'sysctl -w net.ipv4.ip_forward=1',
     ...[...(gateway === undefined ? [] : [`${podRange} via ${gateway}`]), ...routes].map(
       (route) => `ip route replace ${route}`,

@@ -44,6 +44,7 @@ export * from './selectors/selectors.js';
 export { aggregatedRules } from './shared/aggregation.js';
 export { templateGenerationAnnotation } from './shared/daemon-set.js';
 export { hasForeignKubelet, joinConfig } from './shared/foreign-kubelet.js';
+export { isHollowEndpoint } from './shared/hollow-endpoint.js';
 export * from './shared/host-ports.js';
 export { programName } from './shared/program-name.js';
 export {

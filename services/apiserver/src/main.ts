@@ -1,4 +1,5 @@
-import { runComponent } from '@kubelab/component';
+import { type Cidr, parseCidr } from '@kubelab/api';
+import { FlagError, runComponent } from '@kubelab/component';
 import { readFrontProxyFlags } from './aggregation/front-proxy.js';
 import { readAuditFlags } from './audit/flags.js';
 import { readCompactionInterval } from './objects/compactor.js';
@@ -48,6 +49,12 @@ void runComponent({
       kind: 'cidrs',
       description: 'address range of Services, or one of each IP family: 10.96.0.0/16,fd00:96::/112',
       default: '127.96.0.0/16',
+    },
+    'unrouted-cidrs': {
+      kind: 'list',
+      description:
+        'ranges of pods and Services without a route here; webhooks in them are called through kubelets',
+      default: '',
     },
     'preferred-node-ports': {
       kind: 'list',
@@ -146,6 +153,7 @@ void runComponent({
       ),
       compactionIntervalMs: readCompactionInterval(flags['etcd-compaction-interval']),
       serviceCidr: flags['service-cluster-ip-range'],
+      unroutedCidrs: flags['unrouted-cidrs'].map(readUnroutedCidr),
       nodePorts: {
         preferred: readNodePorts('preferred-node-ports', flags['preferred-node-ports']),
         reserved: readNodePorts('reserved-node-ports', flags['reserved-node-ports']),
@@ -179,3 +187,10 @@ void runComponent({
       }),
     }),
 });
+
+function readUnroutedCidr(text: string): Cidr {
+  const cidr = parseCidr(text);
+  if (cidr === undefined)
+    throw new FlagError(`--unrouted-cidrs takes ranges such as 10.96.0.0/16, not '${text}'`);
+  return cidr;
+}

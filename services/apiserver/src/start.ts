@@ -1,4 +1,4 @@
-import { kubernetesVersion } from '@kubelab/api';
+import { type Cidr, kubernetesVersion } from '@kubelab/api';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import type { Store } from '@kubelab/store';
 import { serveWire, type WireContext } from '@kubelab/wire';
@@ -23,6 +23,7 @@ import { danglingSchemas } from './flow/dangling.js';
 import { FlowControl } from './flow/flow-control.js';
 import { FlowMetrics } from './flow/metrics.js';
 import { createHandler } from './handler.js';
+import { type ClusterDialer, clusterDialer, webhookCaller } from './endpoints/cluster-dialer.js';
 import { ApiObjects } from './objects/api-objects.js';
 import { Bootstrap, type ExtraObjects } from './objects/bootstrap.js';
 import { compactionIntervalMsDefault } from './objects/compactor.js';
@@ -46,6 +47,8 @@ export interface ApiserverConfig extends ComponentConfig {
   /** The certificate for HTTPS, and the CAs of its clients. Default: `tls`. */
   readonly secureTls?: TlsMaterial;
   readonly serviceCidr: string;
+  /** Ranges of pods and Services that this machine only reaches through kubelets. Default: none. */
+  readonly unroutedCidrs?: readonly Cidr[];
   /** Default: all NodePorts are chosen at random. */
   readonly nodePorts?: NodePortPolicy;
   /**
@@ -150,7 +153,7 @@ function objectParts(
   parts: { storage: Storage; authorizer: Authorizer; services: ServiceAllocator; gates: GateMetrics },
 ) {
   const { storage, authorizer, services, gates } = parts;
-  const { defaultTolerationSeconds, callWebhook } = config;
+  const { defaultTolerationSeconds, callWebhook = webhookCaller((address) => dial(address)) } = config;
   const { log } = config.telemetry;
   const options: AdmissionOptions = {
     authorizer,
@@ -166,7 +169,14 @@ function objectParts(
   const checks = [danglingSchemas, checkedPolicies, repairedAddresses].map((make) =>
     make({ world, storage, log }, apiObjects, options),
   );
-  return { apiObjects, custom, checks };
+  const { telemetry, links, tls, unroutedCidrs: unrouted = [] } = config;
+  const dial: ClusterDialer = clusterDialer({
+    context: { world, telemetry, links },
+    tls,
+    apiObjects,
+    unrouted,
+  });
+  return { apiObjects, custom, checks, dial };
 }
 
 /** `boundAddress` returns the address of HTTPS. It is advertised if the configured port is 0. */
@@ -206,9 +216,9 @@ export async function serveApiserver(
   const gates = new GateMetrics(world, metrics);
   const authorizer = new Authorizer(storage, (by) => gates.allowed(by), config.authorizationModes);
   const tokens = new Tokens(world, storage, config.tokens ?? ownTokenConfig());
-  const { apiObjects, custom, checks } = objectParts(world, config, { storage, authorizer, services, gates });
-  const clientCaPem = secureTls.caPem;
-  const apiServices = new ApiServices({ context, tls, clientCaPem, frontProxy, apiObjects, custom });
+  const { checks, ...objects } = objectParts(world, config, { storage, authorizer, services, gates });
+  const { apiObjects, custom } = objects;
+  const apiServices = new ApiServices({ context, tls, clientCaPem: secureTls.caPem, frontProxy, ...objects });
   const boundAddress = () => https.address;
   const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
   let stopping = false;

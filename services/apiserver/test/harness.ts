@@ -71,14 +71,14 @@ export async function startServer(
   more: Partial<
     Pick<
       ApiserverConfig,
-      'audit' | 'callWebhook' | 'compactionIntervalMs' | 'serviceCidr' | 'nodePorts' | 'telemetry'
+      'audit' | 'callWebhook' | 'compactionIntervalMs' | 'serviceCidr' | 'nodePorts' | 'telemetry' | 'unroutedCidrs'
     >
   > = {},
 ): Promise<TestServer> {
   const world = createRealWorld({ host: name });
   const store = (shared ?? (await openTestStore(world))).use();
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-apiserver-'));
-  const hosts = ['127.0.0.1', 'localhost'];
+  const hosts = ['127.0.0.1', 'localhost', 'hook.default.svc'];
   const subjects = {
     [name]: { commonName: name, organizations: ['kubelab:apiservers'] },
     admin: { commonName: 'kubernetes-admin', organizations: ['system:masters', 'kubelab:operators'] },
@@ -180,7 +180,7 @@ export async function readyServer(
   name?: string,
   tokens?: TokenConfig,
   more: Partial<
-    Pick<ApiserverConfig, 'callWebhook' | 'compactionIntervalMs' | 'serviceCidr' | 'nodePorts' | 'telemetry'>
+    Pick<ApiserverConfig, 'callWebhook' | 'compactionIntervalMs' | 'serviceCidr' | 'nodePorts' | 'telemetry' | 'unroutedCidrs'>
   > = {},
 ): Promise<TestServer> {
   const server = await startServer(store, name, tokens, more);

@@ -79,3 +79,8 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
   ];
   for (const [title, endpoints, more, wanted] of cases) t.same(chosen(endpoints, more), wanted, title);
 });
+
+t.test('pods of hollow nodes get no connections, because no network has their addresses', async (t) => {
+  const hollow = endpoint('2', { nodeName: 'hollow-0', addresses: ['10.128.0.2'] });
+  t.same(chosen([hollow, endpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]), ['3']);
+});

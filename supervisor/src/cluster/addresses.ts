@@ -58,6 +58,13 @@ export function networkOf({ port, runtime }: Pick<ClusterOptions, 'port' | 'runt
   return runtime === 'namespace' ? bridgedAddresses(port) : loopbackAddresses(port);
 }
 
+/** Returns the ranges of pods and Services whose packets a machine would send to its default route. */
+export function routedRanges(cluster: ClusterOptions): string[] {
+  if (cluster.runtime !== 'namespace') return [];
+  const { podRange, serviceCidr } = bridgedAddresses(cluster.port);
+  return ofFamilies(cluster, `${podRange},${serviceCidr}`, ({ range }) => range).split(',');
+}
+
 type Ipv6Addresses = ReturnType<typeof ipv6Addresses>;
 
 /** Returns an address or range, followed by its IPv6 counterpart if the cluster has both families. */

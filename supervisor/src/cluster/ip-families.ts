@@ -9,6 +9,7 @@ export type IpFamilies = (typeof ipFamilyChoices)[number];
 export function ipv6Addresses(subnet: number) {
   const prefix = `fd6b:7562:65${subnet.toString(16).padStart(2, '0')}`;
   return {
+    range: `${prefix}::/48`,
     node: (node: number) => `${prefix}:${node.toString(16)}::1`,
     podCidr: (node: number) => `${prefix}:${node.toString(16)}::/64`,
     serviceCidr: `${prefix}:96::/112`,

@@ -1,3 +1,4 @@
+export { releaseRanges } from './closed-ranges.js';
 export { ManagedProcess } from './managed-process.js';
 export {
   allocatorSettings,

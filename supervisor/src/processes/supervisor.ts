@@ -8,6 +8,7 @@ import { apiUrl } from '../cluster/topology.js';
 import type { ClusterStatus, ControlAction } from '../control/contract.js';
 import { startReshaper } from '../reshape/reshaper.js';
 import { supervisorService } from '../service/service.js';
+import { closeRanges, releaseRanges } from './closed-ranges.js';
 import type { ManagedProcess, ProcessHost } from './managed-process.js';
 import { createProber, type Prober, reportedStatus } from './prober.js';
 import { Processes, stopGraceMs } from './processes.js';
@@ -47,6 +48,9 @@ export interface Supervisor extends RunningCluster {
  */
 export async function startSupervisor(options: SupervisorOptions): Promise<Supervisor> {
   const { cluster, context, tls, reshaped = () => undefined } = options;
+  // A network of the cluster's own has these routes from its start (assets/init.sh).
+  const isOnMachine = options.pidNamespace === undefined;
+  if (isOnMachine) await closeRanges(context.world, cluster);
   const reported = () => processes.all.map(reportedStatus);
   const progress = createProgress(context.world.timers, reported, () => status(), apiUrl(cluster));
   const host = { ...options.host, tracer: context.telemetry.tracer, changed: progress.changed };
@@ -73,6 +77,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     await Promise.all(processes.all.map((managed) => processes.endPodsOf(managed)));
     prober.close();
     await server.close(0);
+    if (isOnMachine) await releaseRanges(context.world, cluster);
   };
   const reshaper = startReshaper({ context, tls, cluster, machinery: processes });
   const service = supervisorService(context, {

@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { connect, isIPv4, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { containsIp, parseCidr, parseIp } from '@kubelab/api';
 import { tryPort } from '@kubelab/cloud-controller-manager';
 import { type Address, surviveAcceptErrors } from '@kubelab/world';
 import { joinDatagrams } from './datagram-tunnel.adapter.js';
@@ -10,6 +11,7 @@ import { join } from './join.adapter.js';
 
 /** Limit of concurrent connections. Further ones are closed. */
 const connectionsMax = 256;
+const dnsPort = 53;
 const requestBytesMax = 4_096;
 const requestTimeoutMs = 10_000;
 const connectTimeoutMs = 20_000;
@@ -28,8 +30,10 @@ export interface Egress {
  *   UDP` it carries datagrams instead (datagram-tunnel.adapter.ts).
  * - `GET /try-port/PROTOCOL/ADDRESS:PORT` answers why this user cannot listen at a loopback address of the
  *   machine (a PortProblem of the cloud-controller-manager), or with an empty text.
+ *
+ * Addresses in `ranges` belong to the cluster, so they are refused.
  */
-export async function serveEgress(path: string): Promise<Egress> {
+export async function serveEgress(path: string, ranges: readonly string[] = []): Promise<Egress> {
   const server = createServer({
     maxHeaderSize: requestBytesMax,
     headersTimeout: requestTimeoutMs,
@@ -43,7 +47,7 @@ export async function serveEgress(path: string): Promise<Egress> {
     socket.once('close', () => sockets.delete(socket));
   });
   server.on('request', (request, response) => void answer(request, response));
-  server.on('connect', open);
+  server.on('connect', (request, client: Socket, head) => open(request, client, head, ranges));
   await rm(path, { force: true });
   // The umask makes the socket private from the start, because listen() creates it synchronously.
   const mask = process.umask(0o177);
@@ -85,7 +89,14 @@ async function answer({ method, url = '' }: IncomingMessage, response: ServerRes
   }
 }
 
-function open(request: IncomingMessage, client: Socket, head: Buffer): void {
+/** The machine's own DNS server may be in the same range, as when kubelab runs in a pod. */
+function isInCluster({ host, port }: Address, ranges: readonly string[]): boolean {
+  const ip = parseIp(host);
+  if (ip === undefined || port === dnsPort) return false;
+  return ranges.map(parseCidr).some((range) => range !== undefined && containsIp(range, ip));
+}
+
+function open(request: IncomingMessage, client: Socket, head: Buffer, ranges: readonly string[]): void {
   client.on('error', () => client.destroy());
   const target = targetOf(request.url ?? '');
   if (target === undefined) {
@@ -93,7 +104,8 @@ function open(request: IncomingMessage, client: Socket, head: Buffer): void {
     return;
   }
   if (head.length > 0) client.unshift(head);
-  if (request.headers['kubelab-protocol'] === 'UDP') openUdp(client, target);
+  if (isInCluster(target, ranges)) client.end(refusal('502 EHOSTUNREACH'));
+  else if (request.headers['kubelab-protocol'] === 'UDP') openUdp(client, target);
   else openTcp(client, target);
 }
 

@@ -1,6 +1,6 @@
 import { UsageError } from '@kubelab/terminal';
 import type { TlsMaterial } from '@kubelab/world';
-import { networkOf } from '../cluster/addresses.js';
+import { routedRanges } from '../cluster/addresses.js';
 import { clusterPaths } from '../cluster/cluster-file.js';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { placementOf } from '../cluster/placement.js';
@@ -36,14 +36,14 @@ export async function startInside(
       `${note}images that need several users cannot run. For them: ${single}, and start the cluster again`,
     );
   const egressSocket = egressSocketOf(dataDirectory);
-  const egress = egressSocket === undefined ? undefined : await serveEgress(egressSocket);
-  const network = networkOf(cluster);
+  const ranges = routedRanges(cluster);
+  const egress = egressSocket === undefined ? undefined : await serveEgress(egressSocket, ranges);
   const { child, unlimitedUntil, removeGroup } = await startInNamespaces(host, {
     placement,
     dataDirectory,
     command: ['inside'],
     outputPath,
-    ranges: [network.podRange, network.serviceCidr],
+    ranges,
   });
   if (unlimitedUntil !== undefined)
     terminal.progress(`${note}CPU limits of containers have no effect until ${unlimitedUntil}`);

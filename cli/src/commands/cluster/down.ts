@@ -9,6 +9,7 @@ import {
   registryConfigOf,
 } from '@kubelab/supervisor/cluster';
 import { connectSupervisor, onlyDockerEnds, onlyDockerWipes } from '@kubelab/supervisor/control';
+import { releaseRanges } from '@kubelab/supervisor/processes';
 import { removeLeftGroup, removeWithAllOwners } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
@@ -62,6 +63,7 @@ export async function down(
     // unless the kernel has ended them together with the cluster's own namespaces.
     if ((placement ?? 'machine') === 'machine') await endLeftPods(host, dataDirectory);
     else await removeLeftGroup({ dataDirectory, isRoot: host.uid === 0 });
+    if (cluster !== 'damaged' && placement === 'machine') await releaseRanges(world, cluster);
     await unmergeKubeconfig(host, dataDirectory);
     const kept = options.wipe ? '' : '; its state is kept';
     terminal.print(ended ? `the cluster is down${kept}` : 'no cluster was running');

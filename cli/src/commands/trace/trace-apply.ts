@@ -12,7 +12,7 @@ import {
 } from '@kubelab/api';
 import { applyManifest, Client, findCustomKind } from '@kubelab/client';
 import { connectApi } from '@kubelab/supervisor/api-client';
-import { type ClusterOptions, nodePortAddress } from '@kubelab/supervisor/cluster';
+import { type ClusterOptions, local, nodePortAddress, placementOf } from '@kubelab/supervisor/cluster';
 import { rootTraceparent, type Traceparent, type Tracer } from '@kubelab/telemetry';
 import { type Terminal, UsageError } from '@kubelab/terminal';
 import { requireCluster } from '../../cluster/running-cluster.js';
@@ -174,11 +174,23 @@ async function untilServed(applying: Applying, targets: readonly Target[]): Prom
   }
 }
 
+/** Returns where this command reaches a Service. A ClusterIP only exists in the network of the nodes. */
+function addressOfService(
+  { host, cluster }: Applying,
+  ip: string,
+  { port, nodePort }: { readonly port: number; readonly nodePort?: number | undefined },
+) {
+  if (cluster.containers === true) return nodePortAddress(cluster, nodePort);
+  if (placementOf(host, cluster) === 'machine') return { host: ip, port };
+  return nodePort === undefined ? undefined : local(nodePort);
+}
+
 async function isServed(
-  { client, cluster }: Applying,
+  applying: Applying,
   { kind, namespace, object }: Target,
   isLastTarget: boolean,
 ): Promise<boolean> {
+  const { client } = applying;
   try {
     const now = await client.for<KubeObject>(kind).get(namespace, object.metadata.name);
     if (kind !== serviceKind) return isReady(now);
@@ -186,8 +198,7 @@ async function isServed(
     const [port] = (spec?.ports ?? []).filter(({ protocol }) => (protocol ?? 'TCP') === 'TCP');
     const ip = spec?.clusterIP ?? 'None';
     if (port === undefined || ip === 'None' || ip === '') return true;
-    const address =
-      cluster.containers === true ? nodePortAddress(cluster, port.nodePort) : { host: ip, port: port.port };
+    const address = addressOfService(applying, ip, port);
     if (address !== undefined) return firstByte(address, isLastTarget ? firstByteMs : firstByteMs / 2);
     // Only the nodes reach the Service's own address, so a ready endpoint counts instead.
     const { subsets = [] } = await client.for<Endpoints>(endpointsKind).get(namespace, object.metadata.name);

@@ -13,6 +13,12 @@ function auditFlags({ settings: { auditPolicy, auditPolicyFile }, dataDirectory 
   };
 }
 
+/** In containers, only the nodes have routes to pods and Services. */
+function unroutedCidrs({ network, settings: { clusterCidr } }: Site): string | undefined {
+  if (network.mode !== 'interface' || clusterCidr === undefined) return undefined;
+  return [clusterCidr, network.serviceCidr, network.loadBalancerCidr].join(',');
+}
+
 export const apiserver = describe({
   kind: 'apiserver',
   about: 'Serves the API: it checks each request, and is the way to the store for everybody else.',
@@ -40,6 +46,7 @@ export const apiserver = describe({
     'etcd-servers': addressList(site.peers('etcd-raft')),
     timings: site.settings.timings,
     'service-cluster-ip-range': site.network.serviceCidr,
+    'unrouted-cidrs': unroutedCidrs(site),
     'preferred-node-ports': site.shape.nodePorts && rangeText(site.shape.nodePorts),
     'reserved-node-ports': site.shape.nodePorts && [exampleNodePort, ...ingressNodePorts].join(','),
     'advertise-address': site.advertised('secure'),

@@ -20,6 +20,7 @@ import type { CustomResources } from '../crd/custom-resources.js';
 import { compareVersions } from '../crd/version-order.js';
 import type { RemoteVersion } from '../endpoints/discovery.js';
 import { serviceTarget } from '../endpoints/subresources/proxy.js';
+import type { ClusterDialer } from '../endpoints/cluster-dialer.js';
 import type { ApiObjects } from '../objects/api-objects.js';
 import type { CustomDocuments } from '../openapi/documents.js';
 import type { GroupVersion } from '../request/group-version.js';
@@ -66,6 +67,7 @@ export interface ApiServicesParts {
   readonly frontProxy: TlsMaterial;
   readonly apiObjects: ApiObjects;
   readonly custom: CustomResources;
+  readonly dial: ClusterDialer;
 }
 
 /**
@@ -230,13 +232,19 @@ export class ApiServices {
 
   /** Connects through the kubelet of an endpoint's pod, so the apiserver's machine needs no kube-proxy. */
   async #dial(namespace: string, name: string, port: number): Promise<DialedEndpoint> {
-    const { context, tls, apiObjects } = this.#parts;
+    const { context, tls, apiObjects, dial } = this.#parts;
     const { world } = context;
     const { spec } = this.#cached<Service>(serviceKind, namespace, name) ?? {};
-    if (spec?.type === 'ExternalName') return { host: spec.externalName ?? '', port, done: () => undefined };
+    if (spec?.type === 'ExternalName') return dial({ host: spec.externalName ?? '', port });
     // Uses a signal that never aborts, because the connection outlives the request for which it is opened.
     const call = { signal: new AbortController().signal, trace: newTraceparent(world.random) };
-    return serviceTarget({ apiObjects, namespace, world, call }, { name, port: String(port) }, context, tls);
+    const target = await serviceTarget(
+      { apiObjects, namespace, world, call },
+      { name, port: String(port) },
+      context,
+      tls,
+    );
+    return target.stream === undefined ? dial(target) : target;
   }
 
   #cached<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): T | undefined {

@@ -1,5 +1,7 @@
 import { request } from 'node:https';
-import type { WebhookCaller, WebhookReply } from './webhook-caller.js';
+import type { Duplex } from 'node:stream';
+import type { Address } from '@kubelab/world';
+import type { WebhookCaller, WebhookReply, WebhookTarget } from './webhook-caller.js';
 
 /** Maximum size of a response. */
 const answerBytesMax = 8 * 1024 * 1024;
@@ -8,8 +10,20 @@ const answerBytesMax = 8 * 1024 * 1024;
  * Calls webhooks by HTTPS and follows no redirects. The certificate must match the URL's host, even
  * if `connectTo` is another one.
  */
-export const callWebhook: WebhookCaller = ({ url, connectTo, caPem, timeoutMs }, body) => {
-  const { hostname, port, pathname, search, host } = new URL(url);
+export const callWebhook: WebhookCaller = (target, body) => postTo(target, body, addressOf(target));
+
+export function addressOf({ url, connectTo }: WebhookTarget): Address {
+  const { hostname, port } = new URL(url);
+  return connectTo ?? { host: hostname.replace(/^\[|\]$/g, ''), port: port === '' ? 443 : Number(port) };
+}
+
+/** With a `socket`, TLS uses that instead of a connection to the address. */
+export function postTo(
+  { url, caPem, timeoutMs }: WebhookTarget,
+  body: string,
+  way: Address & { readonly socket?: Duplex },
+): Promise<WebhookReply> {
+  const { hostname, pathname, search, host } = new URL(url);
   const bytes = Buffer.from(body);
   const isIp = /^[\d.]+$/.test(hostname) || hostname.startsWith('[');
   return new Promise<WebhookReply>((resolve, reject) => {
@@ -18,8 +32,7 @@ export const callWebhook: WebhookCaller = ({ url, connectTo, caPem, timeoutMs },
     const call = request(
       {
         method: 'POST',
-        host: connectTo?.host ?? hostname.replace(/^\[|\]$/g, ''),
-        port: connectTo?.port ?? (port === '' ? 443 : Number(port)),
+        ...way,
         // Collapse repeated slashes as Kubernetes does: Go's servers would answer them with a redirect.
         path: `${pathname.replace(/\/+/g, '/')}${search}`,
         headers: {
@@ -52,4 +65,4 @@ export const callWebhook: WebhookCaller = ({ url, connectTo, caPem, timeoutMs },
     call.on('error', (error) => reject(signal.aborted ? late() : error));
     call.end(bytes);
   });
-};
+}

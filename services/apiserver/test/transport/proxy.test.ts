@@ -1,15 +1,17 @@
+import { json } from 'node:stream/consumers';
+import { parseCidr } from '@kubelab/api';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
-import { request } from 'node:https';
-import { connect } from 'node:net';
+import { createServer as createSecureServer, request } from 'node:https';
+import { type AddressInfo, connect } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire, type WireServer } from '@kubelab/wire';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { WebSocket, WebSocketServer } from 'ws';
-import { readyServer, type TestServer } from '../harness.js';
+import { eventually, readyServer, type TestServer } from '../harness.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const pods = '/api/v1/namespaces/default/pods';
@@ -80,8 +82,47 @@ interface Got {
   readonly text: string;
 }
 
+async function callsWebhook(t: Test, server: TestServer): Promise<void> {
+  const { certPem: cert, keyPem: key } = server.identities['apiserver-0'] ?? {};
+  const hook = createSecureServer({ cert, key }, async (asked, answer) => {
+    const review = (await json(asked)) as { request: { uid: string } };
+    const response = { uid: review.request.uid, allowed: false, status: { message: 'says the pod' } };
+    answer.end(JSON.stringify({ ...review, response }));
+  });
+  await once(hook.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => hook.close());
+  const create = (path: string, body: object) => server.call('POST', path, { body: { metadata: { name: 'hook' }, ...body } });
+  await create('/api/v1/namespaces/default/services', { spec: { ports: [{ port: 443 }] } });
+  await create('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices', {
+    metadata: { name: 'hook', labels: { 'kubernetes.io/service-name': 'hook' } },
+    addressType: 'IPv4',
+    ports: [{ port: (hook.address() as AddressInfo).port }],
+    endpoints: [{ addresses: ['127.64.1.2'], targetRef: { kind: 'Pod', name: 'box' } }],
+  });
+  const [service, caBundle] = [{ namespace: 'default', name: 'hook' }, btoa(server.caPem)];
+  const cases = [
+    ['secrets', { service, caBundle }, /says the pod/],
+    ['serviceaccounts', { service }, /certificate/],
+    ['configmaps', { url: 'https://127.96.0.0/' }, /no route to host/],
+  ] as const;
+  const webhooks = cases.map(([resource, clientConfig]) => ({
+    name: `${resource}.example.com`,
+    clientConfig,
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
+    rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: [resource] }],
+  }));
+  await create('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', { webhooks });
+  for (const [resource, , expected] of cases) {
+    const attempt = () => create(`/api/v1/namespaces/default/${resource}`, { metadata: { generateName: 'a' } });
+    await eventually('the webhook applies', async () => (await attempt()).code !== 201);
+    t.match(JSON.stringify(await attempt()), expected);
+  }
+}
+
 t.test('proxied programs and logs', async (t) => {
-  const server = await readyServer();
+  const unroutedCidrs = ['127.96.0.0/16'].flatMap((range) => parseCidr(range) ?? []);
+  const server = await readyServer(undefined, undefined, undefined, { serviceCidr: '127.96.0.0/16', unroutedCidrs });
   const [served, app] = await Promise.all([kubelet(server), program()]);
   t.teardown(async () => {
     app.server.closeAllConnections();
@@ -115,6 +156,8 @@ t.test('proxied programs and logs', async (t) => {
     });
   const dial = (path: string, protocols: string[]) =>
     new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tls);
+
+  t.test('a webhook in an unrouted range is called through the kubelet', (t) => callsWebhook(t, server));
 
   // Through the kubelet, and directly to a port of the node.
   for (const prefix of [`${pods}/box:${app.port}/proxy`, `/api/v1/nodes/node-1:${app.port}/proxy`]) {

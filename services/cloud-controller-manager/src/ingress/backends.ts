@@ -1,4 +1,10 @@
-import type { Endpoint, EndpointSlice, Service, ServiceBackendPort } from '@kubelab/api';
+import {
+  type Endpoint,
+  type EndpointSlice,
+  isHollowEndpoint,
+  type Service,
+  type ServiceBackendPort,
+} from '@kubelab/api';
 import type { Address } from '@kubelab/world';
 
 export interface Backend extends Address {
@@ -29,7 +35,7 @@ export function backendsOf(
   return chosen.flatMap(({ endpoint, number }) => {
     const [host] = endpoint.addresses;
     const { nodeName } = endpoint;
-    return host === undefined
+    return host === undefined || isHollowEndpoint(endpoint)
       ? []
       : [{ host, port: number, ...(nodeName === undefined ? {} : { nodeName }) }];
   });

@@ -1,4 +1,10 @@
-import { type Endpoint, type EndpointSlice, type ServicePort, standardIp } from '@kubelab/api';
+import {
+  type Endpoint,
+  type EndpointSlice,
+  isHollowEndpoint,
+  type ServicePort,
+  standardIp,
+} from '@kubelab/api';
 
 /** A possible target of a connection. */
 export interface Backend {
@@ -72,7 +78,7 @@ function backendsOf(candidates: readonly Candidate[]): Backend[] {
   const backends = new Map<string, Backend>();
   for (const { endpoint, port } of candidates) {
     const [host] = endpoint.addresses.map(standardIp);
-    if (host === undefined) continue;
+    if (host === undefined || isHollowEndpoint(endpoint)) continue;
     const { targetRef, nodeName } = endpoint;
     backends.set(`${host}:${port}`, {
       host,

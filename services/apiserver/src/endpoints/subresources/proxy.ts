@@ -60,7 +60,7 @@ export async function proxy(request: ObjectCall, context: WireContext, tls: TlsM
   return 'code' in target ? target : proxyHttp(request.world, call, { ...shown, ...target });
 }
 
-type Target = Omit<ProxyTarget, 'path' | 'prefix' | 'scheme'>;
+export type Target = Omit<ProxyTarget, 'path' | 'prefix' | 'scheme'>;
 
 async function podTarget(
   request: ObjectCall,
@@ -85,7 +85,7 @@ export type Dialing = Pick<ObjectCall, 'apiObjects' | 'namespace' | 'world'> & {
 /**
  * Connects through the pod's kubelet, which can reach the pod even if the apiserver is in another network.
  */
-async function throughKubelet(
+export async function throughKubelet(
   request: Dialing,
   pod: Pod,
   port: number,

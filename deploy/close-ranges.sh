@@ -1,0 +1,30 @@
+#!/bin/sh
+# Keeps packets for pods, Services and load balancers inside a cluster of containers. It runs in the network of a node,
+# before any component does. Idempotent. Without NET_ADMIN it fails, unless another container has done the work.
+set -eu
+# The ranges are those of supervisor/src/cluster/container-deployment.ts. Nodes that join with kubeadm have the upper
+# half of the pods' range.
+pods=10.244.0.0/16 own_pods=10.244.0.0/17 services=10.96.0.0/16 load_balancers=10.97.0.0/16
+
+[ -z "$(ip route show type unreachable "$load_balancers")" ] || exit 0
+
+# A node that starts forwards packets before this script has run, and in Swarm another container may get the address of a
+# lost node. Both would pass packets for pods to their default route. So a packet for another node can make only one more
+# hop, until a node with these rules receives it. A kernel without nftables gets only the routes.
+nft -f - <<END || echo "without nftables, packets for the pods of a node that starts can leave the cluster" >&2
+add table ip kubelab-hops
+delete table ip kubelab-hops
+table ip kubelab-hops {
+  chain leaving {
+    type filter hook postrouting priority 200;
+    ip daddr $own_pods oifname "eth*" ip ttl > 32 ip ttl set 2
+  }
+  chain arriving {
+    type filter hook prerouting priority -400;
+    ip daddr $own_pods iifname "eth*" ip ttl 2 ip ttl set 32
+  }
+}
+END
+
+# Routes to pods and the addresses of Services are more specific, so they take precedence.
+for range in $pods $services $load_balancers; do ip route replace unreachable "$range" metric 4096; done

@@ -1,0 +1,72 @@
+import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
+import { addressOf, postTo } from '../webhook/webhook-caller.adapter.js';
+import type { WebhookCaller } from '../webhook/webhook-caller.js';
+import { type Cidr, containsIp, type Pod, parseIp, podKind, type Service, serviceKind } from '@kubelab/api';
+import { newTraceparent } from '@kubelab/telemetry';
+import type { WireContext } from '@kubelab/wire';
+import type { Address, TlsMaterial } from '@kubelab/world';
+import { serviceTarget, type Target, throughKubelet } from './subresources/proxy.js';
+import type { ApiObjects } from '../objects/api-objects.js';
+
+/** Returns the way to an address. Rejects if the address belongs to the cluster, and nothing has it. */
+export type ClusterDialer = (address: Address) => Promise<Target>;
+
+interface ClusterDialerParts {
+  readonly context: WireContext;
+  readonly tls: TlsMaterial;
+  readonly apiObjects: ApiObjects;
+  /** The ranges of pods and Services to which this machine has no route. */
+  readonly unrouted: readonly Cidr[];
+}
+
+/**
+ * An apiserver in a container is not on a node, so its packets for pods and Services would take the default
+ * route and leave the cluster. This dialer reaches such addresses through the kubelet of a pod.
+ */
+export function clusterDialer({ context, tls, apiObjects, unrouted }: ClusterDialerParts): ClusterDialer {
+  const { world } = context;
+  const isUnrouted = (host: string) => {
+    const ip = parseIp(host);
+    return ip !== undefined && unrouted.some((range) => containsIp(range, ip));
+  };
+  const dialing = ({ metadata: { namespace = '' } }: Pod | Service) => {
+    // The signal never aborts: the caller ends the connection with done().
+    const call = { signal: new AbortController().signal, trace: newTraceparent(world.random) };
+    return { apiObjects, namespace, world, call };
+  };
+  const toEndpoint: ClusterDialer = async ({ host, port }) => {
+    if (!isUnrouted(host)) return { host, port, done: () => undefined };
+    const pods = apiObjects.storage
+      .cache(podKind)
+      .all()
+      .map(({ object }) => object as Pod);
+    const pod = pods.find(({ status }) => status?.podIP === host && status.phase === 'Running');
+    if (pod === undefined) throw new Error(`dial tcp ${host}:${port}: connect: no route to host`);
+    return throughKubelet(dialing(pod), pod, port, context, tls);
+  };
+  return async (address) => {
+    const services = isUnrouted(address.host) ? apiObjects.storage.cache(serviceKind).all() : [];
+    const service = services
+      .map(({ object }) => object as Service)
+      .find(({ spec }) => spec?.clusterIP === address.host);
+    if (service === undefined) return toEndpoint(address);
+    const reference = { name: service.metadata.name, port: String(address.port) };
+    const target = await serviceTarget(dialing(service), reference, context, tls);
+    return target.stream === undefined ? toEndpoint(target) : target;
+  };
+}
+
+/** Like callWebhook, on the way that `dial` chooses. */
+export function webhookCaller(dial: ClusterDialer): WebhookCaller {
+  return async (target, body) => {
+    const { host, port, stream, done } = await dial(addressOf(target));
+    const socket = stream && new WireDuplex(stream);
+    try {
+      return await postTo(target, body, { host, port, ...(socket && { ...addressOf(target), socket }) });
+    } finally {
+      socket?.destroy();
+      done();
+    }
+  };
+}
+

@@ -5,11 +5,9 @@ import {
   machineName,
   netExpression,
   publishedPorts,
-  supervisorContainer,
 } from '@kubelab/supervisor/cluster';
 import {
   type Deployment,
-  dependentsOf,
   descriptions,
   flagsOf,
   type Instance,
@@ -21,7 +19,7 @@ import {
   type Shape,
 } from '@kubelab/topology';
 import { tuningExpressions } from '../settings/tuning.js';
-import { admitted, fieldsOnMachine, machineService, nodeSettings } from './compose-nodes.js';
+import { admitted, fieldsOnMachine, machineService, nodeSettings, nodesVolume } from './compose-nodes.js';
 import type { Service } from './yaml-text.js';
 
 const settings = {
@@ -70,6 +68,7 @@ function componentService(deployment: Deployment, instance: Instance): Service {
   const program = deployment.shape.own?.[name]?.program;
   const volumes = [`pki-${name}:/pki:ro`, ...(keepsData ? [`${name}:/data`] : [])];
   if (program !== undefined) volumes.push(`./${program.path}:${mountedPathOf(program)}:ro`);
+  volumes.push(`${nodesVolume}:ro`);
   const flags = flagsOf(deployment, instance).map(([flag, value]) =>
     value === true ? `--${flag}` : `--${flag}=${value}`,
   );
@@ -107,15 +106,9 @@ function ownNetwork(shape: Shape, name: string, ip: string, components: readonly
 
 /**
  * Components wait for each other by themselves, and no service depends on one: `docker compose start NAME`
- * also starts the dependencies of NAME, which would undo other faults. Compose starts containers one by one,
- * so components that nothing waits for depend on the supervisor, which delays them until the others have
- * started.
+ * also starts the dependencies of NAME, which would undo other faults.
  */
 function dependencies(instance: Instance): Record<string, string> {
   const machine = machineOf(instance);
-  const names = [
-    ...(dependentsOf(instance.description.kind).length > 0 ? [] : [supervisorContainer.host]),
-    ...(machine === undefined ? [] : [machineName(machine)]),
-  ];
-  return { 'set-up': '*completed', ...Object.fromEntries(names.map((name) => [name, '*started'])) };
+  return { 'set-up': '*completed', ...(machine === undefined ? {} : { [machineName(machine)]: '*started' }) };
 }

@@ -38,6 +38,8 @@ x-component: &component
     OTEL_EXPORTER_OTLP_HEADERS: \${OTEL_EXPORTER_OTLP_HEADERS:-}
     # The component keeps files there for the health check.
     KUBELAB_HEALTH_DIRECTORY: /run/kubelab
+    # It shows which containers machine-N run (deploy/compose/machine.sh).
+    KUBELAB_MACHINES_DIRECTORY: /nodes/alive
   tmpfs: [/run/kubelab]
 
 # Healthy means ready. The first check waits until the component is ready. Later ones watch it for five minutes each

@@ -1,8 +1,8 @@
-import { containerRanges, machineName } from '@kubelab/supervisor/cluster';
+import { containerRanges, machineIp, machineName, netExpression } from '@kubelab/supervisor/cluster';
 import type { Instance, Settings } from '@kubelab/topology';
 import type { Service } from './yaml-text.js';
 
-/** The volume `nodes` has the locks of machines, and the name of the cluster's runtime. */
+/** The volume `nodes` shows which machines run, and has the name of the cluster's runtime. */
 export const nodesFolder = '/nodes';
 export const nodesVolume = `nodes:${nodesFolder}`;
 export const runtimeFileName = 'runtime';
@@ -37,10 +37,11 @@ export function machineService(node: number, network: Service['fields']): Servic
     name: machineName(node),
     comment: [
       `The network of node ${node}, in which its pods and Services have their addresses. The whole node ends and starts with it.`,
+      `Pausing it has no effect. To pause the node: docker compose pause node-${node} kube-proxy-${node}`,
     ],
     fields: {
       '<<': '*component',
-      entrypoint: [`${scripts}/machine.sh`, lockOf(node)],
+      entrypoint: [`${scripts}/machine.sh`, lockOf(node), machineIp(netExpression, node)],
       stop_grace_period: '0s',
       // A change of the runtime makes Compose recreate the machine, which clears the addresses of old pods.
       environment: { KUBELAB_RUNTIME: runtimeExpression },
@@ -58,11 +59,7 @@ export function fieldsOnMachine(node: number, { name, description }: Instance, v
   const onMachine = [`${scripts}/on-machine.sh`, lockOf(node)];
   const shared = {
     entrypoint: [...onMachine, ...admitted(name)],
-    volumes: [
-      ...volumes,
-      `${nodesVolume}:ro`,
-      ...(usersOfDisks.includes(description.kind) ? ['disks:/disks'] : []),
-    ],
+    volumes: [...volumes, ...(usersOfDisks.includes(description.kind) ? ['disks:/disks'] : [])],
     network_mode: `service:${machineName(node)}`,
     // A change of these variables recreates the machine. The label makes Compose 1.29 recreate this container
     // too. Otherwise it would refer to the old machine's network and could never start again.

@@ -23,6 +23,7 @@ import { collectGarbage } from './garbage-collector.adapter.js';
 import { type HealthFiles, keepHealthFiles } from './health-files.adapter.js';
 import { collectWhenQuiet } from './idle-collection.adapter.js';
 import { recordCrash, withLifeSteps } from './life-steps.js';
+import { watchingMachines } from './machine-watch.adapter.js';
 import { followPeersFile, readPeersFile } from './peers-file.adapter.js';
 import { announceReady } from './ready-notice.adapter.js';
 import { selfControlService } from './self-control.adapter.js';
@@ -157,7 +158,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   readFlags: () => Flags<S>,
 ): Promise<void> {
   const flags = readFlags();
-  const world = createRealWorld({ host: common.name });
+  const world = worldOf(common.name);
   const level = logLevels.find((known) => known === common['log-level']);
   if (level === undefined)
     throw new FlagError(`--log-level is one of ${logLevels.join(', ')}, not '${common['log-level']}'`);
@@ -239,6 +240,12 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   stopOnSignals(telemetry, running, exporter);
   void running.failed?.then((error) => logAndExit(telemetry, 'cannot go on', error));
   if (common['exit-with-parent']) stopWithParent();
+}
+
+function worldOf(host: string): World {
+  const world = createRealWorld({ host });
+  const machines = process.env.KUBELAB_MACHINES_DIRECTORY ?? '';
+  return machines === '' ? world : { ...world, network: watchingMachines(world.network, machines) };
 }
 
 /** Call this before the component starts: the start may wait for a peer that is added to the file later. */

@@ -51,7 +51,7 @@ export function kindsBefore({ kind, calls, waitsFor = [] }: Description): string
 }
 
 /** Returns the kinds that wait for this one. */
-export function dependentsOf(kind: string): ComponentKind[] {
+function dependentsOf(kind: string): ComponentKind[] {
   return descriptions.flatMap((other) => (kindsBefore(other).includes(kind) ? [other.kind] : []));
 }
 

@@ -11,6 +11,7 @@ import {
   type WireStream,
 } from './contract.js';
 import { limits } from './limits.js';
+import { MachineDownError } from './machine-down.js';
 import { labelOf } from './session.js';
 import { StreamEnd } from './stream.js';
 
@@ -218,7 +219,8 @@ class Client implements WireClient {
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error;
       this.#failed(error.message, error.code === 'refused');
-      if (error.code === 'refused' || this.#wasCut) this.#options.refused?.();
+      const machine = error instanceof MachineDownError ? error.machine : undefined;
+      if (error.code === 'refused' || this.#wasCut) this.#options.refused?.(machine);
     } finally {
       this.#dialing = undefined;
     }

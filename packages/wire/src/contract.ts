@@ -150,9 +150,9 @@ export interface DialOptions {
   /**
    * Called after each failed attempt to connect that shows that the process has ended: its machine refuses
    * the connection, or the last connection was closed without a close message, as with a killed container.
-   * Silence alone never triggers it.
+   * Silence alone never triggers it. `machine` is given if the server's whole machine is known to be down.
    */
-  readonly refused?: (() => void) | undefined;
+  readonly refused?: ((machine?: string) => void) | undefined;
   /** Called after each connection, once the server has introduced itself. */
   readonly opened?: (() => void) | undefined;
   /** Called when the connection for new requests is lost, unless this side closed it. */

@@ -1,0 +1,47 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, rmSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import type { Connection } from '@kubelab/world';
+import t from 'tap';
+import { watchingMachines } from '../src/machine-watch.adapter.js';
+
+const script = fileURLToPath(new URL('../../../../deploy/compose/machine.sh', import.meta.url));
+const identity = { commonName: 'node-1', organizations: [] };
+const nothing = () => undefined;
+/** No packet arrives on it, as after Docker has removed the machine's interface. */
+const silent: Connection = {
+  peer: identity,
+  remote: '',
+  bufferedBytes: 0,
+  start: nothing,
+  send: nothing,
+  close: nothing,
+};
+
+t.test("a machine's end cuts its connections and refuses new ones, until it starts again", async (t) => {
+  const folder = t.testdir();
+  const listen = () => Promise.reject(new Error('nobody listens in this test'));
+  const network = watchingMachines({ listen, connect: async () => silent }, `${folder}/alive`);
+  const tls = { caPem: '', certPem: '', keyPem: '', identity };
+  const connect = (host: string) =>
+    network.connect({ address: { host, port: 1 }, tls, messageBytesMax: 1, timeoutMs: 1 });
+  const lock = `${folder}/machine-1`;
+  for (const host of ['machine-1', '192.0.2.101']) {
+    const machine = spawn(script, [lock, '192.0.2.101']);
+    t.teardown(() => machine.kill());
+    while (!existsSync(lock)) await setTimeout(10);
+    const codes: number[] = [];
+    (await connect(host)).start({ message: nothing, drain: nothing, close: (code) => codes.push(code) });
+    await setTimeout(10);
+    t.same(codes, [], 'silence is not an end');
+    machine.kill('SIGKILL');
+    await once(machine, 'exit');
+    while (codes.length === 0) await setTimeout(10);
+    t.same(codes, [1006]);
+    await t.rejects(connect(host), { code: 'refused', machine: 'machine-1' });
+    rmSync(lock);
+  }
+  for (const other of ['apiserver-0', '192.0.2.102', '..']) t.equal(await connect(other), silent);
+});

@@ -27,8 +27,12 @@ x-component: &component
     # A collector that gets spans besides the built-in one: http://jaeger:4318 with the profile `tracing`.
     OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
     OTEL_EXPORTER_OTLP_HEADERS: ${OTEL_EXPORTER_OTLP_HEADERS:-}
+    # `./kubelab logs` has all lines. With `text` or `json`, the containers print them too.
+    KUBELAB_LOG_FORMAT: ${KUBELAB_LOG_FORMAT:-brief}
     # The component keeps files there for the health check.
     KUBELAB_HEALTH_DIRECTORY: /run/kubelab
+    # It shows which containers machine-N run (deploy/compose/machine.sh).
+    KUBELAB_MACHINES_DIRECTORY: /nodes/alive
   tmpfs: [/run/kubelab]
 
 # Healthy means ready. The first check waits until the component is ready. Later ones watch it for five minutes each
@@ -196,7 +200,7 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, etcd-raft-0]
-    volumes: [pki-etcd-raft-0:/pki:ro, etcd-raft-0:/data]
+    volumes: [pki-etcd-raft-0:/pki:ro, etcd-raft-0:/data, nodes:/nodes:ro]
     hostname: etcd-raft-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.20"}}
     ports:
@@ -224,7 +228,7 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, etcd-raft-1]
-    volumes: [pki-etcd-raft-1:/pki:ro, etcd-raft-1:/data]
+    volumes: [pki-etcd-raft-1:/pki:ro, etcd-raft-1:/data, nodes:/nodes:ro]
     hostname: etcd-raft-1
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.21"}}
     ports:
@@ -252,7 +256,7 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, etcd-raft-2]
-    volumes: [pki-etcd-raft-2:/pki:ro, etcd-raft-2:/data]
+    volumes: [pki-etcd-raft-2:/pki:ro, etcd-raft-2:/data, nodes:/nodes:ro]
     hostname: etcd-raft-2
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.22"}}
     ports:
@@ -275,6 +279,7 @@ services:
       - --secure-listen=0.0.0.0:6443
       - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --service-cluster-ip-range=10.96.0.0/16
+      - --unrouted-cidrs=10.244.0.0/16,10.96.0.0/16,10.97.0.0/16
       - --preferred-node-ports=30080-30099
       - --reserved-node-ports=30080,31080,31443
       - --advertise-address=${KUBELAB_NET:-172.30.64}.30:6443
@@ -289,7 +294,7 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, apiserver-0]
-    volumes: [pki-apiserver-0:/pki:ro]
+    volumes: [pki-apiserver-0:/pki:ro, nodes:/nodes:ro]
     hostname: apiserver-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.30"}}
     ports:
@@ -311,6 +316,7 @@ services:
       - --secure-listen=0.0.0.0:6443
       - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --service-cluster-ip-range=10.96.0.0/16
+      - --unrouted-cidrs=10.244.0.0/16,10.96.0.0/16,10.97.0.0/16
       - --preferred-node-ports=30080-30099
       - --reserved-node-ports=30080,31080,31443
       - --advertise-address=${KUBELAB_NET:-172.30.64}.31:6443
@@ -325,7 +331,7 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, apiserver-1]
-    volumes: [pki-apiserver-1:/pki:ro]
+    volumes: [pki-apiserver-1:/pki:ro, nodes:/nodes:ro]
     hostname: apiserver-1
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.31"}}
     ports:
@@ -348,13 +354,13 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, endpoint-0]
-    volumes: [pki-endpoint-0:/pki:ro]
+    volumes: [pki-endpoint-0:/pki:ro, nodes:/nodes:ro]
     hostname: endpoint-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.10"}}
     ports:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6494:6495
       - ${KUBELAB_ADDRESS:-127.0.0.1}:${KUBELAB_PORT_PREFIX:-}${KUBELAB_PORT:-6443}:6443
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   # Runs the controllers, which compare what objects ask for with what exists, and act on the difference.
   controller-manager-0:
@@ -376,11 +382,11 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, controller-manager-0]
-    volumes: [pki-controller-manager-0:/pki:ro]
+    volumes: [pki-controller-manager-0:/pki:ro, nodes:/nodes:ro]
     hostname: controller-manager-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.40"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6474:6500"]
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   controller-manager-1:
     <<: *component
@@ -401,11 +407,11 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, controller-manager-1]
-    volumes: [pki-controller-manager-1:/pki:ro]
+    volumes: [pki-controller-manager-1:/pki:ro, nodes:/nodes:ro]
     hostname: controller-manager-1
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.41"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6475:6500"]
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   # Chooses a node for each new pod.
   scheduler-0:
@@ -423,11 +429,11 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, scheduler-0]
-    volumes: [pki-scheduler-0:/pki:ro]
+    volumes: [pki-scheduler-0:/pki:ro, nodes:/nodes:ro]
     hostname: scheduler-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.50"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6484:6500"]
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   scheduler-1:
     <<: *component
@@ -444,11 +450,11 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, scheduler-1]
-    volumes: [pki-scheduler-1:/pki:ro]
+    volumes: [pki-scheduler-1:/pki:ro, nodes:/nodes:ro]
     hostname: scheduler-1
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.51"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6485:6500"]
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   # Leads from your machine to Services: it passes each connection to a NodePort on to a node that works.
   load-balancer-0:
@@ -468,7 +474,7 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, load-balancer-0]
-    volumes: [pki-load-balancer-0:/pki:ro]
+    volumes: [pki-load-balancer-0:/pki:ro, nodes:/nodes:ro]
     hostname: load-balancer-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.15"}}
     ports:
@@ -476,7 +482,7 @@ services:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-3}0080-${KUBELAB_PORT_PREFIX:-3}0099:30080-30099
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-3}1080:31080
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-3}1443:31443
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   # Answers the DNS questions of pods, such as the address for the name of a Service.
   dns-0:
@@ -498,11 +504,11 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, dns-0]
-    volumes: [pki-dns-0:/pki:ro]
+    volumes: [pki-dns-0:/pki:ro, nodes:/nodes:ro]
     hostname: dns-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.80"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6514:6500"]
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   dns-1:
     <<: *component
@@ -523,11 +529,11 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, dns-1]
-    volumes: [pki-dns-1:/pki:ro]
+    volumes: [pki-dns-1:/pki:ro, nodes:/nodes:ro]
     hostname: dns-1
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.81"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6515:6500"]
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   # Breaks the cluster on request, heals it again, and judges what clients saw meanwhile.
   chaos-0:
@@ -545,11 +551,11 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, chaos-0]
-    volumes: [pki-chaos-0:/pki:ro, chaos-0:/data]
+    volumes: [pki-chaos-0:/pki:ro, chaos-0:/data, nodes:/nodes:ro]
     hostname: chaos-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.60"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_CHAOS_PORT:-6497}:6500"]
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   # Keeps incidents, logs, changes of objects, traces and usage, also while the cluster is broken.
   history-0:
@@ -569,7 +575,7 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, history-0]
-    volumes: [pki-history-0:/pki:ro, history-0:/data]
+    volumes: [pki-history-0:/pki:ro, history-0:/data, nodes:/nodes:ro]
     environment:
       <<: *environment
       OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: ${OTEL_EXPORTER_OTLP_LOGS_ENDPOINT:-}
@@ -579,7 +585,7 @@ services:
     hostname: history-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.65"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6502:6500"]
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   # Serves the web page, for which it follows the messages of all other components.
   dashboard-0:
@@ -598,19 +604,20 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, dashboard-0]
-    volumes: [pki-dashboard-0:/pki:ro]
+    volumes: [pki-dashboard-0:/pki:ro, nodes:/nodes:ro]
     hostname: dashboard-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.70"}}
     ports:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6500:6500
       - ${KUBELAB_ADDRESS:-127.0.0.1}:${KUBELAB_PORT_PREFIX:-}${KUBELAB_DASHBOARD_PORT:-6498}:8443
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_DASHBOARD_PLAIN_PORT:-6499}:8080
-    depends_on: {set-up: *completed, supervisor: *started}
+    depends_on: {set-up: *completed}
 
   # The network of node 1, in which its pods and Services have their addresses. The whole node ends and starts with it.
+  # Pausing it has no effect. To pause the node: docker compose pause node-1 kube-proxy-1
   machine-1:
     <<: *component
-    entrypoint: [deploy/compose/machine.sh, /nodes/machine-1]
+    entrypoint: [deploy/compose/machine.sh, /nodes/machine-1, "${KUBELAB_NET:-172.30.64}.101"]
     stop_grace_period: 0s
     environment: {KUBELAB_RUNTIME: "${KUBELAB_RUNTIME:-}"}
     volumes: [nodes:/nodes]
@@ -653,7 +660,7 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID]
     network_mode: service:machine-1
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
-    depends_on: {set-up: *completed, supervisor: *started, machine-1: *started}
+    depends_on: {set-up: *completed, machine-1: *started}
 
   # The kubelet of a node: it runs the pods that are bound to the node, and reports their state.
   node-1:
@@ -723,7 +730,7 @@ services:
       SHELL_no_proxy: ${no_proxy:-}
     extends: {file: deploy/compose/rights.yml, service: "${KUBELAB_RUNTIME:-namespace}"}
     security_opt: []
-    depends_on: {set-up: *completed, supervisor: *started, machine-1: *started}
+    depends_on: {set-up: *completed, machine-1: *started}
 
   # Serves the addresses of Services on a node: it passes each connection on to one of the Service's pods.
   kube-proxy-1:
@@ -754,12 +761,13 @@ services:
     cap_add: [NET_ADMIN, NET_BIND_SERVICE]
     network_mode: service:machine-1
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
-    depends_on: {set-up: *completed, supervisor: *started, machine-1: *started}
+    depends_on: {set-up: *completed, machine-1: *started}
 
   # The network of node 2, in which its pods and Services have their addresses. The whole node ends and starts with it.
+  # Pausing it has no effect. To pause the node: docker compose pause node-2 kube-proxy-2
   machine-2:
     <<: *component
-    entrypoint: [deploy/compose/machine.sh, /nodes/machine-2]
+    entrypoint: [deploy/compose/machine.sh, /nodes/machine-2, "${KUBELAB_NET:-172.30.64}.102"]
     stop_grace_period: 0s
     environment: {KUBELAB_RUNTIME: "${KUBELAB_RUNTIME:-}"}
     volumes: [nodes:/nodes]
@@ -801,7 +809,7 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID]
     network_mode: service:machine-2
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
-    depends_on: {set-up: *completed, supervisor: *started, machine-2: *started}
+    depends_on: {set-up: *completed, machine-2: *started}
 
   node-2:
     <<: *component
@@ -870,7 +878,7 @@ services:
       SHELL_no_proxy: ${no_proxy:-}
     extends: {file: deploy/compose/rights.yml, service: "${KUBELAB_RUNTIME:-namespace}"}
     security_opt: []
-    depends_on: {set-up: *completed, supervisor: *started, machine-2: *started}
+    depends_on: {set-up: *completed, machine-2: *started}
 
   kube-proxy-2:
     <<: *component
@@ -900,7 +908,7 @@ services:
     cap_add: [NET_ADMIN, NET_BIND_SERVICE]
     network_mode: service:machine-2
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
-    depends_on: {set-up: *completed, supervisor: *started, machine-2: *started}
+    depends_on: {set-up: *completed, machine-2: *started}
 
   # OTEL_EXPORTER_OTLP_ENDPOINT=http://jaeger:4318 docker compose --profile tracing up: traces at http://127.0.0.1:16686
   jaeger:

@@ -150,6 +150,7 @@ services:
       - --etcd-servers=etcd-raft-0:2380,etcd-raft-1:2380,etcd-raft-2:2380
       - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --service-cluster-ip-range=10.96.0.0/16
+      - --unrouted-cidrs=10.244.0.0/16,10.96.0.0/16,10.97.0.0/16
       - --advertise-address=OWN_IP:6443
       - --service-account-signing-key-file=/pki/sa.key
       - --service-account-key-file=/pki/sa.pub
@@ -189,6 +190,7 @@ services:
       - --etcd-servers=etcd-raft-0:2380,etcd-raft-1:2380,etcd-raft-2:2380
       - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --service-cluster-ip-range=10.96.0.0/16
+      - --unrouted-cidrs=10.244.0.0/16,10.96.0.0/16,10.97.0.0/16
       - --advertise-address=OWN_IP:6443
       - --service-account-signing-key-file=/pki/sa.key
       - --service-account-key-file=/pki/sa.pub

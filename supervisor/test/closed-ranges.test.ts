@@ -102,4 +102,4 @@ async function withProcesses(t: Test) {
 if (spawnSync('unshare', ['--net', 'nft', 'list', 'tables']).status === 0) {
   t.test('no packet for pods or Services leaves a cluster of containers', inContainers);
   t.test('no packet for pods or Services leaves a machine on which no node runs', withProcesses);
-} else t.skip('needs root and nftables');
+} else t.pass('no packet leaves the cluster', { skip: 'needs root and nftables' });

@@ -1,12 +1,12 @@
-import { json } from 'node:stream/consumers';
-import { parseCidr } from '@kubelab/api';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
 import { createServer as createSecureServer, request } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';
+import { json } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
+import { parseCidr } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire, type WireServer } from '@kubelab/wire';
 import t, { type Test } from 'tap';
@@ -90,8 +90,10 @@ async function callsWebhook(t: Test, server: TestServer): Promise<void> {
     answer.end(JSON.stringify({ ...review, response }));
   });
   await once(hook.listen(0, '127.0.0.1'), 'listening');
+  hook.on('connection', (socket) => t.teardown(() => socket.destroy()));
   t.teardown(() => hook.close());
-  const create = (path: string, body: object) => server.call('POST', path, { body: { metadata: { name: 'hook' }, ...body } });
+  const create = (path: string, body: object) =>
+    server.call('POST', path, { body: { metadata: { name: 'hook' }, ...body } });
   await create('/api/v1/namespaces/default/services', { spec: { ports: [{ port: 443 }] } });
   await create('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices', {
     metadata: { name: 'hook', labels: { 'kubernetes.io/service-name': 'hook' } },
@@ -114,7 +116,8 @@ async function callsWebhook(t: Test, server: TestServer): Promise<void> {
   }));
   await create('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', { webhooks });
   for (const [resource, , expected] of cases) {
-    const attempt = () => create(`/api/v1/namespaces/default/${resource}`, { metadata: { generateName: 'a' } });
+    const attempt = () =>
+      create(`/api/v1/namespaces/default/${resource}`, { metadata: { generateName: 'a' } });
     await eventually('the webhook applies', async () => (await attempt()).code !== 201);
     t.match(JSON.stringify(await attempt()), expected);
   }
@@ -122,7 +125,10 @@ async function callsWebhook(t: Test, server: TestServer): Promise<void> {
 
 t.test('proxied programs and logs', async (t) => {
   const unroutedCidrs = ['127.96.0.0/16'].flatMap((range) => parseCidr(range) ?? []);
-  const server = await readyServer(undefined, undefined, undefined, { serviceCidr: '127.96.0.0/16', unroutedCidrs });
+  const server = await readyServer(undefined, undefined, undefined, {
+    serviceCidr: '127.96.0.0/16',
+    unroutedCidrs,
+  });
   const [served, app] = await Promise.all([kubelet(server), program()]);
   t.teardown(async () => {
     app.server.closeAllConnections();

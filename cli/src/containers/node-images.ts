@@ -4,7 +4,9 @@ import { UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, type WireClient, WireError, type WireStream } from '@kubelab/wire';
 import type { CommandHost } from '../command-line/command-host.js';
 
-const answerMs = 3_000;
+const answerMs = 10_000;
+/** A kubelet that unpacks an image on a busy machine can be silent for many seconds. */
+const silenceMaxMs = 120_000;
 const workMs = 3_600_000;
 /** Below the window of a stream's flow control. */
 const pieceBytesMax = 256 * 1024;
@@ -21,7 +23,9 @@ export async function withNodeImages<T>(
   const context = host.wireContext('kubelab');
   const clients = components(known.cluster)
     .filter(({ kind }) => kind === 'kubelet')
-    .map(({ name, listen }) => dialWire(context, { addresses: [listen], tls: known.tls, to: name }));
+    .map(({ name, listen }) =>
+      dialWire(context, { addresses: [listen], tls: known.tls, to: name, silenceMaxMs }),
+    );
   const answering = async (client: WireClient) => {
     await client.request('debug.status', { head: {}, payload: noBytes }, { deadlineMs: answerMs });
     return client;

@@ -53,7 +53,7 @@ export class ClientSession {
   constructor(
     context: WireContext,
     connection: Connection,
-    options: Pick<DialOptions, 'to' | 'describe'>,
+    options: Pick<DialOptions, 'silenceMaxMs' | 'to' | 'describe'>,
     handlers: ClientSessionHandlers,
   ) {
     this.#context = context;
@@ -64,6 +64,7 @@ export class ClientSession {
       frame: (frame) => this.#frame(frame),
       closed: (reason, cut) => this.#closed(reason, cut),
       sweep: (nowMs) => this.#sweep(nowMs),
+      silenceMaxMs: options.silenceMaxMs,
       quietMs: () => this.#quietMs(),
     });
   }

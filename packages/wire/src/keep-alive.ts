@@ -10,9 +10,11 @@ const alignMs = 250;
 export interface KeepAliveHandlers {
   /** Time without any message after which a ping is sent. */
   quietMs(): number;
+  /** Default: `limits.silenceMaxMs`. */
+  readonly silenceMaxMs?: number | undefined;
   /** Sends a ping. */
   ask(): void;
-  /** The other side has sent nothing for limits.silenceMaxMs after the ping. */
+  /** The other side has sent nothing for `silenceMaxMs` after the ping. */
   broken(silentMs: number): void;
 }
 
@@ -92,7 +94,7 @@ export class KeepAlive {
       this.#handlers.ask();
     } else {
       this.#silentChecks += 1;
-      if (this.silentMs >= limits.silenceMaxMs) {
+      if (this.silentMs >= (this.#handlers.silenceMaxMs ?? limits.silenceMaxMs)) {
         this.#handlers.broken(this.silentMs);
         return;
       }

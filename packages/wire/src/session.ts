@@ -19,6 +19,8 @@ export interface SessionHandlers {
   sweep(nowMs: number): number;
   /** Time without any message after which this side sends a ping. */
   quietMs(): number;
+  /** Default: `limits.silenceMaxMs`. */
+  readonly silenceMaxMs?: number | undefined;
 }
 
 /** Description of a frame for traces, and for faults that affect certain kinds. */
@@ -88,6 +90,7 @@ export class Session {
     this.#sender = new LinkSender(world, context.links, connection);
     this.#keepAlive = new KeepAlive(world, {
       quietMs: () => handlers.quietMs(),
+      silenceMaxMs: handlers.silenceMaxMs,
       ask: () => this.send({ type: 'ping' }),
       broken: (silentMs) => this.close(closeCodes.goingAway, `no answer for ${silentMs} ms`),
     });

@@ -193,6 +193,18 @@ t.test('a blocked link is silent, and the connection ends by keep-alive', async 
   });
 });
 
+t.test('a client with a longer limit for silence waits for a slow server', async (t) => {
+  const hosts = new Hosts();
+  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  await hosts.run(async () => {
+    await hosts.serve(a, [echo]);
+    const client = hosts.dial(b, ['a'], { silenceMaxMs: 60_000 });
+    await client.request('echo', message(0));
+    a.links.set('b', { delayMs: 2 * limits.silenceMaxMs });
+    t.equal((await client.request('echo', message(1))).head, 1);
+  });
+});
+
 t.test('a stopping server refuses new requests and finishes accepted ones', async (t) => {
   const hosts = new Hosts();
   const [a, b, c] = [hosts.host('a'), hosts.host('b'), hosts.host('c')];

@@ -97,10 +97,13 @@ t.test('the page shows the pod of a lost node being replaced', async (t) => {
   await page.emulateMedia({ reducedMotion: 'reduce' });
 });
 
-t.test('a view whose styles fail to load says so', async (t) => {
+t.test('a view whose styles fail to load says so, and the page tries again', async (t) => {
   const tab = await page.context().newPage();
+  await tab.route('**/topology-view-*.css', (route) => route.abort(), { times: 1 });
+  await tab.goto(new URL(page.url()).origin, { waitUntil: 'commit' });
+  await tab.locator('[aria-label^=mover]').first().waitFor({ timeout: patienceMs });
   await tab.route('**/topology-view-*.css', (route) => route.abort());
-  await tab.goto(new URL(page.url()).origin);
+  await tab.reload();
   t.match(await tab.getByRole('alert').textContent({ timeout: patienceMs }), /Topology could not be loaded/);
   await tab.close();
 });

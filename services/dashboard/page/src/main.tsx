@@ -6,11 +6,13 @@ import { render } from 'preact';
 import { App } from './app.js';
 import { fetchView } from './lazy.js';
 import { route } from './router.js';
+import { reloadAfterFailedLoad } from './second-try.js';
 import { loadSession } from './session.js';
 import { startTab } from './tab/start.js';
 import { startTheme } from './theme.js';
 import { viewOf } from './views.js';
 
+reloadAfterFailedLoad();
 // `kubelab site` adds this element.
 const build = document.querySelector<HTMLMetaElement>('meta[name=kubelab-tab]')?.content;
 // Load the session and the first view in parallel.

@@ -17,6 +17,7 @@ export class MessageFeed {
   readonly #context: WireContext;
   readonly #calls: Calls;
   readonly #since = new Map<string, number>();
+  readonly #streams = new Set<AbortController>();
   #running: AbortController | undefined;
   #listener: (record: MessageRecord) => void = () => {};
 
@@ -39,6 +40,7 @@ export class MessageFeed {
 
   stop(): void {
     this.#running?.abort();
+    for (const stream of this.#streams) stream.abort();
     this.#running = undefined;
     this.#listener = () => {};
   }
@@ -50,8 +52,7 @@ export class MessageFeed {
     while (!signal.aborted && this.#calls.client(name) === client) {
       const request = { head: { since: this.#since.get(name) ?? 0 }, payload: noBytes };
       const own = new AbortController();
-      const end = () => own.abort();
-      signal.addEventListener('abort', end, { once: true });
+      this.#streams.add(own);
       try {
         const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: own.signal };
         for await (const { head } of client.openStream('debug.messages', request, options))
@@ -60,7 +61,7 @@ export class MessageFeed {
         // The component disconnected. The loop reopens the stream.
         if (!(error instanceof WireError)) throw error;
       }
-      signal.removeEventListener('abort', end);
+      this.#streams.delete(own);
       if (!signal.aborted) await timers.sleep(reconnectMs);
     }
   }

@@ -1,0 +1,19 @@
+const delayMs = 1_000;
+
+/**
+ * Reloads the page once if a script or a style fails to load before the user has done anything. Browsers
+ * abort requests when the machine's interfaces change, as when Docker starts containers, and do not repeat a
+ * failed import.
+ */
+export function reloadAfterFailedLoad(): void {
+  const [visit] = performance.getEntriesByType('navigation');
+  if (visit instanceof PerformanceNavigationTiming && visit.type === 'reload') return;
+  let isUsed = false;
+  const used = () => {
+    isUsed = true;
+  };
+  for (const type of ['pointerdown', 'keydown']) addEventListener(type, used, { once: true, capture: true });
+  addEventListener('vite:preloadError', () => setTimeout(() => isUsed || location.reload(), delayMs), {
+    once: true,
+  });
+}

@@ -36,6 +36,8 @@ x-component: &component
     # A collector that gets spans besides the built-in one: http://jaeger:4318 with the profile \`tracing\`.
     OTEL_EXPORTER_OTLP_ENDPOINT: \${OTEL_EXPORTER_OTLP_ENDPOINT:-}
     OTEL_EXPORTER_OTLP_HEADERS: \${OTEL_EXPORTER_OTLP_HEADERS:-}
+    # \`./kubelab logs\` has all lines. With \`text\` or \`json\`, the containers print them too.
+    KUBELAB_LOG_FORMAT: \${KUBELAB_LOG_FORMAT:-brief}
     # The component keeps files there for the health check.
     KUBELAB_HEALTH_DIRECTORY: /run/kubelab
     # It shows which containers machine-N run (deploy/compose/machine.sh).

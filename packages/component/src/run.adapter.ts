@@ -13,6 +13,7 @@ import {
 } from '@kubelab/telemetry';
 import { createLinks, type WireService } from '@kubelab/wire';
 import { createRealWorld, type TimingsName, timingsNames, type World } from '@kubelab/world';
+import { briefLog } from './brief-log.js';
 import { chunkCollector } from './chunk-collection.js';
 import { withKubeconfigDefaults } from './client-flags.js';
 import type { ComponentConfig, RunningComponent } from './contract.js';
@@ -148,9 +149,16 @@ function ownArgs(
   return own;
 }
 
-const terminal = {
-  write: (line: string) => void process.stdout.write(`${formatLogLine(line, { colour: true })}\n`),
-};
+/** Returns the destination of a log without a file. Undefined stands for JSON lines on standard output. */
+function standardOutput({ clock }: World, isReady: () => boolean) {
+  const { isTTY = false } = process.stdout;
+  const format = process.env.KUBELAB_LOG_FORMAT || (isTTY ? 'text' : 'json');
+  const print = (text: string) => void process.stdout.write(`${text}\n`);
+  if (format === 'brief') return briefLog(clock, { isReady, print });
+  if (format === 'text') return { write: (line: string) => print(formatLogLine(line, { colour: isTTY })) };
+  if (format !== 'json') throw new FlagError(`KUBELAB_LOG_FORMAT is brief, text or json, not '${format}'`);
+  return undefined;
+}
 
 async function run<S extends Readonly<Record<string, FlagSpec>>>(
   definition: ComponentDefinition<S>,
@@ -163,6 +171,8 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   if (level === undefined)
     throw new FlagError(`--log-level is one of ${logLevels.join(', ')}, not '${common['log-level']}'`);
   const logPath = common['log-file'] === '' ? undefined : common['log-file'];
+  let running: RunningComponent | undefined;
+  const readiness = { ready: () => running?.ready() ?? false };
   const telemetry = createTelemetry({
     component: definition.component,
     instance: common.name,
@@ -172,7 +182,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
     keepsJournal: true,
     logBytesMax: common['log-file-max-size'] * 2 ** 20,
     samplingRatio: common['tracing-sampling-rate-per-million'] / 1e6,
-    destination: logPath === undefined && process.stdout.isTTY ? terminal : undefined,
+    destination: logPath === undefined ? standardOutput(world, readiness.ready) : undefined,
   });
   process.on('uncaughtException', (error) => logAndExit(telemetry, 'uncaught exception', error));
   process.on('unhandledRejection', (error) => logAndExit(telemetry, 'unhandled rejection', error));
@@ -185,7 +195,6 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   // Logs, spans and messages use the real clock, because people compare those of several components.
   const faulty = faultyWorld(world);
   const ownWorld = { timings: readTimings(common.timings), ...faulty.world };
-  let running: RunningComponent | undefined;
   let health: HealthFiles | undefined;
   try {
     const isStandalone = common['cert-file'] === '' && 'program' in definition.flags;
@@ -222,7 +231,6 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
     // Health files must exist before the component starts: members of a new store wait for each other, and
     // Swarm's DNS resolves only healthy containers.
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
-    const readiness = { ready: () => running?.ready() ?? false };
     if (directory !== '')
       health = keepHealthFiles({ directory, name: common.name, running: readiness, log: telemetry.log });
     running = await withLifeSteps(world, telemetry, () =>

@@ -21,9 +21,12 @@ import type { CommandHost } from '../../command-line/command-host.js';
 import { joiningServices } from '../../containers/docker-plan.js';
 import { pathOnMachine } from '../access/env.js';
 import { type Attempt, printWelcome, storeAttempts } from '../cluster/welcome.js';
+import { tellIncidents } from './incident-news.js';
 
 /** After this time, the supervisor names the components that it still waits for. */
-const warnAfterMs = 60_000;
+const reportAfterMs = 60_000;
+/** After this time, it says what to do about them. A busy machine needs minutes to start all containers. */
+const warnAfterMs = 240_000;
 
 const unknownToCompose =
   "Compose does not know all components that were added to this cluster; './kubelab finish' creates their containers";
@@ -44,6 +47,7 @@ export async function superviseContainers(
 ): Promise<void> {
   const { world, terminal } = host;
   const startedMs = world.clock.monotonicMs();
+  const sinceMs = world.clock.nowMs();
   const known = await requireCluster(world, dataDirectory);
   const { cluster, tls } = known;
   const context = host.wireContext('supervisor');
@@ -79,19 +83,29 @@ export async function superviseContainers(
   const interrupted = new Promise<'interrupted'>((resolve) =>
     host.onInterrupt(async () => resolve('interrupted')),
   );
-  const late = world.timers.setTimeout(async () => {
-    for (const line of waitingLines(await supervisor.status())) terminal.print(line);
-  }, warnAfterMs);
+  const printLater = (linesOf: typeof waitingLines, delayMs: number) =>
+    world.timers.setTimeout(async () => {
+      for (const line of linesOf(await supervisor.status())) terminal.print(line);
+    }, delayMs);
+  const late = [printLater(startingLines, reportAfterMs), printLater(waitingLines, warnAfterMs)];
+  terminal.print('kubelab is starting; a link to its web page follows');
   if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
-    late.cancel();
+    for (const timer of late) timer.cancel();
     await greet(host, known, world.clock.monotonicMs() - startedMs);
     const directory = host.env.KUBELAB_HEALTH_DIRECTORY;
     const { log } = context.telemetry;
     if (directory !== undefined)
       keepHealthFiles({ directory, name: supervisorContainer.host, running: { ready: () => true }, log });
-    await interrupted;
+    const stop = new AbortController();
+    await Promise.race([interrupted, tellIncidents(host, dataDirectory, { sinceMs, signal: stop.signal })]);
+    stop.abort();
   }
   await supervisor.close();
+}
+
+function startingLines({ components: all }: ClusterStatus): string[] {
+  const names = all.filter(({ ready }) => !ready).map(({ name }) => name);
+  return names.length === 0 ? [] : [`kubelab is still starting, and waits for ${names.join(', ')}`];
 }
 
 /** Names the components that are not ready, and the logs to read. */

@@ -21,6 +21,8 @@ const checkIntervalMs = 2_000;
  * ignores pauses of this process.
  */
 const silentAfterChecks = 3;
+/** The address of kube-dns is also refused while another server is creating that Service. */
+const createAttemptsMax = 10;
 
 export interface PublisherOptions {
   readonly world: World;
@@ -135,7 +137,7 @@ export class Publisher {
     this.#options.log.warn({ error }, 'the Service kube-dns could not be updated');
   }
 
-  async #createService(): Promise<void> {
+  async #createService(attempt = 1): Promise<void> {
     const { client, services, clusterIp, log } = this.#options;
     const wanted = dnsService(clusterIp);
     const known = services.get(`${dnsNamespace}/${wanted.metadata.name}`);
@@ -145,6 +147,12 @@ export class Publisher {
     } catch (error) {
       if (reasonOf(error) === 'AlreadyExists') return; // Another server was faster.
       if (reasonOf(error) !== 'Invalid') throw error;
+      if (attempt < createAttemptsMax) {
+        this.#options.world.timers.setTimeout(() => {
+          if (this.#isReady) this.#enqueue(() => this.#createService(attempt + 1));
+        }, retryDelayMs);
+        return;
+      }
       // Trying again would not help: another Service has the address, or it is not in the cluster's range.
       log.error(
         { error, clusterIp },

@@ -1,0 +1,24 @@
+import type { IncidentSummary } from '@kubelab/history/incidents';
+import t from 'tap';
+import { IncidentNews } from '../src/commands/compose/incident-news.js';
+
+t.test('each change of an incident is told once', async (t) => {
+  const news = new IncidentNews();
+  const incident: IncidentSummary = {
+    id: 1,
+    title: 'dns-0 ended',
+    state: 'ongoing',
+    startMs: 0,
+    lastMs: 0,
+    open: [],
+    subjects: [],
+    stepCount: 1,
+  };
+  const told = (change: Partial<IncidentSummary>) => news.linesOf({ ...incident, ...change });
+  t.same(told({}), ['Incident 1: dns-0 ended']);
+  t.same(told({ id: 2 }), ['Incident 2: dns-0 ended']);
+  t.same(told({ remedies: ['Down for 900 ms: start it.'] }), ['Incident 1: Down for 900 ms: start it.']);
+  t.same(told({ remedies: ['Down for 1.9 s: start it.'] }), []);
+  t.match(told({ state: 'resolved' }), [/works again/, /kubelab incidents 1/]);
+  t.same(told({ state: 'resolved' }), []);
+});

@@ -1,0 +1,36 @@
+import { formatLogLine } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+
+/** Starts and failovers have warnings. They only matter if a start has not succeeded in this time. */
+const startMs = 120_000;
+/** A message is not repeated within this time. */
+const repeatMs = 60_000;
+/** Beyond this number of different messages, all of them count as new. */
+const messagesMax = 256;
+
+/**
+ * Returns a destination of log lines for a terminal that many components share. It prints errors as one line
+ * of text each, and warnings only while the component's start is stuck. history-0 gets all lines anyway.
+ */
+export function briefLog(
+  clock: Pick<World['clock'], 'monotonicMs'>,
+  { isReady, print }: { isReady(): boolean; print(text: string): void },
+): { write(line: string): void } {
+  const startedMs = clock.monotonicMs();
+  const printedAtMs = new Map<string, number>();
+  let wasReady = false;
+  return {
+    write: (line) => {
+      const nowMs = clock.monotonicMs();
+      wasReady ||= isReady();
+      const isStuck = !wasReady && nowMs - startedMs > startMs;
+      if (!line.startsWith('{"level":"error"') && !(isStuck && line.startsWith('{"level":"warn"'))) return;
+      const { error, ...fields } = JSON.parse(line);
+      if (nowMs - (printedAtMs.get(fields.msg) ?? Number.NEGATIVE_INFINITY) < repeatMs) return;
+      if (printedAtMs.size >= messagesMax) printedAtMs.clear();
+      printedAtMs.set(fields.msg, nowMs);
+      const msg = error === undefined ? fields.msg : `${fields.msg}: ${error.message ?? error}`;
+      print(formatLogLine(JSON.stringify({ ...fields, msg }), { colour: false }));
+    },
+  };
+}

@@ -1,0 +1,23 @@
+import { createTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { briefLog } from '../src/brief-log.js';
+
+t.test('the brief log has errors, and the warnings of a start that is stuck', async (t) => {
+  let [nowMs, isReady] = [0, false];
+  const lines: string[] = [];
+  const print = (text: string) => void lines.push(text.slice(13).replace(/ +/g, ' '));
+  const destination = briefLog({ monotonicMs: () => nowMs }, { isReady: () => isReady, print });
+  const world = createRealWorld({ host: 'dns-0' });
+  const { log } = createTelemetry({ component: 'dns', instance: 'dns-0', world, destination });
+  log.warn({}, 'no apiserver yet');
+  log.error({ error: new Error('disk full') }, 'cannot write');
+  log.error({}, 'cannot write');
+  nowMs = 121_000;
+  log.warn({ tries: 9 }, 'no apiserver yet');
+  isReady = true;
+  log.info({}, 'serving');
+  isReady = false;
+  log.warn({}, 'a failover');
+  t.same(lines, ['E dns-0 cannot write: disk full', 'W dns-0 no apiserver yet tries=9']);
+});

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { isBrief } from '../src/brief.js';
 import { testCluster } from '../src/cluster.js';
 import { readyPods } from '../src/echo.js';
 import { until } from '../src/run.js';
@@ -10,6 +11,7 @@ t.teardown(() => cluster.remove());
 
 const nodePort = 30_280;
 const replicas = 6;
+const replicasMax = isBrief ? 15 : 30;
 /**
  * How long requests may fail after a node is lost. Connections to its pods fail until they are removed from
  * the endpoints. kube-proxy tries the next pod if one refuses a connection, so only connections that were
@@ -77,22 +79,25 @@ async function scale(to: number): Promise<void> {
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=90s');
 }
 
-t.test('200 clients notice nothing while 3 pods become 30, are replaced, and become 3', async (t) => {
-  const kubectl = cluster.kubectl();
-  await scale(3);
-  load = serviceLoad(urls, { clients: 100, pauseMs: 500 });
-  await scale(30);
-  noneFailed(t, load, 'during the scale-up');
-  await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
-  await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-  noneFailed(t, load, 'during the rolling update');
-  await scale(3);
-  await load.stop();
-  noneFailed(t, load, 'during the scale-down');
-  t.ok(load.answered() > 1_000, `${load.answered()} requests`);
-  await scale(replicas);
-  load = serviceLoad(urls, { clients: 2, pauseMs: 10 });
-});
+t.test(
+  `200 clients notice nothing while 3 pods become ${replicasMax}, are replaced, and become 3`,
+  async (t) => {
+    const kubectl = cluster.kubectl();
+    await scale(3);
+    load = serviceLoad(urls, { clients: 100, pauseMs: 500 });
+    await scale(replicasMax);
+    noneFailed(t, load, 'during the scale-up');
+    await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
+    await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
+    noneFailed(t, load, 'during the rolling update');
+    await scale(3);
+    await load.stop();
+    noneFailed(t, load, 'during the scale-down');
+    t.ok(load.answered() > 1_000, `${load.answered()} requests`);
+    await scale(replicas);
+    load = serviceLoad(urls, { clients: 2, pauseMs: 10 });
+  },
+);
 
 t.test('a drain waits for the disruption budget, and continues when the budget allows it', async (t) => {
   const kubectl = cluster.kubectl();

@@ -2,13 +2,10 @@ import type { LabSummary } from '@kubelab/chaos';
 import t from 'tap';
 import { call, perform, shell, startRun } from './support.js';
 
-/** These labs depend most on the tab's supervisor. KUBELAB_ALL_LABS=1 runs the remaining labs too. */
-const chosen = ['leader-failover', 'full-disk'];
-
 const run = await startRun();
 const { labs } = await call<{ labs: LabSummary[] }>(run, 'chaos-0', 'lab.list');
 
-for (const lab of process.env.KUBELAB_ALL_LABS === '1' ? labs.map(({ name }) => name) : chosen)
+for (const { name: lab } of labs)
   t.test(`the lab ${lab} passes with a clean verdict`, async (t) => {
     const frames = await perform(run, {
       type: 'stream',

@@ -1,15 +1,34 @@
 import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { isBrief } from '../src/brief.js';
+import { root, testCluster } from '../src/cluster.js';
 import { runLab } from '../src/labs.js';
 
-/** Runs the labs in examples/labs that are about the store. */
-const cluster = testCluster({ port: 26_843, nodes: 1 });
+/** Runs the labs in examples/labs with processes. */
+const cluster = testCluster({ port: 26_843, nodes: 2 });
 
 t.teardown(() => cluster.remove());
-t.before(() => cluster.up());
+t.before(async () => {
+  await cluster.up();
+  // After the tour in the README this pod exists, and it has the same label as the labs' pods.
+  await cluster.kubelab('kubectl', 'apply', '-f', join(root, 'examples/web.yaml'));
+});
 
-for (const name of ['leader-failover', 'split-brain-that-is-not', 'slow-disk', 'full-disk'])
+/** These need real processes, a real resolver and real TLS for their proof. */
+const real = ['lost-node', 'lost-database', 'expired-certificate'];
+/** The tests of the tab prove these in virtual time. */
+const repeated = [
+  'leader-failover',
+  'split-brain-that-is-not',
+  'slow-disk',
+  'full-disk',
+  'stuck-rollout',
+  'watch-storm',
+  'rolling-update',
+];
+
+for (const name of isBrief ? real : [...repeated, ...real])
   t.test(`lab ${name}`, { timeout: 180_000 }, (t) => runLab(t, cluster, name));
 
 t.test('the labs are listed with their purpose', async (t) => {

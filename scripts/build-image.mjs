@@ -27,7 +27,8 @@ const nativePackage = 'lmdb';
 const unused = /\/lmdb\/(dependencies|src)$|\.map$|\.d\.c?ts$|\/node_modules\/\.bin$|\.musl\.node$/;
 
 const services = readdirSync(join(root, 'services')).map((name) => `services/${name}`);
-await run('node_modules/typescript/bin/tsc', '-b', 'cli', 'tab', ...services);
+// `npm run check` checks the types.
+await run('node_modules/typescript/bin/tsc', '-b', '--noCheck', 'cli', 'tab', ...services);
 await Promise.all(['programs', 'page', 'tab'].map((part) => run(`scripts/build-${part}.mjs`)));
 for (const path of [...filesOf(files), ...more]) copy(path);
 for (const path of packagesOf(nativePackage))

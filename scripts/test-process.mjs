@@ -9,7 +9,16 @@ import { secondsOf, timed } from './processor-time.mjs';
 
 /** After the limit of a hanging test, tap lists its open handles within this time. */
 const lastWordsMs = 10_000;
-const nodeFlags = ['--enable-source-maps', '--require', join(root, 'scripts/no-async-hooks.cjs')];
+/** Most code of a test runs too briefly to repay its optimization. Later versions of Node.js lack this flag. */
+const speedFlags = process.version.startsWith('v20.') ? ['--interrupt-budget=1000000'] : [];
+/** Fewer garbage collections. A short file with a process of its own may measure memory, so it does not get it. */
+const largeYoungHeap = '--max-semi-space-size=64';
+const nodeFlags = [
+  ...speedFlags,
+  '--enable-source-maps',
+  '--require',
+  join(root, 'scripts/no-async-hooks.cjs'),
+];
 const groupEndMs = 15_000;
 const outputCharactersMax = 50_000_000;
 
@@ -21,7 +30,7 @@ export async function runFile(file, { limitSeconds, env, live, daemons }) {
     if (output.length < outputCharactersMax) output += text;
     if (live) process.stdout.write(text);
   };
-  const process_ = startTests([file], {
+  const process_ = startTests(file.includes('.long.') ? [largeYoungHeap, file] : [file], {
     env: { ...env, TAP_TIMEOUT: String(limitSeconds) },
     onText,
     daemons,
@@ -71,7 +80,7 @@ export async function runGroup(files, { limitSeconds, env, daemons, onResult }) 
     if (output.length > outputCharactersMax) output = output.slice(-outputCharactersMax / 2);
   };
   const limits = { TAP_TIMEOUT: String(limitSeconds * files.length) };
-  const script = ['scripts/test-group.mjs', String(limitSeconds), ...files];
+  const script = [largeYoungHeap, 'scripts/test-group.mjs', String(limitSeconds), ...files];
   const process_ = startTests(script, { env: { ...env, ...limits }, onText, daemons });
   const hangs = setTimeout(
     () => {

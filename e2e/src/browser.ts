@@ -4,7 +4,13 @@ import type { TestCluster } from './cluster.js';
 
 /** Long enough for a view to appear on a busy machine. */
 const patienceMs = 90_000;
-const places = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
+/** The headless shell has the same engine, and saves the processor time for the browser's own windows. */
+const places = [
+  '/usr/bin/chromium-headless-shell',
+  '/usr/bin/chromium',
+  '/usr/bin/chromium-browser',
+  '/usr/bin/google-chrome',
+];
 
 /**
  * The dashboard in Chromium, signed in with the link from `kubelab dashboard`. Records

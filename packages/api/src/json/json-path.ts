@@ -1,107 +1,215 @@
+import { goText } from '../patch/go-text.js';
+import { goJson, goNumber } from './go-json.js';
 import { isObject } from './json.js';
+import { fail, JsonPathError, type Path, parseTemplate, type Step } from './json-path-syntax.js';
 
-type Step =
-  | { readonly is: 'field'; readonly name: string }
-  | { readonly is: 'index'; readonly at: number }
-  | { readonly is: 'all' }
-  | { readonly is: 'deep'; readonly name: string }
-  | {
-      readonly is: 'filter';
-      readonly path: readonly string[];
-      readonly operator: string;
-      readonly value: unknown;
-    };
-
-/** Returns all values to which the path leads. Never throws. */
+/** Returns all values to which the path leads. */
 export type JsonPath = (value: unknown) => unknown[];
 
-const token =
-  /\.\.([\w-]+)|\.([\w$-]+|\*)|\['((?:[^'\\]|\\.)*)'\]|\["((?:[^"\\]|\\.)*)"\]|\[(-?\d+|\*)\]|\[\?\(@((?:\.[\w-]+)*)\s*(==|!=|<=|>=|<|>)?\s*((?:"[^"]*"|'[^']*'|[^)]*)?)\)\]/y;
+/** Steps such as `..a..a` and `[0,0]` multiply their results. A search fails after this many values. */
+const objectValuesMax = 200_000;
+const listValuesMax = 20_000_000;
+const rangeDepthMax = 100;
 
 /**
- * Parses the JSONPath expressions of printer columns
- * (https://kubernetes.io/docs/reference/kubectl/jsonpath/): fields, indices, `*`, `..name` and filters with
- * one comparison. Returns undefined for other expressions.
+ * Parses a template: text with `{PATH}`, `{"literal"}` and `{range PATH}...{end}`. The returned function
+ * gives the values of each of these parts. Both throw JsonPathError.
  */
-export function parseJsonPath(text: string): JsonPath | undefined {
-  const steps: Step[] = [];
-  token.lastIndex = 0;
-  while (token.lastIndex < text.length) {
-    const match = token.exec(text);
-    if (match === null) return undefined;
-    steps.push(stepOf(match));
+export function parseJsonPathTemplate(text: string): (value: unknown) => unknown[][] {
+  const paths = parseTemplate(text, false);
+  return (value) => new Search(false, listValuesMax).template(paths, value, 0);
+}
+
+/**
+ * Parses one path without its braces. Returns undefined if it is invalid. The path never throws: in
+ * Kubernetes' dialect an error leaves no result, while the forgiving one skips the value that caused it.
+ */
+export function parseJsonPath(
+  text: string,
+  dialect: 'kubernetes' | 'forgiving' = 'forgiving',
+): JsonPath | undefined {
+  const isForgiving = dialect === 'forgiving';
+  const [path] = orNothing(() => parseTemplate(`{${text}}`, isForgiving));
+  if (path === undefined || path.some(({ is }) => is === 'word' || (isForgiving && is === 'constant')))
+    return undefined;
+  return (value) => orNothing(() => new Search(isForgiving, objectValuesMax).follow(path, [value]));
+}
+
+/** Prints a result as `kubectl get -o jsonpath` does. */
+export function jsonPathText(value: unknown): string {
+  if (typeof value === 'number') return goNumber(value);
+  return typeof value === 'string' ? value : goJson(value);
+}
+
+function orNothing<T>(find: () => T[]): T[] {
+  try {
+    return find();
+  } catch (error) {
+    if (error instanceof JsonPathError) return [];
+    throw error;
   }
-  return (value) =>
-    steps.reduce<unknown[]>(
-      // Deduplicates: `..a..a` reaches an object by many routes, and each further step would multiply them.
-      (found, step) =>
-        (step.is === 'deep' ? [...new Set(found)] : found).flatMap((parent) => take(step, parent)),
-      [value],
-    );
 }
 
-function stepOf(match: RegExpExecArray): Step {
-  const [, deep, field, single, double, index, filter, operator, value = ''] = match;
-  if (deep !== undefined) return { is: 'deep', name: deep };
-  if (field !== undefined) return field === '*' ? { is: 'all' } : { is: 'field', name: field };
-  const quoted = single ?? double;
-  if (quoted !== undefined) return { is: 'field', name: quoted.replace(/\\(.)/g, '$1') };
-  if (index !== undefined) return index === '*' ? { is: 'all' } : { is: 'index', at: Number(index) };
-  const path = (filter ?? '').split('.').filter((name) => name !== '');
-  return { is: 'filter', path, operator: operator ?? '', value: literal(value.trim()) };
+const keywordOf = ([first]: Path) => (first?.is === 'word' ? first.name : undefined);
+
+/** Returns the position of the `{end}` of the range at `start`, or -1. */
+function endOf(paths: readonly Path[], start: number): number {
+  let open = 0;
+  return paths.findIndex((path, at) => {
+    if (at >= start) open += Number(keywordOf(path) === 'range') - Number(keywordOf(path) === 'end');
+    return at > start && open === 0;
+  });
 }
 
-function literal(text: string): unknown {
-  const quoted = /^(["'])(.*)\1$/.exec(text);
-  if (quoted !== null) return quoted[2];
-  if (text === 'true' || text === 'false') return text === 'true';
-  return text !== '' && !Number.isNaN(Number(text)) ? Number(text) : text;
-}
+class Search {
+  readonly #isForgiving: boolean;
+  #valuesLeft: number;
 
-function take(step: Step, value: unknown): unknown[] {
-  switch (step.is) {
-    case 'field':
-      return isObject(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : [];
-    case 'index': {
-      if (!Array.isArray(value)) return [];
-      const item: unknown = value.at(step.at);
-      return item === undefined ? [] : [item];
+  constructor(isForgiving: boolean, valuesMax: number) {
+    this.#isForgiving = isForgiving;
+    this.#valuesLeft = valuesMax;
+  }
+
+  template(paths: readonly Path[], value: unknown, depth: number): unknown[][] {
+    if (depth > rangeDepthMax) fail(`ranges are nested deeper than ${rangeDepthMax} levels`);
+    let end = -1;
+    return this.#counted(paths).flatMap((path, at) => {
+      if (at <= end) return [];
+      if (keywordOf(path) !== 'range') return [this.follow(path, [value])];
+      // Without an {end}, the rest is printed for each item, and once more for the value itself.
+      end = endOf(paths, at);
+      const body = paths.slice(at + 1, end < 0 ? undefined : end);
+      return this.follow(path.slice(1), [value]).flatMap((item) => this.template(body, item, depth + 1));
+    });
+  }
+
+  follow(path: Path, start: unknown[]): unknown[] {
+    return path.reduce((values, step) => this.#step(step, values), start);
+  }
+
+  #counted<T>(values: readonly T[]): readonly T[] {
+    this.#valuesLeft -= values.length;
+    return this.#valuesLeft < 0 ? fail('the path leads to too many values') : values;
+  }
+
+  #step(step: Step, values: unknown[]): unknown[] {
+    const each = (take: (value: unknown) => unknown[], from = values) =>
+      from.flatMap((value) => this.#counted(this.#isForgiving ? orNothing(() => take(value)) : take(value)));
+    switch (step.is) {
+      case 'word':
+        return fail(
+          step.name === 'end' ? 'not in range, nothing to end' : `unrecognized identifier ${step.name}`,
+        );
+      case 'constant':
+        return typeof step.value === 'string' ? [step.value] : each(() => [step.value]);
+      case 'field':
+        return each((value) =>
+          isObject(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : [],
+        );
+      case 'children':
+        return each((value) =>
+          typeof value === 'string' && !this.#isForgiving
+            ? [...new TextEncoder().encode(value)]
+            : children(value),
+        );
+      case 'descendants':
+        return each(descendants, this.#isForgiving ? [...new Set(values)] : values);
+      case 'index':
+      case 'slice': {
+        // Kubernetes stops at the first list from which the slice takes nothing.
+        const stop = this.#isForgiving
+          ? -1
+          : values.findIndex((value) => value !== null && slice(step, value).length === 0);
+        return each(
+          (value) => (value === null ? [] : slice(step, value)),
+          stop < 0 ? values : values.slice(0, stop),
+        );
+      }
+      case 'union':
+        return step.paths.flatMap((path) => this.follow(path, values));
+      case 'filter':
+        return each((value) =>
+          Array.isArray(value)
+            ? this.#counted(value).filter((item) => this.#holds(step, item))
+            : fail(`${goText(value)} is not array or slice and cannot be filtered`),
+        );
+      default:
+        return step satisfies never;
     }
-    case 'all':
-      return Array.isArray(value) ? value : isObject(value) ? Object.values(value) : [];
-    case 'deep':
-      return descendants(value).flatMap((descendant) => take({ is: 'field', name: step.name }, descendant));
-    case 'filter':
-      return (Array.isArray(value) ? value : []).filter((item) => holds(step, item));
-    default:
-      return step satisfies never;
+  }
+
+  #holds({ left, operator, right }: Step & { is: 'filter' }, item: unknown): boolean {
+    if (operator === '') {
+      // In Kubernetes, a path that fails counts as present.
+      const [isPresent = true] = orNothing(() => [this.follow(left, [item]).length > 0]);
+      return isPresent;
+    }
+    const a = this.#operand(left, item);
+    const b = a && this.#operand(right, item);
+    if (a === undefined || b === undefined) return false;
+    const signs = operators.get(operator) ?? fail(`unrecognized filter operator ${operator}`);
+    const obstacle = obstacleOf(a.type, b.type, operator);
+    if (obstacle === undefined) return signs.includes(signOf(a.value, b.value));
+    return this.#isForgiving ? operator === '!=' : fail(obstacle);
+  }
+
+  #operand(path: Path, item: unknown): { value: unknown; type: string } | undefined {
+    const [value, ...more] = this.follow(path, [item]);
+    if (more.length > 0) fail('can only compare one element at a time');
+    const last = path.at(-1);
+    const isFloat =
+      (last?.is === 'constant' && last.isFloat) || (this.#isForgiving && typeof value === 'number');
+    return value === undefined ? undefined : { value, type: isFloat ? 'float64' : goTypeOf(value) };
   }
 }
 
+const operators = new Map(
+  Object.entries({ '<': [-1], '<=': [-1, 0], '==': [0], '!=': [-1, 1], '>=': [0, 1], '>': [1] }),
+);
+
+function obstacleOf(a: string, b: string, operator: string): string | undefined {
+  const invalid = 'invalid type for comparison';
+  if (`${a}${b}`.includes('interface')) return invalid;
+  if (a !== b) return 'incompatible types for comparison';
+  return a === 'bool' && /[<>]/.test(operator) ? invalid : undefined;
+}
+
+function signOf(a: unknown, b: unknown): number {
+  const comparable = (value: unknown) =>
+    typeof value === 'string' || typeof value === 'bigint' ? value : Number(value);
+  return Number(comparable(a) > comparable(b)) - Number(comparable(a) < comparable(b));
+}
+
+function goTypeOf(value: unknown): string {
+  if (typeof value === 'object') return 'map[string]interface {}';
+  if (typeof value === 'bigint' || Number.isSafeInteger(value)) return 'int64';
+  return typeof value === 'number' ? 'float64' : typeof value === 'boolean' ? 'bool' : 'string';
+}
+
+function children(value: unknown): unknown[] {
+  return typeof value === 'object' && value !== null ? Object.values(value) : [];
+}
+
+/** Returns the value and those within it, as far as they have content. */
 function descendants(value: unknown): unknown[] {
-  if (typeof value !== 'object' || value === null) return [];
-  return [value, ...Object.values(value).flatMap(descendants)];
+  const inner = children(value);
+  return inner.length > 0 || (typeof value === 'string' && value !== '')
+    ? [value, ...inner.flatMap(descendants)]
+    : [];
 }
 
-function holds({ path, operator, value }: Step & { is: 'filter' }, item: unknown): boolean {
-  const found = path.reduce<unknown>((inner, name) => (isObject(inner) ? inner[name] : undefined), item);
-  switch (operator) {
-    case '':
-      return found !== undefined;
-    case '==':
-      return found === value;
-    case '!=':
-      return found !== undefined && found !== value;
-    default:
-      return ordered(operator, found, value);
-  }
-}
-
-function ordered(operator: string, a: unknown, b: unknown): boolean {
-  const comparable =
-    (typeof a === 'number' && typeof b === 'number') || (typeof a === 'string' && typeof b === 'string');
-  if (!comparable) return false;
-  if (operator === '<') return a < b;
-  if (operator === '<=') return a <= b;
-  return operator === '>' ? a > b : a >= b;
+function slice(step: Step & { is: 'index' | 'slice' }, list: unknown): unknown[] {
+  if (!Array.isArray(list)) fail(`${goTypeOf(list)} is not array or slice`);
+  const { length } = list;
+  const placed = (at: number) => (at < 0 ? at + length : at);
+  const [from, to, stride] =
+    step.is === 'index'
+      ? [placed(step.at), placed(step.at) + 1, 1]
+      : [placed(step.from), placed(step.to ?? length), step.stride];
+  if (from === to) return [];
+  if (from < 0 || from >= length) fail(`array index out of bounds: index ${from}, length ${length}`);
+  if (to < 0 || to > length) fail(`array index out of bounds: index ${to - 1}, length ${length}`);
+  if (from > to) fail(`starting index ${from} is greater than ending index ${to}`);
+  if (stride <= 0) fail('step must be > 0');
+  return list.slice(from, to).filter((_, at) => at % stride === 0);
 }

@@ -1,4 +1,9 @@
-import { type CustomResourceDefinitionVersion, jsonText, type KubeObject, parseJsonPath } from '@kubelab/api';
+import {
+  type CustomResourceDefinitionVersion,
+  jsonPathText,
+  type KubeObject,
+  parseJsonPath,
+} from '@kubelab/api';
 import { age, ageColumn, type Cell, type Column, nameColumn } from '@kubelab/api/printing';
 
 type ColumnDefinition = NonNullable<CustomResourceDefinitionVersion['additionalPrinterColumns']>[number];
@@ -12,7 +17,7 @@ export function customColumns({ additionalPrinterColumns = [] }: CustomResourceD
 }
 
 function columnOf({ name, type, jsonPath, priority, description, format }: ColumnDefinition): Column {
-  const path = parseJsonPath(jsonPath);
+  const path = parseJsonPath(jsonPath, 'kubernetes');
   const known = types.find((candidate) => candidate === type);
   return {
     name,
@@ -43,6 +48,6 @@ function cellOf(value: unknown, type: string, nowMs: number): Cell {
           : age(value, nowMs)
         : null;
     default:
-      return typeof value === 'string' ? value : typeof value === 'object' ? jsonText(value) : String(value);
+      return jsonPathText(value);
   }
 }

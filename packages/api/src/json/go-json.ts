@@ -1,0 +1,26 @@
+/** Prints JSON values as Go programs do. */
+import { isObject } from './json.js';
+
+/** Like `json.Marshal`: keys are sorted, and the characters of HTML are escaped. */
+export function goJson(value: unknown, indent = ''): string {
+  const written = (item: unknown, margin: string): string => {
+    const inner = margin + indent;
+    const body = (parts: string[]) => (parts.length === 0 ? '' : inner + parts.join(`,${inner}`) + margin);
+    if (Array.isArray(item)) return `[${body(item.map((part) => written(part, inner)))}]`;
+    if (!isObject(item)) return typeof item === 'bigint' ? String(item) : JSON.stringify(item ?? null);
+    const keys = Object.keys(item).filter((key) => item[key] !== undefined);
+    const pair = (key: string) => `${JSON.stringify(key)}:${indent && ' '}${written(item[key], inner)}`;
+    return `{${body(keys.sort().map(pair))}}`;
+  };
+  return written(value, indent && '\n').replace(
+    /[<>&\u2028\u2029]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}
+
+/** Like `fmt.Sprint`, which gives very large and very small fractions an exponent: `1e-05`. */
+export function goNumber(value: number): string {
+  const size = Math.abs(value);
+  if (Number.isSafeInteger(value) || (size >= 1e-4 && size < 1e6)) return String(value);
+  return value.toExponential().replace(/(?<=e[-+])\d$/, '0$&');
+}

@@ -1,0 +1,151 @@
+/** Parses Kubernetes' dialect of JSONPath (https://kubernetes.io/docs/reference/kubectl/jsonpath/). */
+import { exactInteger } from './exact-json.js';
+
+/** A template that cannot be parsed, or does not fit the value. The messages are those of Kubernetes. */
+export class JsonPathError extends Error {
+  override readonly name = 'JsonPathError';
+}
+
+export type Step =
+  | { readonly is: 'field' | 'word'; readonly name: string }
+  | { readonly is: 'children' | 'descendants' }
+  | { readonly is: 'constant'; readonly value: unknown; readonly isFloat?: boolean }
+  | { readonly is: 'index'; readonly at: number }
+  | { readonly is: 'slice'; readonly from: number; readonly to: number | undefined; readonly stride: number }
+  | { readonly is: 'union'; readonly paths: readonly Path[] }
+  | { readonly is: 'filter'; readonly left: Path; readonly operator: string; readonly right: Path };
+
+export type Path = readonly Step[];
+
+type Rule = readonly [pattern: RegExp, steps: (inner: string, rules: readonly Rule[]) => Path];
+
+export function fail(message: string): never {
+  throw new JsonPathError(message);
+}
+
+const name = String.raw`(?:\\.?|[^ \t\r\n.,[\]$@{}\\])*`;
+const letter = String.raw`[\p{L}\p{Nd}_]`;
+const quoted = String.raw`".*?(?<!\\)"|'.*?(?<!\\)'`;
+const sticky = (source: string) => new RegExp(source, 'uy');
+const field = (text: string): Step =>
+  text === '*' ? { is: 'children' } : { is: 'field', name: text.replaceAll('\\', '') };
+
+/** The first rule that matches counts. It gets the first group of its pattern. */
+const kubernetesRules: readonly Rule[] = [
+  [/[ $@]/y, () => []],
+  [sticky(String.raw`\[\?\(([^)"'\n]*(?:(?:${quoted})[^)\n]*)?)\)\]`), filter],
+  [/\[\?\((.*)/y, (rest) => fail(rest.includes(')') ? 'unclosed array expect ]' : 'unterminated filter')],
+  [/\[([^\]\n]*)\]/y, subscript],
+  [/\[/y, () => fail('unterminated array')],
+  [/\.\.[ $@]*\.\./y, () => fail('invalid multiple recursive descent')],
+  [
+    sticky(String.raw`\.\.(${letter}${name})?`),
+    (text) => [{ is: 'descendants' }, ...(text ? [field(text)] : [])],
+  ],
+  [sticky(String.raw`\.(${name})`), (text) => [field(text)]],
+  [sticky(`(${quoted})`), (text) => [{ is: 'constant', value: unquoted(text) }]],
+  [/["']/y, () => fail('unterminated quoted string')],
+  [/([-+\d][\d.]*)/y, number],
+  [
+    sticky(`(${letter}${name})`),
+    (word) => [
+      /^(true|false)$/.test(word) ? { is: 'constant', value: word === 'true' } : { is: 'word', name: word },
+    ],
+  ],
+];
+
+/** Additions for scenarios: `["a.b"]` is one key, and `[*]` also works on maps. */
+const forgivingRules: readonly Rule[] = [
+  [
+    sticky(String.raw`\[('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")\]`),
+    (text) => [{ is: 'field', name: text.slice(1, -1).replace(/\\(.)/g, '$1') }],
+  ],
+  [/\[\*\]/y, () => [{ is: 'children' }]],
+  [/\.([\w-]*\$[\w$-]*)/y, (text) => [field(text)]],
+  ...kubernetesRules,
+];
+
+/** Returns a path for each `{...}`, and for each text between them. Throws JsonPathError. */
+export function parseTemplate(text: string, isForgiving: boolean): Path[] {
+  const paths: Path[] = [];
+  for (let at = 0; at < text.length; ) {
+    const brace = text.indexOf('{', at);
+    if (brace !== at) paths.push([{ is: 'constant', value: text.slice(at, brace < 0 ? undefined : brace) }]);
+    if (brace < 0) break;
+    const { path, end } = pathAt(text, brace + 1, isForgiving ? forgivingRules : kubernetesRules);
+    paths.push(path);
+    at = end + 1;
+  }
+  return paths;
+}
+
+/** Reads up to the closing brace. */
+function pathAt(text: string, start: number, rules: readonly Rule[]): { path: Path; end: number } {
+  const path: Step[] = [];
+  let end = start;
+  const matchOf = (pattern: RegExp) => {
+    pattern.lastIndex = end;
+    return pattern.exec(text);
+  };
+  while (text[end] !== '}') {
+    const [pattern, steps] = rules.find(([candidate]) => matchOf(candidate)) ?? unexpected(text[end]);
+    const [whole = '', inner = ''] = matchOf(pattern) ?? [];
+    end += whole.length;
+    path.push(...steps(inner, rules));
+  }
+  return { path, end };
+}
+
+function unexpected(character = '\n'): never {
+  if (/[\r\n]/.test(character)) fail('unclosed action');
+  const code = character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+  fail(`unrecognized character in action: U+${code}${character < ' ' ? '' : ` '${character}'`}`);
+}
+
+const innerPath = (text: string, rules: readonly Rule[]) => pathAt(`${text}}`, 0, rules).path;
+
+function subscript(text: string, rules: readonly Rule[]): Path {
+  if (text.includes(','))
+    return [{ is: 'union', paths: text.split(',').map((part) => subscript(part.trim(), rules)) }];
+  // A quoted key is read like `.key`, so its dots need a backslash, too.
+  if (/^'[^']*'$/.test(text)) return innerPath(`.${text.slice(1, -1)}`, rules);
+  if (!/^(\*|-?\d*(:-?\d*){0,2})$/.test(text)) fail(`invalid array index ${text}`);
+  const parts = text.replace('*', ':').split(':');
+  if (parts.includes('-')) fail('array index - is not a number');
+  const [from = 0, to, stride = 1] = parts.map((part) => (part === '' ? undefined : Number(part)));
+  return [parts.length === 1 ? { is: 'index', at: from } : { is: 'slice', from, to, stride }];
+}
+
+function filter(text: string, rules: readonly Rule[]): Path {
+  const [, left = text, operator = '', right = ''] = /^([^!<>=]+)([!<>=]+)(.+)$/.exec(text) ?? [];
+  const isBareText =
+    rules === forgivingRules && Number.isNaN(Number(right)) && !/^(["'@]|true$|false$)/.test(right.trim());
+  const operand: Path = isBareText ? [{ is: 'constant', value: right.trim() }] : innerPath(right, rules);
+  return [{ is: 'filter', left: innerPath(left, rules), operator, right: operand }];
+}
+
+function number(text: string): Path {
+  if (Number.isNaN(Number(text))) fail(`cannot parse number ${text}`);
+  return [{ is: 'constant', value: exactInteger(text), isFloat: text.includes('.') }];
+}
+
+const escapes: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+  '\\': '\\',
+};
+
+function unquoted(text: string): string {
+  return text
+    .slice(1, -1)
+    .replace(/\\(x\p{AHex}{2}|U000\p{AHex}{5}|u\p{AHex}{4}|[0-7]{3}|.)/gu, (_all, code: string) => {
+      if (/^\d{3}/.test(code)) return String.fromCodePoint(Number.parseInt(code, 8));
+      if (code.length > 2) return String.fromCodePoint(Number.parseInt(code.slice(1), 16));
+      return code === text[0] ? code : (escapes[code] ?? fail(`unquote string ${text} error invalid syntax`));
+    });
+}

@@ -1,5 +1,5 @@
-import { definitionKind, isKubeObject, type KubeObject, parseDocuments, parseManifests } from '@kubelab/api';
-import { type Disk, DiskError, parseUserFile, UserFileError } from '@kubelab/world';
+import { definitionKind, isKubeObject, type KubeObject, parseManifests } from '@kubelab/api';
+import { type Disk, DiskError, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { ClusterOptionError } from './errors.js';
 
 /** An object to apply, and its file. */
@@ -41,23 +41,36 @@ async function readSources(
 }
 
 async function readPath(disk: Disk, option: string, path: string): Promise<SourcedObject[]> {
-  const files = await filesOf(disk, path).catch((error: unknown) => {
-    if (!(error instanceof DiskError)) throw error;
-    throw new ClusterOptionError(`${option} names '${path}', which cannot be read: ${error.message}`);
-  });
-  if (files.length === 0)
+  const read = async (place: string) => {
+    const files = await filesOf(disk, place);
+    return { files, objects: (await Promise.all(files.map((file) => readFile(disk, option, file)))).flat() };
+  };
+  try {
+    const own = await read(path);
+    // kubebuilder's config/crd has only kustomize's files, and the definitions are in bases/.
+    const usesBases = option === 'crds' && own.objects.length === 0 && (await disk.exists(`${path}/bases`));
+    const { files, objects } = usesBases ? await read(`${path}/bases`) : own;
+    if (objects.length > 0) return objects;
     throw new ClusterOptionError(
-      `${option} names the folder '${path}', which has no .yaml, .yml or .json file`,
+      files.length === 0
+        ? `${option} names the folder '${path}', which has no .yaml, .yml or .json file`
+        : `${option} names '${path}', which has no ${option === 'crds' ? definitionKind.kind : 'object'}; subfolders are not read`,
     );
-  const objects = await Promise.all(files.map((file) => readFile(disk, option, file)));
-  return objects.flat();
+  } catch (error) {
+    if (error instanceof UserFileError) throw new ClusterOptionError(`${option}: ${error.message}`);
+    if (!(error instanceof DiskError)) throw error;
+    throw new ClusterOptionError(`${option} names '${error.path}', which cannot be read: ${error.message}`);
+  }
 }
 
 /** Returns a directory's manifests, sorted by name. Does not read subdirectories, like `kubectl apply -f`. */
 async function filesOf(disk: Disk, path: string): Promise<string[]> {
   try {
     const names = await disk.list(path);
-    return names.filter((name) => manifestName.test(name)).map((name) => `${path}/${name}`);
+    const files: string[] = [];
+    for (const name of names.filter((given) => manifestName.test(given)))
+      if ((await disk.fileSize(`${path}/${name}`)) !== undefined) files.push(`${path}/${name}`);
+    return files;
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== 'notDirectory') throw error;
     return [path];
@@ -65,16 +78,10 @@ async function filesOf(disk: Disk, path: string): Promise<string[]> {
 }
 
 async function readFile(disk: Disk, option: string, file: string): Promise<SourcedObject[]> {
-  const bytes = await disk.readFile(file);
-  try {
-    const objects = parseUserFile(file, bytes, (text) =>
-      option === 'crds' ? parseDocuments(text, []).filter(isDefinition) : parseManifests(text),
-    );
-    return objects.map((object) => ({ object, file }));
-  } catch (error) {
-    if (!(error instanceof UserFileError)) throw error;
-    throw new ClusterOptionError(`${option}: ${error.message}`);
-  }
+  const objects = parseUserFile(file, await readUserBytes(disk, file), (text) =>
+    parseManifests(text, option === 'crds' ? isDefinition : undefined),
+  );
+  return objects.map((object) => ({ object, file }));
 }
 
 export function isDefinition(value: unknown): value is KubeObject {

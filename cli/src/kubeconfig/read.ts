@@ -1,7 +1,7 @@
 import { parseFirstDocument } from '@kubelab/api';
 import { isRecord } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
-import { parseUserFile, type TlsMaterial } from '@kubelab/world';
+import { parseUserFile, readUserBytes, type TlsMaterial } from '@kubelab/world';
 import type { CommandHost } from '../command-line/command-host.js';
 
 /** Reads a kubeconfig as kubelab and envtest write it: one cluster, one user, embedded certificates. */
@@ -9,7 +9,7 @@ export async function readKubeconfig(
   host: CommandHost,
   path: string,
 ): Promise<{ readonly server: URL; readonly tls: Omit<TlsMaterial, 'identity'>; readonly contexts: number }> {
-  const bytes = await host.world.disk.readFile(host.resolvePath(path));
+  const bytes = await readUserBytes(host.world.disk, host.resolvePath(path));
   const config = parseUserFile(path, bytes, parseFirstDocument);
   const text = (list: string, part: string, name: string): string => {
     const [entry] = isRecord(config) && Array.isArray(config[list]) ? config[list] : [];

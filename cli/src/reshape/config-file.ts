@@ -2,7 +2,7 @@ import { dirname, resolve } from 'node:path';
 import { type YamlMap, type YamlNode, yamlNodes } from '@kubelab/api';
 import { optionalKinds, type Scaling, scalableKinds } from '@kubelab/supervisor/kinds';
 import type { OwnSettings } from '@kubelab/topology';
-import { type Disk, parseUserFile, UserFileError } from '@kubelab/world';
+import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { nodeSettingsOf } from './node-settings.js';
 
 /** The fields that stand for the options of `kubelab up` with the same names. */
@@ -34,7 +34,9 @@ export interface ClusterConfig {
 
 /** Paths in the file are relative to its folder. Rejects with DiskError or UserFileError. */
 export async function readClusterConfig(disk: Pick<Disk, 'readFile'>, path: string): Promise<ClusterConfig> {
-  return parseUserFile(path, await disk.readFile(path), (text) => parseClusterConfig(text, dirname(path)));
+  return parseUserFile(path, await readUserBytes(disk, path), (text) =>
+    parseClusterConfig(text, dirname(path)),
+  );
 }
 
 export function parseClusterConfig(text: string, folder: string): ClusterConfig {

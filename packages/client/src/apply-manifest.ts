@@ -1,17 +1,28 @@
-import { ApiError, isObject, isUntypedIntent, type KubeObject, statusErrors } from '@kubelab/api';
+import {
+  ApiError,
+  findKind,
+  isObject,
+  isUntypedIntent,
+  type KubeObject,
+  statusErrors,
+  withoutNullFields,
+} from '@kubelab/api';
 
 /**
  * Applies a user's manifest with `send`, a server-side apply, and gives it the outcome of `kubectl apply`
  * where the two differ:
- * - A key without a value, which Helm often writes, is left out if the custom resource's schema forbids null.
+ * - A key without a value, which Helm often writes, is left out, unless a custom resource allows null there.
+ *   The server would read `pods: null` in a quota as 0.
  * - A value of the wrong type is an ApiError 400. The server's 500 would look like an outage.
  */
 export async function applyManifest<T>(
   object: KubeObject,
   send: (object: KubeObject) => Promise<T>,
 ): Promise<T> {
+  const [version = '', group = ''] = object.apiVersion.split('/').reverse();
+  const isBuiltIn = findKind({ group, version, kind: object.kind }) !== undefined;
   try {
-    return await send(object);
+    return await send(isBuiltIn ? withoutNullFields(object) : object);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (isUntypedIntent(error)) throw statusErrors.badRequest(error.message);

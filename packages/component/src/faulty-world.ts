@@ -65,7 +65,7 @@ function faultyDisk(below: World, faults: WorldFaults): Disk {
         requireSpace(path);
       return faultyFile(await disk.open(path, options));
     },
-    readFile: (path) => disk.readFile(path),
+    readFile: (path, enoughBytes) => disk.readFile(path, enoughBytes),
     fileSize: (path) => disk.fileSize(path),
     writeFileAtomic: async (path, data, options) => {
       requireSpace(path);

@@ -127,14 +127,42 @@ function tableOf(
   settings: object,
   start: number,
 ): Table {
-  return {
+  const table: Table = {
     field: (name) => Reflect.get(settings, name),
     error: (name, problem) => {
-      const offset = file.text.slice(start).search(new RegExp(`(?<=^[ \\t]*)${name}\\b`, 'm'));
+      const offset = file.text.slice(start).search(new RegExp(`(?<=^[ \\t[]*)${escaped(name)}\\b`, 'm'));
       const line = lineAt(file.text, start + Math.max(offset, 0));
       return new RegistryError('invalid', `${file.path}, line ${line}: ${name} ${problem}`);
     },
   };
+  for (const name of Object.keys(settings).filter((key) => !keys.includes(key))) {
+    const meant = keys.find((key) => isMisspelling(name, key));
+    if (meant !== undefined) throw table.error(name, `has no effect: the key is called ${meant}`);
+  }
+  return table;
+}
+
+/** Unrelated keys are allowed, because the file may be shared with a containerd that knows more. */
+const keys = ['server', 'host', 'capabilities', 'ca', 'client', 'skip_verify', 'header', 'override_path'];
+const otherNames: Readonly<Record<string, RegExp>> = {
+  host: /^(mirrors?|plugins|registry)$/,
+  server: /^(endpoints?|url)$/,
+  ca: /^ca_?(file|cert)$/,
+  capabilities: /^capab/,
+  skip_verify: /^insecure_skip_verify$/,
+};
+
+/** Whether the name is that of another format, or differs by its case or by one letter. */
+function isMisspelling(name: string, key: string): boolean {
+  const shortened = (word: string) => [
+    word,
+    ...[...word].map((_, at) => word.slice(0, at) + word.slice(at + 1)),
+  ];
+  if (otherNames[key]?.test(name)) return true;
+  return (
+    name.length <= key.length + 1 &&
+    shortened(name.toLowerCase()).some((word) => shortened(key).includes(word))
+  );
 }
 
 const capabilities = ['pull', 'resolve', 'push', 'referrers'];

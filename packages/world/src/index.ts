@@ -26,6 +26,7 @@ export {
   parseJsonText,
   parseUserFile,
   readPemFile,
+  readUserBytes,
   readUserFile,
   UserFileError,
   withFileName,

@@ -30,17 +30,29 @@ export class UserFileError extends Error {
   }
 }
 
+/** Reads a file, a pipe or a device, but not beyond the limit. Rejects with DiskError or UserFileError. */
+export async function readUserBytes(disk: Pick<Disk, 'readFile'>, path: string): Promise<Uint8Array> {
+  const bytes = await disk.readFile(path, userFileBytesMax + 1);
+  requireSize(path, bytes);
+  return bytes;
+}
+
+function requireSize(file: string, bytes: Uint8Array): void {
+  if (bytes.length > userFileBytesMax)
+    throw new UserFileError({ file }, `the file is larger than ${userFileBytesMax / 2 ** 20} MiB`);
+}
+
 /** Returns the text of a file. Rejects with DiskError or UserFileError. */
 export async function readUserFile(disk: Pick<Disk, 'readFile'>, path: string): Promise<string> {
-  return parseUserFile(path, await disk.readFile(path), (text) => text);
+  return parseUserFile(path, await readUserBytes(disk, path), (text) => text);
 }
 
 /**
  * Returns the text of a file with certificates or keys. These are ASCII, and the remarks around them may have
- * any encoding (RFC 7468, 2). Rejects with DiskError.
+ * any encoding (RFC 7468, 2). Rejects with DiskError or UserFileError.
  */
 export async function readPemFile(disk: Pick<Disk, 'readFile'>, path: string): Promise<string> {
-  const bytes = await disk.readFile(path);
+  const bytes = await readUserBytes(disk, path);
   return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
@@ -48,8 +60,7 @@ export async function readPemFile(disk: Pick<Disk, 'readFile'>, path: string): P
  * Decodes a file and parses its text. Throws UserFileError, and adds the file's name to errors from `parse`.
  */
 export function parseUserFile<T>(file: string, bytes: Uint8Array, parse: (text: string) => T): T {
-  if (bytes.length > userFileBytesMax)
-    throw new UserFileError({ file }, `the file is larger than ${userFileBytesMax / 2 ** 20} MiB`);
+  requireSize(file, bytes);
   const text = decodeText(bytes, (reason, line) => new UserFileError({ file, line }, reason));
   if (text.includes('\0'))
     throw new UserFileError(

@@ -199,7 +199,8 @@ export interface Disk {
     path: string,
     options?: { readonly create?: boolean; readonly truncate?: boolean; readonly mode?: number },
   ): Promise<DiskFile>;
-  readFile(path: string): Promise<Uint8Array>;
+  /** With `enoughBytes`, the reading may stop once it has that many, so that it also ends for a device. */
+  readFile(path: string, enoughBytes?: number): Promise<Uint8Array>;
   /**
    * Returns a regular file's size, following links. Undefined for a folder, a pipe or a device, whose reading
    * may never end.

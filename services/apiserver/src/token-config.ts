@@ -1,6 +1,6 @@
 import { FlagError } from '@kubelab/component';
 import { serviceAccountKeys } from '@kubelab/pki/tokens';
-import { parseUserFile, readPemFile, type World } from '@kubelab/world';
+import { parseUserFile, readPemFile, readUserBytes, type World } from '@kubelab/world';
 import { defaultIssuer, ownTokenConfig, type TokenConfig } from './auth/tokens/index.js';
 import { readStaticTokens } from './auth/tokens/static-tokens.js';
 
@@ -34,6 +34,6 @@ export async function readTokenFlags(world: Pick<World, 'disk'>, flags: TokenFla
     staticTokens:
       tokenFile === ''
         ? own.staticTokens
-        : parseUserFile(tokenFile, await world.disk.readFile(tokenFile), readStaticTokens),
+        : parseUserFile(tokenFile, await readUserBytes(world.disk, tokenFile), readStaticTokens),
   };
 }

@@ -11,7 +11,7 @@ import {
 import { addressesOf, isRecord } from '@kubelab/supervisor/cluster';
 import { columns, styled, UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, type WireClient, WireError } from '@kubelab/wire';
-import { type Address, parseUserFile, type TlsMaterial } from '@kubelab/world';
+import { type Address, parseUserFile, readUserBytes, type TlsMaterial } from '@kubelab/world';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
 
@@ -176,7 +176,7 @@ async function engineAccess(
 /** Reads the operator's certificate from the kubeconfig that set-up-containers wrote. */
 async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMaterial> {
   const path = host.resolvePath(file);
-  const config = parseUserFile(path, await host.world.disk.readFile(path), parseFirstDocument);
+  const config = parseUserFile(path, await readUserBytes(host.world.disk, path), parseFirstDocument);
   const first = (list: string, part: string): Readonly<Record<string, unknown>> => {
     const all: unknown = isRecord(config) ? config[list] : undefined;
     const [entry]: unknown[] = Array.isArray(all) ? all : [];

@@ -19,7 +19,7 @@ import {
   registryConfigOf,
 } from '@kubelab/supervisor/cluster';
 import { columns, LiveLine, shellQuote, styled, UsageError } from '@kubelab/terminal';
-import { DiskError, parseJsonText, parseUserFile, type World } from '@kubelab/world';
+import { DiskError, parseJsonText, parseUserFile, readUserBytes, type World } from '@kubelab/world';
 import { chosenCluster, requireCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
 import { withNodeImages } from '../../containers/node-images.js';
@@ -148,7 +148,7 @@ async function shadowsPulledImage({ disk }: World, folder: string): Promise<bool
   if (await disk.exists(`${folder}/oci-layout`)) return true;
   if (!(await disk.exists(`${folder}/image.json`))) return false;
   const path = `${folder}/image.json`;
-  return Object(parseUserFile(path, await disk.readFile(path), parseJsonText)).standIn !== true;
+  return Object(parseUserFile(path, await readUserBytes(disk, path), parseJsonText)).standIn !== true;
 }
 
 async function showProgress(images: ImageManager, line: LiveLine): Promise<void> {

@@ -204,3 +204,12 @@ export function getField<T>(object: Readonly<Record<string, T>> | undefined, nam
   if (object === undefined || value === undefined || typeof value === 'string') return value;
   return Object.hasOwn(object, name) ? value : undefined;
 }
+
+/** Returns a copy without the fields whose value is null, as `kubectl apply` creates objects. */
+export function withoutNullFields<T>(value: T): T;
+export function withoutNullFields(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutNullFields);
+  if (!isObject(value)) return value;
+  const fields = Object.entries(value).filter(([, field]) => field !== null);
+  return Object.fromEntries(fields.map(([key, field]) => [key, withoutNullFields(field)]));
+}

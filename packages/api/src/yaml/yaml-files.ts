@@ -1,21 +1,26 @@
 /** Parsers for `parseUserFile`. They throw UserFileError with the line. */
+
 import { UserFileError } from '@kubelab/world/user-file';
 import type { KubeObject } from '../contract.js';
 import { isKubeObject, isObject } from '../json/json.js';
+import { parsePasted } from './pasted-text.js';
 import { lineOfField, yamlNodes } from './yaml-nodes.js';
 import { firstDocument, parseDocuments } from './yaml-parser.js';
 
 /** Parses a configuration. Like in Kubernetes, further documents are ignored. */
 export function parseFirstDocument(text: string): unknown {
-  return parseDocuments(firstDocument(text))[0];
+  return parsePasted(firstDocument(text), parseDocuments)[0];
 }
 
 /**
  * Parses a manifest with one or more documents, like kubectl: lists are replaced by their items, and the last
- * of repeated keys counts.
+ * of repeated keys counts. Documents and items that fail `isWanted` are skipped, and need not be objects.
  */
-export function parseManifests(given: string): KubeObject[] {
-  const text = withDocumentMarkers(given);
+export function parseManifests(given: string, isWanted = (_value: unknown) => true): KubeObject[] {
+  return parsePasted(given, (text) => manifestsIn(withDocumentMarkers(text), isWanted));
+}
+
+function manifestsIn(text: string, isWanted: (value: unknown) => boolean): KubeObject[] {
   const documents = parseDocuments(text, []).filter(
     (document) => document !== null && document !== undefined,
   );
@@ -25,8 +30,10 @@ export function parseManifests(given: string): KubeObject[] {
       return new UserFileError({ line: node && lineOfField(node, path) }, reason);
     };
     const items = itemsOf(document);
-    if (items === undefined) return [manifest(document, refuse)];
-    return items.map((item, at) => manifest(item, (path, reason) => refuse(`items[${at}].${path}`, reason)));
+    if (items === undefined) return isWanted(document) ? [manifest(document, refuse)] : [];
+    return items.flatMap((item, at) =>
+      isWanted(item) ? [manifest(item, (path, reason) => refuse(`items[${at}].${path}`, reason))] : [],
+    );
   });
 }
 

@@ -1,4 +1,5 @@
 /** The YAML parser, with Kubernetes' rules. All functions throw UserFileError, with the line if known. */
+
 import { UserFileError } from '@kubelab/world/user-file';
 import {
   boolYaml11Tag,
@@ -22,6 +23,7 @@ import {
 } from 'js-yaml';
 import { exactInteger } from '../json/exact-json.js';
 import { deepClone, depthMax, isDeeperThan } from '../json/json.js';
+import { parsePasted } from './pasted-text.js';
 
 export const numberPattern = /^[-+]?(0b[01][01_]*|0o[0-7][0-7_]*|0x[\da-f][\da-f_]*|\d[\d_]*(\.[\d_]*)?)$/i;
 
@@ -60,11 +62,14 @@ export function parseDocuments(text: string, duplicates?: string[]): unknown[] {
  * `y` and `on` do not count as repeated here, although both mean true.
  */
 export function checkedEvents(text: string) {
-  const { source, events } = eventsOf(text);
-  construct(
-    { source, events },
-    scalarTags.filter((tag) => tag !== boolYaml11Tag),
-  );
+  const { source, events } = parsePasted(text, (clean) => {
+    const parsed = eventsOf(clean);
+    construct(
+      parsed,
+      scalarTags.filter((tag) => tag !== boolYaml11Tag),
+    );
+    return parsed;
+  });
   const schema = new Schema([...scalarTags, seqTag, mapTag, ...unknownTags]);
   const scalarValue = (document: Event, scalar: Event): unknown => {
     try {

@@ -1,4 +1,4 @@
-import { constants, fdatasync as fdatasyncCallback, writeSync } from 'node:fs';
+import { constants, createReadStream, fdatasync as fdatasyncCallback, writeSync } from 'node:fs';
 import {
   chmod,
   type FileHandle,
@@ -82,6 +82,12 @@ async function makeDirectories(path: string): Promise<void> {
     await makeDirectories(dirname(path));
     await make();
   }
+}
+
+async function readStart(path: string, length: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of createReadStream(path, { end: length - 1 })) chunks.push(chunk);
+  return Buffer.concat(chunks);
 }
 
 let temporaryFiles = 0;
@@ -185,9 +191,11 @@ export const realDisk: Disk = {
         await open(path, constants.O_RDWR | create | truncate, options?.mode ?? 0o600),
       );
     }),
-  readFile: (path) =>
+  readFile: (path, enoughBytes) =>
     guarded(path, async () => {
-      const { buffer, byteOffset, byteLength } = await readFile(path);
+      const { buffer, byteOffset, byteLength } = await (enoughBytes === undefined
+        ? readFile(path)
+        : readStart(path, enoughBytes));
       return new Uint8Array(buffer, byteOffset, byteLength);
     }),
   fileSize: (path) =>

@@ -1,5 +1,5 @@
 import { type YamlNode, yamlNodes } from '@kubelab/api';
-import type { Disk } from '@kubelab/world';
+import { type Disk, readUserBytes } from '@kubelab/world';
 import { parseUserFile, UserFileError } from '@kubelab/world/user-file';
 import { type AuditRule, auditApiVersion, type GroupResources, levels, stages } from './contract.js';
 
@@ -9,7 +9,7 @@ const selectors = ['users', 'userGroups', 'verbs', 'resources', 'namespaces', 'n
 
 /** Rejects with DiskError or UserFileError. */
 export async function readAuditPolicy(disk: Disk, path: string): Promise<AuditRule[]> {
-  return parseUserFile(path, await disk.readFile(path), rulesIn);
+  return parseUserFile(path, await readUserBytes(disk, path), rulesIn);
 }
 
 /** `source` is the flag or variable that the text came from, for error messages. */

@@ -1,5 +1,5 @@
 import { type Architecture, architectures, type SeccompProfile, type SyscallRule } from '@kubelab/launcher';
-import { DiskError, parseJsonText, parseUserFile, UserFileError } from '@kubelab/world';
+import { DiskError, parseJsonText, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { type LinuxContainerConfig, RuntimeError } from '../cri.js';
 import type { MonitorParts } from './monitor.js';
 
@@ -55,7 +55,8 @@ export async function seccompProfileOf(
   const path = `${profilesDirectory}/${name}`;
   const missing = 'no such file or directory';
   if (name.split('/').includes('..')) throw unloadable(path, missing);
-  const bytes = await world.disk.readFile(path).catch((error: unknown) => {
+  const bytes = await readUserBytes(world.disk, path).catch((error: unknown) => {
+    if (error instanceof UserFileError) throw unloadable(path, error.reason, error);
     if (!(error instanceof DiskError)) throw error;
     throw unloadable(path, error.code === 'notFound' ? missing : error.message, error);
   });

@@ -1,4 +1,4 @@
-import { DiskError, parseJsonText, parseUserFile, type World } from '@kubelab/world';
+import { DiskError, parseJsonText, parseUserFile, readUserBytes, type World } from '@kubelab/world';
 
 /**
  * An image of the catalogue, `images/NAME/image.json`. In this file, `${IMAGE_DIR}` stands for the image's
@@ -91,7 +91,7 @@ export class ImageCatalogue {
     const path = `${folder}/image.json`;
     let description: unknown;
     try {
-      description = parseUserFile(path, await this.#world.disk.readFile(path), parseJsonText);
+      description = parseUserFile(path, await readUserBytes(this.#world.disk, path), parseJsonText);
     } catch (error) {
       if (error instanceof DiskError && (error.code === 'notFound' || error.code === 'notDirectory'))
         return undefined;

@@ -1,0 +1,58 @@
+/** Names the mistakes of YAML that was copied from a web page, a chat or a Helm chart. */
+import { UserFileError } from '@kubelab/world/user-file';
+
+interface Mistake {
+  readonly pattern: RegExp;
+  readonly reason: string;
+}
+
+const oddSpace = /[\u00a0\u2000-\u200b\u202f\u3000]/;
+const spaceAdvice = 'a no-break space or another special space; replace it with plain spaces';
+
+/** This one is valid YAML: the space becomes a part of the key, and the key moves up a level. */
+const oddIndentation: Mistake = {
+  pattern: new RegExp(String.raw`^[ -]*${oddSpace.source}[\s\u200b]*(-\s|[\w./-]+:(\s|$))`),
+  reason: `the line is indented with ${spaceAdvice}`,
+};
+
+const mistakes: readonly Mistake[] = [
+  oddIndentation,
+  {
+    pattern: new RegExp(String.raw`^[ -]*(\w[\w./-]*:)?${oddSpace.source}`),
+    reason: `the line has ${spaceAdvice}`,
+  },
+  { pattern: /^ *(```|~~~)/, reason: 'the line is a Markdown fence; remove it and its counterpart' },
+  {
+    pattern: /^[ -]*(\w[\w./-]*: +)?\{[{%]/,
+    reason: "the line has a template's placeholder; render the file first, as with 'helm template'",
+  },
+  { pattern: /^<{7} /, reason: 'the line is the marker of a merge conflict; resolve the conflict' },
+];
+
+/**
+ * Runs a parser, and replaces its UserFileError if the text has one of these mistakes. The parser gets the
+ * text without the byte order marks that remain when files are joined.
+ */
+export function parsePasted<T>(given: string, parse: (text: string) => T): T {
+  const text = given.replace(/^\ufeff/gm, '');
+  const misread = oddSpace.test(text) ? firstMistake(text, [oddIndentation]) : undefined;
+  if (misread !== undefined) throw misread;
+  try {
+    return parse(text);
+  } catch (error) {
+    throw (error instanceof UserFileError ? firstMistake(text, mistakes) : undefined) ?? error;
+  }
+}
+
+/** Skips block scalars, which may hold any text. */
+function firstMistake(text: string, candidates: readonly Mistake[]): UserFileError | undefined {
+  let blockIndent = Number.POSITIVE_INFINITY;
+  for (const [at, line] of text.split(/\r\n?|\n/).entries()) {
+    const indent = line.search(/[^ ]/);
+    if (indent < 0 || indent > blockIndent) continue;
+    const mistake = candidates.find(({ pattern }) => pattern.test(line));
+    if (mistake !== undefined) return new UserFileError({ line: at + 1 }, mistake.reason);
+    blockIndent = / [|>][\d+-]{0,2} *(#|$)/.test(line) ? indent : Number.POSITIVE_INFINITY;
+  }
+  return undefined;
+}

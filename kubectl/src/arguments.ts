@@ -1,12 +1,21 @@
+import { parseQuantity } from '@kubelab/api';
 import { KubectlError } from './contract.js';
 
 /**
  * A flag as help shows it: `-A, --all-namespaces` is a switch, and `-o, --output=FORMAT` takes a value.
- * A switch can have a value after `=`, as in `--wait=false` and `--dry-run=client`.
+ * A switch can be set with `=`, as in `--wait=false`, and `--dry-run[=MODE]` has an optional value. Values
+ * called DURATION, COUNT, NUMBER, SECONDS, LINES or PERCENT are checked at once.
  */
 export type Flag = string;
 
-const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
+const unitMs: Readonly<Record<string, number>> = {
+  ns: 1e-6,
+  us: 1e-3,
+  ms: 1,
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+};
 
 /** A command line, parsed by the rules of Go's pflag: flags may come anywhere, and `-it` is `-i -t`. */
 export class Arguments {
@@ -19,8 +28,8 @@ export class Arguments {
   /** `advice` follows the error for an unknown flag. */
   constructor(raw: readonly string[], flags: readonly Flag[], advice: string) {
     const known = flags.map((flag) => {
-      const [, short, name = '', value] = /^(?:-(\w), )?--([\w-]+)(=)?/.exec(flag) ?? [];
-      return { short, name, takesValue: value !== undefined };
+      const [, short, name = '', value = ''] = /^(?:-(\w), )?--([\w-]+)(.*)/.exec(flag) ?? [];
+      return { short, name, value, takesValue: value.startsWith('=') };
     });
     const rest = [...raw];
     for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
@@ -43,8 +52,20 @@ export class Arguments {
         const value = attached ?? (flag.takesValue ? rest.shift() : 'true');
         if (value === undefined) throw new KubectlError(`flag needs an argument: ${shown}`);
         this.#values.set(flag.name, [...this.all(flag.name), value]);
+        this.#check(flag.name, flag.value);
       }
     }
+  }
+
+  #check(name: string, placeholder: string): void {
+    if (placeholder === '') this.has(name);
+    else if (placeholder === '=DURATION') this.durationMs(name);
+    else if (/^=(COUNT|NUMBER|SECONDS|LINES|PERCENT)$/.test(placeholder)) this.integer(name);
+  }
+
+  /** The values of a flag that can be repeated, and takes lists with commas. */
+  list(name: string): string[] {
+    return this.all(name).flatMap((list) => (list === '' ? [] : list.split(',')));
   }
 
   /** The values of a flag that can be repeated. */
@@ -52,8 +73,9 @@ export class Arguments {
     return this.#values.get(name) ?? [];
   }
 
+  /** Like in kubectl, an empty value is the same as none. */
   text(name: string): string | undefined {
-    return this.all(name).at(-1);
+    return this.all(name).at(-1) || undefined;
   }
 
   required(name: string): string {
@@ -62,30 +84,32 @@ export class Arguments {
     return value;
   }
 
-  has(name: string): boolean {
-    const value = this.text(name) ?? 'false';
+  has(name: string, fallback = false): boolean {
+    const value = this.all(name).at(-1) ?? String(fallback);
     if (!/^(t|true|1|f|false|0)$/i.test(value)) throw this.#invalid(name, 'true or false');
     return /^[t1]/i.test(value);
   }
 
   integer(name: string): number | undefined {
-    const value = this.text(name);
-    if (value !== undefined && !/^-?\d+$/.test(value)) throw this.#invalid(name, 'a whole number');
+    const value = this.all(name).at(-1);
+    if (value !== undefined && !/^[-+]?\d+$/.test(value)) throw this.#invalid(name, 'a whole number');
     return value === undefined ? undefined : Number(value);
   }
 
   /** Parses a duration as Go does: `90s`, `1m30s`, `0`. */
   durationMs(name: string): number | undefined {
-    const value = this.text(name);
+    const value = this.all(name).at(-1);
     if (value === undefined) return undefined;
-    if (!/^(0|(\d+(\.\d+)?(ms|s|m|h))+)$/.test(value)) throw this.#invalid(name, 'a duration such as 30s');
+    if (!/^[-+]?(0|((\d+(\.\d*)?|\.\d+)([num]?s|m|h))+)$/.test(value))
+      throw this.#invalid(name, 'a duration such as 30s');
     const parts = [...value.matchAll(/([\d.]+)([a-z]+)/g)];
-    return parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (unitMs[unit] ?? 0), 0);
+    const sign = value.startsWith('-') ? -1 : 1;
+    return sign * parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (unitMs[unit] ?? 0), 0);
   }
 
   #invalid(name: string, expected: string): KubectlError {
     return new KubectlError(
-      `invalid argument "${this.text(name)}" for "--${name}" flag: expected ${expected}`,
+      `invalid argument "${this.text(name) ?? ''}" for "--${name}" flag: expected ${expected}`,
     );
   }
 }
@@ -98,8 +122,25 @@ export function keyAndValue(text: string, what: string): [key: string, value: st
 }
 
 /** Parses `a=1,b=2`. */
-export function labelsOf(text: string | undefined, what = 'label'): Record<string, string> | undefined {
-  return text === undefined
-    ? undefined
-    : Object.fromEntries(text.split(',').map((pair) => keyAndValue(pair, what)));
+export function labelsOf(text: string | undefined): Record<string, string> | undefined {
+  const pairs = text?.split(',').map((pair) => {
+    if (pair.split('=').length !== 2) throw new KubectlError(`unexpected label spec: ${pair}`);
+    return keyAndValue(pair, 'label');
+  });
+  return pairs && Object.fromEntries(pairs);
+}
+
+/** Parses `cpu=0.5,memory=1Gi`, and gives the amounts their canonical form. */
+export function amountsOf(text: string | undefined): Record<string, string> | undefined {
+  const pairs = text?.split(',').map((pair) => {
+    const [name = '', amount, more] = pair.split('=');
+    if (amount === undefined || more !== undefined)
+      throw new KubectlError(`Invalid argument syntax ${pair}, expected <resource>=<value>`);
+    const quantity = parseQuantity(amount);
+    if (quantity !== undefined) return [name, quantity.text];
+    throw new KubectlError(
+      "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
+    );
+  });
+  return pairs && Object.fromEntries(pairs);
 }

@@ -2,7 +2,7 @@ import { columns } from '@kubelab/terminal';
 import { Arguments } from './arguments.js';
 import { type KubectlContext, KubectlError } from './contract.js';
 import { worded } from './errors.js';
-import { Session, type Verb } from './session.js';
+import { Session, titleOf, type Verb } from './session.js';
 import { verbs } from './verbs/index.js';
 
 export const commonFlags = [
@@ -17,7 +17,8 @@ export const commonFlags = [
 export async function builtInKubectl(context: KubectlContext, raw: readonly string[]): Promise<number> {
   const errors: KubectlError[] = [];
   await run(context, raw, errors).catch((error: unknown) => errors.push(worded(error)));
-  for (const { text } of errors) if (text !== '') context.terminal.progress(text);
+  for (const { text, amongOthers } of errors)
+    if (text !== '') context.terminal.progress(errors.length > 1 ? amongOthers : text);
   return errors.at(-1)?.exitCode ?? 0;
 }
 
@@ -39,6 +40,8 @@ async function run(context: KubectlContext, raw: readonly string[], errors: Kube
   const own = words.slice(verb.name.split(' ').length);
   const args = new Arguments([...own, ...rest], [...verb.flags, ...commonFlags], advice);
   if (asksForHelp || args.has('help')) return context.terminal.print(helpFor(context, verb));
+  // For a verb that runs no command, `--` only ends the flags.
+  if (!/-- [A-Z]/.test(verb.usage)) args.words.push(...args.command.splice(0));
   const session = new Session(context, args, verb);
   await verb.run(session).finally(() => errors.push(...session.errors));
 }
@@ -54,10 +57,6 @@ function leadingWords(raw: readonly string[]): { words: string[]; rest: string[]
     else break;
   }
   return { words, rest: [...moved, ...rest] };
-}
-
-export function titleOf({ name }: Verb): string {
-  return name.replace(/\|\S+/g, '');
 }
 
 function ownName({ command }: KubectlContext): string {

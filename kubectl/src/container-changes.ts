@@ -1,38 +1,47 @@
-import { type Container, deepEqual } from '@kubelab/api';
-import { KubectlError } from './contract.js';
+import { type Container, deepClone } from '@kubelab/api';
+import { failedTo } from './errors.js';
 import { podSpecOf } from './pods.js';
 import type { Found, Session } from './session.js';
+import { chosenObjects, refuseAllWithSelector } from './targets.js';
+import { threeWayPatch } from './three-way.js';
 
-export const containersFlag = '-c, --containers=NAME';
+export const containersFlag = '-c, --containers=PATTERN';
 
-/** Returns the container of `-c`, or all, with their JSON pointers. */
-export function chosenContainers({ args }: Session, found: Found) {
-  const wanted = args.text('containers') ?? '*';
-  const { path, ...lists } = podSpecOf(found);
-  const chosen = Object.entries(lists)
-    .flatMap(([list, containers]) =>
-      containers.map((container, at) => ({ container, pointer: ['', ...path, list, at].join('/') })),
-    )
-    .filter(({ container }) => wanted === '*' || container.name === wanted);
-  if (chosen.length === 0) throw new KubectlError(`unable to find container named ${wanted}`);
-  return chosen;
+interface ContainerChange {
+  /** The arguments that name the objects. */
+  readonly words: readonly string[];
+  /** Changes the containers of `-c` in place. */
+  change(containers: Container[], found: Found): void;
+  /** Follows `failed to` if the server refuses. */
+  readonly action: string;
+  readonly outcome: string;
 }
 
-/** Replaces a field of the chosen containers. Returns undefined if that changes nothing. */
-export async function changeContainers<Field extends keyof Container>(
+/** Changes the containers of the chosen objects. Changes nothing if one of them cannot be read. */
+export async function changeContainers(
   session: Session,
-  found: Found,
-  field: Field,
-  change: (old: Container[Field]) => Container[Field],
-): Promise<Found | undefined> {
-  const operations = chosenContainers(session, found).flatMap(({ container, pointer }) => {
-    const value = change(container[field]);
-    if (deepEqual(value, container[field])) return [];
-    // The patch's `test` operation fails if somebody else has changed the container meanwhile.
-    return [
-      { op: 'test', path: pointer, value: container },
-      { op: value === undefined ? 'remove' : 'add', path: `${pointer}/${field}`, value },
-    ];
+  { words, change, action, outcome }: ContainerChange,
+): Promise<void> {
+  refuseAllWithSelector(session);
+  const parts = (session.args.all('containers').at(-1) ?? '*').split('*');
+  const pattern = new RegExp(`^${parts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
+  const chosen = await chosenObjects(session, { words });
+  if (session.errors.length > 0) return;
+  await session.each(chosen, async (found) => {
+    const { kind, object } = found;
+    const wanted = deepClone(object);
+    const { containers, initContainers } = podSpecOf({ kind, object: wanted });
+    change(
+      [...containers, ...initContainers].filter(({ name }) => pattern.test(name)),
+      found,
+    );
+    const { type, patch } = threeWayPatch(kind, { earlier: object, wanted, live: object }) ?? {};
+    if (type === undefined) return;
+    session.report(
+      session.dryRun === 'client'
+        ? { kind, object: wanted }
+        : await session.patch(found, type, patch).catch(failedTo(action)),
+      outcome,
+    );
   });
-  return operations.length === 0 ? undefined : session.patch(found, 'json', operations);
 }

@@ -19,8 +19,11 @@ export interface KubectlContext {
   readonly terminal: Terminal;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Reads a file, or the files directly in a directory. Returns undefined if the path does not exist. */
-  readFiles(path: string): Promise<UserFile[] | undefined>;
+  /**
+   * Reads a file, or the regular files directly in a directory whose names match `wanted`. Returns undefined
+   * if the path does not exist.
+   */
+  readFiles(path: string, wanted?: RegExp): Promise<UserFile[] | undefined>;
   /** Reads standard input to its end. */
   readStdin(): Promise<Uint8Array>;
   /** Opens the user's editor. Returns the saved file, or undefined if the user cancels. */
@@ -58,11 +61,21 @@ export interface StreamRequest {
 export class KubectlError extends Error {
   override readonly name = 'KubectlError';
   readonly text: string;
+  /** The text if the command has further errors. */
+  readonly amongOthers: string;
   readonly exitCode: number;
-  constructor(message: string, { prefix = 'error: ', exitCode = 1 } = {}) {
+  constructor(message: string, { prefix = 'error: ', exitCode = 1, amongOthers = '' } = {}) {
     super(message);
-    this.text = `${prefix}${message}`;
+    this.text = prefix === 'error: ' && message.startsWith(prefix) ? message : `${prefix}${message}`;
+    this.amongOthers = amongOthers || (prefix === 'error: ' ? message : this.text);
     this.exitCode = exitCode;
+  }
+}
+
+/** A command line that kubectl accepts, often by ignoring a part of it. */
+export class RefusedError extends KubectlError {
+  constructor(what: string) {
+    super(`the built-in kubectl refuses ${what}`);
   }
 }
 

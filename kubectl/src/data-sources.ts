@@ -1,6 +1,5 @@
 import { keyAndValue } from './arguments.js';
 import { KubectlError } from './contract.js';
-import { existingFiles } from './manifests.js';
 import type { Session } from './session.js';
 
 export const dataUsage = 'NAME [--from-literal=KEY=VALUE] [--from-file=[KEY=]PATH]';
@@ -9,16 +8,29 @@ export const dataFlags = ['--from-literal=KEY=VALUE', '--from-file=[KEY=]PATH'];
 const encoder = new TextEncoder();
 
 /** Reads the keys and values of a new ConfigMap or Secret. */
-export async function dataOf(session: Session): Promise<[key: string, bytes: Uint8Array][]> {
+export async function dataOf(
+  session: Session,
+  kind: 'ConfigMap' | 'Secret',
+): Promise<[key: string, bytes: Uint8Array][]> {
   const data = new Map<string, Uint8Array>();
   const add = (key: string, bytes: Uint8Array) => {
+    if (!/^[\w.-]+$/.test(key))
+      throw new KubectlError(
+        `"${key}" is not ${kind === 'Secret' ? 'valid key name for a Secret' : 'a valid key name for a ConfigMap:'} a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')`,
+      );
     if (data.has(key))
-      throw new KubectlError(`cannot add key "${key}", another key by that name already exists`);
+      throw new KubectlError(
+        kind === 'Secret'
+          ? `cannot add key ${key}, another key by that name already exists`
+          : `cannot add key "${key}", another key by that name already exists in Data for ConfigMap "${session.newName()}"`,
+      );
     data.set(key, bytes);
   };
-  for (const source of session.args.all('from-file').flatMap((list) => list.split(','))) {
+  for (const source of session.args.list('from-file')) {
     const [key, path] = source.includes('=') ? keyAndValue(source, 'file source') : [undefined, source];
-    for (const file of await existingFiles(session, path)) {
+    const files = path === '' ? undefined : await session.context.readFiles(path);
+    if (files === undefined) throw new KubectlError(`error reading ${path}: no such file or directory`);
+    for (const file of files) {
       if (key !== undefined && file.path !== path)
         throw new KubectlError('cannot give a key name for a directory path');
       add(key ?? file.path.replace(/.*[\\/]/s, ''), file.bytes);

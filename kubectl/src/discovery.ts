@@ -1,4 +1,4 @@
-import { findResourceByName, isCalled, isObject, type KindInfo } from '@kubelab/api';
+import { findKind, findResourceByName, isCalled, isObject, type KindInfo } from '@kubelab/api';
 import { KubectlError } from './contract.js';
 import type { Session } from './session.js';
 
@@ -9,6 +9,7 @@ interface Resource {
   readonly singularResource: string;
   readonly verbs: readonly string[];
   readonly shortNames?: readonly string[];
+  readonly subresources?: readonly { readonly subresource: string }[];
   readonly categories?: readonly string[];
 }
 
@@ -22,14 +23,22 @@ interface Discovery {
 
 const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
-/** Asks the server for its kinds, including custom ones. A group's preferred version comes first. */
-export async function servedKinds(session: Session): Promise<KindInfo[]> {
+async function servedGroups(session: Session): Promise<Discovery['items']> {
   const read = (path: string) => session.send({ method: 'GET', path, headers: { accept } });
   const isDiscovery = (value: unknown): value is Discovery => isObject(value) && Array.isArray(value.items);
-  const groups = (await Promise.all(['/api', '/apis'].map(read)))
-    .filter(isDiscovery)
-    .flatMap(({ items }) => items);
-  return groups.flatMap(({ metadata, versions }) =>
+  return (await Promise.all(['/api', '/apis'].map(read))).filter(isDiscovery).flatMap(({ items }) => items);
+}
+
+export async function canScale(session: Session, kind: KindInfo): Promise<boolean> {
+  const group = (await servedGroups(session)).find(({ metadata }) => (metadata.name ?? '') === kind.group);
+  const { resources = [] } = group?.versions.find(({ version }) => version === kind.version) ?? {};
+  const { subresources = [] } = resources.find(({ resource }) => resource === kind.resource) ?? {};
+  return subresources.some(({ subresource }) => subresource === 'scale');
+}
+
+/** Asks the server for its kinds, including custom ones. A group's preferred version comes first. */
+export async function servedKinds(session: Session): Promise<KindInfo[]> {
+  return (await servedGroups(session)).flatMap(({ metadata, versions }) =>
     versions.flatMap(({ version, resources = [] }) =>
       resources.map((resource) => kindOf({ group: metadata.name ?? '', version }, resource)),
     ),
@@ -69,15 +78,26 @@ export function preferred(kinds: readonly KindInfo[]): KindInfo[] {
 export async function kindsCalled(session: Session, word: string): Promise<KindInfo[]> {
   const builtIn = findResourceByName(word);
   if (builtIn !== undefined) return [builtIn];
-  const served = preferred(await servedKinds(session));
-  const custom = served.find((kind) => isCalled(kind, word));
+  const served = await servedKinds(session);
+  const named = served.find((kind) => answersTo(kind, word));
   const found =
-    custom === undefined ? served.filter(({ categories }) => categories.includes(word)) : [custom];
-  if (found.length === 0) throw new KubectlError(`the server doesn't have a resource type "${word}"`);
-  return found;
+    named === undefined ? preferred(served).filter(({ categories }) => categories.includes(word)) : [named];
+  if (found.length === 0)
+    throw new KubectlError(`the server doesn't have a resource type "${word.split('.')[0]}"`);
+  return found.map((kind) => findKind(kind) ?? kind);
+}
+
+/** Also knows `TYPE.VERSION.GROUP`, and the beginning of a group, as in `roles.rbac`. */
+function answersTo(kind: KindInfo, word: string): boolean {
+  const [name = '', ...rest] = word.toLowerCase().split('.');
+  const group = rest.join('.');
+  const isAbbreviation = rest.length < 2 && kind.group.startsWith(group);
+  return (
+    isCalled(kind, name) && (isAbbreviation || [kind.group, `${kind.version}.${kind.group}`].includes(group))
+  );
 }
 
 /** Like kindsCalled(), but without categories. Returns undefined if there is no such kind. */
 export async function findKindCalled(session: Session, word: string): Promise<KindInfo | undefined> {
-  return findResourceByName(word) ?? (await servedKinds(session)).find((kind) => isCalled(kind, word));
+  return findResourceByName(word) ?? (await servedKinds(session)).find((kind) => answersTo(kind, word));
 }

@@ -1,4 +1,4 @@
-import { ApiError, isObject, type Status } from '@kubelab/api';
+import { ApiError, isObject, JsonPathError, type Status } from '@kubelab/api';
 import { KubectlError } from './contract.js';
 
 const decoder = new TextDecoder();
@@ -23,15 +23,28 @@ export function refusal(code: number, body: Uint8Array): ApiError {
 /** Formats an error as kubectl does. `during` precedes the server's message. Rethrows unexpected errors. */
 export function worded(error: unknown, during = ''): KubectlError {
   if (error instanceof KubectlError) return error;
+  if (error instanceof JsonPathError) return new KubectlError(error.message);
   if (!(error instanceof ApiError)) throw error;
-  if (error.reason !== 'Invalid') {
-    const reason = error.reason === '' ? '' : ` (${error.reason})`;
-    return new KubectlError(`${during}${error.message}`, { prefix: `Error from server${reason}: ` });
-  }
+  const reason = error.reason === '' ? '' : ` (${error.reason})`;
+  const plain = new KubectlError(`${during}${error.message}`, { prefix: `Error from server${reason}: ` });
+  if (error.reason !== 'Invalid') return plain;
   const { kind, name = '', causes = [] } = error.status.details ?? {};
-  const lines = causes.map(({ field, message }) => `${field}: ${message}`);
+  const lines = [...new Set(causes.map(({ field = '', message }) => `${field}: ${message}`))];
   const why = lines.length > 1 ? lines.map((line) => `\n* ${line}`).join('') : (lines[0] ?? error.message);
-  return new KubectlError(why, { prefix: `The ${kind ? `${kind} "${name}"` : 'request'} is invalid: ` });
+  const prefix = `The ${kind ? `${kind} "${name}"` : 'request'} is invalid: `;
+  return new KubectlError(why, { prefix, amongOthers: plain.text });
+}
+
+/** Returns a handler for `catch` that adds `error when ACTION "FILE"` to the server's message. */
+export function when(action: string, file: string | undefined): (error: unknown) => never {
+  return (error) => {
+    throw worded(error, file === undefined ? '' : `error when ${action} "${file}": `);
+  };
+}
+
+/** Joins messages as Go prints a list of errors. */
+export function joined(messages: readonly string[]): string {
+  return messages.length === 1 ? messages.join() : `[${messages.join(', ')}]`;
 }
 
 /** Returns a handler for `catch` that rethrows an ApiError as `error: failed to WORDS MESSAGE`. */

@@ -1,6 +1,7 @@
-export { builtInKubectl, commonFlags, titleOf } from './built-in.js';
+export { builtInKubectl, commonFlags } from './built-in.js';
 export { ConnectionError, KubectlError, type ServerLink, type StreamRequest } from './contract.js';
 export { isStatus, refusal } from './errors.js';
 export { overHttps, type Server } from './https.adapter.js';
+export { titleOf } from './session.js';
 export { userFiles } from './user-files.js';
 export { verbs } from './verbs/index.js';

@@ -1,53 +1,35 @@
-import { type JsonPath, jsonText, parseJsonPath } from '@kubelab/api';
+import { type JsonPath, JsonPathError, jsonPathText, parseJsonPathTemplate } from '@kubelab/api';
 import { KubectlError } from './contract.js';
 
-type Render = (value: unknown) => string;
-
-const escapes: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r' };
-
-export function valueText(value: unknown): string {
-  return typeof value === 'string' ? value : jsonText(value);
+/** Adds the braces and the first dot, which are optional in columns, `--sort-by` and `--for`. */
+export function fullPath(text: string): string {
+  const [, braced, bare] = /^\{\.?([^{}]+)\}$|^\.?([^{}]+)$/.exec(text) ?? [];
+  if (text === '' || (braced ?? bare) !== undefined) return text && `{.${braced ?? bare}}`;
+  throw new KubectlError(
+    "unexpected path string, expected a 'name1.name2' or '.name1.name2' or '{name1.name2}' or '{.name1.name2}'",
+  );
 }
 
-/** Parses one path, whose braces and first dot are optional. `\.` is a dot within a name. */
+/** Parses one path. It and the returned function throw JsonPathError. */
 export function fieldPath(text: string): JsonPath {
-  const plain = text
-    .replace(/^\{(.*)\}$/, '$1')
-    .replace(/^[$@]|^\.$/, '')
-    .replace(/^(?=\w)/, '.')
-    .replace(/\.((?:[\w/-]|\\\.)+)/g, (step, name: string) => (/[\\/]/.test(name) ? `['${name}']` : step));
-  const path = parseJsonPath(plain);
-  if (path === undefined) throw new KubectlError(`error parsing jsonpath ${text}`);
-  return path;
+  const find = parseJsonPathTemplate(fullPath(text));
+  return (value) => find(value).flat();
 }
 
-/**
- * Parses a template of `-o jsonpath` (https://kubernetes.io/docs/reference/kubectl/jsonpath/): text with
- * `{PATH}`, `{"literal"}` and `{range PATH}...{end}`.
- */
-export function jsonPathTemplate(text: string): Render {
+/** Parses a template of `-o jsonpath`. */
+export function jsonPathTemplate(text: string): (value: unknown) => string {
   if (text === '') throw new KubectlError('template format specified but no template given');
-  const tokens: string[] = text.match(/\{(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^}"'])*\}|[^{]+|\{/g) ?? [];
-  const sequence = (): Render => {
-    const parts: Render[] = [];
-    for (
-      let token = tokens.shift();
-      token !== undefined && !/^\{ *end *\}$/.test(token);
-      token = tokens.shift()
-    )
-      parts.push(part(token));
-    return (value) => parts.map((render) => render(value)).join('');
-  };
-  const part = (token: string): Render => {
-    if (token === '{') throw new KubectlError(`error parsing jsonpath ${text}, unclosed action`);
-    if (!token.startsWith('{')) return () => token;
-    const action = token.slice(1, -1).trim();
-    if (/^["']/.test(action))
-      return () => action.slice(1, -1).replace(/\\(.)/g, (_all, letter: string) => escapes[letter] ?? letter);
-    const find = fieldPath(action.replace(/^range +/, ''));
-    if (!action.startsWith('range ')) return (value) => find(value).map(valueText).join(' ');
-    const body = sequence();
-    return (value) => find(value).map(body).join('');
-  };
-  return sequence();
+  const find = prefixed(`error parsing jsonpath ${text},`, () => parseJsonPathTemplate(text));
+  return (value) =>
+    prefixed(`error executing jsonpath ${JSON.stringify(text)}: Error executing template:`, () => find(value))
+      .map((values) => values.map(jsonPathText).join(' '))
+      .join('');
+}
+
+function prefixed<T>(prefix: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw error instanceof JsonPathError ? new KubectlError(`${prefix} ${error.message}`) : error;
+  }
 }

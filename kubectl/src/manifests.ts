@@ -1,6 +1,6 @@
 import { findKind, type KindInfo, type KubeObject, parseManifests } from '@kubelab/api';
 import { parseUserFile, UserFileError } from '@kubelab/world';
-import { KubectlError, type UserFile } from './contract.js';
+import { KubectlError, RefusedError, type UserFile } from './contract.js';
 import { servedKinds } from './discovery.js';
 import type { Found, Session } from './session.js';
 
@@ -14,7 +14,7 @@ export async function eachManifest(
   session: Session,
   work: (found: Found, file: string) => Promise<unknown>,
 ): Promise<number> {
-  const paths = session.args.all('filename');
+  const paths = session.args.list('filename');
   if (paths.length === 0) throw new KubectlError('must specify -f FILE');
   const manifests: { object: KubeObject; file: string }[] = [];
   for (const path of paths)
@@ -27,21 +27,21 @@ export async function eachManifest(
   return manifests.length;
 }
 
-export async function existingFiles({ context }: Session, path: string): Promise<UserFile[]> {
-  if (/^https?:\/\//.test(path))
-    throw new KubectlError(`the built-in kubectl reads no URLs: pipe the download in, with -f -`);
-  const files = await context.readFiles(path);
-  if (files === undefined) throw new KubectlError(`the path "${path}" does not exist`);
-  return files;
+/** Throws if a verb that takes only `-f` has arguments, as in `apply -f *.yaml`. */
+export function requireOnlyFiles(session: Session): void {
+  const { words } = session.args;
+  if (words.length > 0) throw session.usageError(`Unexpected args: [${words.join(' ')}]`);
 }
 
-async function filesOf(session: Session, path: string): Promise<UserFile[]> {
-  if (path === '-') return [{ path: 'STDIN', bytes: await session.context.readStdin() }];
-  const files = await existingFiles(session, path);
-  const manifests = files.filter((file) => file.path === path || /\.(ya?ml|json)$/.test(file.path));
-  if (manifests.length === 0)
+async function filesOf({ context }: Session, path: string): Promise<UserFile[]> {
+  if (path === '-') return [{ path: 'STDIN', bytes: await context.readStdin() }];
+  if (/^https?:\/\//.test(path))
+    throw new KubectlError(`the built-in kubectl reads no URLs: pipe the download in, with -f -`);
+  const files = path === '' ? undefined : await context.readFiles(path, /\.(ya?ml|json)$/);
+  if (files === undefined) throw new KubectlError(`the path "${path}" does not exist`);
+  if (files.length === 0)
     throw new KubectlError(`error reading [${path}]: recognized file extensions are [.json .yaml .yml]`);
-  return manifests;
+  return files;
 }
 
 export function parseFile<T>({ path, bytes }: UserFile, parse: (text: string) => T): T {
@@ -59,13 +59,20 @@ async function kindOf(session: Session, { apiVersion, kind, metadata }: KubeObje
   const found = findKind({ group, version, kind }) ?? (await servedKinds(session)).find(fits);
   if (found !== undefined) return found;
   throw new KubectlError(
-    `resource mapping not found for name: "${metadata.name}" namespace: "${metadata.namespace ?? ''}" from "${file}": no matches for kind "${kind}" in version "${apiVersion}"\nensure CRDs are installed first`,
+    `resource mapping not found for name: "${metadata.name ?? ''}" namespace: "${metadata.namespace ?? ''}" from "${file}": no matches for kind "${kind}" in version "${apiVersion}"\nensure CRDs are installed first`,
   );
 }
 
 function withNamespace(session: Session, { kind, object }: Found): KubeObject {
-  if (!kind.namespaced) return object;
-  const namespace = object.metadata.namespace || session.namespace;
+  const { namespace: own, ...metadata } = object.metadata;
+  if (!kind.namespaced) return { ...object, metadata };
+  if (session.args.has('all-namespaces')) {
+    if (own) return object;
+    throw new RefusedError(
+      `--all-namespaces for ${kind.kind} "${metadata.name}", whose manifest has no namespace`,
+    );
+  }
+  const namespace = own || session.namespace;
   if (session.args.text('namespace') && namespace !== session.namespace)
     throw new KubectlError(
       `the namespace from the provided object "${namespace}" does not match the namespace "${session.namespace}". You must pass '--namespace=${namespace}' to perform this operation.`,

@@ -27,15 +27,17 @@ export function selectorOf({ kind, spec }: KubeObject): SelectorLike | undefined
   };
 }
 
-/** Returns the containers of a pod or of a workload's template, and their path in the object. */
+/** Returns the containers of a pod or of a workload's template. */
 export function podSpecOf({ kind, object }: Found) {
   const template = ['spec', 'template', 'spec'];
   const path = { Pod: ['spec'], CronJob: ['spec', 'jobTemplate', ...template] }[kind.kind] ?? template;
   const spec = path.reduce<unknown>((value, key) => (isObject(value) ? value[key] : undefined), object);
   if (!isObject(spec))
-    throw new KubectlError(`the object is not a pod or does not have a pod template: ${kind.kind}`);
+    throw new KubectlError(
+      `error: ${kind.resource}/${object.metadata.name} the object is not a pod or does not have a pod template: *${kind.version}.${kind.kind}`,
+    );
   const listed = (value: unknown): Container[] => (Array.isArray(value) ? value : []);
-  return { path, containers: listed(spec.containers), initContainers: listed(spec.initContainers) };
+  return { containers: listed(spec.containers), initContainers: listed(spec.initContainers) };
 }
 
 /** Resolves `POD` or `TYPE/NAME` to pods. A workload's ready pods come first, then the oldest. */
@@ -65,10 +67,13 @@ export async function podsCalled(session: Session, word: string | undefined): Pr
 
 /** Returns the container of `-c`, of the pod's annotation, or the first one. */
 export function containerOf(session: Session, pod: Pod): string {
-  const chosen =
-    session.args.text('container') ?? pod.metadata.annotations?.['kubectl.kubernetes.io/default-container'];
+  const chosen = session.args.text('container');
   if (chosen !== undefined) return chosen;
   const { containers = [], initContainers = [] } = pod.spec ?? {};
+  const annotated = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container'];
+  if (annotated && [...containers, ...initContainers].some(({ name }) => name === annotated))
+    return annotated;
+  if (annotated) session.warn(`Default container name "${annotated}" not found in pod ${pod.metadata.name}`);
   const names = [
     ...containers.map(({ name }) => name),
     ...initContainers.map(({ name }) => `${name} (init)`),

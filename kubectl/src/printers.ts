@@ -1,9 +1,9 @@
-import { isObject, jsonText, type KindInfo, type KubeObject } from '@kubelab/api';
-import { readableYaml } from '@kubelab/api/readable-yaml';
+import { goJson, goText, type KindInfo, type KubeObject } from '@kubelab/api';
 import { columns, type Terminal, terminalLine } from '@kubelab/terminal';
 import type { Arguments } from './arguments.js';
 import { KubectlError } from './contract.js';
-import { fieldPath, jsonPathTemplate, valueText } from './json-path-template.js';
+import { fieldPath, jsonPathTemplate } from './json-path-template.js';
+import { yamlOutput } from './yaml-output.js';
 
 /** Prints an object, or a List of objects. */
 export type Printer = (object: KubeObject | ObjectList) => void;
@@ -11,11 +11,10 @@ export type Printer = (object: KubeObject | ObjectList) => void;
 export interface ObjectList {
   readonly apiVersion: 'v1';
   readonly kind: 'List';
-  readonly metadata: { readonly resourceVersion: '' };
+  readonly metadata: { readonly resourceVersion?: '' };
   readonly items: readonly KubeObject[];
 }
 
-const formats = 'custom-columns,json,jsonpath,name,wide,yaml';
 const encoder = new TextEncoder();
 
 /** The name of a kind in kubectl's output: `pod`, `deployment.apps`. */
@@ -23,40 +22,63 @@ export function typeName({ kind, group }: Pick<KindInfo, 'kind' | 'group'>): str
   return group === '' ? kind.toLowerCase() : `${kind.toLowerCase()}.${group}`;
 }
 
+/** Returns a function that aligns rows. Its later calls continue the table, and only the first has titles. */
+export function continuedTable(args: Arguments): (titles: string[], rows: string[][]) => string[] {
+  let widest: string[] = [];
+  return (titles, rows) => {
+    const all = widest.length > 0 || args.has('no-headers') ? rows : [titles, ...rows];
+    // kubectl's columns have room for at least three characters.
+    for (const row of all) widest = row.map((cell, at) => cell.padEnd(widest[at]?.length ?? 3));
+    return columns([widest, ...all]).slice(1);
+  };
+}
+
+/** Like objectPrinter(), with the further formats of `get`. */
+export function listPrinter(terminal: Terminal, args: Arguments): Printer | undefined {
+  const output = args.text('output') ?? '';
+  if (output === 'wide') return undefined;
+  if (!/^custom-columns(=|$)/.test(output))
+    return objectPrinter(terminal, args, 'custom-columns,json,jsonpath,name,wide,yaml');
+  const { header, cellsOf } = customColumns(output.slice('custom-columns='.length));
+  const table = continuedTable(args);
+  return (value) => {
+    for (const line of table(header, itemsOf(value).map(cellsOf))) terminal.print(line);
+  };
+}
+
 /** Returns the printer that `-o` selects. Returns undefined for tables and messages. */
-export function objectPrinter(terminal: Terminal, args: Arguments): Printer | undefined {
-  const [, format = '', template = ''] = /^([^=]*)=?(.*)$/s.exec(args.text('output') ?? '') ?? [];
-  const shown = (value: KubeObject | ObjectList) => sorted(value, args.has('show-managed-fields'));
+export function objectPrinter(
+  terminal: Terminal,
+  args: Arguments,
+  formats = 'json,jsonpath,name,yaml',
+): Printer | undefined {
+  const output = args.text('output') ?? '';
+  const shown = (value: KubeObject | ObjectList) =>
+    args.has('show-managed-fields') ? value : withoutManagers(value);
   let printed = 0;
-  switch (format) {
+  switch (output.replace(/^jsonpath=.*/s, 'jsonpath').toLowerCase()) {
     case '':
-    case 'wide':
       return undefined;
     case 'json':
-      return (value) => terminal.print(jsonText(shown(value), 4));
+      return (value) => terminal.print(goJson(shown(value), '    '));
     case 'yaml':
-      return (value) => terminal.print(`${printed++ > 0 ? '---\n' : ''}${yamlText(shown(value))}`);
+      return (value) => terminal.print(`${printed++ > 0 ? '---\n' : ''}${yamlOutput(shown(value))}`);
     case 'name':
       return (value) => {
         for (const { apiVersion, kind, metadata } of itemsOf(value))
-          terminal.print(`${typeName({ kind, group: apiVersion.split('/').at(-2) ?? '' })}/${metadata.name}`);
+          terminal.print(
+            `${typeName({ kind, group: apiVersion.split('/').at(-2) ?? '' })}/${metadata.name || '<unknown>'}`,
+          );
       };
     case 'jsonpath': {
-      const render = jsonPathTemplate(template);
+      const render = jsonPathTemplate(output.slice('jsonpath='.length));
       // Scripts get the exact text. On a terminal, control characters are escaped.
       const escaped = terminal.columns === undefined ? String : terminalLine;
-      return (value) => terminal.write(encoder.encode(escaped(render(shown(value)))));
-    }
-    case 'custom-columns': {
-      const { header, cellsOf } = customColumns(template);
-      return (value) => {
-        const head = printed++ > 0 || args.has('no-headers') ? [] : [header];
-        for (const line of columns([...head, ...itemsOf(value).map(cellsOf)])) terminal.print(line);
-      };
+      return (value) => terminal.write(encoder.encode(escaped(render(value))));
     }
     default:
       throw new KubectlError(
-        `unable to match a printer suitable for the output format "${format}", allowed formats are: ${formats}`,
+        `unable to match a printer suitable for the output format "${output}", allowed formats are: ${formats}`,
       );
   }
 }
@@ -67,8 +89,9 @@ function itemsOf(value: KubeObject | ObjectList): readonly KubeObject[] {
 }
 
 function customColumns(text: string) {
+  if (text === '') throw new KubectlError('custom-columns format specified but no custom columns given');
   const parts = text.split(',').map((part) => {
-    const [, title, path] = /^([^:]*):(.+)$/.exec(part) ?? [];
+    const [, title, path] = /^([^:]*):(.*)$/.exec(part) ?? [];
     if (title === undefined || path === undefined)
       throw new KubectlError(`unexpected custom-columns spec: ${part}, expected <header>:<json-path-expr>`);
     return { title, find: fieldPath(path) };
@@ -76,22 +99,15 @@ function customColumns(text: string) {
   return {
     header: parts.map(({ title }) => title),
     cellsOf: (object: KubeObject) =>
-      parts.map(({ find }) => find(object).map(valueText).join(',') || '<none>'),
+      parts
+        .map(({ find }) => find(object))
+        .map((values) => (values.length === 0 ? '<none>' : values.map((value) => goText(value)).join(','))),
   };
 }
 
-/** Sorts all keys, as Go prints maps, and leaves out `metadata.managedFields` unless they are wanted. */
-function sorted(value: unknown, keepsManagedFields: boolean, parent = ''): unknown {
-  if (Array.isArray(value)) return value.map((item) => sorted(item, keepsManagedFields));
-  if (!isObject(value)) return value;
-  const isShown = (key: string) => keepsManagedFields || parent !== 'metadata' || key !== 'managedFields';
-  const keys = Object.keys(value)
-    .filter((key) => value[key] !== undefined && isShown(key))
-    .sort();
-  return Object.fromEntries(keys.map((key) => [key, sorted(value[key], keepsManagedFields, key)]));
+function withoutManagers(value: KubeObject | ObjectList): object {
+  if (value.kind === 'List') return { ...value, items: itemsOf(value).map(withoutManagers) };
+  return { ...value, metadata: { ...value.metadata, managedFields: undefined } };
 }
 
-const yamlText = (value: unknown) =>
-  readableYaml(value, { indentsLists: false }).replace(/\n(\.{3}\n)?$/, '');
-
-export const manifestText = (object: KubeObject): string => yamlText(sorted(object, false));
+export const manifestText = (object: KubeObject): string => yamlOutput(withoutManagers(object));

@@ -1,4 +1,11 @@
-import { type KubeObject, knownKind, labelSelectorText, type ReplicaSet, replicaSetKind } from '@kubelab/api';
+import {
+  type KindInfo,
+  type KubeObject,
+  knownKind,
+  labelSelectorText,
+  type ReplicaSet,
+  replicaSetKind,
+} from '@kubelab/api';
 import { KubectlError } from './contract.js';
 import { selectorOf } from './pods.js';
 import type { Found, Session } from './session.js';
@@ -11,10 +18,20 @@ export interface Revision {
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision';
 
-/** Throws unless the kind has rollouts. `action` completes the error. */
-export function requireRollouts({ kind, object }: Found, action: string): void {
-  if (kind.group !== 'apps' || !['Deployment', 'StatefulSet', 'DaemonSet'].includes(kind.kind))
-    throw new KubectlError(`${kind.resource} "${object.metadata.name}" ${action} is not supported`);
+/** Throws unless the kind has rollouts. `part` is kubectl's name for the missing ability. */
+export function requireRollouts(
+  { kind }: Found,
+  part: 'history viewer' | 'status viewer' | 'rollbacker',
+): void {
+  const name = [kind.kind, kind.group].filter(Boolean).join('.');
+  if (!hasRollouts(kind))
+    throw new KubectlError(
+      `no ${part} has been implemented for ${part === 'status viewer' ? name : `"${name}"`}`,
+    );
+}
+
+export function hasRollouts({ group, kind }: KindInfo): boolean {
+  return group === 'apps' && ['Deployment', 'StatefulSet', 'DaemonSet'].includes(kind);
 }
 
 /** Returns the revisions of a workload, the oldest first. */

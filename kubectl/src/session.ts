@@ -1,5 +1,16 @@
-import { groupVersionOf, type KindInfo, type KubeObject, parseExact } from '@kubelab/api';
-import { type ApiRequest, Client, type PatchType } from '@kubelab/client';
+import {
+  goJson,
+  groupVersionOf,
+  isKubeObject,
+  jsonPatch,
+  type KindInfo,
+  type KubeObject,
+  mergePatch,
+  objectPath,
+  parseExact,
+  strategicMergePatch,
+} from '@kubelab/api';
+import { type ApiRequest, Client } from '@kubelab/client';
 import type { Arguments, Flag } from './arguments.js';
 import { type KubectlContext, KubectlError, type ServerLink } from './contract.js';
 import { refusal, worded } from './errors.js';
@@ -12,7 +23,13 @@ export interface Verb {
   /** The arguments, for help. */
   readonly usage: string;
   readonly flags: readonly Flag[];
+  /** The name under which kubectl writes. Default: `kubectl-` and the verb's first word. */
+  readonly fieldManager?: string;
   run(session: Session): Promise<void>;
+}
+
+export function titleOf({ name }: Verb): string {
+  return name.replace(/\|\S+/g, '');
 }
 
 /** An object with its kind. */
@@ -21,9 +38,19 @@ export interface Found<T extends KubeObject = KubeObject> {
   readonly object: T;
 }
 
+export const dryRunFlag = '--dry-run[=client|server]';
+export const outputFlag = '-o, --output=name|json|yaml|jsonpath=TEMPLATE';
 /** The flags of verbs that write objects. Session implements them. */
-export const writeFlags = ['--dry-run', '-o, --output=FORMAT'];
+export const writeFlags = [dryRunFlag, outputFlag];
 
+const patchTypes = {
+  json: 'application/json-patch+json',
+  merge: 'application/merge-patch+json',
+  strategic: 'application/strategic-merge-patch+json',
+};
+type PatchType = keyof typeof patchTypes;
+
+const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** One run of a verb: its arguments, its client, and the errors after which it has continued. */
@@ -38,7 +65,9 @@ export class Session {
   /** The headers of `--as` and `--as-group`. */
   readonly impersonation: Readonly<Record<string, string[]>>;
   readonly errors: KubectlError[] = [];
-  readonly #printer: Printer | undefined;
+  /** The format of `-o`, for verbs with `outputFlag`. */
+  readonly printer: Printer | undefined;
+  readonly #title: string;
 
   constructor(context: KubectlContext, args: Arguments, verb: Verb) {
     this.context = context;
@@ -50,14 +79,20 @@ export class Session {
     const link = context.reach(server?.replace(/\/$/, ''));
     this.link = { ...link, transport: withHeaders(link.transport, this.impersonation) };
     this.namespace = args.text('namespace') || (context.namespace ?? 'default');
-    this.dryRun = args.text('dry-run')?.replace(/^true$/, 'client') ?? 'none';
+    this.dryRun =
+      args
+        .all('dry-run')
+        .at(-1)
+        ?.replace(/^true$/, 'client')
+        .replace(/^false$/, 'none') ?? 'none';
     if (!['none', 'server', 'client'].includes(this.dryRun))
       throw new KubectlError(
         `Invalid dry-run value (${this.dryRun}). Must be "none", "server", or "client".`,
       );
     // An invalid format is refused before anything is written.
-    this.#printer = objectPrinter(context.terminal, args);
-    const fieldManager = `kubectl-${verb.name.split(/[ |]/)[0]}`;
+    this.printer = verb.flags.includes(outputFlag) ? objectPrinter(context.terminal, args) : undefined;
+    this.#title = titleOf(verb);
+    const fieldManager = verb.fieldManager ?? `kubectl-${verb.name.split(/[ |]/)[0]}`;
     const dryRun = this.dryRun === 'none' ? undefined : 'All';
     const warned = new Set<string>();
     const request = async (given: ApiRequest) => {
@@ -117,15 +152,59 @@ export class Session {
     for (const item of items) await work(item).catch((error: unknown) => this.errors.push(worded(error)));
   }
 
-  async patch({ kind, object }: Found, type: PatchType, patch: unknown): Promise<Found> {
-    return { kind, object: await this.client.for(kind).patch(object.metadata, type, patch) };
+  usageError(message: string): KubectlError {
+    return new KubectlError(`${message}\nSee 'kubectl ${this.#title} -h' for help and examples`);
+  }
+
+  /** Like send(), for an answer that is an object or a list. */
+  async object(request: ApiRequest): Promise<KubeObject> {
+    const answer = await this.send(request);
+    if (isKubeObject(answer)) return answer;
+    throw new KubectlError('the server answered with something other than an object');
+  }
+
+  /** Creates or replaces the object of a manifest, unless `--dry-run` is `client`. */
+  async write(method: 'POST' | 'PUT', { kind, object }: Found): Promise<Found> {
+    if (this.dryRun === 'client') return { kind, object };
+    const { resourceVersion: _stale, ...metadata } = object.metadata;
+    const path = objectPath(kind, metadata.namespace, method === 'PUT' ? metadata.name : undefined);
+    const body = encoder.encode(goJson(method === 'PUT' ? object : { ...object, metadata }));
+    return { kind, object: await this.object({ method, path, query: { fieldValidation: 'Strict' }, body }) };
+  }
+
+  /** With `--dry-run=client`, the patch is applied here. */
+  async patch(
+    { kind, object }: Found,
+    type: PatchType,
+    patch: unknown,
+    fieldValidation?: 'Strict',
+  ): Promise<Found> {
+    if (this.dryRun === 'client') return { kind, object: patchedLocally({ kind, object }, type, patch) };
+    const patched = await this.object({
+      method: 'PATCH',
+      path: objectPath(kind, object.metadata.namespace, object.metadata.name),
+      query: { fieldValidation },
+      headers: { 'content-type': patchTypes[type] },
+      body: encoder.encode(goJson(patch)),
+    });
+    return { kind, object: patched };
+  }
+
+  /** Follows the outcome of a write. */
+  get dryRunNote(): string {
+    return { server: ' (server dry run)', client: ' (dry run)' }[this.dryRun] ?? '';
   }
 
   /** Prints `deployment.apps/web created`, or the object in the format of `-o`. */
-  report({ kind, object }: Found, outcome: string, name = `${typeName(kind)}/${object.metadata.name}`): void {
-    const suffix = { server: ' (server dry run)', client: ' (dry run)' }[this.dryRun] ?? '';
-    if (this.#printer === undefined) this.print(`${name} ${outcome}${suffix}`);
-    else this.#printer(object);
+  report(found: Found, outcome: string): void {
+    this.reportPlainly(found, `${outcome}${this.dryRunNote}`);
+  }
+
+  /** Like report(), for the verbs in which kubectl does not mention a dry run. */
+  reportPlainly({ kind, object }: Found, outcome: string): void {
+    if (this.printer === undefined)
+      this.print(`${typeName(kind)}/${object.metadata.name || '<unknown>'} ${outcome}`);
+    else this.printer(object);
   }
 
   /** Creates an object in the namespace of the command, and reports it. */
@@ -136,7 +215,7 @@ export class Session {
       kind.namespaced && (!isLocal || this.args.text('namespace')) ? this.namespace : undefined;
     const placed =
       namespace === undefined ? object : { ...object, metadata: { namespace, ...object.metadata } };
-    this.report({ kind, object: isLocal ? placed : await this.client.for(kind).create(placed) }, outcome);
+    this.report(await this.write('POST', { kind, object: placed }), outcome);
   }
 
   /** Creates an object with the name of the only argument. */
@@ -153,6 +232,19 @@ export class Session {
   newName(): string {
     const [name, ...more] = this.args.words;
     if (name !== undefined && more.length === 0) return name;
-    throw new KubectlError(`exactly one NAME is required, got ${this.args.words.length}`);
+    throw this.usageError(`exactly one NAME is required, got ${this.args.words.length}`);
   }
+}
+
+function patchedLocally({ kind, object }: Found, type: PatchType, patch: unknown): KubeObject {
+  if (type === 'strategic' && kind.schema === '')
+    throw new KubectlError(
+      `strategic merge patch is not supported for ${object.apiVersion}, Kind=${kind.kind} locally, try --type merge`,
+    );
+  const result =
+    type === 'strategic'
+      ? strategicMergePatch(kind.schema, object, patch)
+      : (type === 'json' ? jsonPatch : mergePatch)(object, patch);
+  if (isKubeObject(result)) return result;
+  throw new KubectlError('the patch removes the apiVersion, kind or metadata');
 }

@@ -1,8 +1,7 @@
-import { isObject, type KindInfo, type KubeObject } from '@kubelab/api';
-import { columns } from '@kubelab/terminal';
+import { getField, isObject, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { Arguments } from './arguments.js';
 import { KubectlError } from './contract.js';
-import { typeName } from './printers.js';
+import { continuedTable, typeName } from './printers.js';
 
 /** Table of meta.k8s.io/v1. In a watch, only the first one has columns. */
 export interface Table {
@@ -24,14 +23,14 @@ export function asTable(value: unknown): Table {
 /** Returns a function that formats tables of one kind. Its later calls continue the first table. */
 export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean): (table: Table) => string[] {
   const showsNamespace = kind.namespaced && args.has('all-namespaces');
-  const labelKeys = args.all('label-columns').flatMap((keys) => keys.split(','));
+  const labelKeys = args.list('label-columns');
   const line = (namespace: string, cells: string[], labels: string) => [
     ...(showsNamespace ? [namespace] : []),
     ...cells,
     ...(args.has('show-labels') ? [labels] : []),
   ];
   let definitions: NonNullable<Table['columnDefinitions']> = [];
-  let widest: string[] = [];
+  const aligned = continuedTable(args);
   return (table) => {
     if (table.columnDefinitions?.length) definitions = table.columnDefinitions;
     if (table.rows.length === 0) return [];
@@ -45,7 +44,7 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
       const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
       return line(
         namespace,
-        [...texts.filter(isShown), ...labelKeys.map((key) => labels[key] ?? '')],
+        [...texts.filter(isShown), ...labelKeys.map((key) => getField(labels, key) ?? '')],
         pairs.sort().join(',') || '<none>',
       );
     });
@@ -53,16 +52,14 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
       ...definitions.filter(isShown).map(({ name }) => name),
       ...labelKeys.map((key) => key.replace(/.*\//, '')),
     ];
-    if (widest.length === 0 && !args.has('no-headers'))
-      rows.unshift(
-        line(
-          'NAMESPACE',
-          titles.map((title) => title.toUpperCase()),
-          'LABELS',
-        ),
-      );
-    for (const row of rows) widest = row.map((cell, at) => cell.padEnd(widest[at]?.length ?? 0));
-    return columns([widest, ...rows]).slice(1);
+    return aligned(
+      line(
+        'NAMESPACE',
+        titles.map((title) => title.toUpperCase()),
+        'LABELS',
+      ),
+      rows,
+    );
   };
 }
 

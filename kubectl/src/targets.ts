@@ -1,5 +1,13 @@
-import type { KindInfo } from '@kubelab/api';
-import { KubectlError } from './contract.js';
+import {
+  ApiError,
+  type KindInfo,
+  type KubeObject,
+  matchesAll,
+  namespaceKind,
+  objectPath,
+  parseLabelSelector,
+} from '@kubelab/api';
+import { KubectlError, RefusedError } from './contract.js';
 import { kindsCalled } from './discovery.js';
 import { ifMissing } from './errors.js';
 import { eachManifest, fileFlag } from './manifests.js';
@@ -10,44 +18,102 @@ export interface Target {
   readonly kind: KindInfo;
   readonly namespace: string | undefined;
   readonly name?: string | undefined;
+  /** The server ignores it for a single object, so the reader of a named target must ask isSelected(). */
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
+  readonly manifest?: { readonly object: KubeObject; readonly file: string };
+}
+
+interface Choice {
+  /** Default: all arguments. */
+  readonly words?: readonly string[];
+  /** Whether a type alone stands for all its objects. Otherwise that needs `--all`. */
+  readonly listsType?: boolean;
+  /** Whether the objects of `-f` and their labels count as the files have them, and not as the server has. */
+  readonly trustsFiles?: boolean;
+  readonly ignoresMissing?: boolean;
 }
 
 export const targetUsage = '(TYPE NAME... | TYPE/NAME... | TYPE -l SELECTOR | -f FILE)';
-export const targetFlags = [fileFlag, '-l, --selector=SELECTOR', '--all'];
+export const selectorFlags = [fileFlag, '-l, --selector=SELECTOR'];
+export const targetFlags = [...selectorFlags, '--all'];
 export const listFlags = ['-A, --all-namespaces', '--field-selector=SELECTOR'];
 
 /** Resolves `TYPE[,TYPE] [NAME...]`, `TYPE/NAME...` or the files of `-f`. */
-export async function targetsOf(session: Session, words = session.args.words): Promise<Target[]> {
+export async function targetsOf(session: Session, choice: Choice = {}): Promise<Target[]> {
   const { args } = session;
-  const targets: Target[] = [];
-  if (args.text('filename') !== undefined) {
+  const { words = args.words } = choice;
+  const [labelSelector, fieldSelector] = ['selector', 'field-selector'].map(
+    (flag) => args.text(flag)?.trim() || undefined,
+  );
+  const hasSelector = (labelSelector ?? fieldSelector) !== undefined;
+  const hasSlash = words.some((word) => word.includes('/'));
+  if (args.list('filename').length > 0) {
     if (words.length > 0)
       throw new KubectlError(
-        'when paths or stdin are provided as input, you may not specify resource arguments as well',
+        hasSlash
+          ? 'resource/name arguments cannot be provided when a path is specified'
+          : 'when paths, URLs, or stdin is provided as input, you may not specify resource arguments as well',
       );
-    await eachManifest(session, async ({ kind, object: { metadata } }) =>
-      targets.push({ kind, namespace: metadata.namespace, name: metadata.name ?? '' }),
+    if (fieldSelector !== undefined)
+      throw new RefusedError('--field-selector with -f, where it has no effect');
+    return fileTargets(session, labelSelector, choice);
+  }
+  const namespace = args.has('all-namespaces') ? undefined : session.namespace;
+  const targets: Target[] = [];
+  for (const [type, name] of typesAndNames(words))
+    for (const kind of await kindsCalled(session, type))
+      if (name !== undefined || !targets.some((target) => target.kind === kind))
+        targets.push({ kind, namespace, name, labelSelector, fieldSelector });
+  if (!hasSlash && words.length === 1) {
+    if (hasSelector || choice.listsType || args.has('all')) return targets;
+    throw new KubectlError('resource(s) were provided, but no name was specified');
+  }
+  if (hasSelector)
+    throw new KubectlError(
+      hasSlash
+        ? 'selectors and the all flag cannot be used when passing resource/name arguments'
+        : 'name cannot be provided when a selector is specified',
     );
-  } else {
-    const selectors = { labelSelector: args.text('selector'), fieldSelector: args.text('field-selector') };
-    const namespace = args.has('all-namespaces') ? undefined : session.namespace;
-    for (const [type, name] of typesAndNames(words))
-      for (const kind of await kindsCalled(session, type))
-        targets.push({ kind, namespace, name, ...selectors });
-  }
-  for (const { kind, namespace, name, labelSelector } of targets.filter(
-    (target) => target.name !== undefined,
-  )) {
-    // A request without the name would reach all objects of the kind.
-    if (name === '') throw new KubectlError('resource name may not be empty');
-    if (labelSelector !== undefined || args.has('all'))
-      throw new KubectlError('name cannot be provided when a selector is specified');
-    if (kind.namespaced && namespace === undefined)
-      throw new KubectlError('a resource cannot be retrieved by name across all namespaces');
-  }
+  if (args.has('all')) throw new RefusedError('--all together with a name');
+  if (namespace === undefined && targets.some(({ kind }) => kind.namespaced))
+    throw new KubectlError('a resource cannot be retrieved by name across all namespaces');
+  for (const { name } of targets) requireName(name);
   return targets;
+}
+
+/** Without a name, or with `.` or `..`, a request would reach all objects of the kind, or their namespace. */
+export function requireName(name: string | undefined): void {
+  if (!name) throw new KubectlError('resource name may not be empty');
+  if (/^\.\.?$/.test(name)) throw new KubectlError(`invalid resource name "${name}": [may not be '${name}']`);
+}
+
+/** For the verbs in which kubectl does not let the selector win. */
+export function refuseAllWithSelector({ args }: Session): void {
+  const flag = ['selector', 'field-selector'].find((name) => args.text(name) !== undefined);
+  if (flag && args.has('all')) throw new KubectlError(`cannot set --all and --${flag} at the same time`);
+}
+
+async function fileTargets(session: Session, labelSelector: string | undefined, { trustsFiles }: Choice) {
+  try {
+    parseLabelSelector(labelSelector ?? '');
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    throw new KubectlError(`the provided selector "${labelSelector}" is not valid: ${error.message}`);
+  }
+  const targets: Target[] = [];
+  await eachManifest(session, async ({ kind, object }, file) => {
+    const { namespace, name } = object.metadata;
+    const target = { kind, namespace, name, labelSelector };
+    if (trustsFiles && !isSelected(target, object)) return;
+    requireName(name);
+    targets.push(trustsFiles ? { kind, namespace, name, manifest: { object, file } } : target);
+  });
+  return targets;
+}
+
+export function isSelected({ name, labelSelector }: Target, { metadata }: KubeObject): boolean {
+  return name === undefined || matchesAll(parseLabelSelector(labelSelector ?? ''), metadata.labels ?? {});
 }
 
 function typesAndNames(words: readonly string[]): (readonly [type: string, name: string | undefined])[] {
@@ -57,59 +123,99 @@ function typesAndNames(words: readonly string[]): (readonly [type: string, name:
       "you must specify the type of resource, for example pods; 'kubectl api-resources' lists all",
     );
   if (!words.some((word) => word.includes('/')))
-    return types
-      .split(',')
-      .flatMap((type) => (names.length > 0 ? names : [undefined]).map((name) => [type, name] as const));
+    return [...new Set(types.split(','))].flatMap((type) =>
+      (names.length > 0 ? names : [undefined]).map((name) => [type, name] as const),
+    );
   return words.map((word) => {
-    const [type = '', name, more] = word.split('/');
-    if (name !== undefined && more === undefined) return [type, name];
+    const [type, name, more] = word.split('/');
+    if (name === undefined)
+      throw new KubectlError(
+        "there is no need to specify a resource type as a separate argument when passing arguments in resource/name form (e.g. 'kubectl get resource/<resource_name>' instead of 'kubectl get resource resource/<resource_name>'",
+      );
+    if (more !== undefined)
+      throw new KubectlError('arguments in resource/name form may not have more than one slash');
+    if (type && name && !type.includes(',')) return [type, name];
     throw new KubectlError('arguments in resource/name form must have a single resource and name');
   });
 }
 
-/** Reads the objects of the targets. NotFound goes to `session.errors`, unless `missing` is `ignore`. */
+/** Returns the object of an answer, or the items of a list with their kind. */
+export function objectsIn(answer: KubeObject): KubeObject[] {
+  if (answer.metadata.name || !Array.isArray(answer.items)) return [answer];
+  const type = { apiVersion: answer.apiVersion, kind: answer.kind.replace(/List$/, '') };
+  return answer.items.map((item) => ({ ...type, ...item }));
+}
+
+/** Asks the server for a target, or for its table. */
+export function readTarget(
+  session: Session,
+  target: Target,
+  table?: { accept: string; includeObject: string },
+): Promise<KubeObject> {
+  const { kind, namespace, name, labelSelector, fieldSelector } = target;
+  const path = objectPath(kind, namespace, name);
+  const query = { labelSelector, fieldSelector, includeObject: table?.includeObject };
+  return session
+    .object({ method: 'GET', path, query, headers: table ? { accept: table.accept } : {} })
+    .catch(async (error: unknown) => {
+      if (!(error instanceof ApiError)) throw error;
+      // A missing namespace explains a missing object better.
+      if (error.code === 404 && name !== undefined && kind.namespaced && namespace !== 'default')
+        throw await session.client
+          .for(namespaceKind)
+          .get(undefined, namespace ?? '')
+          .then(
+            () => error,
+            (cause: unknown) => (cause instanceof ApiError && cause.code === 404 ? cause : error),
+          );
+      if (error.code !== 400 || (labelSelector ?? fieldSelector) === undefined) throw error;
+      const resource = `${kind.group}/${kind.version}, Resource=${kind.resource}`;
+      const message = `Unable to find "${resource}" that match label selector "${labelSelector ?? ''}", field selector "${fieldSelector ?? ''}": ${error.message}`;
+      throw new ApiError({ ...error.status, message });
+    });
+}
+
+/** Reads the objects of the targets. Errors go to `session.errors`. */
 export async function readObjects(
   session: Session,
   targets: readonly Target[],
-  missing: 'report' | 'ignore' = session.args.has('ignore-not-found') ? 'ignore' : 'report',
+  ignoresMissing = false,
 ): Promise<Found[]> {
   const found: Found[] = [];
-  await session.each(targets, async ({ kind, name, ...options }) => {
-    const client = session.client.for(kind);
-    const objects =
-      name === undefined
-        ? client.list(options).then(({ items }) => items)
-        : client.get(options.namespace, name).then((object) => [object]);
-    for (const object of (await (missing === 'ignore' ? objects.catch(ifMissing) : objects)) ?? [])
-      found.push({ kind, object });
+  await session.each(targets, async (target) => {
+    const answer =
+      target.manifest?.object ??
+      (await readTarget(session, target).catch(ignoresMissing ? ifMissing : undefined));
+    for (const object of answer === undefined ? [] : objectsIn(answer))
+      if (isSelected(target, object)) found.push({ kind: target.kind, object });
   });
   return found;
 }
 
-/** Reads the objects for a verb that acts on them. All objects of a kind need `--all` or a selector. */
-export async function chosenObjects(
-  session: Session,
-  words = session.args.words,
-  missing?: 'report' | 'ignore',
-): Promise<Found[]> {
-  const targets = await targetsOf(session, words);
-  const isNarrowed = (target: Target) => target.name || target.labelSelector || target.fieldSelector;
-  if (!session.args.has('all') && !targets.every(isNarrowed))
-    throw new KubectlError('resource(s) were provided, but no name was specified');
-  return readObjects(session, targets, missing);
+/** Returns the objects that the command line names. */
+export async function chosenObjects(session: Session, choice: Choice = {}): Promise<Found[]> {
+  return readObjects(session, await targetsOf(session, choice), choice.ignoresMissing);
 }
 
 /** Says that nothing matched, unless an error explains it. */
-export function reportNothing(session: Session, targets: readonly Target[]): void {
+export function reportNothing(session: Session, isNamespaced = true): void {
   if (session.errors.length > 0 || session.args.has('ignore-not-found')) return;
-  const isInNamespace = targets.some(({ kind, namespace }) => kind.namespaced && namespace !== undefined);
   session.warn(
-    isInNamespace ? `No resources found in ${session.namespace} namespace.` : 'No resources found',
+    isNamespaced && !session.args.has('all-namespaces')
+      ? `No resources found in ${session.namespace} namespace.`
+      : 'No resources found',
   );
 }
 
-/** Separates the words that name objects from changes such as `KEY=VALUE` and `KEY-`. */
-export function objectsAndChanges(words: readonly string[]): [objects: string[], changes: string[]] {
-  const isChange = (word: string) => word.includes('=') || word.endsWith('-');
-  return [words.filter((word) => !isChange(word)), words.filter(isChange)];
+/** Separates the words that name objects from the changes after them, such as `KEY=VALUE` and `KEY-`. */
+export function objectsAndChanges(
+  words: readonly string[],
+  what: string,
+  change = /^[^=].*(=|-$)/s,
+): [objects: string[], changes: string[]] {
+  const objects = words.filter((word) => !change.test(word));
+  const late = objects.find((word, at) => word !== words[at]);
+  if (late !== undefined)
+    throw new KubectlError(`all resources must be specified before ${what} changes: ${late}`);
+  return [objects, words.slice(objects.length)];
 }

@@ -1,56 +1,29 @@
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
-import { join, resolve } from 'node:path';
-import { PassThrough, Readable } from 'node:stream';
-import { builtInKubectl, overHttps, userFiles } from '@kubelab/kubectl';
-import { createRealWorld } from '@kubelab/world';
+import { join } from 'node:path';
 import t from 'tap';
+import { serverOf, startBuiltIn } from '../../src/built-in-kubectl.js';
 import { root } from '../../src/cluster.js';
 import { embeddedCluster } from '../../src/embedded-cluster.js';
+import { flagCases } from '../../src/kubectl-compared/flag-cases.js';
 import { until } from '../../src/run.js';
 import { mismatch, parseTranscript, printedLines } from '../../src/transcript.js';
 
-const world = createRealWorld({ host: 'test' });
 const cluster = embeddedCluster({ nodes: 2 });
 t.teardown(() => cluster.remove());
 await cluster.up();
 
-const endpoint = `https://127.0.0.1:${cluster.port}`;
+const server = serverOf(cluster.kubeconfig);
 const soon = (what: string, holds: () => Promise<boolean>) =>
   until(what, holds, { timeoutMs: 40_000, everyMs: 20 });
 
-function pem(field: string): string {
-  const [, data = ''] =
-    new RegExp(`${field}-data"?: "?([^"\\s]+)`).exec(readFileSync(cluster.kubeconfig, 'utf8')) ?? [];
-  return Buffer.from(data, 'base64').toString();
-}
-const tls = { caPem: pem('authority'), certPem: pem('certificate'), keyPem: pem('key') };
-
-/** Starts the built-in kubectl in this process, which takes a tenth of the time of starting a program. */
-function start(args: readonly string[], { input = '', inputIsTerminal = false } = {}) {
-  let output = '';
-  const write = (bytes: Uint8Array | string) => {
-    output += Buffer.from(bytes).toString();
-  };
-  const print = (line: string) => write(`${line}\n`);
-  const stdout = new PassThrough().on('data', write);
-  const stdio = { stdin: Readable.from([Buffer.from(input)]), stdout, stderr: stdout };
-  const context = {
-    reach: (url = endpoint) => ({ ...overHttps({ url, tls }, stdio), inputIsTerminal }),
-    version: '1.2.3',
-    command: './kubelab',
-    terminal: { print, progress: print, write, colour: false },
-    clock: world.clock,
-    timers: world.timers,
-    readFiles: (path: string) => userFiles(world.disk, resolve(cluster.directory, path), path),
-    readStdin: async () => Buffer.from(input),
-    edit: async () => undefined,
-  };
-  const printed = builtInKubectl(context, args).then((code) => printedLines(output, code));
+function start(args: readonly string[], options: { input?: string; inputIsTerminal?: boolean } = {}) {
+  const { output, code } = startBuiltIn(args, { server, directory: cluster.directory, ...options });
+  const printed = code.then((ended) => printedLines(output.both, ended));
   return {
     printed,
-    shows: (pattern: RegExp) => soon(`${pattern} is printed`, async () => pattern.test(output)),
+    shows: (pattern: RegExp) => soon(`${pattern} is printed`, async () => pattern.test(output.both)),
   };
 }
 
@@ -131,6 +104,71 @@ t.test('it reads files and directories, and knows custom kinds', async (t) => {
   t.match(made, /^\{"notes":"grün"\}\{"cats.yaml":"\/\/5h/);
 });
 
+const configMap = (name: string, data: string) =>
+  `---\n{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name}, labels: { app: ${name} } }, data: ${data} }\n`;
+
+t.test('a selector narrows the objects of a file', async (t) => {
+  const two = configMap('web', '{}') + configMap('db', '{}');
+  await kubectl('apply -f -', two);
+  t.match(await kubectl('get -f - -l app=web --no-headers', two), /^web .*$/);
+  t.equal(await kubectl('label -f - -l app=web a=b', two), 'configmap/web labeled');
+  t.match(await kubectl('delete -f - --field-selector=metadata.name=web', two), /^error: .* refuses/);
+  t.equal(await kubectl('delete -f - -l app=web -o name', two), 'configmap/web');
+  t.equal(await kubectl('get -f - --ignore-not-found -o name', two), 'configmap/db');
+});
+
+t.test('apply removes nulls and dropped keys, whoever applied or changed them', async (t) => {
+  const apply = (name: string, data: string) =>
+    kubectl('apply -f - -o jsonpath={.data}', configMap(name, data));
+  t.equal(await apply('own', '{ a: a, b: b, c: null }'), '{"a":"a","b":"b"}');
+  await kubectl('patch cm own -p {"data":{"b":"patched","z":"z"}}');
+  t.equal(await apply('own', '{ a: null }'), '{"z":"z"}');
+  const released = ['--server-side', '--field-manager=kubelab-kubectl'];
+  for (const [name, flags] of Object.entries({ stock: [], released })) {
+    const { code } = await cluster
+      .kubectl()
+      .result(['apply', '-f', '-', ...flags], configMap(name, '{ a: a, b: b }'));
+    t.same([code, await apply(name, '{ a: a }')], [0, '{"a":"a"}'], name);
+  }
+});
+
+t.test('--sort-by compares values, and --for takes quotes', async (t) => {
+  const sizes = ['2', '500m', '-1', '1500m', '-3']
+    .map((size, at) => configMap(`s${at}`, `{ size: "${size}" }`))
+    .join('');
+  await kubectl('create -f -', sizes);
+  t.equal(await kubectl('get -f - --sort-by=data.size -o jsonpath={..size}', sizes), '-3 -1 500m 1500m 2');
+  t.match(
+    await kubectl('get cm --sort-by=.data.sise'),
+    /^error: couldn't find any field with path "\{.data.sise\}"/,
+  );
+  t.equal(
+    await kubectl("wait ns/default --for=jsonpath={.status.phase}='Active'"),
+    'namespace/default condition met',
+  );
+});
+
+t.test('of a directory it reads only manifests, and no file beyond the limit', async (t) => {
+  const at = (name: string) => join(cluster.directory, 'mixed', name);
+  mkdirSync(at(''));
+  writeFileSync(at('a.yaml'), configMap('mixed', '{}'));
+  writeFileSync(at('large.tar'), '');
+  truncateSync(at('large.tar'), 3 * 2 ** 30);
+  symlinkSync('nowhere', at('link'));
+  t.equal(await kubectl('apply -f mixed'), 'configmap/mixed created');
+  t.match(
+    await kubectl('create cm large --from-file=mixed'),
+    'mixed/large.tar: the file is larger than 64 MiB',
+  );
+  t.match(await kubectl('apply -f /dev/zero'), '/dev/zero: the file is larger than 64 MiB');
+  symlinkSync('nowhere', at('link.yaml'));
+  t.match(await kubectl('apply -f mixed'), 'open mixed/link.yaml: no such file');
+});
+
+t.test('the comparison with kubectl has values for each verb and flag', async (t) => {
+  t.ok(flagCases().some(({ name }) => name.startsWith('delete --filename=two.yaml --selector=app=web')));
+});
+
 t.test('it says what it lacks, and how to get the real kubectl', async (t) => {
   const advice = /install kubectl .*'\.\/kubelab env' prints the KUBECONFIG/;
   t.match(await kubectl('cp a b'), /^error: unknown command "cp" .* get, describe, .*\n.*\n\[1\]$/);
@@ -138,7 +176,8 @@ t.test('it says what it lacks, and how to get the real kubectl', async (t) => {
   for (const line of ['cp a b', 'get pods --chunk-size=1', 'help', '--help', 'rollout'])
     t.match(await kubectl(line), advice);
   t.match(await kubectl('create --help'), /kubectl create secret generic NAME.*--filename=FILE/s);
-  t.equal(await kubectl('delete cm/'), 'error: resource name may not be empty\n[1]');
+  t.match(await kubectl('delete cm/'), /must have a single resource and name/);
+  t.match(await kubectl('delete cm ..'), /invalid resource name/);
 });
 
 t.test('--server names another apiserver, and a refused connection is reported', async (t) => {

@@ -1,6 +1,7 @@
 import { isObject } from '@kubelab/api';
 import { type EventFields, eventAge, oldestFirst } from '../events.js';
-import { aligned, type Lines, lastApplied, none, section } from './layout.js';
+import { lastApplied } from '../last-applied.js';
+import { aligned, type Lines, none, section } from './layout.js';
 
 /** Fields that are not useful to read. */
 const hidden = new Set(['managedFields', 'uid', 'resourceVersion', 'generation']);

@@ -1,10 +1,10 @@
 import { labelSelectorText, type ObjectMeta, type SelectorLike } from '@kubelab/api';
+import { lastApplied } from '../last-applied.js';
 
 /** Lines whose cells are separated by tabs. Empty values, such as `false`, stand for no line. */
 export type Lines = readonly (string | false | undefined | Lines)[];
 
 export const none = '<none>';
-export const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
 
 export function flat(lines: Lines): string[] {
   return lines.flatMap((line) => (typeof line === 'object' ? flat(line) : line || []));

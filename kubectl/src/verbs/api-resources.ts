@@ -1,7 +1,7 @@
 import { groupVersionOf, type KindInfo, qualifiedResource } from '@kubelab/api';
-import { columns } from '@kubelab/terminal';
-import { KubectlError } from '../contract.js';
+import { RefusedError } from '../contract.js';
 import { preferred, servedKinds } from '../discovery.js';
+import { continuedTable } from '../printers.js';
 import type { Verb } from '../session.js';
 
 export const apiResources: Verb = {
@@ -10,11 +10,12 @@ export const apiResources: Verb = {
   flags: ['--api-group=GROUP', '--namespaced', '-o, --output=wide|name', '--no-headers'],
   async run(session) {
     const { args } = session;
+    if (args.words.length > 0) throw session.usageError(`unexpected arguments: [${args.words.join(' ')}]`);
     const output = args.text('output') ?? '';
-    if (!['', 'wide', 'name'].includes(output)) throw new KubectlError(`--output ${output} is not available`);
+    if (!['', 'wide', 'name'].includes(output)) throw new RefusedError(`--output ${output}`);
     const key = ({ group, resource }: KindInfo) => `${group} ${resource}`;
     const kinds = preferred(await servedKinds(session))
-      .filter(({ group }) => group === (args.text('api-group') ?? group))
+      .filter(({ group }) => group === (args.all('api-group').at(-1) ?? group))
       .filter(
         ({ namespaced }) => args.text('namespaced') === undefined || namespaced === args.has('namespaced'),
       )
@@ -31,9 +32,8 @@ export const apiResources: Verb = {
         kind.categories,
       ].map(String),
     );
-    const table = (args.has('no-headers') ? rows : [header, ...rows]).map((row) =>
-      output === 'wide' ? row : row.slice(0, -2),
-    );
-    for (const line of output === 'name' ? kinds.map(qualifiedResource) : columns(table)) session.print(line);
+    const shown = (row: string[]) => (output === 'wide' ? row : row.slice(0, -2));
+    const table = continuedTable(args)(shown(header), rows.map(shown));
+    for (const line of output === 'name' ? kinds.map(qualifiedResource) : table) session.print(line);
   },
 };

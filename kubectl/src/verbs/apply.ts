@@ -1,53 +1,104 @@
-import { deepEqual, isKubeObject, jsonText, type KubeObject, objectPath } from '@kubelab/api';
-import { applyManifest } from '@kubelab/client';
-import { KubectlError } from '../contract.js';
-import { ifMissing, worded } from '../errors.js';
-import { eachManifest, fileFlag } from '../manifests.js';
-import { type Verb, writeFlags } from '../session.js';
+import { ApiError, goJson, type KubeObject, objectPath, withoutNullFields } from '@kubelab/api';
+import { KubectlError, RefusedError } from '../contract.js';
+import { ifMissing, when } from '../errors.js';
+import { applyManager, lastApplied, lastAppliedOf, withLastApplied } from '../last-applied.js';
+import { eachManifest, fileFlag, requireOnlyFiles } from '../manifests.js';
+import { type Found, type Session, type Verb, writeFlags } from '../session.js';
+import { requireName } from '../targets.js';
+import { threeWayPatch } from '../three-way.js';
 
-const encoder = new TextEncoder();
-
-/** Applies on the server and takes over fields of other managers, as kubectl's client-side apply does. */
+/** Applies on the client: it patches the live object with the manifest's changes since the last apply. */
 export const apply: Verb = {
   name: 'apply',
   usage: '-f (FILE | DIRECTORY | -)',
-  flags: [fileFlag, ...writeFlags],
-  run: async (session) => {
-    const count = await eachManifest(session, async ({ kind, object }, file) => {
-      const { namespace, name } = object.metadata;
-      if (!name) throw new KubectlError(`error when applying "${file}": resource name may not be empty`);
-      const path = objectPath(kind, namespace, name);
-      const before = await session.send({ method: 'GET', path }).catch(ifMissing);
-      const send = (manifest: KubeObject) =>
-        session.send({
-          method: 'PATCH',
-          path,
-          query: { fieldManager: 'kubelab-kubectl', force: 'true', fieldValidation: 'Strict' },
-          headers: { 'content-type': 'application/apply-patch+yaml' },
-          body: encoder.encode(jsonText(manifest)),
-        });
-      const after = await applyManifest(object, send).catch((error: unknown) => {
-        throw worded(error, `error when ${before === undefined ? 'creating' : 'patching'} "${file}": `);
-      });
-      if (!isKubeObject(after))
-        throw new KubectlError('the server answered with something other than an object');
-      if (!isKubeObject(before))
-        session.report({ kind, object: session.dryRun === 'client' ? object : after }, 'created');
-      else
-        session.report(
-          { kind, object: after },
-          deepEqual(intent(before), intent(after)) ? 'unchanged' : 'configured',
-        );
+  flags: [fileFlag, '--server-side', '--force-conflicts', ...writeFlags],
+  fieldManager: applyManager,
+  async run(session) {
+    const { args } = session;
+    requireOnlyFiles(session);
+    if (args.has('force-conflicts') && !args.has('server-side'))
+      throw new KubectlError('--force-conflicts only works with --server-side');
+    if (session.dryRun === 'client' && args.has('server-side'))
+      throw new KubectlError(
+        "--dry-run=client doesn't work with --server-side (did you mean --dry-run=server instead?)",
+      );
+    const printer = args.text('output') === 'name' ? undefined : session.printer;
+    const items: KubeObject[] = [];
+    const count = await eachManifest(session, async (found, file) => {
+      const { name, generateName } = found.object.metadata;
+      if (!name && generateName)
+        throw new KubectlError(`from ${generateName}: cannot use generate name with apply`);
+      requireName(name);
+      const [result, outcome] = await (args.has('server-side')
+        ? applyOnServer(session, found)
+        : applyObject(session, found, file));
+      if (result.object.metadata.deletionTimestamp !== undefined && session.dryRun !== 'client')
+        session.warn(`Warning: Detected changes to resource ${name} which is currently being deleted.`);
+      if (printer === undefined) session.report(result, outcome);
+      else items.push(result.object);
     });
     if (count === 0) throw new KubectlError('no objects passed to apply');
+    if (items[0] !== undefined && session.errors.length === 0)
+      printer?.(items.length === 1 ? items[0] : { apiVersion: 'v1', kind: 'List', metadata: {}, items });
   },
 };
 
-/** Leaves out the parts that controllers change between two requests. */
-function intent({
-  metadata: { labels, annotations, finalizers, ownerReferences },
-  status: _status,
-  ...rest
-}: KubeObject) {
-  return { ...rest, labels, annotations, finalizers, ownerReferences };
+/** For objects that are too large for the annotation, such as some CustomResourceDefinitions. */
+async function applyOnServer(session: Session, { kind, object }: Found): Promise<[Found, outcome: string]> {
+  const { namespace, name } = object.metadata;
+  const path = objectPath(kind, namespace, name);
+  const live = await session.object({ method: 'GET', path }).catch(ifMissing);
+  // kubectl would hand the fields of the client-side apply over to its other manager.
+  if (live?.metadata.managedFields?.some(({ manager }) => manager === applyManager))
+    throw new RefusedError(`--server-side for ${kind.resource}/${name}, which was applied without it`);
+  const applied = await session
+    .object({
+      method: 'PATCH',
+      path,
+      query: {
+        fieldManager: 'kubectl',
+        force: String(session.args.has('force-conflicts')),
+        fieldValidation: 'Strict',
+      },
+      headers: { 'content-type': 'application/apply-patch+yaml' },
+      body: new TextEncoder().encode(goJson(object)),
+    })
+    .catch((error: unknown) => {
+      if (!(error instanceof ApiError) || error.code !== 409) throw error;
+      throw new KubectlError(
+        `${error.message}\nPlease review the fields above: --force-conflicts takes them over.`,
+      );
+    });
+  return [{ kind, object: applied }, 'serverside-applied'];
+}
+
+async function applyObject(
+  session: Session,
+  { kind, object }: Found,
+  file: string,
+): Promise<[Found, outcome: string]> {
+  const { namespace, name } = object.metadata;
+  const version = `${kind.group}/${kind.version}`;
+  const subject = `Resource: "${version}, Resource=${kind.resource}", GroupVersionKind: "${version}, Kind=${kind.kind}"\nName: "${name}", Namespace: "${namespace ?? ''}"`;
+  const wanted = withLastApplied(object);
+  const live = await session
+    .object({ method: 'GET', path: objectPath(kind, namespace, name) })
+    .catch(ifMissing)
+    .catch(when(`retrieving current configuration of:\n${subject}\nfrom server for:`, file));
+  if (live === undefined)
+    return [
+      await session.write('POST', { kind, object: withoutNullFields(wanted) }).catch(when('creating', file)),
+      'created',
+    ];
+  const found = { kind, object: live };
+  if (session.dryRun === 'client') return [found, 'configured'];
+  const earlier = lastAppliedOf(found);
+  if (earlier === undefined)
+    session.warn(
+      `Warning: resource ${kind.resource}/${name} is missing the ${lastApplied} annotation which is required by kubectl apply. kubectl apply should only be used on resources created declaratively by either kubectl create --save-config or kubectl apply. The missing annotation will be patched automatically.`,
+    );
+  const { type, patch } = threeWayPatch(kind, { earlier: earlier ?? {}, wanted, live }) ?? {};
+  if (type === undefined) return [found, 'unchanged'];
+  const action = `applying patch:\n${goJson(patch)}\nto:\n${subject}\nfor: "${file}": error when patching`;
+  return [await session.patch(found, type, patch, 'Strict').catch(when(action, file)), 'configured'];
 }

@@ -4,7 +4,9 @@ import { KubectlError } from '../contract.js';
 import { ruleRows, ruleTitles } from '../describe/access.js';
 import { findKindCalled } from '../discovery.js';
 import type { Session, Verb } from '../session.js';
+import { resourceVerbs } from './create-access.js';
 
+const pathVerbs = /^(\*|get|put|post|head|options|delete|patch)$/;
 const encoder = new TextEncoder();
 
 export const canI: Verb = {
@@ -17,9 +19,14 @@ export const canI: Verb = {
     const [verb, target, ...more] = args.words;
     if (verb === undefined || target === undefined || more.length > 0)
       throw new KubectlError('you must specify two arguments: verb resource or verb resource/resourceName.');
-    const spec = target.startsWith('/')
+    const isPath = target.startsWith('/');
+    if (isPath && args.text('subresource'))
+      throw new KubectlError('--subresource can not be used with NonResourceURL');
+    const spec = isPath
       ? { nonResourceAttributes: { verb, path: target } }
       : { resourceAttributes: { verb, ...(await resourceOf(session, target)) } };
+    if (isPath ? !pathVerbs.test(verb) : !resourceVerbs.test(verb) && !args.has('all-namespaces'))
+      session.warn(`Warning: verb '${verb}' is not a known verb\n`);
     const { allowed, reason, evaluationError } = await review(session, 'SelfSubjectAccessReview', spec);
     if (!args.has('quiet'))
       session.print(allowed === true ? 'yes' : ['no', reason, evaluationError].filter(Boolean).join(' - '));
@@ -32,7 +39,7 @@ async function resourceOf(session: Session, target: string) {
   const [type = '', name] = target.split('/');
   const kind = type === '*' ? undefined : await findKindCalled(session, type);
   const namespace = args.has('all-namespaces') ? undefined : session.namespace;
-  if (kind === undefined && type !== '*')
+  if (kind === undefined && !['*', 'users', 'groups'].includes(type))
     session.warn(`Warning: the server doesn't have a resource type '${type}'\n`);
   if (kind?.namespaced === false && namespace !== undefined)
     session.warn(
@@ -48,6 +55,12 @@ async function resourceOf(session: Session, target: string) {
 }
 
 async function printRules(session: Session): Promise<void> {
+  const { args } = session;
+  if (args.words.length > 0) throw new KubectlError('list option must be specified with no arguments');
+  if (args.has('quiet') || args.has('all-namespaces') || args.text('subresource'))
+    throw new KubectlError(
+      "list option can't be specified with neither quiet, all-namespaces nor subresource options",
+    );
   const status = await review(session, 'SelfSubjectRulesReview', { namespace: session.namespace });
   const rules = [status.resourceRules, status.nonResourceRules].flatMap((list): PolicyRule[] =>
     Array.isArray(list) ? list : [],

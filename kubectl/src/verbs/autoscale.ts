@@ -1,7 +1,10 @@
-import { knownKind } from '@kubelab/api';
+import { knownKind, parseQuantity } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { type Verb, writeFlags } from '../session.js';
+import { canScale } from '../discovery.js';
+import { type Session, type Verb, writeFlags } from '../session.js';
 import { chosenObjects } from '../targets.js';
+
+const autoscalerKind = knownKind('autoscaling', 'v2', 'HorizontalPodAutoscaler');
 
 export const autoscale: Verb = {
   name: 'autoscale',
@@ -16,27 +19,49 @@ export const autoscale: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    args.required('max');
-    const cpu = args.text('cpu') ?? `${args.integer('cpu-percent') ?? 80}%`;
-    const target = /^\d+%$/.test(cpu)
-      ? { type: 'Utilization', averageUtilization: Number.parseInt(cpu, 10) }
-      : { type: 'AverageValue', averageValue: cpu.replace(/^\d+$/, '$&m') };
-    await session.each(await chosenObjects(session), async ({ object: { apiVersion, kind, metadata } }) => {
-      if (!['Deployment', 'ReplicaSet', 'StatefulSet', 'ReplicationController'].includes(kind))
-        throw new KubectlError(`cannot autoscale a ${kind}`);
-      const spec = {
-        scaleTargetRef: { apiVersion, kind, name: metadata.name },
-        minReplicas: args.integer('min'),
-        maxReplicas: args.integer('max'),
-        metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }],
-      };
-      const autoscaler = {
+    if (args.text('cpu-percent'))
+      session.warn(
+        "Flag --cpu-percent has been deprecated, Use --cpu with percentage or resource quantity format (e.g., '70%' for utilization or '500m' for milliCPU).",
+      );
+    const [min, max] = [args.integer('min') ?? 0, Number(args.required('max'))];
+    if (max < 1) throw new KubectlError(`--max=MAXPODS is required and must be at least 1, max: ${max}`);
+    if (max < min)
+      throw new KubectlError(
+        `--max=MAXPODS must be larger or equal to --min=MINPODS, max: ${max}, min: ${min}`,
+      );
+    const target = cpuTarget(session);
+    await session.each(await chosenObjects(session), async (found) => {
+      const { apiVersion, kind, metadata } = found.object;
+      if (!(await canScale(session, found.kind)))
+        throw new KubectlError(
+          `cannot autoscale a ${kind}: could not find scale subresource for ${found.kind.group}/${found.kind.version}, Resource=${found.kind.resource} in discovery information`,
+        );
+      const object = {
         apiVersion: 'autoscaling/v2',
-        kind: 'HorizontalPodAutoscaler',
+        kind: autoscalerKind.kind,
         metadata: { name: args.text('name') ?? metadata.name },
-        spec,
+        spec: {
+          scaleTargetRef: { apiVersion, kind, name: metadata.name },
+          minReplicas: min > 0 ? min : undefined,
+          maxReplicas: max,
+          metrics: target && [{ type: 'Resource', resource: { name: 'cpu', target } }],
+        },
+        status: { currentMetrics: null, desiredReplicas: 0 },
       };
-      await session.create(knownKind('autoscaling', 'v2', autoscaler.kind), autoscaler, 'autoscaled');
+      if (session.dryRun === 'client') session.report({ kind: autoscalerKind, object }, 'created');
+      else await session.create(autoscalerKind, object, 'autoscaled');
     });
   },
 };
+
+function cpuTarget({ args }: Session) {
+  const percent = args.integer('cpu-percent') ?? 0;
+  if (percent > 0 && args.text('cpu'))
+    throw new KubectlError('--cpu-percent and --cpu are mutually exclusive');
+  const cpu = percent > 0 ? `${percent}%` : args.text('cpu');
+  if (cpu === undefined) return undefined;
+  if (/^\d+%$/.test(cpu)) return { type: 'Utilization', averageUtilization: Number.parseInt(cpu, 10) };
+  const amount = parseQuantity(cpu.replace(/^[\d.]+$/, '$&m'));
+  if (amount === undefined) throw new KubectlError(`invalid resource cpu value: ${cpu}`);
+  return { type: 'AverageValue', averageValue: amount.text };
+}

@@ -10,7 +10,8 @@ export const clusterInfo: Verb = {
     const { server } = session.link;
     if (session.args.words.length > 0)
       throw new KubectlError('cluster-info of the built-in kubectl takes no arguments');
-    const options = { namespace: 'kube-system', labelSelector: 'kubernetes.io/cluster-service=true' };
+    const namespace = session.args.text('namespace') ?? 'kube-system';
+    const options = { namespace, labelSelector: 'kubernetes.io/cluster-service=true' };
     const { items } = await session.client.for<Service>(serviceKind).list(options);
     session.print(`Kubernetes control plane is running at ${server}`);
     for (const {
@@ -19,7 +20,7 @@ export const clusterInfo: Verb = {
     } of items) {
       const target = [name, spec?.ports?.[0]?.name].filter(Boolean).join(':');
       session.print(
-        `${labels?.['kubernetes.io/name'] ?? name} is running at ${server}/api/v1/namespaces/kube-system/services/${target}/proxy`,
+        `${labels?.['kubernetes.io/name'] ?? name} is running at ${server}/api/v1/namespaces/${namespace}/services/${target}/proxy`,
       );
     }
   },

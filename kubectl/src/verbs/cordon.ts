@@ -1,13 +1,14 @@
 import { type Node, nodeKind } from '@kubelab/api';
-import type { Found, Session, Verb } from '../session.js';
+import { dryRunFlag, type Found, type Session, type Verb } from '../session.js';
 import { chosenObjects } from '../targets.js';
 
-export const nodeFlags = ['-l, --selector=SELECTOR', '--dry-run'];
+export const nodeFlags = ['-l, --selector=SELECTOR', dryRunFlag];
 
 export const cordon: Verb = {
   name: 'cordon',
   usage: 'NODE',
   flags: nodeFlags,
+  fieldManager: 'kubectl',
   run: async (session) => void (await setSchedulable(session, false)),
 };
 
@@ -15,13 +16,17 @@ export const uncordon: Verb = {
   name: 'uncordon',
   usage: 'NODE',
   flags: nodeFlags,
+  fieldManager: 'kubectl',
   run: async (session) => void (await setSchedulable(session, true)),
 };
 
 /** Changes the nodes that the arguments name, and returns them. */
 export async function setSchedulable(session: Session, isSchedulable: boolean): Promise<Found[]> {
   const names = session.args.words.map((word) => word.replace(/^(no|nodes?)\//, ''));
-  const nodes = await chosenObjects(session, [nodeKind.resource, ...names]);
+  if (names.length > 0 && session.args.text('selector'))
+    throw session.usageError('cannot specify both a node name and a --selector option');
+  const nodes = await chosenObjects(session, { words: [nodeKind.resource, ...names] });
+  if (session.errors.length > 0) return [];
   const outcome = isSchedulable ? 'uncordoned' : 'cordoned';
   for (const found of nodes) {
     const { spec }: Node = found.object;

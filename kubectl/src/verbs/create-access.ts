@@ -13,6 +13,8 @@ import { failedTo } from '../errors.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
 
 const apiGroup = 'rbac.authorization.k8s.io';
+export const resourceVerbs =
+  /^(\*|get|list|watch|create|update|patch|delete|deletecollection|proxy|use|bind|escalate|impersonate)$/;
 
 export const createServiceAccount: Verb = {
   name: 'create serviceaccount|sa',
@@ -68,22 +70,28 @@ async function rulesOf(session: Session) {
   const { args } = session;
   const values = (flag: string) => {
     if (args.all(flag).length === 0) throw new KubectlError(`at least one ${flag} must be specified`);
-    return [...new Set(args.all(flag).flatMap((list) => list.split(',')))];
+    return args.list(flag).includes('*') ? ['*'] : [...new Set(args.list(flag))];
   };
   const verbs = values('verb');
+  for (const verb of verbs)
+    if (!resourceVerbs.test(verb)) session.warn(`Warning: '${verb}' is not a standard resource verb`);
   const byGroup = new Map<string, string[]>();
   for (const word of values('resource')) {
     const [type = '', ...subresource] = word.split('/');
-    const kinds = /^\*($|\.)/.test(type)
-      ? [{ group: type.slice(2), resource: '*' }]
+    const kinds = /^(\*($|\.)|users$|groups$)/.test(type)
+      ? [{ group: type.replace(/^[^.]*\.?/, ''), resource: type.replace(/\..*/, '') }]
       : await kindsCalled(session, type);
     for (const { group, resource } of kinds)
       byGroup.set(group, [...(byGroup.get(group) ?? []), [resource, ...subresource].join('/')]);
   }
-  const resourceNames = args.text('resource-name') === undefined ? undefined : args.all('resource-name');
-  return [...byGroup.keys()]
-    .sort()
-    .map((group) => ({ apiGroups: [group], resources: byGroup.get(group), resourceNames, verbs }));
+  const resourceNames =
+    args.all('resource-name').length === 0 ? undefined : [...new Set(args.all('resource-name'))];
+  return [...byGroup.keys()].sort().map((group) => ({
+    apiGroups: [group],
+    resources: [...new Set(byGroup.get(group))],
+    resourceNames,
+    verbs,
+  }));
 }
 
 function subjectsOf(args: Arguments) {
@@ -94,5 +102,6 @@ function subjectsOf(args: Arguments) {
     return { kind: 'ServiceAccount', namespace, name };
   });
   const named = (kind: string) => args.all(kind.toLowerCase()).map((name) => ({ apiGroup, kind, name }));
-  return [...named('User'), ...named('Group'), ...accounts];
+  const subjects = [...named('User'), ...named('Group'), ...accounts];
+  return subjects.length > 0 ? subjects : undefined;
 }

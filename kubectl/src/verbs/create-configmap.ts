@@ -3,6 +3,7 @@ import { dataFlags, dataOf, dataUsage, encoded } from '../data-sources.js';
 import { failedTo } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
+const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 export const createConfigMap: Verb = {
@@ -11,8 +12,9 @@ export const createConfigMap: Verb = {
   flags: [...dataFlags, ...writeFlags],
   async run(session) {
     const metadata = { name: session.newName() };
-    const entries = await dataOf(session);
-    const isText = ([, bytes]: [string, Uint8Array]) => !decoder.decode(bytes).includes('\ufffd');
+    const entries = await dataOf(session, 'ConfigMap');
+    const isText = ([, bytes]: [string, Uint8Array]) =>
+      encoder.encode(decoder.decode(bytes)).every((byte, at) => byte === bytes[at]);
     const texts = entries.filter(isText).map(([key, bytes]) => [key, decoder.decode(bytes)]);
     const data = texts.length === 0 ? undefined : Object.fromEntries(texts);
     const binaryData = encoded(entries.filter((entry) => !isText(entry)));

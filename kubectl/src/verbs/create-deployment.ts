@@ -11,7 +11,7 @@ export const createDeployment: Verb = {
     const { args } = session;
     const name = session.newName();
     args.required('image');
-    const images = args.all('image').flatMap((list) => list.split(','));
+    const images = args.list('image');
     if (images.length > 1 && args.command.length > 0)
       throw new KubectlError('cannot specify multiple --image options and command');
     const port = args.integer('port');
@@ -20,7 +20,7 @@ export const createDeployment: Verb = {
       image,
       resources: {},
       command: args.command.length > 0 ? args.command : undefined,
-      ports: port !== undefined && at === 0 ? [{ containerPort: port }] : undefined,
+      ports: port !== undefined && port >= 0 && at === 0 ? [{ containerPort: port }] : undefined,
     }));
     const labels = { app: name };
     const spec = {

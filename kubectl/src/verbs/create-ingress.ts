@@ -48,6 +48,7 @@ export const createIngress: Verb = {
         kind: 'Ingress',
         metadata,
         spec,
+        status: { loadBalancer: {} },
       })
       .catch(failedTo('create ingress:'));
   },

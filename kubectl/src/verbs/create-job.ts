@@ -14,6 +14,8 @@ export const createJob: Verb = {
     const from = session.args.text('from');
     if ((from === undefined) === (session.args.text('image') === undefined))
       throw new KubectlError('either --image or --from must be specified');
+    if (from !== undefined && session.args.command.length > 0)
+      throw new KubectlError('cannot specify --from and command');
     const job = from === undefined ? { spec: jobSpec(session, 'Never') } : await fromCronJob(session, from);
     await session.createNamed(jobKind, { ...job, status: {} }).catch(failedTo('create job:'));
   },

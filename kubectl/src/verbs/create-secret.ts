@@ -9,7 +9,7 @@ export const createSecret: Verb = {
   flags: [...dataFlags, '--type=TYPE', ...writeFlags],
   async run(session) {
     const metadata = { name: session.newName() };
-    const data = encoded(await dataOf(session));
+    const data = encoded(await dataOf(session, 'Secret'));
     await session
       .create(secretKind, {
         apiVersion: 'v1',

@@ -1,10 +1,8 @@
-import { jsonText, objectPath } from '@kubelab/api';
+import { getField } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { ifMissing } from '../errors.js';
-import { typeName } from '../printers.js';
-import { type Found, type Verb, writeFlags } from '../session.js';
-import { chosenObjects, listFlags, targetFlags, targetUsage } from '../targets.js';
-import { deadlineOf, untilDeleted } from '../until.js';
+import { deleteAll } from '../deletion.js';
+import { dryRunFlag, type Session, type Verb } from '../session.js';
+import { listFlags, readObjects, targetFlags, targetsOf, targetUsage } from '../targets.js';
 
 const policies: Readonly<Record<string, string>> = {
   background: 'Background',
@@ -13,7 +11,6 @@ const policies: Readonly<Record<string, string>> = {
   orphan: 'Orphan',
   false: 'Orphan',
 };
-const encoder = new TextEncoder();
 
 export const remove: Verb = {
   name: 'delete',
@@ -21,45 +18,62 @@ export const remove: Verb = {
   flags: [
     ...targetFlags,
     ...listFlags,
-    '--cascade',
+    '--cascade[=background|foreground|orphan]',
     '--grace-period=SECONDS',
     '--now',
     '--force',
     '--wait',
     '--timeout=DURATION',
     '--ignore-not-found',
-    ...writeFlags,
+    dryRunFlag,
+    '-o, --output=name',
   ],
   async run(session) {
     const { args } = session;
-    const propagationPolicy = policies[args.text('cascade') ?? 'background'];
+    const cascade = args.all('cascade').at(-1) ?? 'background';
+    const propagationPolicy = getField(policies, cascade);
     if (propagationPolicy === undefined)
-      throw new KubectlError('--cascade must be "background", "foreground", or "orphan"');
-    const given = args.has('now') ? 1 : (args.integer('grace-period') ?? -1);
-    const isForced = args.has('force') && given <= 0;
-    // Only --force deletes at once.
-    const gracePeriodSeconds = isForced ? 0 : given < 0 ? undefined : Math.max(given, 1);
-    const waits = session.dryRun === 'none' && (args.text('wait') === undefined || args.has('wait'));
-    const deadlineMs = deadlineOf(session);
-    const chosen = await chosenObjects(session);
-    if (chosen.length === 0 && session.errors.length === 0 && !args.has('ignore-not-found'))
-      session.print('No resources found');
-    if (isForced)
+      throw new KubectlError(
+        `invalid cascade value (${cascade}). Must be "background", "foreground", or "orphan"`,
+      );
+    const hasSelector = (args.text('selector') ?? args.text('field-selector')) !== undefined;
+    if (hasSelector && args.has('all'))
+      throw new KubectlError("setting 'all' parameter but found a non empty selector. ");
+    const gracePeriodSeconds = gracePeriodOf(session);
+    const targets = await targetsOf(session, { trustsFiles: true });
+    if ((args.text('output') ?? 'name') !== 'name')
+      throw new KubectlError(`unexpected -o output mode: ${args.text('output')}. We only support '-o name'`);
+    if (gracePeriodSeconds === 0)
       session.warn(
         'Warning: Immediate deletion does not wait for confirmation that the running resource has been terminated. The resource may continue to run on the cluster indefinitely.',
       );
-    const dryRun = session.dryRun === 'none' ? undefined : ['All'];
-    const body = encoder.encode(jsonText({ propagationPolicy, gracePeriodSeconds, dryRun }));
-    const deleted: Found[] = [];
-    await session.each(chosen, async (found) => {
-      const { namespace, name } = found.object.metadata;
-      // The deletion of an owner may have removed the object since it was read.
-      await session
-        .send({ method: 'DELETE', path: objectPath(found.kind, namespace, name), body })
-        .catch(ifMissing);
-      session.report(found, isForced ? 'force deleted' : 'deleted', `${typeName(found.kind)} "${name}"`);
-      deleted.push(found);
+    const named = targets.every(({ name }) => name !== undefined)
+      ? targets
+      : (await readObjects(session, targets)).map(({ kind, object: { metadata } }) => ({
+          kind,
+          namespace: metadata.namespace,
+          name: metadata.name,
+        }));
+    if (named.length === 0 && session.errors.length === 0) session.print('No resources found');
+    if (args.text('namespace') && !args.has('all-namespaces') && named.some(({ kind }) => !kind.namespaced))
+      session.warn('Warning: deleting cluster-scoped resources, not scoped to the provided namespace');
+    await deleteAll(session, named, {
+      propagationPolicy,
+      gracePeriodSeconds,
+      ignoresMissing: args.has('ignore-not-found', hasSelector || args.has('all')),
+      waits: args.has('wait', true),
     });
-    if (waits) await session.each(deleted, (found) => untilDeleted(session, found, deadlineMs));
   },
 };
+
+/** Only `--force` deletes at once. */
+function gracePeriodOf({ args }: Session): number | undefined {
+  const given = args.integer('grace-period') ?? -1;
+  if (args.has('now') && given !== -1)
+    throw new KubectlError('--now and --grace-period cannot be specified together');
+  const seconds = args.has('now') ? 1 : given;
+  if (!args.has('force')) return seconds < 0 ? undefined : Math.max(seconds, 1);
+  if (seconds > 0)
+    throw new KubectlError('--force and --grace-period greater than 0 cannot be specified together');
+  return 0;
+}

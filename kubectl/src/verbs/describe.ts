@@ -1,32 +1,31 @@
 import { descriptionOf } from '../describe/index.js';
-import type { Session, Verb } from '../session.js';
-import { listFlags, readObjects, reportNothing, type Target, targetFlags, targetsOf } from '../targets.js';
+import { ifMissing } from '../errors.js';
+import type { Found, Session, Verb } from '../session.js';
+import { readObjects, readTarget, reportNothing, selectorFlags, type Target, targetsOf } from '../targets.js';
 
 export const describe: Verb = {
   name: 'describe',
   usage: '(TYPE [NAME_PREFIX] | TYPE/NAME... | -f FILE)',
-  flags: [...targetFlags, ...listFlags],
+  flags: [...selectorFlags, '-A, --all-namespaces'],
   async run(session) {
-    const targets = await targetsOf(session);
-    const found = await readObjects(
-      session,
-      (await Promise.all(targets.map((target) => expandPrefix(session, target)))).flat(),
-    );
-    if (found.length === 0) reportNothing(session, targets);
+    const chosen = await targetsOf(session, { listsType: true, trustsFiles: true });
+    const targets = chosen.map(({ manifest: _unused, ...target }) => target);
+    const byPrefix = await prefixedObjects(session, targets);
+    const found = byPrefix.length > 0 ? byPrefix : await readObjects(session, targets);
+    if (found.length === 0) reportNothing(session);
     for (const [at, described] of found.entries()) {
-      if (at > 0) session.print('\n');
+      if (at > 0 && byPrefix.length === 0) session.print('\n');
       for (const line of await descriptionOf(session, described)) session.print(line);
+      if (byPrefix.length > 0) session.print('');
     }
   },
 };
 
-/** If no object has exactly this name, the name is treated as a prefix. */
-async function expandPrefix(session: Session, target: Target): Promise<Target[]> {
-  const { name } = target;
-  if (name === undefined || (await readObjects(session, [target], 'ignore')).length > 0) return [target];
-  const names = (await readObjects(session, [{ ...target, name: undefined }])).map(
-    ({ object }) => object.metadata.name,
-  );
-  const longer = names.filter((other) => other.startsWith(name));
-  return longer.length === 0 ? [target] : longer.map((other) => ({ ...target, name: other }));
+/** In `TYPE NAME`, the name is a prefix if no object has exactly this name. */
+async function prefixedObjects(session: Session, [target, more]: readonly Target[]): Promise<Found[]> {
+  const [, prefix] = session.args.words;
+  if (target === undefined || more !== undefined || prefix === undefined) return [];
+  if ((await readTarget(session, target).catch(ifMissing)) !== undefined) return [];
+  const all = await readObjects(session, [{ ...target, name: undefined }]);
+  return all.filter(({ object }) => object.metadata.name.startsWith(prefix));
 }

@@ -1,6 +1,6 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { ifMissing } from '../errors.js';
+import { ifMissing, joined, worded } from '../errors.js';
 import type { Session, Verb } from '../session.js';
 import { deadlineOf, untilDeleted } from '../until.js';
 import { nodeFlags, setSchedulable } from './cordon.js';
@@ -44,37 +44,58 @@ export const drain: Verb = {
     '--timeout=DURATION',
     ...nodeFlags,
   ],
+  fieldManager: 'kubectl',
   async run(session) {
-    const deadlineMs = deadlineOf(session);
     const seconds = session.args.integer('grace-period') ?? -1;
-    await session.each(await setSchedulable(session, false), async (node) => {
-      const pods = await podsToEvict(session, node.object.metadata.name);
-      await Promise.all(pods.map((pod) => evict(session, pod, { deadlineMs, seconds })));
-      session.report(node, 'drained');
-    });
+    const pending: string[] = [];
+    for (const node of await setSchedulable(session, false)) {
+      const { name } = node.object.metadata;
+      const deadlineMs = deadlineOf(session);
+      const { pods, failures } = await podsToEvict(session, name);
+      await Promise.all(
+        pods.map((pod) =>
+          evict(session, pod, { deadlineMs, seconds }).catch((error: unknown) =>
+            failures.push(worded(error).message),
+          ),
+        ),
+      );
+      if (failures.length === 0) session.report(node, 'drained');
+      else {
+        session.warn(
+          `error: unable to drain node "${name}" due to error: ${joined(failures)}, continuing command...`,
+        );
+        session.errors.push(
+          new KubectlError(failures.join('\n'), { prefix: '', amongOthers: joined(failures) }),
+        );
+        pending.push(name);
+      }
+    }
+    if (pending.length > 0) session.warn(['There are pending nodes to be drained:', ...pending].join('\n '));
   },
 };
 
-async function podsToEvict(session: Session, node: string): Promise<Pod[]> {
+async function podsToEvict(session: Session, node: string): Promise<{ pods: Pod[]; failures: string[] }> {
   const { items } = await session.client.for<Pod>(podKind).list({ fieldSelector: `spec.nodeName=${node}` });
   const pods = items.filter(
     ({ metadata }) => metadata.annotations?.['kubernetes.io/config.mirror'] === undefined,
   );
   const [refusals, warnings]: [string[], string[]] = [[], []];
-  for (const { fits, flag, refusal, warning } of obstacles) {
+  // A pod is named once: for the first obstacle that stands, or else for the last one.
+  const flagOf = (pod: Pod) => {
+    const flags = obstacles.filter(({ fits }) => !hasEnded(pod) && fits(pod)).map(({ flag }) => flag);
+    return flags.find((flag) => !session.args.has(flag)) ?? flags.at(-1);
+  };
+  for (const { flag, refusal, warning } of obstacles) {
     const names = pods
-      .filter((pod) => !hasEnded(pod) && fits(pod))
+      .filter((pod) => flagOf(pod) === flag)
       .map(nameOf)
       .join(', ');
     if (names !== '' && session.args.has(flag)) warnings.push(`${warning}: ${names}`);
     else if (names !== '') refusals.push(`${refusal}: ${names}`);
   }
-  if (refusals.length > 0)
-    throw new KubectlError(
-      `unable to drain node "${node}" due to error: ${refusals.join(', ')}, continuing command...\nThere are pending nodes to be drained:\n ${node}\n${refusals.join('\n')}`,
-    );
+  if (refusals.length > 0) return { pods: [], failures: refusals };
   if (warnings.length > 0) session.warn(`Warning: ${warnings.join('; ')}`);
-  return pods.filter((pod) => hasEnded(pod) || !isOfDaemonSet(pod));
+  return { pods: pods.filter((pod) => hasEnded(pod) || !isOfDaemonSet(pod)), failures: [] };
 }
 
 /** Evicts a pod as soon as its disruption budget allows it, and waits until it is gone. */
@@ -103,7 +124,8 @@ async function evict(
     return true;
   };
   for (;;) {
-    session.report({ kind: podKind, object: pod }, nameOf(pod), 'evicting pod');
+    session.print(`evicting pod ${nameOf(pod)}${session.dryRunNote}`);
+    if (session.dryRun === 'client') return;
     if (
       !(await session.client
         .for(podKind)

@@ -1,29 +1,20 @@
-import {
-  ApiError,
-  deepEqual,
-  getField,
-  isKubeObject,
-  isObject,
-  jsonText,
-  type KubeObject,
-  objectPath,
-  parseManifests,
-} from '@kubelab/api';
+import { ApiError, type KubeObject, parseManifests } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { worded } from '../errors.js';
 import { fileFlag, parseFile } from '../manifests.js';
 import { manifestText } from '../printers.js';
 import type { Found, Session, Verb } from '../session.js';
 import { chosenObjects } from '../targets.js';
+import { threeWayPatch } from '../three-way.js';
 
-const encoder = new TextEncoder();
 const instruction = 'Change the object and save it. An empty file cancels the edit.';
 
 export const edit: Verb = {
   name: 'edit',
   usage: '(TYPE NAME | TYPE/NAME | -f FILE)',
   flags: [fileFlag],
-  run: async (session) => session.each(await chosenObjects(session), (found) => editObject(session, found)),
+  run: async (session) =>
+    session.each(await chosenObjects(session, { listsType: true }), (found) => editObject(session, found)),
 };
 
 /** After a mistake the editor opens again, with the reason above the user's text. */
@@ -70,24 +61,7 @@ async function save(
     throw new KubectlError(
       'the file must hold one object, with the same apiVersion, kind, namespace and name',
     );
-  if (deepEqual(object, edited)) return session.report({ kind, object }, 'skipped');
-  const patched = await session.send({
-    method: 'PATCH',
-    path: objectPath(kind, object.metadata.namespace, object.metadata.name),
-    query: { fieldValidation: 'Strict' },
-    headers: { 'content-type': 'application/merge-patch+json' },
-    body: encoder.encode(jsonText(difference(object, edited))),
-  });
-  session.report({ kind, object: isKubeObject(patched) ? patched : edited }, 'edited');
-}
-
-/** Returns a merge patch (RFC 7386), which keeps the fields that others have changed meanwhile. */
-function difference(before: unknown, after: unknown): unknown {
-  if (!isObject(before) || !isObject(after)) return after ?? null;
-  const changed = Object.keys({ ...before, ...after }).filter(
-    (key) => !deepEqual(getField(before, key), getField(after, key)),
-  );
-  return Object.fromEntries(
-    changed.map((key) => [key, difference(getField(before, key), getField(after, key))]),
-  );
+  const { type, patch } = threeWayPatch(kind, { earlier: object, wanted: edited, live: object }) ?? {};
+  if (type === undefined) session.report({ kind, object }, 'skipped');
+  else session.report(await session.patch({ kind, object }, type, patch, 'Strict'), 'edited');
 }

@@ -1,8 +1,8 @@
 import { type Event, eventKind } from '@kubelab/api';
-import { columns } from '@kubelab/terminal';
-import { KubectlError } from '../contract.js';
+import { KubectlError, RefusedError } from '../contract.js';
 import { kindsCalled } from '../discovery.js';
 import { eventAge, oldestFirst } from '../events.js';
+import { continuedTable } from '../printers.js';
 import type { Session, Verb } from '../session.js';
 
 export const events: Verb = {
@@ -11,32 +11,33 @@ export const events: Verb = {
   flags: ['--for=TYPE/NAME', '--types=Normal,Warning', '-w, --watch', '-A, --all-namespaces', '--no-headers'],
   async run(session) {
     const { args, context } = session;
+    if (args.words.length > 0)
+      throw new RefusedError('arguments for events, where they have no effect: use --for TYPE/NAME');
     const namespace = args.has('all-namespaces') ? undefined : session.namespace;
-    const types = args.all('types').flatMap((list) => list.toLowerCase().split(','));
+    const types = args.list('types').map((type) => type.toLowerCase());
     if (types.some((type) => type !== 'normal' && type !== 'warning'))
       throw new KubectlError('valid --types are Normal or Warning');
     const options = { namespace, fieldSelector: await subjectSelector(session) };
-    let widest: string[] = [];
+    const table = continuedTable(args);
+    const shown = (row: string[]) => row.slice(namespace === undefined ? 0 : 1);
     const print = (all: readonly Event[]) => {
       const rows = all
         .filter(({ type = '' }) => types.length === 0 || types.includes(type.toLowerCase()))
         .map((event) => cellsOf(event, context.clock.nowMs()));
-      if (rows.length > 0 && widest.length === 0 && !args.has('no-headers'))
-        rows.unshift(['NAMESPACE', 'LAST SEEN', 'TYPE', 'REASON', 'OBJECT', 'MESSAGE']);
-      for (const row of rows) widest = row.map((cell, at) => cell.padEnd(widest[at]?.length ?? 0));
-      const shown = [widest, ...rows].map((row) => row.slice(namespace === undefined ? 0 : 1));
-      for (const line of columns(shown).slice(1)) session.print(line);
+      const titles = ['NAMESPACE', 'LAST SEEN', 'TYPE', 'REASON', 'OBJECT', 'MESSAGE'];
+      if (rows.length > 0) for (const line of table(shown(titles), rows.map(shown))) session.print(line);
+      return rows.length;
     };
     const client = session.client.for<Event>(eventKind);
     const { items, resourceVersion } = await client.list(options);
-    print(oldestFirst(items));
+    const count = print(oldestFirst(items));
     if (args.has('watch')) {
       for await (const { type, object } of client.watch(
         { ...options, resourceVersion },
         new AbortController().signal,
       ))
         if (type === 'ADDED' || type === 'MODIFIED') print([object]);
-    } else if (widest.length === 0)
+    } else if (count === 0)
       session.warn(
         namespace === undefined ? 'No events found.' : `No events found in ${namespace} namespace.`,
       );

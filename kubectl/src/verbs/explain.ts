@@ -27,29 +27,43 @@ export const explain: Verb = {
     const [type, ...path] = session.args.words[0]?.split('.') ?? [];
     if (type === undefined)
       throw new KubectlError('you must specify the type of resource to explain, for example pod.spec');
+    if (session.args.words.length > 1) throw new KubectlError('We accept only this format: explain RESOURCE');
     const kind = await findKindCalled(session, type);
     if (kind === undefined) throw new KubectlError(`the server doesn't have a resource type "${type}"`);
     const schemas = await schemasOf(session, kind);
     const field = fieldAt(schemas, kind, path);
-    const { description, properties = {}, required = [] } = elementOf(schemas, field);
+    const { properties = {}, required = [] } = elementOf(schemas, field);
     if (kind.group !== '') session.print(`GROUP:      ${kind.group}`);
     session.print(`KIND:       ${kind.kind}\nVERSION:    ${kind.version}\n`);
     if (path.length > 0) session.print(`FIELD: ${path.at(-1)} <${typeText(schemas, field)}>`);
-    if (path.length > 0) session.print(field.enum ? `ENUM:\n${wrapped(field.enum.join('\n'))}\n` : '\n');
-    session.print(
-      `DESCRIPTION:\n${wrapped([...new Set([field.description, description])].join('\n').trim() || '<empty>')}\n`,
-    );
+    if (path.length > 0) session.print(field.enum ? `ENUM:\n${wrapped(enumOf(field).join('\n'))}\n` : '\n');
+    session.print(`DESCRIPTION:\n${wrapped(descriptionOf(schemas, field) || '<empty>')}`);
     const fields = Object.entries(properties).sort(([a], [b]) => (a < b ? -1 : 1));
     if (fields.length > 0) session.print('FIELDS:');
     for (const [name, schema] of fields) {
       session.print(
         `  ${name}\t<${typeText(schemas, schema)}>${required.includes(name) ? ' -required-' : ''}`,
       );
-      if (schema.enum) session.print(`  enum: ${schema.enum.join(', ')}`);
+      if (schema.enum)
+        session.print(
+          `  enum: ${enumOf(schema).slice(0, 4).join(', ')}${schema.enum.length > 4 ? ', ....' : ''}`,
+        );
       session.print(`${wrapped(schema.description ?? '<no description>')}\n`);
     }
+    session.print('');
   },
 };
+
+const enumOf = (schema: Schema) => (schema.enum ?? []).map((value) => (value === '' ? '""' : value));
+
+/** The text of a field, followed by that of its type. */
+function descriptionOf(schemas: Schemas, given: Schema): string {
+  const { description, allOf = [], items, additionalProperties } = schemas.get(given.$ref ?? '') ?? given;
+  const inner = [...allOf, items, additionalProperties].map((schema) =>
+    schema ? descriptionOf(schemas, schema) : '',
+  );
+  return (description ? `${description}\n` : '') + inner.join('');
+}
 
 async function schemasOf(session: Session, { group, version }: KindInfo): Promise<Schemas> {
   const document = await session.send({
@@ -94,5 +108,9 @@ function typeText(schemas: Schemas, schema: Schema): string {
 }
 
 function wrapped(text: string): string {
-  return (text.match(/\S.{0,75}(?=\s|$)|\S+/g) ?? []).map((line) => `    ${line}`).join('\n');
+  return text
+    .split('\n')
+    .flatMap((line) => line.match(/\S.{0,75}(?=\s|$)|\S+/g) ?? [''])
+    .map((line) => `    ${line}`)
+    .join('\n');
 }

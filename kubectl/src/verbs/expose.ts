@@ -1,6 +1,6 @@
 import { type Service, serviceKind } from '@kubelab/api';
 import { labelsOf } from '../arguments.js';
-import { KubectlError } from '../contract.js';
+import { KubectlError, RefusedError } from '../contract.js';
 import { fileFlag } from '../manifests.js';
 import { podSpecOf, selectorOf } from '../pods.js';
 import { type Found, type Session, type Verb, writeFlags } from '../session.js';
@@ -23,11 +23,13 @@ export const expose: Verb = {
     ...writeFlags,
   ],
   run: async (session) =>
-    session.each(await chosenObjects(session), async (found) => {
+    session.each(await chosenObjects(session, { trustsFiles: true }), async (found) => {
       const { args } = session;
       const { kind, metadata } = found.object;
       if (!exposable.includes(kind))
         throw new KubectlError(`cannot expose a ${[kind, found.kind.group].filter(Boolean).join('.')}`);
+      if (selectorOf(found.object)?.matchExpressions?.length)
+        throw new RefusedError('to expose an object with matchExpressions, which a Service cannot have');
       const selector = kind === 'Pod' ? metadata.labels : selectorOf(found.object)?.matchLabels;
       if (selector === undefined)
         throw new KubectlError(`the ${kind.toLowerCase()} has no labels to select, and cannot be exposed`);
@@ -38,7 +40,7 @@ export const expose: Verb = {
         ports: portsOf(session, found),
       };
       const labels = labelsOf(args.text('labels')) ?? metadata.labels;
-      const name = args.text('name') ?? metadata.name;
+      const name = args.text('name') ?? metadata.name.slice(0, 63);
       const service = {
         apiVersion: 'v1',
         kind: 'Service',
@@ -58,17 +60,19 @@ function portsOf({ args }: Session, found: Found) {
           ports.map(({ containerPort: port, protocol }) => ({ port, protocol })),
         );
   const given = args.integer('port');
-  const ports =
-    given === undefined
-      ? declared
-      : [declared.find(({ port }) => port === given) ?? { port: given, protocol: 'TCP' }];
+  const ports = given === undefined ? [...new Set(declared.map(({ port }) => port))] : [given];
   if (ports.length === 0 && args.text('cluster-ip') !== 'None')
     throw new KubectlError("couldn't find port via --port flag or introspection");
   const target = args.text('target-port');
-  return ports.map(({ port, protocol }, at) => ({
-    name: ports.length > 1 ? `port-${at + 1}` : undefined,
-    port,
-    protocol: args.text('protocol') ?? protocol,
-    targetPort: target === undefined || /^\d+$/.test(target) ? Number(target ?? port) : target,
-  }));
+  return ports.flatMap((port, at) => {
+    const own = declared.filter((other) => other.port === port).map(({ protocol = 'TCP' }) => protocol);
+    const protocols = own.length === 0 || args.text('protocol') ? [args.text('protocol') ?? 'TCP'] : own;
+    const name = ports.length > 1 ? `port-${at + 1}` : undefined;
+    return protocols.map((protocol) => ({
+      name: protocols.length > 1 ? `port-${at + 1}-${protocol.toLowerCase()}` : name,
+      port,
+      protocol,
+      targetPort: target === undefined || /^\d+$/.test(target) ? Number(target ?? port) : target,
+    }));
+  });
 }

@@ -1,13 +1,21 @@
-import { ApiError, isKubeObject, isObject, type KubeObject, objectPath, parseExact } from '@kubelab/api';
-import type { ApiRequest } from '@kubelab/client';
-import { KubectlError } from '../contract.js';
+import { ApiError, isKubeObject, isObject, type KindInfo, objectPath, parseExact } from '@kubelab/api';
+import { KubectlError, RefusedError } from '../contract.js';
 import { ifMissing, isStatus } from '../errors.js';
-import { fieldPath } from '../json-path-template.js';
 import { fileFlag } from '../manifests.js';
-import { objectPrinter, type Printer } from '../printers.js';
+import { listPrinter, type Printer } from '../printers.js';
 import type { Session, Verb } from '../session.js';
+import { sortedBy } from '../sort.js';
 import { asTable, type Table, tableAccept, tableFormat } from '../table.js';
-import { listFlags, reportNothing, type Target, targetsOf } from '../targets.js';
+import {
+  isSelected,
+  listFlags,
+  objectsIn,
+  readObjects,
+  readTarget,
+  reportNothing,
+  type Target,
+  targetsOf,
+} from '../targets.js';
 
 export const get: Verb = {
   name: 'get',
@@ -29,107 +37,116 @@ export const get: Verb = {
   async run(session) {
     const { args, context } = session;
     const raw = args.text('raw');
-    if (raw !== undefined) {
-      if (!raw.startsWith('/')) throw new KubectlError('--raw must be a path that begins with /');
-      for await (const bytes of session.chunks({ method: 'GET', path: raw })) context.terminal.write(bytes);
-      return;
-    }
-    const targets = await targetsOf(session);
-    const printer = objectPrinter(context.terminal, args);
-    if (args.has('watch')) await watch(session, targets, printer);
+    if (raw !== undefined) return printRaw(session, raw);
+    const printer = listPrinter(context.terminal, args);
+    if (printer !== undefined && args.has('show-labels'))
+      throw new KubectlError(`--show-labels option cannot be used with ${args.text('output')} printer`);
+    if (args.has('watch') && args.text('sort-by'))
+      session.warn('warning: --watch requested, --sort-by will be ignored for watch events received');
+    const targets = await targetsOf(session, { listsType: true });
+    if (args.has('watch'))
+      await watch(session, targets, printer).catch(args.has('ignore-not-found') ? ifMissing : undefined);
     else if (printer === undefined) await printTables(session, targets);
     else await printObjects(session, targets, printer);
   },
 };
 
-function requestFor(session: Session, target: Target, asTables: boolean): ApiRequest {
-  const { kind, namespace, name, labelSelector, fieldSelector } = target;
-  const includeObject = session.args.text('sort-by') === undefined ? undefined : 'Object';
-  return {
-    method: 'GET',
-    path: objectPath(kind, namespace, name),
-    query: { labelSelector, fieldSelector, includeObject },
-    headers: asTables ? { accept: tableAccept } : {},
-  };
+async function printRaw(session: Session, path: string): Promise<void> {
+  const { args, context } = session;
+  if (args.words.length > 0) throw new KubectlError('arguments may not be passed when --raw is specified');
+  if (args.has('watch') || args.text('selector'))
+    throw new KubectlError(
+      '--raw may not be specified with other flags that filter the server request or alter the output',
+    );
+  if (args.text('output')) throw new KubectlError('--raw and --output are mutually exclusive');
+  const idle = ['filename', 'field-selector', 'sort-by'].find((flag) => args.text(flag));
+  if (idle !== undefined) throw new RefusedError(`--${idle} with --raw, where it has no effect`);
+  if (!path.startsWith('/')) throw new KubectlError('--raw must be a path that begins with /');
+  for await (const bytes of session.chunks({ method: 'GET', path })) context.terminal.write(bytes);
 }
 
-async function read(session: Session, targets: readonly Target[], asTables: boolean): Promise<unknown[]> {
-  const answers: unknown[] = [];
-  await session.each(targets, async (target) => {
-    const sent = session.send(requestFor(session, target, asTables));
-    answers.push(await (session.args.has('ignore-not-found') ? sent.catch(ifMissing) : sent));
-  });
-  return answers.filter((answer) => answer !== undefined);
+async function readTable(session: Session, target: Target): Promise<Table> {
+  const includeObject = session.args.text('sort-by') === undefined ? 'Metadata' : 'Object';
+  const table = asTable(await readTarget(session, target, { accept: tableAccept, includeObject }));
+  return { ...table, rows: table.rows.filter(({ object }) => isSelected(target, object)) };
 }
 
 async function printTables(session: Session, targets: readonly Target[]): Promise<void> {
-  const kinds = new Set(targets.map(({ kind }) => kind));
-  let nothingPrinted = true;
-  for (const kind of kinds) {
-    const tables = (
-      await read(
-        session,
-        targets.filter((target) => target.kind === kind),
-        true,
-      )
-    ).map(asTable);
-    const rows = inOrder(
-      session,
-      tables.flatMap((table) => table.rows),
-      (row) => row.object,
+  const { args } = session;
+  // Neighbours of the same kind share a table.
+  const tables: { kind: KindInfo; table: Table }[] = [];
+  await session.each(targets, async (target) => {
+    const table = await readTable(session, target).catch(
+      args.has('ignore-not-found') ? ifMissing : undefined,
     );
-    if (tables[0] === undefined || rows.length === 0) continue;
-    if (!nothingPrinted && !session.args.has('no-headers')) session.print('');
-    nothingPrinted = false;
-    for (const line of tableFormat(kind, session.args, kinds.size > 1)({ ...tables[0], rows }))
-      session.print(line);
-  }
-  if (nothingPrinted) reportNothing(session, targets);
+    if (table === undefined) return;
+    const last = tables.at(-1);
+    if (last && objectPath(last.kind) === objectPath(target.kind))
+      last.table = { ...table, rows: [...last.table.rows, ...table.rows] };
+    else tables.push({ kind: target.kind, table });
+  });
+  const filled = tables.filter(({ table }) => table.rows.length > 0);
+  await session.each([...filled.entries()], async ([at, { kind, table }]) => {
+    const rows = table.rows.length > 1 ? sortedBy(args.text('sort-by'), table.rows) : table.rows;
+    if (at > 0 && !args.has('no-headers')) session.print('');
+    for (const line of tableFormat(kind, args, tables.length > 1)({ ...table, rows })) session.print(line);
+  });
+  if (filled.length === 0)
+    reportNothing(
+      session,
+      targets.every(({ kind }) => kind.namespaced),
+    );
 }
 
 async function printObjects(session: Session, targets: readonly Target[], printer: Printer): Promise<void> {
-  const items = inOrder(session, (await read(session, targets, false)).flatMap(objectsIn), (item) => item);
-  if (targets.length > 1 || targets[0]?.name === undefined)
-    printer({ apiVersion: 'v1', kind: 'List', metadata: { resourceVersion: '' }, items });
-  else items.forEach((item) => void printer(item));
-}
-
-function objectsIn(answer: unknown): KubeObject[] {
-  if (!isKubeObject(answer)) return [];
-  if (!answer.kind.endsWith('List') || !Array.isArray(answer.items)) return [answer];
-  const type = { apiVersion: answer.apiVersion, kind: answer.kind.replace(/List$/, '') };
-  return answer.items.map((item) => ({ ...type, ...item }));
-}
-
-function inOrder<T>(session: Session, items: readonly T[], objectOf: (item: T) => KubeObject): readonly T[] {
-  const path = session.args.text('sort-by');
-  if (path === undefined) return items;
-  const find = fieldPath(path);
-  // Pads numbers so that they sort by value. localeCompare() could do that, but differs between browsers.
-  const keyOf = (item: T) =>
-    String(find(objectOf(item))[0] ?? '').replace(/\d+/g, (digits) => digits.padStart(20, '0'));
-  return items.toSorted((a, b) => Number(keyOf(a) > keyOf(b)) - Number(keyOf(a) < keyOf(b)));
+  const { args, errors } = session;
+  const found = await readObjects(session, targets, args.has('ignore-not-found'));
+  const files = args.list('filename');
+  const impliesOne =
+    files.length > 0
+      ? files.length === 1 && files[0] !== '-'
+      : targets.length === 1 && targets[0]?.name !== undefined;
+  if ((impliesOne && errors.length > 0) || (found.length === 0 && args.has('ignore-not-found'))) return;
+  if (impliesOne && found.length === 1 && found[0] !== undefined) return printer(found[0].object);
+  const items = sortedBy(args.text('sort-by'), found).map(({ object }) => object);
+  printer({ apiVersion: 'v1', kind: 'List', metadata: { resourceVersion: '' }, items });
 }
 
 async function watch(session: Session, [target, ...more]: readonly Target[], printer: Printer | undefined) {
-  if (target === undefined || more.length > 0)
-    throw new KubectlError('you may only specify a single resource type');
-  const format = tableFormat(target.kind, session.args, false);
-  const printTable = (table: Table) => format(table).forEach((line) => void session.print(line));
-  const show = (value: unknown) =>
-    printer === undefined
-      ? printTable(asTable(value))
-      : objectsIn(value).forEach((item) => void printer(item));
-  const asTables = printer === undefined;
+  if (target === undefined) return reportNothing(session);
+  if (more.some(({ name }) => name !== undefined))
+    throw new RefusedError('--watch for several named objects');
+  if (more.length > 0) throw new KubectlError('you may only specify a single resource type');
+  const { kind, namespace, name, labelSelector } = target;
+  const format = tableFormat(kind, session.args, false);
+  const show = (value: unknown) => {
+    if (printer === undefined) for (const line of format(asTable(value))) session.print(line);
+    else if (isKubeObject(value)) for (const item of objectsIn(value)) printer(item);
+  };
   // Reports NotFound for a named object. The list below would just be empty.
-  if (target.name !== undefined) await session.send(requestFor(session, target, false));
-  const fieldSelector = target.name === undefined ? target.fieldSelector : `metadata.name=${target.name}`;
-  const request = requestFor(session, { ...target, name: undefined, fieldSelector }, asTables);
-  const list = await session.send(request);
-  show(list);
-  const resourceVersion = isKubeObject(list) ? list.metadata.resourceVersion : undefined;
-  const query = { ...request.query, watch: 'true', resourceVersion };
-  for await (const line of session.lines({ ...request, query })) {
+  if (name !== undefined) await readTarget(session, target);
+  const fieldSelector = name === undefined ? target.fieldSelector : `metadata.name=${name}`;
+  const listed = { kind, namespace, labelSelector, fieldSelector };
+  const first = await (printer === undefined
+    ? readTable(session, listed).then((table) => ({
+        ...table,
+        rows: sortedBy(session.args.text('sort-by'), table.rows),
+      }))
+    : readTarget(session, listed));
+  show(first);
+  const query = {
+    labelSelector,
+    fieldSelector,
+    watch: 'true',
+    resourceVersion: first.metadata.resourceVersion,
+  };
+  const headers: Record<string, string> = printer === undefined ? { accept: tableAccept } : {};
+  for await (const line of session.lines({
+    method: 'GET',
+    path: objectPath(kind, namespace),
+    query,
+    headers,
+  })) {
     const event = parseExact(line);
     if (!isObject(event)) continue;
     if (event.type === 'ERROR' && isStatus(event.object)) throw new ApiError(event.object);

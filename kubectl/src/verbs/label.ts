@@ -1,8 +1,14 @@
-import { labelValueDetails } from '@kubelab/api';
+import { deepEqual, jsonText, labelValueDetails } from '@kubelab/api';
 import { keyAndValue } from '../arguments.js';
 import { KubectlError } from '../contract.js';
 import { type Found, type Session, type Verb, writeFlags } from '../session.js';
-import { chosenObjects, listFlags, objectsAndChanges, targetFlags } from '../targets.js';
+import {
+  chosenObjects,
+  listFlags,
+  objectsAndChanges,
+  refuseAllWithSelector,
+  targetFlags,
+} from '../targets.js';
 
 /** A key with its new value. null removes the key. */
 type Change = readonly [key: string, value: string | null];
@@ -17,23 +23,33 @@ export const label: Verb = {
   async run(session) {
     const { words, changes } = parseChanges(session, 'label');
     for (const [key, value] of changes) {
+      if (value?.includes('=')) throw new KubectlError(`invalid label spec: ${key}=${value}`);
       const details = labelValueDetails(value ?? '');
       if (details.length > 0)
-        throw new KubectlError(`invalid label value: "${key}=${value}": ${details.join('; ')}`);
+        throw new KubectlError(`invalid label value: "${key}=${value}": ${details.join(';')}`);
     }
-    await session.each(await chosenObjects(session, words), async (found) => {
+    await session.each(await chosenObjects(session, { words }), async (found) => {
       const old = new Map(Object.entries(found.object.metadata.labels ?? {}));
-      const taken = conflictingKey(session, old, changes);
-      if (taken !== undefined)
-        throw new KubectlError(
-          `'${taken}' already has a value (${old.get(taken)}), and --overwrite is false`,
-        );
+      const taken = conflicts(session, old, changes).map(
+        (text) => new KubectlError(`${text}, and --overwrite is false`),
+      );
       for (const [key, value] of changes)
-        if (value === null && !old.has(key)) session.print(`label "${key}" not found.`);
-      const effective = changes.filter(([key, value]) => value !== (old.get(key) ?? null));
-      if (effective.length === 0) return session.report(found, 'not labeled');
-      const outcome = effective.every(([, value]) => value === null) ? 'unlabeled' : 'labeled';
-      session.report(await patchMetadata(session, found, 'labels', effective), outcome);
+        if (value === null && !old.has(key) && session.dryRun !== 'client')
+          session.print(`label "${key}" not found.`);
+      if (taken.length > 0) return session.errors.push(...taken);
+      await patchMetadata(session, found, 'labels', changes);
+      const pairs = [...new Map<string, string | null>([...old, ...changes])];
+      const labels = Object.fromEntries(
+        pairs.flatMap(([key, value]) => (value === null ? [] : [[key, value]])),
+      );
+      // kubectl prints its own copy, and chooses the word by the length of that.
+      const object = { ...found.object, metadata: { ...found.object.metadata, labels } };
+      const shrinks =
+        !session.args.has('overwrite') && jsonText(object).length < jsonText(found.object).length;
+      return session.report(
+        { ...found, object },
+        deepEqual(object, found.object) ? 'not labeled' : shrinks ? 'unlabeled' : 'labeled',
+      );
     });
   },
 };
@@ -44,36 +60,48 @@ export const annotate: Verb = {
   flags,
   async run(session) {
     const { words, changes } = parseChanges(session, 'annotation');
-    await session.each(await chosenObjects(session, words), async (found) => {
+    await session.each(await chosenObjects(session, { words }), async (found) => {
       const old = new Map(Object.entries(found.object.metadata.annotations ?? {}));
       // change-cause may be replaced without --overwrite, because each rollout sets it anew.
-      const taken = conflictingKey(
+      const taken = conflicts(
         session,
         old,
         changes.filter(([key]) => key !== 'kubernetes.io/change-cause'),
       );
-      if (taken !== undefined)
+      if (taken.length > 0)
         throw new KubectlError(
-          `--overwrite is false but found the following declared annotation(s): '${taken}' already has a value (${old.get(taken)})`,
+          `--overwrite is false but found the following declared annotation(s): ${taken.join('; ')}`,
         );
       session.report(await patchMetadata(session, found, 'annotations', changes), 'annotated');
     });
   },
 };
 
-function parseChanges({ args }: Session, what: string): { words: string[]; changes: Change[] } {
-  const [words, texts] = objectsAndChanges(args.words);
+function parseChanges(session: Session, what: string): { words: string[]; changes: Change[] } {
+  const [words, texts] = objectsAndChanges(session.args.words, what);
+  refuseAllWithSelector(session);
   if (texts.length === 0) throw new KubectlError(`at least one ${what} update is required`);
-  return {
-    words,
-    changes: texts.map((text) => (text.includes('=') ? keyAndValue(text, what) : [text.slice(0, -1), null])),
-  };
+  const values = new Map(texts.filter((text) => text.includes('=')).map((text) => keyAndValue(text, what)));
+  const removed = texts.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
+  const both = removed.filter((key) => values.has(key)).join(', ');
+  if (both !== '')
+    throw new KubectlError(
+      what === 'label'
+        ? 'can not both modify and remove a label in the same command'
+        : `can not both modify and remove the following annotation(s) in the same command: ${both}`,
+    );
+  return { words, changes: [...values, ...removed.map((key): Change => [key, null])] };
 }
 
-/** Returns a key that already has another value, unless `--overwrite` allows replacing it. */
-function conflictingKey({ args }: Session, old: ReadonlyMap<string, string>, changes: readonly Change[]) {
-  if (args.has('overwrite')) return undefined;
-  return changes.find(([key, value]) => value !== null && (old.get(key) ?? value) !== value)?.[0];
+/** Names the keys that already have another value, unless `--overwrite` allows replacing it. */
+function conflicts(
+  { args }: Session,
+  old: ReadonlyMap<string, string>,
+  changes: readonly Change[],
+): string[] {
+  return changes
+    .filter(([key, value]) => !args.has('overwrite') && value !== null && (old.get(key) ?? value) !== value)
+    .map(([key]) => `'${key}' already has a value (${old.get(key)})`);
 }
 
 function patchMetadata(

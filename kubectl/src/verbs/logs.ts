@@ -1,4 +1,4 @@
-import { type Pod, podKind } from '@kubelab/api';
+import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { containerFlag, containerOf, podPath, podsCalled } from '../pods.js';
 import type { Session, Verb } from '../session.js';
@@ -24,6 +24,17 @@ export const logs: Verb = {
   ],
   async run(session) {
     const { args } = session;
+    const inline = args.words[1];
+    if (args.words.length > 2) throw new KubectlError('logs takes a pod, and at most one container');
+    if (args.has('all-containers') && (inline ?? args.text('container')))
+      throw new KubectlError(
+        `--all-containers=true should not be specified with container name ${inline ?? args.text('container')}`,
+      );
+    if (inline && args.text('container'))
+      throw new KubectlError('only one of -c or an inline [CONTAINER] arg is allowed');
+    if ((args.durationMs('since') ?? 0) < 0) throw new KubectlError('--since must be greater than 0');
+    if ((args.integer('tail') ?? 0) < -1)
+      throw new KubectlError('--tail must be greater than or equal to -1');
     const sources = (await podsOf(session)).flatMap((pod) =>
       containersOf(session, pod).map((container) => ({ pod, container })),
     );
@@ -35,7 +46,7 @@ export const logs: Verb = {
       previous: flag('previous'),
       timestamps: flag('timestamps'),
       tailLines: tail < 0 ? undefined : String(tail),
-      sinceSeconds: sinceMs ? String(Math.ceil(sinceMs / 1_000)) : undefined,
+      sinceSeconds: sinceMs ? String(Math.round(sinceMs / 1_000)) : undefined,
     };
     const { write } = session.context.terminal;
     const print = async ({ pod, container }: (typeof sources)[number]) => {
@@ -46,7 +57,7 @@ export const logs: Verb = {
       else for await (const line of session.lines(request)) write(encoder.encode(`${prefix}${line}\n`));
     };
     if (args.has('follow')) await Promise.all(sources.map(print));
-    else await session.each(sources, print);
+    else for (const source of sources) await print(source);
   },
 };
 
@@ -54,13 +65,16 @@ async function podsOf(session: Session): Promise<Pod[]> {
   const { args, namespace } = session;
   const labelSelector = args.text('selector');
   if (labelSelector === undefined) {
-    const [first, ...others] = await podsCalled(session, args.words[0]);
+    const [first, ...others] = await podsCalled(session, args.words[0]).catch((error: unknown) => {
+      if (!(error instanceof ApiError) || error.code !== 404) throw error;
+      throw new KubectlError(`error from server (NotFound): ${error.message} in namespace "${namespace}"`);
+    });
     if (others.length > 0) session.warn(`Found ${others.length + 1} pods, using pod/${first.metadata.name}`);
     return [first];
   }
-  if (args.words.length > 0) throw new KubectlError('only a selector (-l) or a POD name is allowed');
+  if (args.words.length > 0) throw session.usageError('only a selector (-l) or a POD name is allowed');
   const { items } = await session.client.for<Pod>(podKind).list({ namespace, labelSelector });
-  if (items.length === 0) reportNothing(session, [{ kind: podKind, namespace }]);
+  if (items.length === 0) reportNothing(session);
   return items;
 }
 

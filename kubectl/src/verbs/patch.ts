@@ -8,14 +8,20 @@ export const patch: Verb = {
   usage: 'TYPE NAME -p PATCH [--type=strategic|merge|json]',
   flags: ['-p, --patch=PATCH', '--type=TYPE', ...writeFlags],
   async run(session) {
-    const type = session.args.text('type') ?? 'strategic';
+    const type = session.args.text('type')?.toLowerCase() ?? 'strategic';
     if (type !== 'strategic' && type !== 'merge' && type !== 'json')
       throw new KubectlError(`--type must be one of [json merge strategic], not "${type}"`);
     const change = parsed(session.args.required('patch'));
     await session.each(await chosenObjects(session), async (found) => {
-      const after = await session.patch(found, type, change);
+      const after = await session.patch(found, type, change).catch((error: unknown) => {
+        if (!(error instanceof ApiError) || error.code !== 415) throw error;
+        const { apiVersion, kind } = found.object;
+        throw new KubectlError(
+          `application/strategic-merge-patch+json is not supported by ${apiVersion}, Kind=${kind}: ${error.message}`,
+        );
+      });
       const isSame = deepEqual(after.object, found.object);
-      session.report(after, isSame ? 'patched (no change)' : 'patched');
+      session.reportPlainly(after, isSame ? 'patched (no change)' : 'patched');
     });
   },
 };

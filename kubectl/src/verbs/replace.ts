@@ -1,47 +1,46 @@
-import { isKubeObject, jsonText, objectPath } from '@kubelab/api';
-import { KubectlError } from '../contract.js';
-import { ifMissing, worded } from '../errors.js';
+import { KubectlError, RefusedError } from '../contract.js';
+import { deleteAll } from '../deletion.js';
+import { ifMissing, when } from '../errors.js';
+import { withRenewedRecord } from '../last-applied.js';
 import { eachManifest, fileFlag } from '../manifests.js';
-import { typeName } from '../printers.js';
-import type { Found, Session, Verb } from '../session.js';
-import { deadlineOf, untilDeleted } from '../until.js';
-
-const encoder = new TextEncoder();
+import { type Found, outputFlag, type Session, type Verb } from '../session.js';
+import { readObjects, requireName, targetsOf } from '../targets.js';
 
 export const replace: Verb = {
   name: 'replace',
   usage: '-f (FILE | DIRECTORY | -) [--force]',
-  flags: [fileFlag, '--force', '--timeout=DURATION', '-o, --output=FORMAT'],
+  flags: [fileFlag, '--force', '--timeout=DURATION', outputFlag],
   async run(session) {
+    const { args } = session;
+    if (args.words.length > 0) throw new RefusedError(`arguments beside -f: ${args.words.join(' ')}`);
+    if (args.has('force')) return recreate(session);
+    if (args.durationMs('timeout')) throw new KubectlError('--timeout must have --force specified');
     const count = await eachManifest(session, (found, file) =>
-      replaceObject(session, found).catch((error: unknown) => {
-        throw worded(error, `error when replacing "${file}": `);
-      }),
+      replaceObject(session, withRenewedRecord(found)).catch(when('replacing', file)),
     );
     if (count === 0) throw new KubectlError('no objects passed to replace');
   },
 };
 
-/** With `--force`, it deletes the object and creates it anew, which can change immutable fields. */
 async function replaceObject(session: Session, { kind, object }: Found): Promise<void> {
-  const { namespace, name } = object.metadata;
-  if (!name) throw new KubectlError('resource name may not be empty');
-  const isForced = session.args.has('force');
-  const client = session.client.for(kind);
-  const current = await client.get(namespace, name).catch(isForced ? ifMissing : undefined);
-  if (isForced && current !== undefined) {
-    await client.delete(current.metadata, { propagationPolicy: 'Background' });
-    session.print(`${typeName(kind)} "${name}" deleted`);
-    await untilDeleted(session, { kind, object: current }, deadlineOf(session));
-  }
-  const resourceVersion = isForced
-    ? undefined
-    : (object.metadata.resourceVersion ?? current?.metadata.resourceVersion);
-  const written = await session.send({
-    method: isForced ? 'POST' : 'PUT',
-    path: objectPath(kind, namespace, isForced ? undefined : name),
-    query: { fieldValidation: 'Strict' },
-    body: encoder.encode(jsonText({ ...object, metadata: { ...object.metadata, resourceVersion } })),
-  });
-  session.report({ kind, object: isKubeObject(written) ? written : object }, 'replaced');
+  const { namespace, name, resourceVersion } = object.metadata;
+  requireName(name);
+  const live = resourceVersion
+    ? object
+    : await session.client.for(kind).get(namespace, name).catch(ifMissing);
+  const metadata = { ...object.metadata, resourceVersion: live?.metadata.resourceVersion ?? '' };
+  session.report(await session.write('PUT', { kind, object: { ...object, metadata } }), 'replaced');
+}
+
+/** Deletes the objects and creates them anew, which can change immutable fields. */
+async function recreate(session: Session): Promise<void> {
+  session.args.required('filename');
+  const targets = await targetsOf(session, { trustsFiles: true });
+  if (session.errors.length > 0) return;
+  if (targets.length === 0) throw new KubectlError('no objects passed to replace');
+  await deleteAll(session, targets, { propagationPolicy: 'Background', ignoresMissing: true, waits: true });
+  if (session.errors.length > 0) return;
+  await session.each(await readObjects(session, targets), async (found) =>
+    session.report(await session.write('POST', withRenewedRecord(found)), 'replaced'),
+  );
 }

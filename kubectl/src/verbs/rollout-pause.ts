@@ -1,32 +1,35 @@
 import { type Deployment, deploymentKind, qualifiedResource } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
+import { failedTo } from '../errors.js';
 import type { Session, Verb } from '../session.js';
-import { chosenObjects, targetFlags } from '../targets.js';
+import { chosenObjects, reportNothing, selectorFlags } from '../targets.js';
 
 export const rolloutPause: Verb = {
   name: 'rollout pause',
   usage: 'deployment/NAME',
-  flags: targetFlags,
+  flags: selectorFlags,
   run: (session) => setPaused(session, true),
 };
 
 export const rolloutResume: Verb = {
   name: 'rollout resume',
   usage: 'deployment/NAME',
-  flags: targetFlags,
+  flags: selectorFlags,
   run: (session) => setPaused(session, false),
 };
 
 async function setPaused(session: Session, paused: boolean): Promise<void> {
-  await session.each(await chosenObjects(session), async (found) => {
+  const chosen = await chosenObjects(session, { listsType: true });
+  if (chosen.length === 0) reportNothing(session);
+  await session.each(chosen, async (found) => {
     const { metadata, spec }: Deployment = found.object;
-    const name = `${qualifiedResource(found.kind)} "${metadata.name}"`;
+    const name = `error: ${qualifiedResource(found.kind)} "${metadata.name}"`;
     if (found.kind !== deploymentKind)
       throw new KubectlError(`${name} ${paused ? 'pausing' : 'resuming'} is not supported`);
     if ((spec?.paused ?? false) === paused)
       throw new KubectlError(`${name} is ${paused ? 'already' : 'not'} paused`);
     session.report(
-      await session.patch(found, 'merge', { spec: { paused: paused || null } }),
+      await session.patch(found, 'merge', { spec: { paused: paused || null } }).catch(failedTo('patch:')),
       paused ? 'paused' : 'resumed',
     );
   });

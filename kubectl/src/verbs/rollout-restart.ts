@@ -1,25 +1,32 @@
 import { type Deployment, qualifiedResource, timestamp } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { requireRollouts } from '../revisions.js';
+import { failedTo } from '../errors.js';
+import { hasRollouts } from '../revisions.js';
 import type { Verb } from '../session.js';
-import { readObjects, targetFlags, targetsOf } from '../targets.js';
+import { chosenObjects, reportNothing, selectorFlags } from '../targets.js';
+
+const restartedAt = 'kubectl.kubernetes.io/restartedAt';
 
 export const rolloutRestart: Verb = {
   name: 'rollout restart',
   usage: 'TYPE/NAME',
-  flags: targetFlags,
-  run: async (session) =>
-    session.each(await readObjects(session, await targetsOf(session)), async (found) => {
-      requireRollouts(found, 'restarting');
+  flags: selectorFlags,
+  async run(session) {
+    const chosen = await chosenObjects(session, { listsType: true });
+    if (chosen.length === 0) reportNothing(session);
+    await session.each(chosen, async (found) => {
       const { metadata, spec }: Deployment = found.object;
+      const subject = `error: ${qualifiedResource(found.kind)} "${metadata.name}"`;
+      if (!hasRollouts(found.kind)) throw new KubectlError(`${subject} restarting is not supported`);
       if (spec?.paused)
+        throw new KubectlError(`${subject} can't restart paused deployment (run rollout resume first)`);
+      const now = timestamp(session.context.clock.nowMs());
+      if (spec?.template.metadata?.annotations?.[restartedAt] === now)
         throw new KubectlError(
-          `${qualifiedResource(found.kind)} "${metadata.name}" can't restart paused deployment (run rollout resume first)`,
+          `failed to create patch for ${metadata.name}: if restart has already been triggered within the past second, please wait before attempting to trigger another`,
         );
-      const annotations = { 'kubectl.kubernetes.io/restartedAt': timestamp(session.context.clock.nowMs()) };
-      session.report(
-        await session.patch(found, 'merge', { spec: { template: { metadata: { annotations } } } }),
-        'restarted',
-      );
-    }),
+      const patch = { spec: { template: { metadata: { annotations: { [restartedAt]: now } } } } };
+      session.report(await session.patch(found, 'merge', patch).catch(failedTo('patch:')), 'restarted');
+    });
+  },
 };

@@ -3,23 +3,21 @@ import { isObject } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { requireRollouts } from '../revisions.js';
 import type { Verb } from '../session.js';
-import { readObjects, reportNothing, targetFlags, targetsOf } from '../targets.js';
+import { chosenObjects, reportNothing, selectorFlags } from '../targets.js';
 import { deadlineOf, until } from '../until.js';
 
 export const rolloutStatus: Verb = {
   name: 'rollout status',
   usage: 'TYPE/NAME [--timeout=DURATION]',
-  flags: ['--timeout=DURATION', '-w, --watch', ...targetFlags],
+  flags: ['--timeout=DURATION', '-w, --watch', ...selectorFlags],
   async run(session) {
-    const watches = session.args.text('watch') === undefined || session.args.has('watch');
-    const deadlineMs = deadlineOf(session);
-    const targets = await targetsOf(session);
-    const chosen = await readObjects(session, targets);
-    if (chosen.length === 0) reportNothing(session, targets);
+    const watches = session.args.has('watch', true);
+    const chosen = await chosenObjects(session, { listsType: true });
+    if (chosen.length === 0) reportNothing(session);
     await session.each(chosen, async (found) => {
-      requireRollouts(found, 'rollout status');
+      requireRollouts(found, 'status viewer');
       let last = '';
-      const isDone = await until(session, found, deadlineMs, (object) => {
+      const isDone = await until(session, found, deadlineOf(session), (object) => {
         if (object === undefined) throw new KubectlError('object has been deleted');
         const progress = progressOf(object);
         if (progress !== last) session.print(progress);

@@ -1,48 +1,72 @@
-import { type Deployment, deepClone } from '@kubelab/api';
+import { ApiError, type Deployment, deepClone, deepEqual, strategicMergePatch } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
+import { flat } from '../describe/layout.js';
+import { templateLines } from '../describe/pod.js';
+import { lastApplied } from '../last-applied.js';
 import { type Revision, requireRollouts, revisionsOf } from '../revisions.js';
-import { type Verb, writeFlags } from '../session.js';
-import { chosenObjects, targetFlags } from '../targets.js';
+import { type Found, type Session, type Verb, writeFlags } from '../session.js';
+import { chosenObjects, selectorFlags } from '../targets.js';
 
-const changeCause = 'kubernetes.io/change-cause';
+/** The annotations of a Deployment that a rollback keeps. The others become those of the revision. */
+const isKept = (key: string) => key === lastApplied || key.startsWith('deployment.kubernetes.io/');
 
 export const rolloutUndo: Verb = {
   name: 'rollout undo',
   usage: 'TYPE/NAME [--to-revision=NUMBER]',
-  flags: ['--to-revision=NUMBER', ...targetFlags, ...writeFlags],
+  flags: ['--to-revision=NUMBER', ...selectorFlags, ...writeFlags],
+  fieldManager: 'kubectl',
   run: async (session) =>
-    session.each(await chosenObjects(session), async (found) => {
-      requireRollouts(found, 'rollback');
-      const { metadata, spec }: Deployment = found.object;
-      if (spec?.paused)
-        throw new KubectlError(
-          "you cannot rollback a paused deployment; resume it first with 'kubectl rollout resume' and try again",
-        );
-      const revisions = await revisionsOf(session, found);
-      const wanted = session.args.integer('to-revision');
-      const revision = wanted ? revisions.find(({ number }) => number === wanted) : revisions.at(-2);
-      if (revision === undefined)
-        throw new KubectlError(
-          wanted
-            ? `unable to find specified revision ${wanted} in history`
-            : `no rollout history found for ${found.kind.singular} "${metadata.name}"`,
-        );
-      if (revision === revisions.at(-1))
-        return session.report(
-          found,
-          `skipped rollback (current template already matches revision ${wanted})`,
-        );
-      // The data of a ControllerRevision is a patch that restores that revision.
-      const patch = found.kind.kind === 'Deployment' ? restoring(revision) : revision.object.data;
-      session.report(await session.patch(found, 'strategic', patch), 'rolled back');
-    }),
+    session.each(await chosenObjects(session, { listsType: true }), async (found) =>
+      session.report(found, await undo(session, found)),
+    ),
 };
 
-function restoring({ object: { metadata, spec } }: Revision): object {
+/** Returns the outcome. */
+async function undo(session: Session, found: Found): Promise<string> {
+  requireRollouts(found, 'rollbacker');
+  const { kind, metadata, spec }: Deployment = found.object;
+  const isDeployment = kind === 'Deployment';
+  const revisions = await revisionsOf(session, found);
+  const wanted = session.args.integer('to-revision') ?? 0;
+  const revision = wanted ? revisions.find(({ number }) => number === wanted) : revisions.at(-2);
+  if (revision === undefined && wanted)
+    throw new KubectlError(`unable to find specified revision ${wanted} in history`);
+  if (revision === undefined)
+    throw new KubectlError(
+      isDeployment
+        ? `no rollout history found for deployment "${metadata.name}"`
+        : 'no last revision to roll back to',
+    );
+  // The data of a ControllerRevision is a patch that restores that revision.
+  const patch = isDeployment ? restoring(found.object, revision) : revision.object.data;
+  const restored: Partial<Deployment> = strategicMergePatch(found.kind.schema, found.object, patch);
+  if (session.dryRun === 'client') {
+    const lines = flat(templateLines((isDeployment ? revision.object : restored).spec?.template));
+    return `${isDeployment ? '' : 'will roll back to '}${lines.join('\n')}\n`;
+  }
+  if (spec?.paused)
+    throw new KubectlError(
+      "you cannot rollback a paused deployment; resume it first with 'kubectl rollout resume' and try again",
+    );
+  if (deepEqual(restored.spec?.template, spec?.template))
+    return `skipped rollback (current template already matches revision ${wanted})`;
+  await session.patch(found, 'strategic', patch).catch((error: unknown) => {
+    throw error instanceof ApiError
+      ? new KubectlError(`failed restoring revision ${wanted}: ${error.message}`)
+      : error;
+  });
+  return 'rolled back';
+}
+
+function restoring(deployment: Deployment, { object: { metadata, spec } }: Revision): object {
   const template = deepClone(spec?.template);
   delete template?.metadata?.labels?.['pod-template-hash'];
+  const keys = Object.keys({ ...deployment.metadata.annotations, ...metadata.annotations });
+  const annotations = keys
+    .filter((key) => !isKept(key))
+    .map((key) => [key, metadata.annotations?.[key] ?? null]);
   return {
-    metadata: { annotations: { [changeCause]: metadata.annotations?.[changeCause] ?? null } },
+    metadata: { annotations: Object.fromEntries(annotations) },
     spec: { template: { ...template, $patch: 'replace' } },
   };
 }

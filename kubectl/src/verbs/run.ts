@@ -28,14 +28,14 @@ export const run: Verb = {
   async run(session) {
     const { args } = session;
     const pod = podOf(session);
-    const attaches = args.text('attach') === undefined ? args.has('stdin') : args.has('attach');
+    const attaches = args.has('attach', args.has('stdin'));
     if (args.has('tty') && !args.has('stdin'))
-      throw new KubectlError('-i/--stdin is required for containers with -t/--tty=true');
+      throw session.usageError('-i/--stdin is required for containers with -t/--tty=true');
     if (args.has('rm') && !attaches)
-      throw new KubectlError('--rm should only be used for attached containers');
+      throw session.usageError('--rm should only be used for attached containers');
     if (!attaches) return session.create(podKind, pod);
     if (session.dryRun !== 'none')
-      throw new KubectlError(
+      throw session.usageError(
         "--dry-run=[server|client] can't be used with attached containers options (--attach, --stdin, or --tty)",
       );
     const pods = session.client.for<Pod>(podKind);
@@ -47,14 +47,22 @@ export const run: Verb = {
       await followPod(session, created);
     } finally {
       if (args.has('rm')) await pods.delete(created.metadata);
-      if (args.has('rm') && !args.has('quiet')) session.print(`pod "${created.metadata.name}" deleted`);
+      if (args.has('rm') && !args.has('quiet'))
+        session.print(`pod "${created.metadata.name}" deleted from ${session.namespace} namespace`);
     }
   },
 };
 
-function podOf({ args }: Session) {
-  const [name, ...words] = [...args.words, ...args.command];
-  if (name === undefined) throw new KubectlError('NAME is required for run');
+function podOf(session: Session) {
+  const { args } = session;
+  if (args.words.length === 0) throw session.usageError('NAME is required for run');
+  if (!/^(Always|OnFailure|Never)$/.test(args.text('restart') ?? 'Always'))
+    throw session.usageError(`invalid restart policy: ${args.text('restart')}`);
+  if (!/^(Always|IfNotPresent|Never)$/.test(args.text('image-pull-policy') ?? 'Always'))
+    throw session.usageError(`invalid image pull policy: ${args.text('image-pull-policy')}`);
+  if (/[^\w./:@[\]-]|^[^./:]*[A-Z][^/]*$/.test(args.required('image')))
+    throw new KubectlError(`Invalid image name "${args.text('image')}": invalid reference format`);
+  const [name = '', ...words] = [...args.words, ...args.command];
   const port = args.integer('port');
   const env = args.all('env').map((pair) => keyAndValue(pair, 'env'));
   const container = {
@@ -62,7 +70,7 @@ function podOf({ args }: Session) {
     image: args.required('image'),
     imagePullPolicy: args.text('image-pull-policy'),
     [args.has('command') ? 'command' : 'args']: words.length > 0 ? words : undefined,
-    env: env.length > 0 ? env.map(([key, value]) => ({ name: key, value })) : undefined,
+    env: env.length > 0 ? env.map(([key, value]) => ({ name: key, value: value || undefined })) : undefined,
     ports: port === undefined ? undefined : [{ containerPort: port }],
     resources: {},
     stdin: args.has('stdin') || undefined,

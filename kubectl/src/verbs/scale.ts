@@ -1,5 +1,6 @@
 import { jsonText, objectPath } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
+import { joined } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 import { chosenObjects, targetFlags, targetUsage } from '../targets.js';
 
@@ -9,6 +10,7 @@ export const scale: Verb = {
   name: 'scale',
   usage: `${targetUsage} --replicas=COUNT`,
   flags: ['--replicas=COUNT', ...targetFlags, ...writeFlags],
+  fieldManager: 'kubectl',
   async run(session) {
     session.args.required('replicas');
     const replicas = session.args.integer('replicas') ?? -1;
@@ -16,20 +18,22 @@ export const scale: Verb = {
       throw new KubectlError(
         'The --replicas=COUNT flag is required, and COUNT must be greater than or equal to 0',
       );
-    const chosen = await chosenObjects(session);
-    if (chosen.length === 0 && session.errors.length === 0)
-      throw new KubectlError('no objects passed to scale');
-    await session.each(chosen, async ({ kind, object: { metadata } }) => {
-      await session.send({
-        method: 'PATCH',
-        path: `${objectPath(kind, metadata.namespace, metadata.name)}/scale`,
-        headers: { 'content-type': 'application/merge-patch+json' },
-        body: encoder.encode(jsonText({ spec: { replicas } })),
-      });
-      session.report(
-        { kind, object: await session.client.for(kind).get(metadata.namespace, metadata.name) },
-        'scaled',
-      );
-    });
+    const chosen = await chosenObjects(session, { trustsFiles: true });
+    if (chosen.length === 0) {
+      const causes = session.errors.splice(0).map(({ message }) => message);
+      throw new KubectlError(`no objects passed to scale${causes.length > 0 ? ` ${joined(causes)}` : ''}`);
+    }
+    for (const found of chosen) {
+      const { namespace, name } = found.object.metadata;
+      if (session.dryRun !== 'client')
+        await session.send({
+          method: 'PATCH',
+          path: `${objectPath(found.kind, namespace, name)}/scale`,
+          headers: { 'content-type': 'application/merge-patch+json' },
+          body: encoder.encode(jsonText({ spec: { replicas } })),
+        });
+      // Like kubectl, prints the object as it was before.
+      session.report(found, 'scaled');
+    }
   },
 };

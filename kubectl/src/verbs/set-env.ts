@@ -1,11 +1,10 @@
-import { type ConfigMap, configMapKind, type EnvVar, secretKind } from '@kubelab/api';
+import { type ConfigMap, type Container, configMapKind, type EnvVar, secretKind } from '@kubelab/api';
 import { keyAndValue } from '../arguments.js';
-import { changeContainers, chosenContainers, containersFlag } from '../container-changes.js';
-import { KubectlError } from '../contract.js';
+import { changeContainers, containersFlag } from '../container-changes.js';
+import { KubectlError, RefusedError } from '../contract.js';
 import { kindsCalled } from '../discovery.js';
-import { failedTo } from '../errors.js';
 import { type Found, type Session, type Verb, writeFlags } from '../session.js';
-import { chosenObjects, objectsAndChanges, targetFlags } from '../targets.js';
+import { objectsAndChanges, targetFlags } from '../targets.js';
 
 export const setEnv: Verb = {
   name: 'set env',
@@ -21,30 +20,51 @@ export const setEnv: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    const [words, given] = objectsAndChanges(args.words);
+    const [words, given] = objectsAndChanges(args.words, 'environment');
+    if (args.has('list') && args.text('output'))
+      throw new KubectlError('--list and --output may not be specified together');
     const changes = [...args.all('env'), ...given];
     const isRemoval = (change: string) => /^[^=]+-$/.test(change);
     const values = changes
       .filter((change) => !isRemoval(change))
       .map((change) => keyAndValue(change, 'environment variable'));
-    const added = [...values.map(([name, value]) => ({ name, value })), ...(await references(session))];
+    const added = [
+      ...values.map(([name, value]) => (value === '' ? { name } : { name, value })),
+      ...(await references(session)),
+    ];
     if (changes.length + added.length === 0 && !args.has('list'))
-      throw new KubectlError('at least one environment variable must be provided');
+      throw new RefusedError('set env without a variable');
+    const prefixed = added.map((variable) => ({
+      ...variable,
+      name: (args.text('prefix') ?? '') + variable.name,
+    }));
     const changed = (old: readonly EnvVar[] = []) => {
-      const prefixed = added.map((variable) => ({
-        ...variable,
-        name: (args.text('prefix') ?? '') + variable.name,
-      }));
-      const byName = new Map([...old, ...prefixed].map((variable) => [variable.name, variable]));
-      for (const removal of changes.filter(isRemoval)) byName.delete(removal.slice(0, -1));
-      return byName.size === 0 ? undefined : [...byName.values()];
-    };
-    await session.each(await chosenObjects(session, words), async (found) => {
-      if (args.has('list')) return printVariables(session, found);
-      const patched = await changeContainers(session, found, 'env', changed).catch(
-        failedTo('patch env update to pod template:'),
+      // Of several values for a name, the first counts.
+      const all = [...old, ...prefixed].map(
+        (variable) => prefixed.find(({ name }) => name === variable.name) ?? variable,
       );
-      if (patched !== undefined) session.report(patched, 'env updated');
+      return [...new Set(all)].filter(({ name }) => !changes.includes(`${name}-`));
+    };
+    const change = (containers: Container[], { object: { kind, metadata } }: Found) => {
+      if (containers.length === 0)
+        session.warn(
+          `Warning: ${kind}/${metadata.name} does not have any containers matching "${args.text('containers') ?? ''}"`,
+        );
+      for (const container of containers) {
+        const env = changed(container.env);
+        if (args.has('list'))
+          session.print(
+            [`# ${kind} ${metadata.name}, container ${container.name}`, ...env.map(variableLine)].join('\n'),
+          );
+        else if (env.length > 0) container.env = env;
+        else delete container.env;
+      }
+    };
+    await changeContainers(session, {
+      words,
+      change,
+      action: 'patch env update to pod template:',
+      outcome: 'env updated',
     });
   },
 };
@@ -53,22 +73,18 @@ export const setEnv: Verb = {
 async function references(session: Session): Promise<EnvVar[]> {
   const [type, name] = session.args.text('from')?.split('/') ?? [];
   if (type === undefined) return [];
+  if (session.args.text('filename') ?? session.args.text('selector'))
+    throw new RefusedError('--from together with -f or --selector');
   const [kind] = await kindsCalled(session, type);
   if (!name || (kind !== configMapKind && kind !== secretKind))
     throw new KubectlError('--from must be configmap/NAME or secret/NAME');
   const { data = {} } = await session.client.for<ConfigMap>(kind).get(session.namespace, name);
   const field = kind === secretKind ? 'secretKeyRef' : 'configMapKeyRef';
-  return Object.keys(data).map((key) => ({
-    name: key.replace(/\W/g, '_').toUpperCase(),
-    valueFrom: { [field]: { name, key } },
-  }));
-}
-
-function printVariables(session: Session, found: Found): void {
-  for (const { container } of chosenContainers(session, found)) {
-    session.print(`# ${found.kind.kind} ${found.object.metadata.name}, container ${container.name}`);
-    for (const variable of container.env ?? []) session.print(variableLine(variable));
-  }
+  return Object.keys(data).map((key) => {
+    const variable = key.replace(/\W/g, '_').toUpperCase();
+    if (variable !== key) session.warn(`Warning: key ${key} transferred to ${variable}`);
+    return { name: variable, valueFrom: { [field]: { name, key } } };
+  });
 }
 
 function variableLine({ name, value = '', valueFrom = {} }: EnvVar): string {

@@ -1,43 +1,35 @@
 import type { Container } from '@kubelab/api';
 import { keyAndValue } from '../arguments.js';
+import { changeContainers } from '../container-changes.js';
 import { KubectlError } from '../contract.js';
-import { failedTo } from '../errors.js';
-import { podSpecOf } from '../pods.js';
 import { type Verb, writeFlags } from '../session.js';
-import { chosenObjects, objectsAndChanges, targetFlags } from '../targets.js';
+import { objectsAndChanges, targetFlags } from '../targets.js';
 
 export const setImage: Verb = {
   name: 'set image',
   usage: 'TYPE/NAME CONTAINER=IMAGE...',
   flags: [...targetFlags, ...writeFlags],
   async run(session) {
-    const [words, changes] = objectsAndChanges(session.args.words);
+    const [words, changes] = objectsAndChanges(session.args.words, 'image');
     const images = new Map(changes.map((change) => keyAndValue(change, 'image')));
     if (images.size === 0) throw new KubectlError('at least one image update is required');
-    const changed = (containers: readonly Container[]) =>
-      containers.flatMap(({ name, image: old }) => {
-        const image = images.get(name) ?? images.get('*') ?? old;
-        return image === old ? [] : [{ name, image }];
-      });
-    await session.each(await chosenObjects(session, words), async (found) => {
-      const { path, ...lists } = podSpecOf(found);
-      for (const name of images.keys())
-        if (
-          name !== '*' &&
-          !Object.values(lists)
-            .flat()
-            .some((container) => container.name === name)
-        )
-          session.errors.push(new KubectlError(`unable to find container named "${name}"`));
-      const updates = Object.entries(lists)
-        .map(([key, list]) => [key, changed(list)] as const)
-        .filter(([, list]) => list.length > 0);
-      if (updates.length === 0) return;
-      const patch = path.reduceRight<object>((inner, key) => ({ [key]: inner }), Object.fromEntries(updates));
-      const patched = await session
-        .patch(found, 'strategic', patch)
-        .catch(failedTo('patch image update to pod template:'));
-      session.report(patched, 'image updated');
+    if (images.size > 1 && images.has('*'))
+      throw new KubectlError(
+        'all containers are already specified by *, but saw more than one container_name=container_image pairs',
+      );
+    const change = (containers: Container[]) => {
+      for (const [name, image] of images) {
+        const named = containers.filter((container) => name === '*' || container.name === name);
+        if (named.length === 0)
+          session.errors.push(new KubectlError(`error: unable to find container named "${name}"`));
+        for (const container of named) container.image = image;
+      }
+    };
+    await changeContainers(session, {
+      words,
+      change,
+      action: 'patch image update to pod template:',
+      outcome: 'image updated',
     });
   },
 };

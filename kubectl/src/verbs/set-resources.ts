@@ -1,10 +1,9 @@
-import type { ResourceRequirements } from '@kubelab/api';
-import { labelsOf } from '../arguments.js';
+import type { Container, ResourceRequirements } from '@kubelab/api';
+import { amountsOf } from '../arguments.js';
 import { changeContainers, containersFlag } from '../container-changes.js';
 import { KubectlError } from '../contract.js';
-import { failedTo } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
-import { chosenObjects, targetFlags } from '../targets.js';
+import { targetFlags } from '../targets.js';
 
 export const setResources: Verb = {
   name: 'set resources',
@@ -17,9 +16,7 @@ export const setResources: Verb = {
     ...writeFlags,
   ],
   async run(session) {
-    const [requests, limits] = ['requests', 'limits'].map((flag) =>
-      labelsOf(session.args.text(flag), 'resource'),
-    );
+    const [requests, limits] = ['requests', 'limits'].map((flag) => amountsOf(session.args.text(flag)));
     if (requests === undefined && limits === undefined)
       throw new KubectlError(
         'you must specify an update to requests or limits (in the form of --requests/--limits)',
@@ -29,11 +26,18 @@ export const setResources: Verb = {
       ...(requests && { requests: { ...old.requests, ...requests } }),
       ...(limits && { limits: { ...old.limits, ...limits } }),
     });
-    await session.each(await chosenObjects(session), async (found) => {
-      const patched = await changeContainers(session, found, 'resources', changed).catch(
-        failedTo('patch resources update to pod template'),
-      );
-      if (patched !== undefined) session.report(patched, 'resource requirements updated');
+    const change = (containers: Container[]) => {
+      if (containers.length === 0)
+        throw new KubectlError(
+          `error: unable to find container named ${session.args.text('containers') ?? ''}`,
+        );
+      for (const container of containers) container.resources = changed(container.resources);
+    };
+    await changeContainers(session, {
+      words: session.args.words,
+      change,
+      action: 'patch resources update to pod template',
+      outcome: 'resource requirements updated',
     });
   },
 };

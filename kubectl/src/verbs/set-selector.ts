@@ -10,8 +10,13 @@ export const setSelector: Verb = {
   flags: writeFlags,
   async run(session) {
     const { words } = session.args;
-    const value = labelsOf(words.at(-1), 'selector');
-    await session.each(await chosenObjects(session, words.slice(0, -1)), async (found) => {
+    const value = labelsOf(
+      words
+        .at(-1)
+        ?.replaceAll('==', '=')
+        .replace(/ *([=,]) */g, '$1'),
+    );
+    await session.each(await chosenObjects(session, { words: words.slice(0, -1) }), async (found) => {
       if (found.kind !== serviceKind)
         throw new KubectlError('setting a selector is only supported for Services');
       session.report(

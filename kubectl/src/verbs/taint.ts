@@ -1,7 +1,7 @@
-import { type Node, nodeKind, type Taint } from '@kubelab/api';
-import { KubectlError } from '../contract.js';
-import { type Verb, writeFlags } from '../session.js';
-import { chosenObjects } from '../targets.js';
+import { findResourceByName, type Node, nodeKind, type Taint } from '@kubelab/api';
+import { KubectlError, RefusedError } from '../contract.js';
+import { type Session, type Verb, writeFlags } from '../session.js';
+import { chosenObjects, objectsAndChanges } from '../targets.js';
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
@@ -11,14 +11,24 @@ export const taint: Verb = {
   flags: ['-l, --selector=SELECTOR', '--all', '--overwrite', ...writeFlags],
   async run(session) {
     const { args } = session;
-    const changes = args.words.filter((word) => /[=:]|-$/.test(word));
+    const [words, changes] = objectsAndChanges(args.words, 'taint', /[=:]|-$/);
     if (changes.length === 0) throw new KubectlError('at least one taint update is required');
-    const added = changes.filter((word) => !word.endsWith('-')).map(parseTaint);
-    const removed = changes.filter((word) => word.endsWith('-')).map(parseTaint);
-    const names = args.words.filter((word) => !changes.includes(word));
-    await session.each(await chosenObjects(session, names), async (found) => {
-      if (found.kind !== nodeKind)
-        throw new KubectlError(`invalid resource type ${found.kind.kind}, only node types are supported`);
+    const added = changes.filter((word) => !word.endsWith('-')).map((word) => parseTaint(session, word));
+    const removed = changes.filter((word) => word.endsWith('-')).map((word) => parseTaint(session, word));
+    const [type = '', ...names] = words;
+    if (findResourceByName(type) !== nodeKind)
+      throw new KubectlError(`invalid resource type ${type}, only node types are supported`);
+    const both = removed
+      .filter((change) => added.some((other) => concerns(change, other)))
+      .map(({ key, effect }) => `${key}=${effect}`);
+    if (both.length > 0)
+      throw new KubectlError(
+        `can not both modify and remove the following taint(s) in the same command: ${both.join(', ')}`,
+      );
+    if (args.has('all') && args.text('selector'))
+      throw new KubectlError("setting 'all' parameter with a non empty selector is prohibited");
+    if (names.length > 0 && args.text('selector')) throw new RefusedError('--selector together with a name');
+    await session.each(await chosenObjects(session, { words }), async (found) => {
       const { name } = found.object.metadata;
       const old = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
       const exists = (change: Taint) => old.some((present) => concerns(change, present));
@@ -33,10 +43,13 @@ export const taint: Verb = {
       const kept = old.filter(
         (present) => ![...added, ...removed].some((change) => concerns(change, present)),
       );
-      const patched = await session.patch(found, 'merge', { spec: { taints: [...added, ...kept] } });
+      const taints = [...added, ...kept];
+      const patched = await session.patch(found, 'merge', {
+        spec: { taints: taints.length > 0 ? taints : null },
+      });
       if (args.has('overwrite') || (added.length > 0 && removed.length > 0))
-        session.report(patched, 'modified');
-      else session.report(patched, added.length > 0 ? 'tainted' : 'untainted');
+        session.reportPlainly(patched, 'modified');
+      else session.reportPlainly(patched, added.length > 0 ? 'tainted' : 'untainted');
     });
   },
 };
@@ -44,12 +57,12 @@ export const taint: Verb = {
 const concerns = (change: Taint, { key, effect }: Taint) =>
   change.key === key && [effect, ''].includes(change.effect);
 
-function parseTaint(word: string): Taint {
+function parseTaint(session: Session, word: string): Taint {
   const [, key, value, effect = ''] =
     /^([^=:]+)(?:=([^=:]*))?(?::([^:]+))?$/.exec(word.replace(/-$/, '')) ?? [];
   if (key === undefined || (effect === '' && !word.endsWith('-')))
-    throw new KubectlError(`invalid taint spec: ${word}`);
+    throw session.usageError(`invalid taint spec: ${word}`);
   if (effect !== '' && !effects.includes(effect))
-    throw new KubectlError(`invalid taint effect: ${effect}, unsupported taint effect`);
+    throw session.usageError(`invalid taint effect: ${effect}, unsupported taint effect`);
   return { key, value, effect };
 }

@@ -1,4 +1,4 @@
-import { isObject, type Node, nodeKind, podKind, quantityValue } from '@kubelab/api';
+import { isObject, type Node, nodeKind, quantityValue } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { aligned } from '../describe/layout.js';
 import type { Session, Verb } from '../session.js';
@@ -57,7 +57,7 @@ export const topPod: Verb = {
       session,
       namespace === undefined ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`,
     );
-    if (measured.length === 0) return reportNothing(session, [{ kind: podKind, namespace }]);
+    if (measured.length === 0) return reportNothing(session);
     const firstColumn = namespace === undefined ? 0 : 1;
     const rows = measured.flatMap(({ metadata, containers = [] }) => {
       const row = (names: readonly string[], usages: readonly Usage[]) => {
@@ -91,6 +91,10 @@ export const topPod: Verb = {
 };
 
 async function readMetrics(session: Session, collection: string): Promise<Metrics[]> {
+  const { args } = session;
+  if (args.words.length > 1) throw new KubectlError('top takes at most one name');
+  if (args.words.length > 0 && args.text('selector'))
+    throw new KubectlError('only one of NAME or selector can be provided');
   const path = [
     '/apis/metrics.k8s.io/v1beta1',
     collection,

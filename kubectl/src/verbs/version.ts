@@ -1,4 +1,5 @@
 import { isObject } from '@kubelab/api';
+import { KubectlError } from '../contract.js';
 import type { Verb } from '../session.js';
 
 export const version: Verb = {
@@ -6,6 +7,8 @@ export const version: Verb = {
   usage: '',
   flags: ['--client'],
   async run(session) {
+    if (session.args.words.length > 0)
+      throw new KubectlError(`extra arguments: [${session.args.words.join(' ')}]`);
     session.print(`Client Version: the built-in kubectl of kubelab ${session.context.version}`);
     if (session.args.has('client')) return;
     const server = await session.send({ method: 'GET', path: '/version' });

@@ -1,6 +1,6 @@
-import { isObject, type KubeObject } from '@kubelab/api';
-import { KubectlError } from '../contract.js';
-import { fieldPath, valueText } from '../json-path-template.js';
+import { goText, isObject, type KubeObject } from '@kubelab/api';
+import { KubectlError, RefusedError } from '../contract.js';
+import { fieldPath } from '../json-path-template.js';
 import type { Verb } from '../session.js';
 import { chosenObjects, listFlags, targetFlags } from '../targets.js';
 import { timedOut, until, untilDeleted } from '../until.js';
@@ -15,11 +15,14 @@ export const wait: Verb = {
     const { args, context } = session;
     const wanted = args.text('for') ?? '';
     const holds = wanted.toLowerCase() === 'delete' ? undefined : conditionOf(wanted);
-    const deadlineMs = context.clock.monotonicMs() + (args.durationMs('timeout') ?? timeoutMsDefault);
-    const chosen = await chosenObjects(session, args.words, holds === undefined ? 'ignore' : 'report');
+    const timeoutMs = args.durationMs('timeout') ?? timeoutMsDefault;
+    const deadlineMs = timeoutMs < 0 ? Number.POSITIVE_INFINITY : context.clock.monotonicMs() + timeoutMs;
+    const chosen = await chosenObjects(session, { ignoresMissing: holds === undefined });
     if (holds !== undefined && chosen.length === 0 && session.errors.length === 0)
       throw new KubectlError('no matching resources found');
     await session.each(chosen, async (found) => {
+      if (timeoutMs === 0 && !holds?.(found.object))
+        throw new KubectlError(`condition not met for ${found.kind.resource}/${found.object.metadata.name}`);
       if (holds === undefined) await untilDeleted(session, found, deadlineMs);
       else if (!(await until(session, found, deadlineMs, (object) => object !== undefined && holds(object))))
         throw timedOut(found);
@@ -29,11 +32,8 @@ export const wait: Verb = {
 };
 
 function conditionOf(text: string): (object: KubeObject) => boolean {
-  const [, path, value] = /^jsonpath=(\{.*?\}|[^={]+)(?:=(.+))?$/.exec(text) ?? [];
-  if (path !== undefined) {
-    const find = fieldPath(path);
-    return (object) => find(object).some((found) => value === undefined || valueText(found) === value);
-  }
+  if (text.startsWith('jsonpath=')) return fieldCondition(text.slice('jsonpath='.length));
+  if (text.toLowerCase() === 'create') throw new RefusedError('--for=create');
   const [, type, expected = 'true'] = /^condition=([^=]+)(?:=(.+))?$/.exec(text.toLowerCase()) ?? [];
   if (type === undefined) throw new KubectlError(`unrecognized condition: "${text}"`);
   return ({ metadata: { generation = 0 }, status }) => {
@@ -44,5 +44,24 @@ function conditionOf(text: string): (object: KubeObject) => boolean {
     const isStale =
       Number(condition?.observedGeneration ?? status.observedGeneration ?? generation) < generation;
     return !isStale && String(condition?.status).toLowerCase() === expected;
+  };
+}
+
+function fieldCondition(text: string): (object: KubeObject) => boolean {
+  const example = "--for=jsonpath='{.status.readyReplicas}'";
+  const [path, quoted, more] = text.split(/(?<!=)=(?!=)/);
+  if (more !== undefined) throw new KubectlError(`jsonpath wait format must be ${example}=3 or ${example}`);
+  const expected = quoted?.replace(/^['"]+|['"]+$/g, '');
+  if (expected === '')
+    throw new KubectlError(`jsonpath wait has to have a value after equal sign, like ${example}=3`);
+  if (!path) throw new KubectlError('jsonpath expression cannot be empty');
+  const find = fieldPath(path);
+  return (object) => {
+    const [value, ...others] = find(object);
+    if (others.length > 0) throw new KubectlError('given jsonpath expression matches more than one value');
+    if (value === undefined || expected === undefined) return value !== undefined;
+    if (typeof value === 'object' && value !== null)
+      throw new KubectlError('jsonpath leads to a nested object or list which is not supported');
+    return goText(value).trim() === expected.trim();
   };
 }

@@ -23,7 +23,7 @@ export async function kubectl(session: Session, task: Task, args: readonly strin
     terminal: terminalOf(task, task.signal),
     clock: world.clock,
     timers: world.timers,
-    readFiles: (path: string) => userFiles(world.disk, pathOf(task, path), path),
+    readFiles: userFiles(world.disk, (path) => pathOf(task, path)),
     readStdin: () => stdinBytes(task),
     edit: async (name: string, text: string) => {
       const saved = await io.edit(name, text);

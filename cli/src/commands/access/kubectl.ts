@@ -70,7 +70,7 @@ export function runBuiltInKubectl(
     terminal: host.terminal,
     clock: host.world.clock,
     timers: host.world.timers,
-    readFiles: (path: string) => userFiles(host.world.disk, host.resolvePath(path), path),
+    readFiles: userFiles(host.world.disk, host.resolvePath),
     readStdin: host.readStdin,
     edit: (name: string, text: string) => editInTerminal(host, name, text),
   };

@@ -1,0 +1,69 @@
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { PassThrough, Readable } from 'node:stream';
+import { builtInKubectl, overHttps, type Server, userFiles } from '@kubelab/kubectl';
+import { createRealWorld } from '@kubelab/world';
+
+const world = createRealWorld({ host: 'test' });
+
+export function serverOf(kubeconfig: string): Server {
+  const text = readFileSync(kubeconfig, 'utf8');
+  const field = (name: string) => new RegExp(`${name}"?: "?([^"\\s]+)`).exec(text)?.[1] ?? '';
+  const pem = (name: string) => Buffer.from(field(`${name}-data`), 'base64').toString();
+  return {
+    url: field('server'),
+    tls: { caPem: pem('authority'), certPem: pem('certificate'), keyPem: pem('key') },
+  };
+}
+
+interface Surroundings {
+  readonly server: Server;
+  readonly directory: string;
+  readonly input?: string;
+  readonly inputIsTerminal?: boolean;
+}
+
+/**
+ * Starts the built-in kubectl in this process, which takes a tenth of the time of starting a program. Its
+ * editor replaces `old` with `new`.
+ */
+export function startBuiltIn(
+  args: readonly string[],
+  { server, directory, input = '', inputIsTerminal = false }: Surroundings,
+) {
+  const output = { stdout: '', stderr: '', both: '' };
+  const writer = (name: 'stdout' | 'stderr') => (bytes: Uint8Array | string) => {
+    output[name] += Buffer.from(bytes).toString();
+    output.both += Buffer.from(bytes).toString();
+  };
+  const [write, warn] = [writer('stdout'), writer('stderr')];
+  const stdio = {
+    stdin: Readable.from([Buffer.from(input)]),
+    stdout: new PassThrough().on('data', write),
+    stderr: new PassThrough().on('data', warn),
+  };
+  const ending = new AbortController();
+  const reach = (url = server.url) => {
+    const { transport, ...link } = overHttps({ ...server, url }, stdio);
+    const stream: typeof transport.stream = (request) =>
+      transport.stream({ signal: ending.signal, ...request });
+    return { ...link, transport: { ...transport, stream }, inputIsTerminal };
+  };
+  const context = {
+    reach,
+    version: '1.2.3',
+    command: './kubelab',
+    terminal: {
+      print: (line: string) => write(`${line}\n`),
+      progress: (line: string) => warn(`${line}\n`),
+      write,
+      colour: false,
+    },
+    clock: world.clock,
+    timers: world.timers,
+    readFiles: userFiles(world.disk, (path) => resolve(directory, path)),
+    readStdin: async () => Buffer.from(input),
+    edit: async (_name: string, text: string) => Buffer.from(text.replaceAll('old', 'new')),
+  };
+  return { output, code: builtInKubectl(context, args), stop: () => ending.abort() };
+}

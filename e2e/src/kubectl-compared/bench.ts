@@ -1,0 +1,142 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import {
+  configMapKind,
+  findResourceByName,
+  type KindInfo,
+  type KubeObject,
+  parseManifests,
+} from '@kubelab/api';
+import { Client, isNotFound } from '@kubelab/client';
+import { overHttps, type Server } from '@kubelab/kubectl';
+import type * as Library from 'kubelab';
+import { serverOf } from '../built-in-kubectl.js';
+import { files, widgetDefinition } from './objects.js';
+
+const widgetKind: KindInfo = {
+  ...configMapKind,
+  group: 'example.com',
+  kind: 'Widget',
+  listKind: 'WidgetList',
+  resource: 'widgets',
+};
+const kindOf = (name: string) => findResourceByName(name) ?? widgetKind;
+const keyOf = ({ kind, metadata }: KubeObject) => `${kind} ${metadata.namespace ?? ''}/${metadata.name}`;
+/** The kinds that commands create, besides those of the first objects. */
+const createdKinds = ['ResourceQuota', 'HorizontalPodAutoscaler', 'ClusterRole', 'ClusterRoleBinding'];
+
+function placed(object: KubeObject): KubeObject {
+  return kindOf(object.kind).namespaced
+    ? { ...object, metadata: { namespace: 'default', ...object.metadata } }
+    : object;
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
+}
+
+/** An embedded cluster that can report its changed objects, and undo the changes. */
+export class Bench {
+  readonly cluster: Library.Cluster;
+  readonly server: Server;
+  readonly directory: string;
+  readonly #client: Client;
+  readonly #first: readonly KubeObject[];
+  readonly #known = new Map<string, KubeObject>();
+  /** Kinds with recent changes come first. */
+  #kinds: string[];
+  #revision = 0;
+
+  private constructor(cluster: Library.Cluster, manifests: readonly string[]) {
+    this.cluster = cluster;
+    this.server = serverOf(cluster.kubeconfig.path);
+    this.directory = join(dirname(cluster.kubeconfig.path), 'files');
+    this.#client = new Client(overHttps(this.server).transport);
+    this.#first = manifests.flatMap((text) => parseManifests(text)).map(placed);
+    this.#kinds = [...new Set([...this.#first.map(({ kind }) => kind), ...createdKinds])];
+    mkdirSync(join(this.directory, 'folder'), { recursive: true });
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(this.directory, name), text);
+  }
+
+  static async start(options: Library.StartOptions, manifests: readonly string[]): Promise<Bench> {
+    const { startCluster }: typeof Library = await import(
+      new URL('../../../../dist/library.mjs', import.meta.url).href
+    );
+    const bench = new Bench(
+      await startCluster({ ...options, crds: parseManifests(widgetDefinition), readyTimeoutMs: 120_000 }),
+      manifests,
+    );
+    for (const kind of bench.#kinds)
+      for (const object of await bench.#list(kind)) bench.#known.set(keyOf(object), object);
+    await bench.#refill();
+    return bench;
+  }
+
+  async applyAsReleased(text: string): Promise<void> {
+    for (const object of parseManifests(text).map(placed))
+      await this.#client
+        .for(kindOf(object.kind))
+        .patch(object.metadata, 'apply', object, { fieldManager: 'kubelab-kubectl', force: true });
+  }
+
+  /** Returns the objects that have changed, with null for those that are gone, and restores them. */
+  async undo(): Promise<Record<string, KubeObject | null>> {
+    const writes = (await this.#currentRevision()) - this.#revision;
+    const changes = new Map<string, KubeObject | null>();
+    for (const kind of this.#kinds) {
+      if (changes.size >= writes) break;
+      const now = new Map((await this.#list(kind)).map((object) => [keyOf(object), object]));
+      for (const key of [...now.keys(), ...this.#known.keys()].filter((other) =>
+        other.startsWith(`${kind} `),
+      )) {
+        if (now.get(key)?.metadata.resourceVersion === this.#known.get(key)?.metadata.resourceVersion)
+          continue;
+        changes.set(key, now.get(key) ?? null);
+        this.#kinds = [...new Set([kind, ...this.#kinds])];
+      }
+    }
+    const uids = [...changes.keys()].map((key) => this.#known.get(key)?.metadata.uid);
+    const dependents = [...this.#known].filter(([, { metadata }]) =>
+      metadata.ownerReferences?.some(({ uid }) => uids.includes(uid)),
+    );
+    for (const [key, object] of new Map([...dependents, ...changes])) {
+      this.#known.delete(key);
+      if (object !== null) await this.#remove(object).catch(ignoreMissing);
+    }
+    if (writes > 0) await this.#refill();
+    return Object.fromEntries(changes);
+  }
+
+  async #list(kind: string): Promise<KubeObject[]> {
+    // The many roles and bindings that a cluster begins with would slow each case down.
+    const fieldSelector = kind.startsWith('ClusterRole') ? 'metadata.name=new' : undefined;
+    return (await this.#client.for(kindOf(kind)).list({ fieldSelector })).items;
+  }
+
+  async #currentRevision(): Promise<number> {
+    return Number((await this.#client.for(kindOf('LimitRange')).list()).resourceVersion);
+  }
+
+  async #remove(object: KubeObject): Promise<void> {
+    const { kind, metadata } = object;
+    const client = this.#client.for(kindOf(kind));
+    if (kind === 'Namespace') await client.put(metadata, 'finalize', { ...object, spec: { finalizers: [] } });
+    if (metadata.finalizers) await client.patch(metadata, 'merge', { metadata: { finalizers: null } });
+    await client.delete(metadata, { gracePeriodSeconds: 0, propagationPolicy: 'Background' });
+    // The first deletion of a namespace only marks it.
+    if (kind === 'Namespace') await client.delete(metadata);
+  }
+
+  async #refill(): Promise<void> {
+    for (const object of this.#first.filter((first) => !this.#known.has(keyOf(first)))) {
+      const { kind, metadata, status } = object;
+      for (const owner of metadata.ownerReferences ?? [])
+        owner.uid = this.#known.get(`${owner.kind} default/${owner.name}`)?.metadata.uid ?? '';
+      const client = this.#client.for(kindOf(kind));
+      const created = await client.create(object);
+      if (status) await client.put(metadata, 'status', { ...created, status });
+      this.#known.set(keyOf(object), status ? await client.get(metadata.namespace, metadata.name) : created);
+    }
+    this.#revision = await this.#currentRevision();
+  }
+}

@@ -1,0 +1,25 @@
+/** One command. `line` has the arguments of kubectl, with single quotes around those that have spaces. */
+export interface Step {
+  readonly line: string;
+  readonly input?: string;
+  /**
+   * Who takes the step on the built-in kubectl's side, if not that one. `released` is the server-side apply
+   * of its earlier releases.
+   */
+  readonly by?: 'kubectl' | 'released' | undefined;
+}
+
+/** Both sides take the steps from the same objects. Output, exit codes and objects must then be the same. */
+export interface Case {
+  readonly name: string;
+  readonly steps: readonly Step[];
+}
+
+export const caseOf = (line: string): Case => ({ name: line, steps: [{ line }] });
+
+/** Within quotes, `''` is a quote. */
+export function wordsOf(line: string): string[] {
+  return (line.match(/'(?:[^']|'')*'|\S+/g) ?? []).map((word) =>
+    word.replace(/^'(.*)'$/s, '$1').replaceAll("''", "'"),
+  );
+}

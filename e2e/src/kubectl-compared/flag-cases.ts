@@ -1,0 +1,168 @@
+/** Makes cases from the built-in kubectl's own table: each value of each flag, and each pair of flags. */
+import { commonFlags, titleOf, verbs } from '@kubelab/kubectl';
+import { type Case, caseOf } from './contract.js';
+
+/**
+ * The arguments of each verb. The part in `<>` gives way to `-f`, and its last word to a selector. A flag
+ * that a case sets replaces the one here.
+ */
+const subjects: readonly (readonly [verb: RegExp, line: string])[] = [
+  [/^get$/, '<deploy>'],
+  [/^(events|top .*|version|cluster-info|api-resources)$/, ''],
+  [/^explain$/, 'deploy.spec.strategy'],
+  [/^(apply|replace)$/, '--filename=two.yaml'],
+  [/^create$/, '--filename=new.yaml'],
+  [/^(create deployment|create job)$/, 'new --image=busybox'],
+  [/^run$/, 'new --image=busybox --pod-running-timeout=1s -- a b'],
+  [/^create cronjob$/, 'new --image=busybox --schedule=@daily'],
+  [/^create ingress$/, 'new --rule=/=web:80'],
+  [/^create .*role$/, 'new --verb=get --resource=pods'],
+  [/^create .*binding$/, 'new --clusterrole=view'],
+  [/^create /, 'new'],
+  [/^delete$/, '<pod web> --wait=false --timeout=1s'],
+  [/^(logs|cordon|uncordon)$/, '< web>'],
+  [/^drain$/, '< web> --ignore-daemonsets'],
+  [/^exec$/, "db -- sh -c 'echo $WHO; cat'"],
+  [/^scale$/, '<deploy web> --replicas=2'],
+  [/^autoscale$/, 'deploy web --max=3'],
+  [/^set (image|env)$/, '<deploy web> app=new'],
+  [/^set resources$/, '<deploy web> --limits=cpu=2'],
+  [/^set selector$/, 'svc front a=b'],
+  [/^(label|annotate)$/, '<deploy web> app=web note=old more=x'],
+  [/^patch$/, 'deploy web --patch={"spec":{"replicas":2}}'],
+  [/^rollout status$/, '<deploy web> --timeout=5s'],
+  [/^wait$/, '<deploy web> --for=condition=Available --timeout=5s'],
+  [/^taint$/, '<node web> new=a:NoSchedule'],
+  [/^auth can-i$/, '<get pods>'],
+  [/^(describe|edit|expose|rollout .*)$/, '<deploy web>'],
+];
+
+/** Values by `VERB FLAG` or `FLAG`. Pairs take the first one, and both dry runs. */
+const values: Readonly<Record<string, string>> = {
+  namespace: 'other',
+  as: 'ada',
+  'dry-run': 'client server',
+  output: 'yaml name',
+  'get output':
+    'yaml name json wide jsonpath={..image} custom-columns=N:metadata.name,L:.metadata.labels odd',
+  'apply output': 'yaml name json jsonpath={.kind} wide',
+  'delete output': 'name yaml',
+  'api-resources output': 'wide name',
+  filename: 'two.yaml new.yaml',
+  'apply filename': 'new.yaml one.yaml,placed.yaml invalid.yaml marks.yaml folder absent',
+  'create filename': 'folder two.yaml placed.yaml invalid.yaml',
+  'expose filename': 'one.yaml',
+  'edit filename': 'one.yaml',
+  selector: 'app=web app=none',
+  'top pod selector': 'app=db',
+  'top node selector': 'kubernetes.io/os',
+  'field-selector': 'metadata.name=db odd=1',
+  'label-columns': 'app,a/b',
+  'sort-by': 'cpu memory odd',
+  'get sort-by': '.status.replicas metadata.name',
+  raw: '/version',
+  'events for': 'pod/web web',
+  for: 'jsonpath={.spec.replicas}=1 jsonpath=.kind="Deployment" jsonpath={.spec} jsonpath={.spec}=1 jsonpath={..image}=old jsonpath={.kind}= odd',
+  types: 'Warning normal,warning odd',
+  timeout: '4s 5',
+  'delete timeout': '2s',
+  'pod-running-timeout': '2s',
+  image: 'a.example/b/c_d:1 a,b',
+  replicas: '0 -1 x',
+  port: '81',
+  'target-port': 'http 82',
+  'from-literal': 'a=b=c a a/b=c',
+  'from-file': 'folder key=one.yaml key=folder absent',
+  'create secret generic type': 'a/b',
+  'expose type': 'NodePort odd',
+  'patch type': 'merge odd',
+  patch: '{"metadata":{"labels":null}} {} {"spec":{"replicas":-1}}',
+  rule: 'a.example/x*=web:http,tls=pass a.example/=web:80,tls /=web:80,tls odd',
+  class: 'c',
+  'default-backend': 'web:80 web',
+  annotation: 'a=b',
+  'create job from': 'cronjob/web',
+  from: 'configmap/web secret/web',
+  schedule: '@hourly odd',
+  restart: 'Never odd',
+  hard: 'pods=2,cpu=0.5 pods pods=x',
+  scopes: 'NotTerminating',
+  verb: 'list,get,list get,* odd',
+  resource: 'deploy,pods/log,po,pods *.apps',
+  'resource-name': 'a,b',
+  role: 'reader',
+  clusterrole: 'edit',
+  user: 'a,b',
+  group: 'g',
+  serviceaccount: 'other:default odd',
+  name: 'new',
+  protocol: 'UDP',
+  'cluster-ip': 'None',
+  labels: 'a=b,c= a',
+  env: 'B=b,c A=',
+  'image-pull-policy': 'Never odd',
+  cascade: 'foreground orphan odd',
+  'grace-period': '5 0 -1',
+  'drain grace-period': '0',
+  container: 'side odd',
+  containers: 's* odd',
+  tail: '1 0 -2',
+  since: '3h -1s',
+  min: '2 0 9',
+  max: '5 0',
+  cpu: '50% 500 0.5 odd',
+  'cpu-percent': '60',
+  'set env prefix': 'P_',
+  requests: 'cpu=0.5,memory=1024Mi cpu',
+  limits: 'memory=1Gi',
+  'to-revision': '1 3 9',
+  subresource: 'log',
+  'api-group': 'apps ',
+};
+
+/** All verbs share the code of these, so the listed cases cover them. */
+const sharedFlags = /--(server=|help|as-group)/;
+
+function spellings(title: string, flag: string): string[] {
+  const [, name = '', placeholder] = /--([\w-]+)(.*)/.exec(flag) ?? [];
+  if (placeholder === '') return [`--${name}`, `--${name}=false`];
+  const known = values[`${title} ${name}`] ?? values[name];
+  if (known === undefined) throw new Error(`the comparison has no values for '${title} --${name}'`);
+  return known.split(' ').map((value) => `--${name}=${value}`);
+}
+
+function lineOf(title: string, flags: readonly string[]): string {
+  const [, subject] = subjects.find(([verb]) => verb.test(title)) ?? [];
+  if (subject === undefined) throw new Error(`the comparison has no arguments for '${title}'`);
+  const has = (pattern: RegExp) => flags.some((flag) => pattern.test(flag));
+  const isAboutAccess = title === 'auth can-i';
+  const objects = (words: string) => {
+    if (has(isAboutAccess ? /^--list$/ : /^--(filename|raw)=/)) return '';
+    return has(/^--(.*selector=|all$)/) ? words.replace(/ \S+$/, '') : words;
+  };
+  const rest = subject
+    .replace(/<(.*)>/, (_all, words: string) => objects(words))
+    .replace(/(--[\w-]+)\S*/g, (whole, name: string) => (has(new RegExp(`^${name}(=|$)`)) ? '' : whole));
+  return [title, ...flags, rest].join(' ').replace(/ +/g, ' ').trim();
+}
+
+/** Throws if a verb or a flag has no entry above. */
+export function flagCases(): Case[] {
+  const lines = verbs.flatMap((verb) => {
+    const title = titleOf(verb);
+    const flags = [...verb.flags, ...commonFlags]
+      .filter((flag) => !sharedFlags.test(flag))
+      .map((flag) => spellings(title, flag));
+    const paired = flags.map((all) => all.filter((flag, at) => at === 0 || flag.startsWith('--dry-run')));
+    const pairs = paired.flatMap((firsts, at) =>
+      firsts.flatMap((first) =>
+        paired
+          .slice(at + 1)
+          .flat()
+          .map((second) => [first, second]),
+      ),
+    );
+    return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosen) => lineOf(title, chosen));
+  });
+  return [...new Set(lines)].map(caseOf);
+}

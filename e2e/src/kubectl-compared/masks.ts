@@ -1,0 +1,49 @@
+/** The parts of the output that the comparison leaves out. kubectl/README.md lists those that users see. */
+
+type Mask = readonly [pattern: RegExp, replacement: string];
+
+/** Values that differ between any two runs. */
+const chance: readonly Mask[] = [
+  [/[\da-f]{8}-[\da-f-]{27}/g, 'UID'],
+  [/\d{4}-\d\d-\d\dT[\d:.]+Z|\w{3}, \d\d \w{3} \d{4} [\d:]+ \+0000/g, 'TIME'],
+  [/(resource ?Version"?: +"?)\d+/gi, '$1N'],
+  [/(nodePort"?: )\d+/g, '$1N'],
+  [/\b(10|127)\.\d+\.\d+\.\d+ */g, 'IP '],
+  [/(?<= {3})(AGE|(\d+[smh])+)( +|$)/gm, 'AGE '],
+];
+
+/** Help and debugging output, which describes the program itself, and spaces at the ends of lines. */
+const wording: readonly Mask[] = [
+  [/^[EWI]\d{4} .*\n/gm, ''],
+  [/(allowed formats are|Please review the fields above|invalid argument .*? for)[\s\S]*/, '$1'],
+  [/\. Printing more information for debugging[\s\S]*/, ''],
+  [/^(Client Version|Kustomize Version|\nTo further debug).*\n/gm, ''],
+  [/ +$/gm, ''],
+];
+
+/** Commands in which the built-in kubectl deliberately does not copy a fault of kubectl. */
+export const knownDifferences: readonly RegExp[] = [
+  // kubectl looks for the labels on the table instead of its rows, and so prints nothing.
+  /^get (?!.*--output)(?=.*--selector).*--filename/,
+  // kubectl drops the error of a path that no row has, and prints "No resources found".
+  /^get widgets --sort-by=.spec.odd$/,
+];
+
+const apply = (masks: readonly Mask[], text: string) =>
+  masks.reduce((rest, [pattern, replacement]) => rest.replace(pattern, replacement), text);
+
+export const maskedObjects = (text: string): string => apply(chance, text);
+
+export function maskedOutput(line: string, given: string): string {
+  const text = apply(
+    [...chance, ...wording],
+    line.startsWith('top') ? given.replace(/\b\d+(m|Mi|%) */g, 'N ') : given,
+  );
+  // kubectl takes the order of containers, pods and keys from Go's maps.
+  if (/^(logs|drain|top)/.test(line))
+    return text
+      .split(/\n|[,;] |: \[?|[[\]]/)
+      .sort()
+      .join('\n');
+  return /\.[.*]/.test(line) ? text.replace(/.+/g, (words) => words.split(' ').sort().join(' ')) : text;
+}

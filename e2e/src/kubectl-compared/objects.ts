@@ -1,0 +1,148 @@
+/** The objects and files with which each case begins. */
+
+const meta = (name: string, more = '') =>
+  `metadata: { name: ${name}, labels: { app: ${name.split('-')[0]} }, ${more} }`;
+const object = (type: string, name: string, rest = '', more = '') =>
+  `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${meta(name, more)}, ${rest} }`;
+/** The bench replaces the uid with that of the owner. */
+const owner = (kind: string, name: string) =>
+  `ownerReferences: [{ apiVersion: apps/v1, kind: ${kind}, name: ${name}, uid: none, controller: true }]`;
+const containers = (image = 'old') =>
+  `containers: [{ name: app, image: ${image}, ports: [{ containerPort: 80 }], env: [{ name: A, value: a }] }, { name: side, image: side }]`;
+const workload = (app: string, image?: string) =>
+  `selector: { matchLabels: { app: ${app} } }, template: { metadata: { labels: { app: ${app} } }, spec: { ${containers(image)} } }`;
+const available =
+  'status: { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1, conditions: [{ type: Available, status: "True" }] }';
+const deployment = (name: string, more = '') =>
+  object(
+    'apps/v1 Deployment',
+    name,
+    `spec: { ${workload(name)} }, ${available}`,
+    `annotations: { note: old, deployment.kubernetes.io/revision: "3" }, ${more}`,
+  );
+const revision = (image: string, at: number) =>
+  object(
+    'apps/v1 ReplicaSet',
+    `web-${at + 1}`,
+    `spec: { ${workload('web', image)} }`,
+    `annotations: { deployment.kubernetes.io/revision: "${at + 1}", kubernetes.io/change-cause: ${image} }, ${owner('Deployment', 'web')}`,
+  );
+const pod = (name: string, spec: string, more = '') =>
+  object('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, more);
+const evictable = 'nodeName: web, terminationGracePeriodSeconds: 0';
+const event = (name: string, type: string, day: number, namespace = 'default') =>
+  object(
+    'v1 Event',
+    name,
+    `type: ${type}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2020-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
+    `namespace: ${namespace}`,
+  );
+const job = `template: { spec: { restartPolicy: Never, ${containers()} } }`;
+const widget = (name: string, spec: unknown) =>
+  object('example.com/v1 Widget', name, `spec: ${JSON.stringify(spec)}`);
+const rbac = 'rbac.authorization.k8s.io/v1';
+
+/** The value on which JSONPath is compared. */
+export const sample = {
+  a: [
+    { n: 1, s: 'x', f: 1.5, b: true, a: [1, 2, 3] },
+    { n: -2, s: 'y<z', f: 0.00001, b: false, a: [] },
+    { n: 30, s: '', f: 1234567.5, a: [{ n: 4, s: 'x' }], m: { n: 5 } },
+  ],
+  m: { 'k.e/y': 'v', 10: 'ten', 9: 'nine', a: [['p', 'q'], ['r']], s: null, m: {} },
+  s: 'té',
+  n: 7,
+};
+
+const long = 'some words that go on '.repeat(7);
+const texts = [
+  ...'yes|~||1e3|0x1f|1:30|2020-01-02|a: b|a #b|- a|*|it\'s|"q"| a|a |a\nb|a\n|a\n\n| a\nb|a \nb|a\tb|é€|😀|<&>|-|--x|1.2.3'.split(
+    '|',
+  ),
+  ...[`${long}end`, `{${long}`, `\t${long}`],
+];
+
+export const widgetDefinition = `{ apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: { name: widgets.example.com },
+  spec: { group: example.com, scope: Namespaced, names: { kind: Widget, plural: widgets }, versions: [{ name: v1, served: true,
+    storage: true, schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } } }] } }`;
+
+/** The cluster of these objects has no controllers, so only the commands change them. Owners come first. */
+export const stillObjects = [
+  object('v1 Namespace', 'other'),
+  object('v1 ServiceAccount', 'default'),
+  object('v1 ServiceAccount', 'default', '', 'namespace: other'),
+  object('v1 Node', 'web', 'spec: { taints: [{ key: old, value: a, effect: NoSchedule }] }'),
+  object('v1 Node', 'db', 'spec: { unschedulable: true }'),
+  deployment('web'),
+  deployment('db'),
+  deployment('web', 'namespace: other'),
+  object('apps/v1 Deployment', 'paused', `spec: { paused: true, ${workload('paused')} }`),
+  ...['first', 'second', 'old'].map(revision),
+  object('apps/v1 DaemonSet', 'agent', `spec: { ${workload('agent')} }`),
+  object('apps/v1 StatefulSet', 'store', `spec: { ${workload('store')} }`),
+  object('batch/v1 CronJob', 'web', `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${job} } } }`),
+  object('batch/v1 Job', 'web', `spec: { ${job} }`),
+  pod('web', 'nodeName: db'),
+  pod('web', 'nodeName: db', 'namespace: other'),
+  pod('db', `${evictable}, volumes: [{ name: v, emptyDir: {} }]`),
+  pod('agent', evictable, owner('DaemonSet', 'agent')),
+  object('v1 Service', 'front', 'spec: { selector: { app: web }, ports: [{ port: 80 }] }'),
+  object(
+    'networking.k8s.io/v1 Ingress',
+    'web',
+    'spec: { tls: [{ secretName: web, hosts: [a.example] }], rules: [{ http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: front, port: { number: 80 } } } }] } }] }',
+  ),
+  object(
+    'policy/v1 PodDisruptionBudget',
+    'store',
+    'spec: { minAvailable: 1, selector: { matchLabels: { app: store } } }',
+  ),
+  object('v1 ConfigMap', 'web', 'data: { a-key: old }', 'annotations: { lines: "a\\nb" }'),
+  object('v1 Secret', 'web', 'data: { KEY: b2xk }'),
+  event('web', 'Normal', 1),
+  event('db', 'Warning', 2),
+  event('web', 'Normal', 3, 'other'),
+  object(
+    `${rbac} Role`,
+    'reader',
+    'rules: [{ apiGroups: ["", apps], resources: [pods, deployments, replicasets, events], verbs: [get, list, watch] }]',
+  ),
+  object(
+    `${rbac} RoleBinding`,
+    'reader',
+    'roleRef: { kind: Role, name: reader }, subjects: [{ kind: User, name: ada }]',
+  ),
+  widget('sample', sample),
+  widget('texts', { texts, a10: 1, a9: 2, aB: 3, a_: 4, on: 5 }),
+  ...['2', '500m', '1500m', '1'].map((size, at) => widget(`w${at * 4}`, { size, n: [3, -10, -2, 20][at] })),
+];
+
+const talker = (name: string, end: string) =>
+  `{ name: ${name}, image: busybox, args: [-c, "echo ${name} 1; echo ${name} 2; ${end}"], env: [{ name: WHO, value: ${name} }] }`;
+const talkers = (end: string) =>
+  `spec: { restartPolicy: Never, terminationGracePeriodSeconds: 0, containers: [${talker('app', end)}, ${talker('side', end)}] }`;
+
+/** The pods of the cluster that has a kubelet. */
+export const runningObjects = [
+  object('v1 Pod', 'web', talkers('true')),
+  object('v1 Pod', 'db', talkers('exec sleep 7200')),
+];
+
+const joined = (...documents: string[]) => documents.map((text) => `---\n${text}\n`).join('');
+const manifest = (name: string) => object('apps/v1 Deployment', name, `spec: { ${workload(name, 'new')} }`);
+const marked = (name: string) => `\ufeffapiVersion: v1\nkind: ConfigMap\n${meta(name)}\n`;
+
+export const files: Readonly<Record<string, string>> = {
+  'two.yaml': joined(manifest('web'), manifest('db')),
+  'one.yaml': joined(manifest('web')),
+  'new.yaml': joined(manifest('new'), object('v1 ConfigMap', 'new', 'data: { a: "<b>", c: null }')),
+  'relabelled.yaml': joined(manifest('db').replace('app: db', 'app: web')),
+  'placed.yaml': joined(object('v1 ConfigMap', 'new', '', 'namespace: other, resourceVersion: "1"')),
+  'invalid.yaml': joined(
+    manifest('web').replace('spec: {', 'spec: { replicas: -1,'),
+    object('v1 ConfigMap', 'new', 'odd: 1'),
+  ),
+  'marks.yaml': `${marked('new')}---\n${marked('web')}`,
+  'folder/new.yml': joined(object('v1 ConfigMap', 'new')),
+  'folder/notes.txt': 'grün\n',
+};

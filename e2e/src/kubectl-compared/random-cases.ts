@@ -1,0 +1,159 @@
+import { JsonPathError, parseJsonPathTemplate } from '@kubelab/api';
+import type { Random } from '@kubelab/world';
+import type { Case, Step } from './contract.js';
+import { sample } from './objects.js';
+
+function choices(random: Random) {
+  return {
+    pick: <T>(...options: T[]) => options[random.int(options.length)],
+    /** Some of the items, in any order. */
+    some: <T>(...items: T[]) =>
+      items
+        .map((item) => ({ item, place: random.next() }))
+        .filter(({ place }) => place < 0.7)
+        .sort((a, b) => a.place - b.place)
+        .map(({ item }) => item),
+  };
+}
+
+function manifests(random: Random, hasNulls: boolean) {
+  const { pick, some } = choices(random);
+  const maybe = <T>(value: T) => pick(value, value, value, undefined, hasNulls ? null : undefined);
+  const map = () => maybe({ a: maybe(pick('1', '2')), b: maybe('3') });
+  const amounts = () => maybe({ cpu: maybe(pick<unknown>(0.5, '1')), memory: maybe('1Gi') });
+  const container = (name: string) => ({
+    name,
+    image: pick('a', 'b'),
+    args: maybe(some('x', 'y')),
+    env: maybe(some('A', 'B', 'C').map((key) => ({ name: key, value: maybe(pick('1', '2')) }))),
+    resources: maybe({ limits: amounts() }),
+  });
+  const volume = (name: string) => ({ name, ...pick<object>({ emptyDir: {} }, { configMap: { name } }) });
+  const metadata = {
+    name: 'new',
+    labels: map(),
+    annotations: map(),
+    finalizers: maybe(some('a.b/c', 'a.b/d')),
+  };
+  const labels = { app: 'new' };
+  const pod = {
+    containers: ['app', ...some('b', 'c')].map(container),
+    volumes: maybe(some('v', 'w').map(volume)),
+    nodeSelector: map(),
+  };
+  const strategy = maybe({ type: pick('Recreate', 'RollingUpdate') });
+  const ports = [80, ...some(81, 82)].map((port) => ({
+    name: `p${port}`,
+    port,
+    targetPort: maybe(pick(1, 2)),
+  }));
+  return [
+    {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: {
+        replicas: maybe(pick(2, 3)),
+        strategy,
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: pod },
+      },
+    },
+    { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: map(), ports } },
+    { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec: { hard: amounts() } },
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: map() },
+    {
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata,
+      spec: { selector: { matchLabels: map() } },
+    },
+    {
+      apiVersion: 'example.com/v1',
+      kind: 'Widget',
+      metadata,
+      spec: maybe({ map: map(), list: maybe(some({ a: 1 }, { a: 2 })) }),
+    },
+  ];
+}
+
+const interferences = [
+  'patch configmap new -p {"data":{"a":"9","z":"9"}}',
+  'set env deploy/new A=9 Z=9',
+  'scale deploy/new --replicas=9',
+  'label deploy/new svc/new widget/new a=9 z=9 --overwrite',
+  'patch widget new --type=merge -p {"spec":{"map":{"b":"9","z":"9"}}}',
+];
+
+/** Applies changing manifests with both programs in turns, while other commands change the same fields. */
+export function applyCase(random: Random, number: number): Case {
+  const { pick } = choices(random);
+  const apply = (by?: Step['by']): Step => ({
+    line: 'apply -f -',
+    input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifests(random, by !== 'released') }),
+    by,
+  });
+  const name = `apply in turns ${number}`;
+  if (number % 3 === 0) return { name, steps: [apply('released'), apply()] };
+  const interfere = () => ({ line: pick(...interferences) ?? '' });
+  const last = apply();
+  return {
+    name,
+    steps: [
+      apply(pick('kubectl', undefined)),
+      interfere(),
+      apply(pick('kubectl', undefined)),
+      interfere(),
+      last,
+      last,
+    ],
+  };
+}
+
+function template(random: Random): string {
+  const { pick } = choices(random);
+  const word = (words: string) => pick(...words.split(' '));
+  const field = () =>
+    word(String.raw`.a .a .m .n .s .f .b .odd ['a'] ['n','s'] .k\.e/y ['k\.e/y'] ['k.e/y'] .9`);
+  const bound = () => word('  0 1 2 3 -1 -2 -4');
+  const filter = () =>
+    `[?(@${field()}${pick('', `${word('== == != < <= > >= =')}${pick('', ' ')}${word('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
+  const subscript = () =>
+    pick('[*]', `[${bound()}]`, `[${bound()}:${bound()}]`, `[::${bound()}]`, '[0,2]', filter(), filter());
+  const steps = () =>
+    Array.from({ length: random.int(3) }, () => pick(field(), field(), subscript())).join('');
+  // Go visits maps in a random order, so these steps come last, where only the order depends on it.
+  const path = `${word('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${steps()}`;
+  const plain = `{${path}${word('    .* ..n ..s')}}`;
+  const broken = `{${path}${word('[ ] " ["a"] [?(@.n .... , }{end }{odd }{')}}`;
+  return (
+    pick(
+      plain,
+      plain,
+      plain,
+      `x{ ${path} }{"\\t\\u00e9"}`,
+      `{range .spec.a[*]}{@${steps()}}{','}{range .a[*]}{@};{end}{end}`,
+      broken,
+    ) ?? ''
+  );
+}
+
+function fails(text: string): boolean {
+  try {
+    parseJsonPathTemplate(text)({ spec: sample });
+    return false;
+  } catch (error) {
+    if (error instanceof JsonPathError) return true;
+    throw error;
+  }
+}
+
+/** An error ends a command. So those templates that should work share one, and a few others get their own. */
+export function jsonPathCase(random: Random, number: number): Case {
+  const texts = Array.from({ length: 100 }, () => template(random));
+  const commands = [texts.filter((text) => !fails(text)).join('{"\\n"}'), ...texts.filter(fails).slice(0, 4)];
+  const steps = commands.map((text) => ({
+    line: `get widget sample -o 'jsonpath=${text.replaceAll("'", "''")}'`,
+  }));
+  return { name: `jsonpath ${number}`, steps };
+}

@@ -1,0 +1,42 @@
+// Compares the built-in kubectl with the real one. KUBELAB_KUBECTL_CASES is `all`, or a pattern for the names
+// of the cases; without it, a sample runs. KUBELAB_SEED chooses the sample and the random cases.
+import { join } from 'node:path';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { fetchFromCondaForge } from '../../src/foreign-clients.js';
+import { Comparison } from '../../src/kubectl-compared/comparison.js';
+import { flagCases } from '../../src/kubectl-compared/flag-cases.js';
+import { listedCases } from '../../src/kubectl-compared/listed-cases.js';
+import { applyCase, jsonPathCase } from '../../src/kubectl-compared/random-cases.js';
+import { kubernetesVersion } from '../../src/kubernetes.js';
+
+const { KUBELAB_KUBECTL_CASES: wanted, KUBELAB_SEED: seed = '1' } = process.env;
+const { random } = createSimulation({ seed: Number(seed) });
+const generated = Array.from({ length: 30 }, (_, at) => [
+  applyCase(random, at),
+  jsonPathCase(random, at),
+]).flat();
+const commands = [...listedCases, ...flagCases()];
+/** These need a second cluster, or wait for a time. */
+const isSlow = /^(logs|exec|top|wait|rollout status)|--(watch|wait|attach|stdin)( |$)/;
+const cases =
+  wanted === undefined
+    ? [...generated.slice(0, 4), ...commands.filter(({ name }) => !isSlow.test(name) && random.int(50) === 0)]
+    : [...generated, ...commands].filter(({ name }) => wanted === 'all' || new RegExp(wanted).test(name));
+
+const comparison = new Comparison(
+  join(await fetchFromCondaForge(`kubernetes-client=${kubernetesVersion}`), 'bin/kubectl'),
+);
+t.teardown(() => comparison.close());
+const timeout = 120_000 + 5_000 * cases.length;
+t.setTimeout(timeout);
+
+t.test('the built-in kubectl does what kubectl does, or refuses', { timeout }, async (t) => {
+  const counts = { same: 0, refused: 0, known: 0, differs: 0 };
+  for (const given of cases) {
+    const { verdict, expected, actual } = await comparison.run(given);
+    counts[verdict] += 1;
+    if (verdict === 'differs') t.equal(actual, expected, given.name, { steps: given.steps });
+  }
+  t.ok(cases.length > 0, `${cases.length} cases: ${JSON.stringify(counts)}`);
+});

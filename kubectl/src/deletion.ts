@@ -1,0 +1,51 @@
+import { ApiError, isKubeObject, jsonText, objectPath } from '@kubelab/api';
+import { ifMissing, when } from './errors.js';
+import { typeName } from './printers.js';
+import type { Found, Session } from './session.js';
+import type { Target } from './targets.js';
+import { deadlineOf, untilDeleted } from './until.js';
+
+interface Deletion {
+  readonly propagationPolicy: string;
+  readonly gracePeriodSeconds?: number | undefined;
+  readonly ignoresMissing: boolean;
+  readonly waits: boolean;
+}
+
+const encoder = new TextEncoder();
+
+/** Deletes and reports named targets. It does not read them, so the permission to delete is enough. */
+export async function deleteAll(
+  session: Session,
+  targets: readonly Target[],
+  { ignoresMissing, waits, ...options }: Deletion,
+): Promise<void> {
+  const body = encoder.encode(
+    jsonText({ ...options, dryRun: session.dryRun === 'none' ? undefined : ['All'] }),
+  );
+  const lingering: Found[] = [];
+  await session.each(targets, async ({ kind, namespace, name, manifest }) => {
+    if (session.dryRun !== 'client') {
+      const answer = await session
+        .send({ method: 'DELETE', path: objectPath(kind, namespace, name), body })
+        .catch(ignoresMissing ? ifMissing : undefined)
+        .catch(when('deleting', manifest?.file));
+      if (answer === undefined) return;
+      // A Status, which has no uid, means that the object is gone.
+      if (isKubeObject(answer) && answer.metadata.uid) lingering.push({ kind, object: answer });
+    }
+    const outcome = `${options.gracePeriodSeconds === 0 ? 'force ' : ''}deleted${kind.namespaced ? ` from ${namespace} namespace` : ''}`;
+    session.print(
+      session.args.text('output') === 'name'
+        ? `${typeName(kind)}/${name}`
+        : `${typeName(kind)} "${name}" ${outcome}${session.dryRunNote}`,
+    );
+  });
+  if (!waits || session.dryRun !== 'none' || session.errors.length > 0) return;
+  const deadlineMs = deadlineOf(session);
+  for (const found of lingering)
+    await untilDeleted(session, found, deadlineMs).catch((error: unknown) => {
+      // The user may delete but not watch, or the kind has been deleted, too.
+      if (!(error instanceof ApiError) || ![403, 404].includes(error.code)) throw error;
+    });
+}

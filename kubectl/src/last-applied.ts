@@ -1,0 +1,81 @@
+/** The record of the last `apply`, from which the next one learns which fields the user has dropped. */
+import {
+  deepEqual,
+  getField,
+  goJson,
+  isObject,
+  type JsonObject,
+  type KubeObject,
+  parseExact,
+  strategicMergePatch,
+} from '@kubelab/api';
+import { KubectlError } from './contract.js';
+import type { Found } from './session.js';
+
+export const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
+export const applyManager = 'kubectl-client-side-apply';
+/** Earlier releases of the built-in kubectl applied on the server with this name, and wrote no annotation. */
+const serverSideManager = 'kubelab-kubectl';
+
+export function withLastApplied(object: KubeObject): KubeObject {
+  const { [lastApplied]: _old, ...given } = object.metadata.annotations ?? {};
+  const others = Object.fromEntries(Object.entries(given).map(([key, value]) => [key, value ?? '']));
+  const annotated = (annotations: Record<string, string>) => ({
+    ...object,
+    metadata: { ...object.metadata, annotations },
+  });
+  return annotated({ ...others, [lastApplied]: `${goJson(annotated(others))}\n` });
+}
+
+/** `create` and `replace` renew the record if the manifest has one. */
+export function withRenewedRecord({ kind, object }: Found): Found {
+  return { kind, object: object.metadata.annotations?.[lastApplied] ? withLastApplied(object) : object };
+}
+
+/** Returns the manifest that was applied last, or undefined if there is no record of one. */
+export function lastAppliedOf({ kind, object }: Found): JsonObject | undefined {
+  const { annotations, managedFields = [] } = object.metadata;
+  const text = annotations?.[lastApplied];
+  const recorded = text === undefined ? undefined : parsed(text || '{}');
+  const entryOf = (name: string) => managedFields.find(({ manager }) => manager === name);
+  const entry = entryOf(serverSideManager);
+  if (entry === undefined || (entryOf(applyManager)?.time ?? '') > (entry.time ?? '')) return recorded;
+  const others = managedFields.filter((other) => other !== entry).map(({ fieldsV1 }) => fieldsV1);
+  const owned = membersOf(entry.fieldsV1).length === 0 ? {} : ownedPart(object, entry.fieldsV1, others);
+  return strategicMergePatch(kind.schema, recorded ?? {}, owned);
+}
+
+function parsed(text: string): JsonObject {
+  try {
+    const value = parseExact(text);
+    if (isObject(value)) return value;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  throw new KubectlError(`the annotation ${lastApplied} of the live object is not a JSON object`);
+}
+
+const membersOf = (set: unknown) => (isObject(set) ? Object.entries(set).filter(([key]) => key !== '.') : []);
+
+/** Returns the part of a value that a set of managed fields names. `others` are the other managers' sets. */
+function ownedPart(value: unknown, set: unknown, others: readonly unknown[]): unknown {
+  const members = membersOf(set);
+  // A set without members is an atomic value, or an empty map into which others have written.
+  if (members.length === 0 && others.every((other) => membersOf(other).length === 0)) return value;
+  const part = (inner: unknown, [key, innerSet]: [string, unknown]) =>
+    ownedPart(
+      inner,
+      innerSet,
+      others.map((other) => (isObject(other) ? other[key] : undefined)),
+    );
+  if (isObject(value))
+    return Object.fromEntries(
+      members.map((member) => [member[0].slice(2), part(getField(value, member[0].slice(2)), member)]),
+    );
+  if (!Array.isArray(value)) return value;
+  return members.flatMap((member) => {
+    const key = parseExact(member[0].slice(2));
+    const item: unknown = value.find((given) => deepEqual(given, isObject(key) ? { ...given, ...key } : key));
+    return item === undefined ? [] : [part(item, member)];
+  });
+}

@@ -1,0 +1,33 @@
+import { type KubeObject, parseQuantity } from '@kubelab/api';
+import { KubectlError } from './contract.js';
+import { fieldPath, fullPath } from './json-path-template.js';
+
+/** Implements `--sort-by`. Objects without the field come first, and like in kubectl in reverse order. */
+export function sortedBy<T extends { readonly object: KubeObject }>(
+  path: string | undefined,
+  items: readonly T[],
+): readonly T[] {
+  if (path === undefined || items.length === 0) return items;
+  const find = fieldPath(path);
+  const keyed = items.map((item) => ({ item, key: find(item.object)[0] }));
+  const present = keyed.filter(({ key }) => key !== undefined);
+  if (present.length === 0)
+    throw new KubectlError(
+      `couldn't find any field with path ${JSON.stringify(fullPath(path))} in the list of objects`,
+    );
+  const absent = keyed.filter(({ key }) => key === undefined).reverse();
+  return [...absent, ...present.sort((a, b) => compare(a.key, b.key, path))].map(({ item }) => item);
+}
+
+function compare(a: unknown, b: unknown, path: string): number {
+  const sign = <T>(left: T, right: T) => Number(left > right) - Number(left < right);
+  const isNumber = (value: unknown) => typeof value === 'number' || typeof value === 'bigint';
+  if (a === null || b === null) return sign(a !== null, b !== null);
+  if (isNumber(a) && isNumber(b)) return sign(a, b);
+  if (typeof a !== 'string' || typeof b !== 'string')
+    throw new KubectlError(
+      `Field ${fullPath(path)} is an unsortable type: it must have only numbers, or only texts`,
+    );
+  const [left, right] = [parseQuantity(a), parseQuantity(b)];
+  return left && right ? sign(left.nanos, right.nanos) : sign(a, b);
+}

@@ -1,0 +1,96 @@
+/** Writes YAML with kubectl's order of keys, quotes and line breaks. */
+import { isObject, jsonPathText } from '@kubelab/api';
+
+/** A text continues on the next line at its first space beyond this column. */
+const columnMax = 80;
+const unprintable = /[^\n -~\u00a0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd]/u;
+/** Texts that would be read as a value of another type. */
+const otherTypes = [
+  /^(|~|<<|[yYnN]|[Yy]es|YES|[Nn]o|NO|[Tt]rue|TRUE|[Ff]alse|FALSE|[Oo]n|ON|[Oo]ff|OFF|[Nn]ull|NULL)$/,
+  /^[-+]?(0b[01_]+|0o[0-7_]+|0x[\da-f_]+|(\.\d+|\d[\d_]*(\.[\d_]*)?)(e[-+]?\d+)?|\.inf|\.nan)$/i,
+  /^[-+]?\d[\d_]*(:[0-5]?\d)+(\.[\d_]*)?$/,
+  /^\d{4}-\d\d?-\d\d?([Tt][\d:.]{5,}(Z|[-+]\d\d:\d\d)| [\d:.]{5,})?$/,
+];
+const looksLikeSyntax = /^(---|\.\.\.|[ #,[\]{}&*!|>'"%@`]|[?-]( |$))|:( |$)| #| $/;
+const escapes = new Map(
+  [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\u2028\u2029'].map((from, at) => [from, '0abtnvfre"\\NLP'[at]]),
+);
+
+/** The text has no line break at its end. */
+export function yamlOutput(value: unknown): string {
+  return written(value, '', 0);
+}
+
+const keysOf = (value: unknown) =>
+  isObject(value) ? Object.keys(value).filter((key) => value[key] !== undefined) : [];
+
+/** The value begins at `column`, and its further lines with `indent`. */
+function written(value: unknown, indent: string, column: number): string {
+  const inner = `${indent}  `;
+  if (typeof value === 'string') return scalar(value, indent, column);
+  if (Array.isArray(value))
+    return value.map((item) => `- ${written(item, inner, inner.length)}`).join(`\n${indent}`) || '[]';
+  if (!isObject(value)) return jsonPathText(value);
+  const entry = (key: string) => {
+    const head = `${key.includes('\n') ? escaped(key) : scalar(key, '', Number.NEGATIVE_INFINITY)}:`;
+    const item = value[key];
+    if (Array.isArray(item) && item.length > 0) return `${head}\n${indent}${written(item, indent, 0)}`;
+    return `${head}${keysOf(item).length > 0 ? `\n${inner}` : ' '}${written(item, inner, indent.length + head.length + 1)}`;
+  };
+  return keysOf(value).sort(naturally).map(entry).join(`\n${indent}`) || '{}';
+}
+
+/** Numbers within keys count by their value, and letters come after all other characters. */
+function naturally(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at += 1;
+  if (at === a.length || at === b.length) return a.length - b.length;
+  const isLetter = (key: string) => Number(/\p{L}/u.test(key.charAt(at)));
+  const byCode = a < b ? -1 : 1;
+  if (isLetter(a) || isLetter(b)) return isLetter(a) - isLetter(b) || byCode;
+  const [left = '', right = ''] = [a, b].map(
+    (key) => `${/\d*$/.exec(key.slice(0, at))}${/^\d*/.exec(key.slice(at))}`,
+  );
+  return Number(left) - Number(right) || left.length - right.length || byCode;
+}
+
+function scalar(text: string, indent: string, column: number): string {
+  const hasLines = text.includes('\n');
+  if (
+    unprintable.test(text) ||
+    (hasLines && / (\n|$)/.test(text)) ||
+    otherTypes.some((type) => type.test(text))
+  )
+    return folded(escaped(text).split(/(?<! |^") (?!"$)/), indent, column);
+  if (hasLines) {
+    const ending = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';
+    return `|${/^[ \n]/.test(text) ? '2' : ''}${ending}\n${text.replace(/\n$/, '').replace(/^(?=.)/gm, indent)}`;
+  }
+  if (!looksLikeSyntax.test(text)) return folded(text.split(/(?<! ) (?! )/), indent, column);
+  return folded(`'${text.replaceAll("'", "''")}'`.split(/(?<! |^') (?! |'$)/), indent, column);
+}
+
+function escaped(text: string): string {
+  const code = (character: string) => {
+    const hex = (character.codePointAt(0) ?? 0).toString(16).toUpperCase();
+    return hex.length <= 2
+      ? `x${hex.padStart(2, '0')}`
+      : hex.length <= 4
+        ? `u${hex.padStart(4, '0')}`
+        : `U${hex.padStart(8, '0')}`;
+  };
+  const special = new RegExp(`${unprintable.source}|[\\n"\\\\]`, 'gu');
+  return `"${text.replace(special, (character) => `\\${escapes.get(character) ?? code(character)}`)}"`;
+}
+
+function folded([first = '', ...words]: readonly string[], indent: string, start: number): string {
+  let [text, column] = [first, start + first.length];
+  for (const word of words) {
+    const breaks = column > columnMax;
+    // Only in double quotes can a word begin with a space.
+    const next = breaks ? indent + word.replace(/^ /, '\\ ') : ` ${word}`;
+    text += breaks ? `\n${next}` : next;
+    column = (breaks ? 0 : column) + next.length;
+  }
+  return text;
+}

@@ -1,7 +1,9 @@
 import { columns, terminalLine } from '@kubelab/terminal';
 import t from 'tap';
 import { Arguments } from '../src/arguments.js';
-import { describeLines } from '../src/describe/generic.js';
+import { describeSecret } from '../src/describe/config.js';
+import { eventLines, fieldLines } from '../src/describe/generic.js';
+import { aligned, labelLines } from '../src/describe/layout.js';
 
 const flags = [
   '-o, --output=FORMAT',
@@ -40,25 +42,19 @@ t.test('describe shows only the sizes of the values of a Secret', async (t) => {
     name: 'pass',
     annotations: { 'kubectl.kubernetes.io/last-applied-configuration': 'c2VjcmV0' },
   };
-  const lines = describeLines({ kind: 'Secret', metadata, data: { key: 'c2VjcmV0' } }, [], 0);
-  t.same(lines, ['Name: pass', 'Annotations:', 'Data:', '  key: 6 bytes', 'Events:  <none>']);
+  const text = aligned(
+    describeSecret({ apiVersion: 'v1', kind: 'Secret', metadata, data: { key: 'c2VjcmV0' } }),
+  ).join('\n');
+  t.match(text, 'key:  6 bytes');
+  t.notMatch(text, 'c2VjcmV0');
 });
 
-t.test('describe keeps the case of label and data keys', async (t) => {
-  const object = {
-    metadata: { name: 'web', uid: 'hidden', labels: { app: 'web', 'kubernetes.io/os': 'linux' } },
-    spec: { ports: [{ port: 80, name: 'http' }] },
-  };
-  t.same(describeLines(object, [], 0), [
-    'Name: web',
-    'Labels:',
-    '  app: web',
-    '  kubernetes.io/os: linux',
-    'Spec:',
-    '  Ports:',
-    '    - Port: 80',
-    '      Name: http',
-    'Events:  <none>',
+t.test('describe turns the names of fields into titles, but not other keys', async (t) => {
+  t.same(aligned(fieldLines({ baseUrl: 'a', 'a.b/c': 1, ports: [{ podIP: 'b' }] })), [
+    'a.b/c:     1',
+    'Base URL:  a',
+    'Ports:',
+    '  Pod IP:  b',
   ]);
 });
 
@@ -75,7 +71,10 @@ t.test('columns are as wide as their widest cell', async (t) => {
 t.test('control characters in objects and events are displayed escaped', async (t) => {
   const clears = '\u001b[2J\u001b]0;title\u0007';
   const event = { type: 'Normal', reason: 'Odd', message: clears };
-  const lines = describeLines({ metadata: { annotations: { note: 'a\u001bb' } } }, [event], 0);
+  const lines = aligned([
+    labelLines({ name: 'a', annotations: { note: 'a\u001bb' } }),
+    eventLines([event], 0),
+  ]);
   const shown = terminalLine(lines.join('\n'));
   for (const text of ['note: a^[b', '^[[2J^[]0;title\\u0007']) t.match(shown, text);
   t.notMatch(shown, '\u001b');

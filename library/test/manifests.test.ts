@@ -1,5 +1,5 @@
 // Own process: it counts open handles.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { KubeConfig, KubernetesObjectApi } from '@kubernetes/client-node';
@@ -72,10 +72,14 @@ function read(cluster: Cluster, object: { apiVersion: string; kind: string; name
 t.test('definitions and manifests exist when startCluster() resolves', async (t) => {
   const at = project(t);
   const extra = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'shop' } };
+  // As in kubebuilder's config/crd.
+  mkdirSync(at('config'));
+  renameSync(at('crd'), at('config/bases'));
+  writeFileSync(at('config/kustomization.yaml'), 'resources: [bases]');
   const cluster = await startCluster({
     ...quiet,
-    crds: [at('crd')],
-    manifests: [at('manifests'), at('pod.yaml'), extra],
+    crds: [at('config')],
+    manifests: [at('manifests'), at('pod.yaml'), { ...extra, data: { dropped: null } }],
   });
   t.teardown(() => cluster.stop());
   for (const wanted of [
@@ -84,6 +88,7 @@ t.test('definitions and manifests exist when startCluster() resolves', async (t)
     { apiVersion: 'v1', kind: 'ConfigMap', name: 'settings' },
   ])
     t.match(await read(cluster, wanted), { metadata: { name: wanted.name, namespace: 'shop' } }, wanted.kind);
+  t.notMatch(JSON.stringify(await read(cluster, { ...extra, name: 'settings' })), 'dropped');
 });
 
 t.test('if the API refuses an object, the error names it and its file, and the cluster stops', async (t) => {
@@ -106,6 +111,7 @@ t.test('for unusable sources, the error names them before anything starts', asyn
   writeFileSync(at('broken.yaml'), 'a: [b\n');
   const cases: [options: StartOptions, message: RegExp][] = [
     [{ crds: [at('absent')] }, /crds names '.*absent', which cannot be read/],
+    [{ crds: [at('manifests')] }, /crds names '.*manifests', which has no CustomResourceDefinition/],
     [{ manifests: [at('empty')] }, /manifests names the folder '.*empty', which has no \.yaml/],
     [{ manifests: [at('broken.yaml')] }, /manifests: .*broken\.yaml, line \d: /],
     [{ manifests: [{ kind: 'Pod' }] }, /without apiVersion, kind and metadata\.name: \{"kind":"Pod"\}/],

@@ -30,11 +30,12 @@ const revision = (image: string, at: number) =>
 const pod = (name: string, spec: string, more = '') =>
   object('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, more);
 const evictable = 'nodeName: web, terminationGracePeriodSeconds: 0';
+/** An Event of the past would expire. */
 const event = (name: string, type: string, day: number, namespace = 'default') =>
   object(
     'v1 Event',
     name,
-    `type: ${type}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2020-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
+    `type: ${type}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2999-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
     `namespace: ${namespace}`,
   );
 const job = `template: { spec: { restartPolicy: Never, ${containers()} } }`;
@@ -62,7 +63,8 @@ const texts = [
   ...[`${long}end`, `{${long}`, `\t${long}`],
 ];
 
-export const widgetDefinition = `{ apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: { name: widgets.example.com },
+export const widgetDefinition = `{ apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition,
+  metadata: { name: widgets.example.com },
   spec: { group: example.com, scope: Namespaced, names: { kind: Widget, plural: widgets }, versions: [{ name: v1, served: true,
     storage: true, schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } } }] } }`;
 

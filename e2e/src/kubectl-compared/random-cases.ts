@@ -90,7 +90,9 @@ export function applyCase(random: Random, number: number): Case {
   const { pick } = choices(random);
   const apply = (by?: Step['by']): Step => ({
     line: 'apply -f -',
-    input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifests(random, by !== 'released') }),
+    input: manifests(random, by !== 'released')
+      .map((manifest) => JSON.stringify(manifest))
+      .join('\n'),
     by,
   });
   const name = `apply in turns ${number}`;

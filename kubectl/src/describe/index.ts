@@ -1,14 +1,22 @@
 import { type Event, eventKind, type KubeObject, qualifiedResource } from '@kubelab/api';
 import type { Found, Session } from '../session.js';
 import { describeBinding, describeRole } from './access.js';
-import { describeLines, eventLines } from './generic.js';
+import { describeConfigMap, describeNamespace, describeSecret, describeServiceAccount } from './config.js';
+import { describeAny, eventLines } from './generic.js';
+import { describeCronJob, describeJob } from './jobs.js';
 import { aligned, type Lines } from './layout.js';
-import { describeNetworkPolicy, describeService } from './network.js';
+import { describeIngress, describeNetworkPolicy, describeService } from './network.js';
 import { describeNode } from './node.js';
 import { describePod } from './pod.js';
 import { related } from './related.js';
 import { describeClaim, describeQuota } from './resources.js';
-import { describeDeployment, describeReplicaSet } from './workloads.js';
+import {
+  describeBudget,
+  describeDaemonSet,
+  describeDeployment,
+  describeReplicaSet,
+  describeStatefulSet,
+} from './workloads.js';
 
 interface Describer {
   /** Gets only objects of its own resource. */
@@ -21,6 +29,16 @@ const describers = new Map<string, Describer>([
   ['pods', { describe: describePod, hasEvents: true }],
   ['deployments.apps', { describe: describeDeployment, hasEvents: true }],
   ['replicasets.apps', { describe: describeReplicaSet, hasEvents: true }],
+  ['daemonsets.apps', { describe: describeDaemonSet, hasEvents: true }],
+  ['statefulsets.apps', { describe: describeStatefulSet, hasEvents: true }],
+  ['jobs.batch', { describe: describeJob, hasEvents: true }],
+  ['cronjobs.batch', { describe: describeCronJob, hasEvents: true }],
+  ['poddisruptionbudgets.policy', { describe: describeBudget, hasEvents: true }],
+  ['ingresses.networking.k8s.io', { describe: describeIngress, hasEvents: true }],
+  ['configmaps', { describe: describeConfigMap, hasEvents: true }],
+  ['secrets', { describe: describeSecret, hasEvents: false }],
+  ['serviceaccounts', { describe: describeServiceAccount, hasEvents: true }],
+  ['namespaces', { describe: describeNamespace, hasEvents: false }],
   ['nodes', { describe: describeNode, hasEvents: true }],
   ['services', { describe: describeService, hasEvents: true }],
   ['persistentvolumeclaims', { describe: describeClaim, hasEvents: true }],
@@ -33,8 +51,8 @@ const describers = new Map<string, Describer>([
 ]);
 
 export async function descriptionOf(session: Session, { kind, object }: Found): Promise<string[]> {
-  const describer = describers.get(qualifiedResource(kind));
-  if (describer?.hasEvents === false) return aligned(await describer.describe(object, session));
+  const describer = describers.get(qualifiedResource(kind)) ?? { describe: describeAny, hasEvents: true };
+  if (!describer.hasEvents) return aligned(await describer.describe(object, session));
   const { namespace, name, uid } = object.metadata;
   // A Node's Events are selected by name, because kubelets write them without the Node's uid.
   const fieldSelector =
@@ -43,6 +61,5 @@ export async function descriptionOf(session: Session, { kind, object }: Found): 
       : `involvedObject.uid=${uid}`;
   const events = await related<Event>(session, eventKind, { namespace, fieldSelector });
   const nowMs = session.context.clock.nowMs();
-  if (describer === undefined) return describeLines(object, events, nowMs);
   return aligned([await describer.describe(object, session), eventLines(events, nowMs)]);
 }

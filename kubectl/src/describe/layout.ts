@@ -66,9 +66,19 @@ export function nameLines({ name, namespace }: ObjectMeta): Lines {
   return [`Name:\t${name}`, optional('Namespace', namespace)];
 }
 
-export function labelLines({ labels, annotations = {} }: ObjectMeta): Lines {
-  const { [lastApplied]: _manifest, ...shown } = annotations;
-  return [listed('Labels', pairs(labels)), listed('Annotations', pairs(shown, ': '))];
+export function labelLines(metadata: ObjectMeta): Lines {
+  return [listed('Labels', pairs(metadata.labels)), annotationLines(metadata)];
+}
+
+/** A long value, or one of several lines, stands below its key and is cut. */
+export function annotationLines({ annotations = {} }: ObjectMeta): Lines {
+  const keys = Object.keys(annotations).filter((key) => key !== lastApplied);
+  const linesOf = (key: string) => {
+    const value = annotations[key]?.replace(/\n$/, '') ?? '';
+    if (key.length + value.length <= 138 && !value.includes('\n')) return `${key}: ${value}`;
+    return [`${key}:`, ...value.split('\n').map((line) => `  ${line.replace(/^(.{138}).+/, '$1...')}`)];
+  };
+  return listed('Annotations', keys.sort().flatMap(linesOf));
 }
 
 export function controllerLine({ ownerReferences }: ObjectMeta): string | undefined {

@@ -1,13 +1,28 @@
 import {
   type EndpointSlice,
   endpointSliceKind,
+  type Ingress,
+  type IngressBackend,
   type NetworkPolicy,
   type NetworkPolicyPeer,
   type NetworkPolicyPort,
   type Service,
+  serviceKind,
 } from '@kubelab/api';
 import type { Session } from '../session.js';
-import { type Lines, labelLines, nameLines, none, optional, pairs, section, selectorText } from './layout.js';
+import {
+  annotationLines,
+  type Lines,
+  labelLines,
+  listed,
+  nameLines,
+  none,
+  optional,
+  pairs,
+  section,
+  selectorText,
+  table,
+} from './layout.js';
 import { related } from './related.js';
 
 const endpointsShown = 3;
@@ -113,5 +128,48 @@ function ruleLines({ ports = [], from, to }: PolicyRule, direction: 'ingress' | 
           section('IPBlock', [`CIDR: ${ipBlock.cidr}`, `Except: ${ipBlock.except?.join(', ') ?? ''}`]),
       ]),
     ),
+  ];
+}
+
+export async function describeIngress(
+  { metadata, spec = {}, status }: Ingress,
+  session: Session,
+): Promise<Lines> {
+  const { namespace } = metadata;
+  const services = await related<Service>(session, serviceKind, { namespace });
+  const slices = await related<EndpointSlice>(session, endpointSliceKind, { namespace });
+  const backendText = ({ service, resource }: IngressBackend) => {
+    if (service === undefined)
+      return `APIGroup: ${resource?.apiGroup ?? none}, Kind: ${resource?.kind}, Name: ${resource?.name}`;
+    const wanted = service.port?.number ?? service.port?.name;
+    const found = services.find((other) => other.metadata.name === service.name);
+    const port = found?.spec?.ports?.find((other) => other.port === wanted || other.name === wanted);
+    const own = slices.filter(
+      (slice) => slice.metadata.labels?.['kubernetes.io/service-name'] === service.name,
+    );
+    const endpoints = own.length === 0 ? none : endpointsText(own, port?.name ?? '');
+    return `${service.name}:${wanted} (${found ? endpoints : `<error: services "${service.name}" not found>`})`;
+  };
+  const fallback = spec.defaultBackend ? backendText(spec.defaultBackend) : '<default>';
+  const rules = (spec.rules ?? []).flatMap(({ host = '*', http }) =>
+    http
+      ? [[host, ''], ...http.paths.map(({ path = '', backend }) => ['  ', `${path} `, backendText(backend)])]
+      : [],
+  );
+  return [
+    `Name:\t${metadata.name}`,
+    listed('Labels', pairs(metadata.labels)),
+    `Namespace:\t${namespace}`,
+    `Address:\t${status?.loadBalancer?.ingress?.map(({ ip, hostname }) => ip ?? hostname).join(',') ?? ''}`,
+    `Ingress Class:\t${spec.ingressClassName ?? none}`,
+    `Default backend:\t${fallback}`,
+    section(
+      'TLS',
+      (spec.tls ?? []).map(
+        ({ secretName, hosts = [] }) => `${secretName ? `${secretName} terminates` : 'SNI routes'} ${hosts}`,
+      ),
+    ),
+    section('Rules', table(['Host', 'Path', 'Backends'], rules.length > 0 ? rules : [['*', '*', fallback]])),
+    annotationLines(metadata),
   ];
 }

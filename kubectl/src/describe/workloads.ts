@@ -1,20 +1,26 @@
 import {
+  type DaemonSet,
   type Deployment,
   type KindInfo,
   type KubeObject,
   type ObjectMeta,
   type Pod,
+  type PodDisruptionBudget,
   podKind,
   type ReplicaSet,
   replicaSetKind,
+  type StatefulSet,
 } from '@kubelab/api';
 import type { Session } from '../session.js';
 import {
   controllerLine,
   type Lines,
   labelLines,
+  listed,
   nameLines,
   none,
+  optional,
+  pairs,
   section,
   selectorText,
   table,
@@ -89,16 +95,84 @@ export async function describeReplicaSet(
   { metadata, spec, status }: ReplicaSet,
   session: Session,
 ): Promise<Lines> {
-  const pods = await owned<Pod>(session, podKind, metadata);
-  const count = (phase: string) => pods.filter((pod) => pod.status?.phase === phase).length;
   return [
     nameLines(metadata),
     `Selector:\t${selectorText(spec?.selector)}`,
     labelLines(metadata),
     controllerLine(metadata),
     `Replicas:\t${status?.replicas ?? 0} current / ${spec?.replicas} desired`,
-    `Pods Status:\t${count('Running')} Running / ${count('Pending')} Waiting / ${count('Succeeded')} Succeeded / ${count('Failed')} Failed`,
+    await podsLine(session, metadata),
     templateLines(spec?.template),
     conditionLines(status?.conditions),
+  ];
+}
+
+async function podsLine(session: Session, owner: ObjectMeta): Promise<string> {
+  const pods = await owned<Pod>(session, podKind, owner);
+  const count = (phase: string) => pods.filter((pod) => pod.status?.phase === phase).length;
+  return `Pods Status:\t${count('Running')} Running / ${count('Pending')} Waiting / ${count('Succeeded')} Succeeded / ${count('Failed')} Failed`;
+}
+
+export async function describeDaemonSet(
+  { metadata, spec, status }: DaemonSet,
+  session: Session,
+): Promise<Lines> {
+  return [
+    nameLines(metadata),
+    `Selector:\t${selectorText(spec?.selector)}`,
+    `Node-Selector:\t${pairs(spec?.template.spec?.nodeSelector).join(',') || none}`,
+    labelLines(metadata),
+    `Desired Number of Nodes Scheduled: ${status?.desiredNumberScheduled ?? 0}`,
+    `Current Number of Nodes Scheduled: ${status?.currentNumberScheduled ?? 0}`,
+    `Number of Nodes Scheduled with Up-to-date Pods: ${status?.updatedNumberScheduled ?? 0}`,
+    `Number of Nodes Scheduled with Available Pods: ${status?.numberAvailable ?? 0}`,
+    `Number of Nodes Misscheduled: ${status?.numberMisscheduled ?? 0}`,
+    await podsLine(session, metadata),
+    templateLines(spec?.template),
+  ];
+}
+
+export async function describeStatefulSet(
+  { metadata, spec, status }: StatefulSet,
+  session: Session,
+): Promise<Lines> {
+  const claims = (spec?.volumeClaimTemplates ?? []).map((claim) => [
+    `Name:\t${claim.metadata?.name}`,
+    `StorageClass:\t${claim.spec?.storageClassName ?? ''}`,
+    listed('Labels', pairs(claim.metadata?.labels)),
+    listed('Annotations', pairs(claim.metadata?.annotations)),
+    `Capacity:\t${claim.spec?.resources?.requests?.storage ?? '<default>'}`,
+    `Access Modes:\t[${claim.spec?.accessModes?.join(' ') ?? ''}]`,
+  ]);
+  return [
+    nameLines(metadata),
+    `CreationTimestamp:\t${timeText(metadata.creationTimestamp)}`,
+    `Selector:\t${selectorText(spec?.selector)}`,
+    labelLines(metadata),
+    `Replicas:\t${spec?.replicas} desired | ${status?.replicas ?? 0} total`,
+    `Update Strategy:\t${spec?.updateStrategy?.type}`,
+    optional('  Partition', spec?.updateStrategy?.rollingUpdate?.partition),
+    await podsLine(session, metadata),
+    templateLines(spec?.template),
+    section('Volume Claims', claims, none),
+  ];
+}
+
+export function describeBudget({ metadata, spec, status }: PodDisruptionBudget): Lines {
+  const counts = {
+    'Allowed disruptions': status?.disruptionsAllowed,
+    Current: status?.currentHealthy,
+    Desired: status?.desiredHealthy,
+    Total: status?.expectedPods,
+  };
+  return [
+    nameLines(metadata),
+    optional('Min available', spec?.minAvailable),
+    optional('Max unavailable', spec?.maxUnavailable),
+    `Selector:\t${spec?.selector ? selectorText(spec.selector) : '<unset>'}`,
+    section(
+      'Status',
+      Object.entries(counts).map(([title, count = 0]) => `  ${title}:\t${count}`),
+    ),
   ];
 }

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { parseJsonPath } from '../src/index.js';
+import { parseJsonPath, parseJsonPathTemplate } from '../src/index.js';
 
 t.test('a path finds fields at any depth, and many branches do not make it slow', async (t) => {
   const object = { a: { a: { a: 1 } }, b: [{ a: 2 }] };
@@ -11,4 +11,21 @@ t.test('a path finds fields at any depth, and many branches do not make it slow'
   t.ok(parseJsonPath('..a'.repeat(12))?.(deep).includes('end'));
   const { user, system } = process.cpuUsage(before);
   t.ok(user + system < 1_000_000, `${user + system} µs`);
+});
+
+const value = { a: [{ n: 1 }, { n: 'x' }, { n: 3 }], 'k.y': '<' };
+
+t.test("templates have Kubernetes' slices, unions, ranges and errors", async (t) => {
+  const find = (text: string) => parseJsonPathTemplate(text)(value);
+  t.same(find(String.raw`{.a[::2].n}{.a[-1,0].n}{.k\.y}{['k.y']}`), [[1, 3], [3, 1], ['<'], []]);
+  t.same(find('{range .a[:2]}{.n},{end}').flat(), [1, ',', 'x', ',']);
+  t.throws(() => find('{.a[3]}'), /out of bounds: index 3, length 3/);
+  t.throws(() => find('{.a[?(@.n==1)]}'), /incompatible types/);
+});
+
+t.test('the dialect of scenarios takes quoted keys literally, and skips values of other types', async (t) => {
+  const found = ['["k.y"]', '.a[?(@.n==x)].n', '.a[?(@.n>1.5)].n', '.a[9]'].map((path) =>
+    parseJsonPath(path)?.(value),
+  );
+  t.same(found, [['<'], ['x'], [3], []]);
 });

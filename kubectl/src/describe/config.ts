@@ -1,0 +1,123 @@
+import {
+  type ConfigMap,
+  knownKind,
+  type LimitRange,
+  type Namespace,
+  type ResourceQuota,
+  type Secret,
+  type ServiceAccount,
+  secretKind,
+} from '@kubelab/api';
+import type { Session } from '../session.js';
+import {
+  indented,
+  type Lines,
+  labelLines,
+  listed,
+  nameLines,
+  optional,
+  pairs,
+  section,
+  table,
+  timeText,
+} from './layout.js';
+import { related } from './related.js';
+
+const tokenType = 'kubernetes.io/service-account-token';
+
+function sizesOf(data: Readonly<Record<string, string>> = {}): Record<string, string> {
+  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, `${atob(value).length} bytes`]));
+}
+
+export function describeConfigMap({ metadata, data, binaryData }: ConfigMap): Lines {
+  return [
+    nameLines(metadata),
+    labelLines(metadata),
+    '\nData\n====',
+    pairs(data, ':\n----\n').map((entry) => `${entry}\n`),
+    ['\nBinaryData\n====', ...pairs(sizesOf(binaryData), ': '), ''].join('\n'),
+  ];
+}
+
+/** Like kubectl, shows no value except the token of a ServiceAccount. */
+export function describeSecret({ metadata, type, data }: Secret): Lines {
+  const token = type === tokenType && data?.token !== undefined ? { token: atob(data.token) } : {};
+  return [
+    nameLines(metadata),
+    labelLines(metadata),
+    `\nType:\t${type}`,
+    '\nData\n====',
+    pairs({ ...sizesOf(data), ...token }, ':\t'),
+  ];
+}
+
+export async function describeServiceAccount(
+  { metadata, imagePullSecrets = [], secrets = [] }: ServiceAccount,
+  session: Session,
+): Promise<Lines> {
+  const all = await related<Secret>(session, secretKind, { namespace: metadata.namespace });
+  const shown = ({ name = '' }) =>
+    all.some((secret) => secret.metadata.name === name) ? name : `${name} (not found)`;
+  const tokens = all.filter(
+    (secret) =>
+      secret.type === tokenType &&
+      secret.metadata.annotations?.['kubernetes.io/service-account.name'] === metadata.name,
+  );
+  return [
+    nameLines(metadata),
+    labelLines(metadata),
+    listed('Image pull secrets', imagePullSecrets.map(shown)),
+    listed('Mountable secrets', secrets.map(shown)),
+    listed(
+      'Tokens',
+      tokens.map((secret) => secret.metadata.name),
+    ),
+  ];
+}
+
+export async function describeNamespace({ metadata, status }: Namespace, session: Session): Promise<Lines> {
+  const inside = { namespace: metadata.name };
+  const quotas = await related<ResourceQuota>(session, knownKind('', 'v1', 'ResourceQuota'), inside);
+  const ranges = await related<LimitRange>(session, knownKind('', 'v1', 'LimitRange'), inside);
+  const conditions = (status?.conditions ?? []).map((given) => [
+    given.type,
+    given.status,
+    timeText(given.lastTransitionTime),
+    given.reason,
+    given.message,
+  ]);
+  return [
+    nameLines(metadata),
+    labelLines(metadata),
+    `Status:\t${status?.phase}`,
+    section('Conditions', table(['Type', 'Status', 'LastTransitionTime', 'Reason', 'Message'], conditions)),
+    quotas.length === 0 ? '\nNo resource quota.' : ['\nResource Quotas', indented(quotas.map(quotaLines))],
+    ranges.length === 0 ? '\nNo LimitRange resource.' : ['\nResource Limits', limitLines(ranges)],
+  ];
+}
+
+function quotaLines({ metadata, spec, status }: ResourceQuota): Lines {
+  return [
+    `Name:\t${metadata.name}`,
+    optional('Scopes', spec?.scopes?.join(', ')),
+    'Resource\tUsed\tHard',
+    '--------\t---\t---',
+    Object.entries(status?.hard ?? {})
+      .map(([name, hard]) => `${name}\t${status?.used?.[name] ?? 0}\t${hard}`)
+      .sort(),
+  ];
+}
+
+function limitLines(ranges: readonly LimitRange[]): Lines {
+  const rows = ranges
+    .flatMap(({ spec }) => spec?.limits ?? [])
+    .flatMap((limit) => {
+      const amounts = [limit.min, limit.max, limit.defaultRequest, limit.default, limit.maxLimitRequestRatio];
+      const names = new Set(amounts.flatMap((amount) => Object.keys(amount ?? {})));
+      return [...names].map((name) => [limit.type, name, ...amounts.map((amount) => amount?.[name] ?? '-')]);
+    });
+  return table(
+    ['Type', 'Resource', 'Min', 'Max', 'Default Request', 'Default Limit', 'Max Limit/Request Ratio'],
+    rows,
+  ).map((line) => ` ${line}`);
+}

@@ -1,0 +1,23 @@
+import t from 'tap';
+import { parseFirstDocument, parseManifests, yamlNodes } from '../src/index.js';
+
+const head = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n';
+
+t.test('the mistakes of pasted text are named with their line', async (t) => {
+  const cases = [
+    [`${head}data:\n\u00a0\u00a0a: b\n`, 6, /indented with a no-break space/],
+    [`${head}data:\u00a0{}\nimmutable: true\n`, 5, /no-break space/],
+    [`\`\`\`yaml\n${head}\`\`\`\n`, 1, /Markdown fence/],
+    [`${head}data:\n  a: |\n    {{ fine }}\n  b: {{ .Values.x }}\n`, 8, /placeholder/],
+    [`${head}<<<<<<< HEAD\ndata: {}\n`, 5, /merge conflict/],
+  ] as const;
+  for (const parse of [parseManifests, parseFirstDocument, yamlNodes])
+    for (const [text, line, reason] of cases)
+      t.throws(() => parse(text), new RegExp(`^line ${line}: .*${reason.source}`));
+});
+
+t.test('values may hold such text, and joined files their byte order marks', async (t) => {
+  const [object] = parseManifests(`${head}data:\n  a: |\n    \u00a0b: {{ c }}\n    \`\`\`\n`);
+  t.same(object?.data, { a: '\u00a0b: {{ c }}\n```\n' });
+  t.equal(parseManifests(`${head}---\n\ufeff${head}\ufeff---\n${head}`).length, 3);
+});

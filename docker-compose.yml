@@ -572,6 +572,7 @@ services:
       - --data-dir=/data
       - --max-size=${KUBELAB_HISTORY_MIB:-1024}
       - --max-age=${KUBELAB_HISTORY_HOURS:-168}
+      - --compose
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, history-0]

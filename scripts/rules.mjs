@@ -39,6 +39,7 @@ const ranks = [
 const layers = {
   'supervisor/src/': ['cluster', 'control', 'reshape', 'service', 'processes', 'containers', 'rootless'],
   'services/apiserver/src/': [
+    'availability',
     'request',
     'storage',
     'protobuf',

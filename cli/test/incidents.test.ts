@@ -72,7 +72,7 @@ t.test('a story names times, actors, causes, waits and what is inferred', async 
     '*   1   +0.000 s  supervisor            kills etcd-raft-2',
     '*   2   +0.010 s  etcd-raft-2           ends (inferred)  <- 1',
     '*   3   +0.090 s  etcd-raft-0           leads in term 4  <- 2',
-    '                                        Waited 80 ms: --election-ms is 0.5 s here; default in Kubernetes: 1 s',
+    '                                        Waited 80 ms, the rest of a timer that began earlier: --election-ms is 0.5 s here; default in Kubernetes: 1 s',
     '--------------------------------------  the cluster works again',
     '    4   +1.500 s  etcd-raft-2           is ready  <- 2 (inferred)',
   ]);

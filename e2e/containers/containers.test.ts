@@ -121,7 +121,6 @@ t.test('the state is the same after stop and start, and after down and up', asyn
   await cluster.kubelab('verdict', 'stop');
   const before = await namesOf(cluster.kubectl, 'configmaps');
   const lastIncident = async () => (await incidentsOf(cluster)).at(-1)?.title;
-  const incident = await lastIncident();
   for (const [end, ...begin] of [
     ['stop', 'start'],
     ['down', 'up', '--detach'],
@@ -134,7 +133,11 @@ t.test('the state is the same after stop and start, and after down and up', asyn
     const answers = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
     await until('the NodePort answers', answers, { timeoutMs: patienceMs });
     t.has(await tracesOfLoss(cluster, loss?.id ?? 0), loss?.traces, 'the history of the lost node is kept');
-    t.equal(await lastIncident(), incident, `${end} and ${begin[0]} are no incident`);
+    t.equal(
+      await lastIncident(),
+      "the whole cluster ended without 'down'",
+      'stop is an incident, and down is none',
+    );
   }
 });
 

@@ -12,7 +12,7 @@ interface Cluster {
   kubelab(...args: readonly string[]): Promise<string>;
 }
 
-/** The kinds of steps from a killed node to the recovery, without the kill command itself. */
+/** The kinds of steps from a killed node to the recovery, without the command or the machine's death. */
 export const nodeChain = [
   'component.ended',
   'node.missed',
@@ -29,12 +29,17 @@ export const nodeChain = [
 ];
 
 export const mainChainOf = ({ steps }: Incident): string[] =>
-  steps.filter(({ isMain, kind }) => isMain && kind !== 'command.given').map(({ kind }) => kind);
+  steps
+    .filter(({ isMain, kind }) => isMain && kind !== 'command.given' && kind !== 'machine.ended')
+    .map(({ kind }) => kind);
 
 /** Lists incidents, except silences and elections after a timeout: a busy machine can cause these. */
 export async function incidentsOf({ kubelab }: Cluster): Promise<IncidentSummary[]> {
   const all: IncidentSummary[] = JSON.parse(await kubelab('incidents', '-o', 'json'));
-  return all.filter(({ title }) => !/fell silent|heard nothing|no majority/.test(title));
+  return all.filter(
+    ({ title }) =>
+      !/fell silent|heard nothing|no majority|short of processor|completes no writes/.test(title),
+  );
 }
 
 /** Waits until the cluster has recovered from the latest incident in which this component failed. */

@@ -48,6 +48,7 @@ t.test('the story is listed, printed and saved', async (t) => {
     [],
     'no step is missing',
   );
+  t.match(story, /the leader of the store .* was killed\.\n.*; no Service was affected\./);
   await cluster.kubelab('incidents', id, '--save', saved);
   t.match(readFileSync(saved, 'utf8'), `id="step-${steps.length}"`);
   t.match(await cluster.kubelabResult('incidents', '999'), { code: 1, stderr: /no incident 999/ });
@@ -59,6 +60,7 @@ t.test('the page draws the story, links its steps, offers the file, and shows ne
   const { page } = dashboard;
   await dashboard.open('#/incidents');
   await page.click(`a[href="#/incidents/${id}"]`);
+  await page.waitForSelector('.story-band >> text=Writes to the API');
   await page.click('#step-2 >> text=because of 1');
   await page.waitForSelector('#step-1.is-chosen');
   t.equal(await page.evaluate("getComputedStyle(document.querySelector('#step-1')).display"), 'grid');

@@ -5,14 +5,24 @@ import { gzipSync } from 'node:zlib';
 import { runExplore } from './explore/command.js';
 import { runClusterCommand } from './kubernetes/command.js';
 import { faultMinutesDefault } from './kubernetes/run.js';
-import { controllerBugs, isControllerBug, isStoreBug, type StoreBug, storeBugs } from './planted/bugs.js';
+import {
+  controllerBugs,
+  historyBugs,
+  isControllerBug,
+  isHistoryBug,
+  isStoreBug,
+  type StoreBug,
+  storeBugs,
+} from './planted/bugs.js';
 import { type RunResult, runSeed } from './run.js';
 import { runSeeds } from './seeds.adapter.js';
 import { shrinkSchedule } from './shrink.js';
+import { runStoriesCommand, schedulesPerSeed } from './stories/command.js';
 
 const nightlySeeds = 10_000;
 /** Each planted bug must be caught within this many seeds, as docs/proof.md promises. */
 const plantedSeedsMax = 2_000;
+const storySeeds = 25;
 const bugWidth = 26;
 
 const help = `Simulates the store under faults, in virtual time: Raft's safety, linearizability, watches, leases, convergence.
@@ -31,6 +41,8 @@ Usage: npm run sim -- [--seeds N [--from N] [--jobs N] | --nightly | --seed N | 
   -o json        one JSON object per seed
   --cluster      simulate the whole control plane with hollow kubelets and a workload. Takes the flags above except --page
                  and --nightly, and --minutes N: virtual minutes with faults (default ${faultMinutesDefault})
+  --stories      compare the stories of incidents with steady clients. A seed has ${schedulesPerSeed} schedules of two or three faults.
+                 Takes --seeds (default ${storySeeds}), --from, --jobs, --planted and -o; --seed N prints the stories
 
   --explore      search every run of Raft's pure core within small limits (members, elections, entries, crashes, lost or reordered
                  messages); also with --planted BUG for mistakes in the core and its disk; --states N: at most N states
@@ -41,6 +53,10 @@ ${Object.entries(storeBugs)
   .join('\n')}
 and with --cluster:
 ${Object.entries(controllerBugs)
+  .map(([name, { effect }]) => `  ${name.padEnd(bugWidth)} ${effect}`)
+  .join('\n')}
+and with --stories:
+${Object.entries(historyBugs)
   .map(([name, { effect }]) => `  ${name.padEnd(bugWidth)} ${effect}`)
   .join('\n')}
 
@@ -70,6 +86,7 @@ function options() {
         step: { type: 'string', default: '1' },
         worker: { type: 'boolean', default: false },
         cluster: { type: 'boolean', default: false },
+        stories: { type: 'boolean', default: false },
         minutes: { type: 'string' },
         explore: { type: 'boolean', default: false },
         states: { type: 'string', default: '2000000' },
@@ -271,6 +288,23 @@ async function cluster(): Promise<boolean> {
   return held;
 }
 
+async function stories(): Promise<boolean> {
+  const { planted: named, seed } = values;
+  const bugs = Object.keys(historyBugs).filter(isHistoryBug);
+  if (named !== undefined && named !== 'all' && !isHistoryBug(named))
+    fail(`with --stories, --planted is all, or one of ${bugs.join(', ')}`);
+  const command = {
+    mode: values.worker ? 'worker' : seed === undefined ? 'many' : 'print',
+    from: seed === undefined ? wholeNumber('from', values.from) : wholeNumber('seed', seed),
+    count: wholeNumber('seeds', values.seeds ?? String(storySeeds)),
+    step: wholeNumber('step', values.step),
+  } as const;
+  let held = true;
+  for (const planted of named === 'all' ? bugs : [named])
+    if (!(await runStoriesCommand({ ...command, planted, jobs, json, print }))) held = false;
+  return held;
+}
+
 process.on('unhandledRejection', (error) => {
   process.stderr.write(`sim: unhandled rejection: ${error instanceof Error ? error.stack : String(error)}\n`);
   process.exit(3);
@@ -279,6 +313,7 @@ process.on('unhandledRejection', (error) => {
 async function main(): Promise<boolean> {
   if (values.record !== undefined && values.seed === undefined) fail('--record needs a seed: --seed N');
   if (values.cluster) return cluster();
+  if (values.stories) return stories();
   const named = values.planted;
   if (named !== undefined && named !== 'all' && !isStoreBug(named))
     fail(`--planted is all, or one of ${Object.keys(storeBugs).join(', ')}`);

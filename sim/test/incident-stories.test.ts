@@ -1,6 +1,6 @@
 import type { Incident, IncidentStep } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
-import { type Fact, StoryScene } from './story-scene.js';
+import { type Fact, StoryScene } from '../src/stories/scene.js';
 
 // Compares the stories of history-0 with what a witness saw in the simulation.
 
@@ -96,8 +96,8 @@ async function play(
   await act();
   const incidents = await scene.incidents();
   compare(t, scene, incidents, fromMs, slackMs);
-  // A silence is dated by the first ping without an answer.
-  return incidents.filter(({ startMs }) => startMs >= fromMs - 100);
+  // A pause is dated between two ticks of the component.
+  return incidents.filter(({ startMs }) => startMs >= fromMs - 1_000);
 }
 
 function only(t: Test, incidents: readonly Incident[]): Incident {
@@ -280,6 +280,6 @@ for (const seed of seeds)
         }),
       );
       t.match(incident, { title: /^apiserver-\d and apiserver-\d ended$/, state: 'resolved' });
-      t.same(mainChain(incident), ['component.ended', 'connection.lost', 'connection.moved']);
+      t.same(mainChain(incident), ['component.ended', 'component.started', 'component.ready']);
     });
   });

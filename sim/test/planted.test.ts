@@ -1,11 +1,12 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { controllerBugs, type PlantedBug, plant, storeBugs } from '../src/planted/bugs.js';
+import { controllerBugs, historyBugs, type PlantedBug, plant, storeBugs } from '../src/planted/bugs.js';
 import { importWith } from '../src/planted/load.adapter.js';
 
 const services: readonly (readonly [string, Readonly<Record<string, PlantedBug>>])[] = [
   ['@kubelab/etcd-raft', storeBugs],
   ['@kubelab/controller-manager', controllerBugs],
+  ['@kubelab/history-service', historyBugs],
 ];
 
 t.test('each edit of each bug matches the compiled code exactly once', async (t) => {

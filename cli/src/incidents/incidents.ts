@@ -7,7 +7,7 @@ import { withOwnCommands } from '../cluster/data-directory.js';
 import { type HistoryClient, withHistory } from '../cluster/history-client.js';
 import type { CommandHost } from '../command-line/command-host.js';
 import { followIncident, nextIncident } from './follow.js';
-import { closingLines, headLines, listLines, rowLines, stepLines } from './story-lines.js';
+import { closingLines, effectLines, headLines, listLines, rowLines, stepLines } from './story-lines.js';
 
 export interface IncidentsOptions {
   readonly id: number | 'last' | undefined;
@@ -46,7 +46,7 @@ export async function incidents(
     }
     if (path !== undefined && !follow) return;
     const story = follow
-      ? []
+      ? effectLines(terminal, incident).slice(0, first.state === 'ongoing' ? -1 : 0)
       : [...headLines(terminal, incident), ...rowLines(terminal, incident, storyRows(incident, { all }))];
     const command = (words: string) => withOwnCommands(host, dataDirectory, `'kubelab ${words}`).slice(1);
     for (const line of [...story, ...closingLines(terminal, incident, command)]) terminal.print(line);

@@ -15,7 +15,9 @@ import {
   lossTexts,
   offsetText,
   outcomeText,
+  overlapText,
   recoveryText,
+  recoveryWords,
   settingText,
   spanText,
   waitText,
@@ -54,11 +56,13 @@ function failureText({ title, open }: IncidentSummary): string {
 
 export function headLines(
   terminal: Terminal,
-  { id, title, startMs }: Incident,
+  incident: Incident,
   { hasChain } = { hasChain: true },
 ): string[] {
+  const { id, title, startMs } = incident;
   return [
     styled(terminal, 'bold', `Incident ${id}: ${title}`),
+    ...(hasChain ? effectLines(terminal, incident) : []),
     styled(
       terminal,
       'dim',
@@ -66,6 +70,19 @@ export function headLines(
     ),
     '',
   ];
+}
+
+/** Returns what failed and what clients noticed, the reasons that are no timers, and related incidents. */
+export function effectLines(terminal: Terminal, incident: Incident): string[] {
+  const { effect, notes = [], overlapping = [] } = incident;
+  if (effect === undefined) return [];
+  const texts = [
+    effect.failure,
+    effect.noticed,
+    ...notes,
+    ...overlapping.map((other) => overlapText(incident, other)),
+  ];
+  return ['', ...texts.flatMap((text) => wrapped(terminal.columns || Number.POSITIVE_INFINITY, text)), ''];
 }
 
 function widthsOf({ steps, startMs, lastMs }: Incident) {
@@ -76,7 +93,7 @@ function widthsOf({ steps, startMs, lastMs }: Incident) {
 
 export function rowLines(terminal: Terminal, incident: Incident, rows: readonly StoryRow[]): string[] {
   const recovered = recoveryRow(rows, incident);
-  const divider = `${'-'.repeat(widthsOf(incident).indent - 2)}  the cluster works again`;
+  const divider = `${'-'.repeat(widthsOf(incident).indent - 2)}  the cluster ${recoveryWords(incident).present}`;
   return rows.flatMap((row) => [
     ...stepLines(terminal, incident, row),
     ...(row === recovered ? [styled(terminal, 'green', divider)] : []),
@@ -133,9 +150,15 @@ export function closingLines(
   return [
     '',
     styled(terminal, state === 'ongoing' ? 'red' : 'green', `${outcome}${waiting}.`),
-    open.length === 0
-      ? 'Nothing is left of it.'
-      : styled(terminal, 'yellow', `Still open: ${open.join('; ')}.`),
+    ...(open.length === 0 && state !== 'ongoing' ? ['Nothing is left of it.'] : []),
+    ...(open.length === 0 ? [] : [styled(terminal, 'yellow', `Still open: ${open.join('; ')}.`)]),
+    ...(incident.remedies ?? []).map((text) =>
+      styled(
+        terminal,
+        'yellow',
+        printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, words: string) => command(words)),
+      ),
+    ),
     ...lossTexts(incident).map((text) => styled(terminal, 'yellow', `Incomplete: ${text}.`)),
     '',
     styled(terminal, 'dim', 'To see more:'),

@@ -39,7 +39,12 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
   const hasExpired = !isReleased && expiredAfterMs !== undefined;
   const reason = isReleased ? 'has released it' : hasExpired ? 'has not renewed it' : 'has ended';
   const wait = hasExpired
-    ? { setting: 'leaseDurationSeconds', value: secondsText(expiredAfterMs), kubernetes: '15 s' }
+    ? {
+        setting: 'leaseDurationSeconds',
+        value: secondsText(expiredAfterMs),
+        kubernetes: '15 s',
+        since: 'the last renewal',
+      }
     : undefined;
   tracer?.step({
     kind: 'lease.holderLost',
@@ -47,7 +52,7 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
     text: `finds the Lease ${name} free: its holder ${before} ${reason}`,
     causes: [
       { ...failureOf(before), inferred: hasExpired ? true : undefined },
-      { ...ownLoss, withinMs: outageMs, inferred: true },
+      { ...ownLoss, subject: `component/${before}`, withinMs: outageMs, inferred: true },
     ],
     wait,
     timeMs,
@@ -65,6 +70,7 @@ export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs:
   tracer?.step({
     kind: 'lease.lost',
     subject: `lease/${name}`,
+    targets: [identity],
     text: `is no longer active: ${isLate ? `it could not renew the Lease ${name}` : 'another one holds its Lease'}`,
     causes: [
       { ...failureOf(identity), inferred: true },
@@ -73,7 +79,12 @@ export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs:
       guess('raft.leaderLost', 'component/etcd-raft'),
     ],
     wait: isLate
-      ? { setting: 'the deadline for renewals', value: secondsText(deadlineMs), kubernetes }
+      ? {
+          setting: 'the deadline for renewals',
+          value: secondsText(deadlineMs),
+          kubernetes,
+          since: 'the last renewal',
+        }
       : undefined,
   });
 }

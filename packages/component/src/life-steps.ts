@@ -1,6 +1,7 @@
 import { failureOf, type StepCause, type Telemetry } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { RunningComponent } from './contract.js';
+import { type ProcessorTimes, watchOwnStalls } from './stall-steps.js';
 
 /** A command or a fault that is older than this is not taken as the reason for a start or a stop. */
 const commandMs = 10_000;
@@ -9,14 +10,17 @@ const readyCheckMs = 20;
 const readyCheckMaxMs = 1_000;
 
 /**
- * Starts a component, and records its start, its readiness and its stop for the stories of incidents.
- * history-0 records the exit of its process.
+ * Starts a component, and records its start, its readiness, its stalls and its stop for the stories of
+ * incidents. history-0 records the exit of its process.
  */
 export async function withLifeSteps(
-  { timers }: Pick<World, 'timers'>,
-  { tracer, journal, instance }: Telemetry,
+  world: Pick<World, 'timers' | 'clock'>,
+  telemetry: Telemetry,
   start: () => Promise<RunningComponent>,
+  processorTimes?: ProcessorTimes,
 ): Promise<RunningComponent> {
+  const { timers } = world;
+  const { tracer, journal, instance } = telemetry;
   const subject = `component/${instance}`;
   const guess = (kind: StepCause['kind']): StepCause => ({
     kind,
@@ -40,11 +44,13 @@ export async function withLifeSteps(
     }
   };
   pollReadiness();
+  const stalls = watchOwnStalls(world, telemetry, processorTimes);
   let isStopping = false;
   return {
     ...running,
     stop: async () => {
       timer?.cancel();
+      stalls.cancel();
       const causes = [guess('command.given'), { ...guess('fault.injected'), subject: `process/${instance}` }];
       if (!isStopping) tracer.step({ kind: 'component.stopping', subject, text: 'is told to stop', causes });
       isStopping = true;

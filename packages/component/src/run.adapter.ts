@@ -26,6 +26,7 @@ import { collectWhenQuiet } from './idle-collection.adapter.js';
 import { recordCrash, withLifeSteps } from './life-steps.js';
 import { watchingMachines } from './machine-watch.adapter.js';
 import { followPeersFile, readPeersFile } from './peers-file.adapter.js';
+import { processorTimes } from './processor-times.adapter.js';
 import { announceReady } from './ready-notice.adapter.js';
 import { selfControlService } from './self-control.adapter.js';
 import { sampleUsage } from './usage-samples.js';
@@ -233,8 +234,11 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
     if (directory !== '')
       health = keepHealthFiles({ directory, name: common.name, running: readiness, log: telemetry.log });
-    running = await withLifeSteps(world, telemetry, () =>
-      definition.start(ownWorld, { ...config, dnsFaults: () => faulty.faults.dns ?? [] }, flags),
+    running = await withLifeSteps(
+      world,
+      telemetry,
+      () => definition.start(ownWorld, { ...config, dnsFaults: () => faulty.faults.dns ?? [] }, flags),
+      processorTimes(),
     );
   } catch (error) {
     cannotStart(definition.component, common.name, telemetry, error, level === 'debug');

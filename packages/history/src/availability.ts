@@ -68,6 +68,8 @@ export interface Effect extends ApiAvailability {
   readonly failure: string;
   /** What clients noticed: `Writes stalled for 3.1 s; no Service was affected.` */
   readonly noticed: string;
+  /** Writes stalled at one apiserver, while another one served. */
+  readonly servers: readonly (Interval & { readonly server: string })[];
   /** Only those that were affected. */
   readonly services: readonly ServiceEffect[];
   /** The first moment at which clients were served again. Absent until then, and if they noticed nothing. */

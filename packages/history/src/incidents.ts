@@ -1,5 +1,5 @@
 import type { StepKind, StepWait } from '@kubelab/telemetry';
-import type { Effect } from './availability.js';
+import type { Effect, Interval } from './availability.js';
 import type { Gap } from './status.js';
 
 /**
@@ -17,7 +17,10 @@ export interface IncidentSummary {
   readonly title: string;
   readonly state: IncidentState;
   readonly startMs: number;
-  /** When the cluster worked again. Absent while it is ongoing, and if no instance had to take over. */
+  /**
+   * When clients were served again. If they noticed nothing: when the cluster had made up for the failure.
+   * Absent until then, and if no instance had to take over.
+   */
   readonly recoveredMs?: number | undefined;
   /** The time of its latest step. */
   readonly lastMs: number;
@@ -30,6 +33,10 @@ export interface IncidentSummary {
   readonly effect?: Effect | undefined;
   /** What a person has to do, each as a sentence with its command. Empty if nothing waits for a person. */
   readonly remedies?: readonly string[] | undefined;
+  /** Sentences about reasons that are no timers: a lost majority, a wait for a person, a busy machine. */
+  readonly notes?: readonly string[] | undefined;
+  /** When nothing was left of the failure. Absent while something is open. */
+  readonly repairedMs?: number | undefined;
 }
 
 export interface IncidentStep {
@@ -60,6 +67,8 @@ export interface Incident extends IncidentSummary {
   readonly omitted: number;
   /** Steps that components have dropped during the incident. */
   readonly gaps: readonly Gap[];
+  /** Up to ten other incidents that were open at the same time, the nearest first. */
+  readonly overlapping?: readonly (Interval & { readonly id: number; readonly title: string })[] | undefined;
 }
 
 /**

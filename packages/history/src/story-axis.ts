@@ -1,9 +1,10 @@
+import type { Interval } from './availability.js';
 import type { Incident, IncidentStep } from './incidents.js';
-import { familyOf, isFailure, type StoryRow, type Wait } from './story.js';
+import { familyOf, fitOf, isFailure, type StoryRow, type Wait } from './story.js';
 import { classes, element, type Markup } from './story-markup.js';
 import { type TimeScale, timeScale } from './story-scale.js';
 import type { StoryLinks } from './story-sequence.js';
-import { offsetText, settingText, spanText, waitText } from './story-words.js';
+import { counted, offsetText, recoveryWords, settingText, spanText, waitText } from './story-words.js';
 
 /** Minimum width of a bar, as a share of the axis, to show its duration, or also Kubernetes' default. */
 const barWidthMin = { duration: 0.07, both: 0.22 };
@@ -12,13 +13,13 @@ const percent = (share: number) => `${(share * 100).toFixed(2)}%`;
 const withoutRemarks = (text: string) => text.replace(/ \(.*\)$/, '');
 const between = (from: number, to: number) => `left:${percent(from)};width:${percent(to - from)}`;
 
-/** Draws the incident from left to right: a line for each setting that caused a wait, and for each actor. */
+/** Draws the incident from left to right: what clients got, each setting that caused a wait, each actor. */
 export function axisMarkup(incident: Incident, rows: readonly StoryRow[], links: StoryLinks): Markup {
-  const waits = rows.flatMap(({ wait }) => wait ?? []);
+  const waits = rows.flatMap(({ wait }) => (wait === undefined || fitOf(wait) === 'longer' ? [] : wait));
   const scale = timeScale(incident, waits);
   const settings = [...new Set(waits.map(({ setting }) => setting))];
   const waitLines = settings.map((setting) => {
-    const own = rows.filter(({ wait }) => wait?.setting === setting);
+    const own = rows.filter(({ wait }) => wait?.setting === setting && waits.includes(wait));
     return line(element('code', { title: setting }, withoutRemarks(setting)), bars(own, scale, links));
   });
   const rowOf = new Map(
@@ -42,9 +43,49 @@ export function axisMarkup(incident: Incident, rows: readonly StoryRow[], links:
     { class: 'story-card story-axis' },
     element('h2', {}, 'Time'),
     background(incident, scale),
+    ...effectLines(incident, scale),
     ...waitLines,
     ...actorLines,
   );
+}
+
+const placed = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
+  between(scale.at(fromMs), toMs === undefined ? 1 : scale.at(toMs));
+
+/** Draws a band for the API's writes, its reads, and each affected Service, with this incident's outages. */
+function effectLines({ effect }: Incident, scale: TimeScale): Markup[] {
+  if (effect === undefined) return [];
+  const gaps = (intervals: readonly Interval[], what: string, tone: string) =>
+    intervals.map((interval) => {
+      const text =
+        interval.toMs === undefined ? what : `${what} for ${spanText(interval.toMs - interval.fromMs)}`;
+      return element(
+        'span',
+        { class: `story-gap is-${tone}`, style: placed(interval, scale), title: text },
+        text,
+      );
+    });
+  const band = (name: string, title: string, ...shapes: Markup[][]) =>
+    element(
+      'div',
+      { class: 'story-track story-band' },
+      element('span', { title }, name),
+      element('div', {}, ...shapes.flat()),
+    );
+  const unmeasured = gaps(effect.unmeasured, 'not measured', 'unknown');
+  const partly = effect.servers.flatMap((stall) => gaps([stall], `${stall.server} stalled`, 'partly'));
+  return [
+    band('Writes to the API', effect.noticed, unmeasured, partly, gaps(effect.noWrites, 'stalled', 'out')),
+    band('Reads from the API', effect.noticed, unmeasured, gaps(effect.noReads, 'stalled', 'out')),
+    ...effect.services.map(({ service, noPod, failing, failed, succeeded }) =>
+      band(
+        `Service ${service}`,
+        `${service}: ${counted(failed, 'connection')} failed`,
+        gaps(failing, 'connections failed', succeeded > 0 ? 'partly' : 'out'),
+        gaps(noPod, 'no pod', 'out'),
+      ),
+    ),
+  ];
 }
 
 function line(label: Markup, shapes: readonly Markup[], family?: string): Markup {
@@ -84,11 +125,16 @@ function bars(rows: readonly StoryRow[], scale: TimeScale, links: StoryLinks): M
     });
 }
 
-function background({ startMs, recoveredMs, state }: Incident, scale: TimeScale): Markup {
+/** Shades the failure until its repair, and the failures of other incidents. */
+function background(incident: Incident, scale: TimeScale): Markup {
+  const { startMs, recoveredMs, state, effect, repairedMs, overlapping = [] } = incident;
   const end = recoveredMs === undefined ? Number(state === 'ongoing') : scale.at(recoveredMs);
   const outage = {
     class: 'story-outage',
-    style: between(scale.at(startMs), Math.max(scale.at(startMs), end)),
+    style:
+      effect === undefined
+        ? between(scale.at(startMs), Math.max(scale.at(startMs), end))
+        : placed({ fromMs: startMs, toMs: repairedMs }, scale),
   };
   const recovery = { class: classes('story-flag', { 'is-late': end > 0.5 }), style: `left:${percent(end)}` };
   return element(
@@ -102,9 +148,20 @@ function background({ startMs, recoveredMs, state }: Incident, scale: TimeScale)
         title: `${spanText(ms)}, drawn shorter`,
       }),
     ),
+    ...overlapping
+      .filter(({ fromMs }) => scale.at(fromMs) < 1)
+      .map((other, at) =>
+        element(
+          'div',
+          { class: 'story-other', style: placed(other, scale) },
+          element('span', { style: `bottom:${13 * at}px` }, `incident ${other.id}`),
+        ),
+      ),
     ...scale.ticks.map(({ at, text }) =>
       element('div', { class: 'story-tick', style: `left:${percent(at)}` }, element('span', {}, text)),
     ),
-    recoveredMs === undefined ? undefined : element('div', recovery, element('span', {}, 'works again')),
+    recoveredMs === undefined
+      ? undefined
+      : element('div', recovery, element('span', {}, recoveryWords(incident).present)),
   );
 }

@@ -34,6 +34,7 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
   const lengthOf = ({ fromMs, toMs }: Pause) => toMs - fromMs;
   const isIdle = (pause: Pause) =>
     lengthOf(pause) > pauseUncutMaxMs &&
+    (pause.toMs <= startMs || incident.effect?.servedMs === undefined) &&
     !waits.some(({ fromMs, toMs }) => fromMs <= pause.fromMs && toMs >= pause.toMs);
   const early = pauses.filter((pause) => pause.toMs <= recoveredMs && !isIdle(pause));
   const earlyMs = early.reduce((sum, pause) => sum + lengthOf(pause), 0);

@@ -2,7 +2,15 @@ import type { Incident, IncidentStep } from './incidents.js';
 import { familyOf, isFailure, recoveryRow, type StoryRow } from './story.js';
 import { type LaneRow, lanesOf, type Stroke } from './story-lanes.js';
 import { classes, element, type Markup } from './story-markup.js';
-import { foldedText, offsetText, recoveryText, settingText, spanText, waitText } from './story-words.js';
+import {
+  foldedText,
+  offsetText,
+  recoveryText,
+  recoveryWords,
+  settingText,
+  spanText,
+  waitText,
+} from './story-words.js';
 
 /** The distance of a step's dot from the top of its row. */
 const dotY = 17;
@@ -11,6 +19,8 @@ const bend = 7;
 const pauseShownMs = 1_000;
 
 export interface StoryLinks {
+  /** Returns the address of another incident. A saved file has none. */
+  readonly incident?: (id: number) => string;
   /** Returns the URL of a step of this story. */
   step(number: number): string;
   /** Links to other views, such as the logs around a step. */
@@ -28,7 +38,7 @@ export function sequenceMarkup(incident: Incident, rows: readonly StoryRow[], li
     if (lane === undefined) return [];
     const below = lane.leaving === undefined ? lane.passing : [...lane.passing, lane.leaving];
     const pauseMs = (rows[index + 1]?.step.timeMs ?? 0) - row.step.timeMs;
-    const recovery = `The cluster works again, ${recoveryText(incident)} after the failure`;
+    const recovery = `The cluster ${recoveryWords(incident).present}, ${recoveryText(incident)} after the failure`;
     return [
       stepItem(incident, row, lane, links),
       row === recovered ? divider('story-recovery', recovery, below) : undefined,

@@ -54,6 +54,11 @@ const head = `
 .story-body { display: grid; grid-template-columns: minmax(0, 1fr); gap: 12px; }
 .story-card, .story-facts > div { background: var(--surface); border: 1px solid var(--line); border-radius: 12px; }
 .story-card h2 { font-size: 15px; font-weight: 620; }
+.story-summary { display: grid; gap: 4px; padding: 12px 16px; color: var(--ink-2); overflow-wrap: anywhere; }
+.story-summary a[href] { color: var(--accent); }
+.story-effect { color: var(--ink); font-size: 16px; }
+.story-effect b { font-weight: 620; }
+.story-remedy { width: fit-content; padding: 3px 9px; border-radius: 6px; background: var(--warn-soft); color: var(--warn); }
 .story-facts { display: flex; flex-wrap: wrap; gap: 12px; }
 .story-facts > div { flex: 1 1 150px; padding: 8px 16px; }
 .story-facts dt { color: var(--ink-3); font-size: 12px; }
@@ -88,6 +93,17 @@ const axis = `
 .story-track > code:first-child { font-size: 11px; }
 .story-track > div { position: relative; height: 22px; }
 .story-track[data-family] > div { height: 18px; background: linear-gradient(var(--line) 0 0) center / 100% 1px no-repeat; }
+.story-band > span:first-child { color: var(--ink); }
+.story-band > div { background: linear-gradient(var(--good) 0 0) center / 100% 4px no-repeat; }
+.story-gap {
+  position: absolute; top: 2px; height: 18px; min-width: 3px; overflow: hidden; border-radius: 3px;
+  background: var(--bad); color: var(--surface); font-size: 11px; font-weight: 600; line-height: 18px;
+  text-align: center; text-overflow: ellipsis; white-space: nowrap;
+}
+.story-gap.is-partly { background: var(--warn); }
+.story-gap.is-unknown { background: var(--ink-3); }
+.story-other { border-left: 1px dashed var(--ink-3); background: color-mix(in srgb, var(--ink-3) 12%, transparent); }
+.story-other span { position: absolute; right: 4px; color: var(--ink-3); font-size: 11px; white-space: nowrap; }
 .story-bar {
   position: absolute; top: 2px; height: 18px; min-width: 4px; padding: 0 4px; overflow: hidden;
   border: 1px solid color-mix(in srgb, var(--warn) 45%, transparent); border-radius: 5px;

@@ -3,7 +3,15 @@ import { type StoryRow, waitedMs } from './story.js';
 import { axisMarkup } from './story-axis.js';
 import { element, type Markup } from './story-markup.js';
 import { type StoryLinks, sequenceMarkup } from './story-sequence.js';
-import { counted, dateText, lossTexts, recoveryText, spanText } from './story-words.js';
+import {
+  counted,
+  dateText,
+  lossTexts,
+  overlapText,
+  recoveryText,
+  recoveryWords,
+  spanText,
+} from './story-words.js';
 
 /** Returns the head of a story: its title, state and time. */
 export function headingMarkup({ id, title, state, startMs }: Incident): Markup {
@@ -28,10 +36,26 @@ export function storyMarkup(incident: Incident, rows: readonly StoryRow[], links
   return element(
     'div',
     { class: 'story-body' },
+    summary(incident, links),
     facts(incident, rows),
     ...losses,
     axisMarkup(incident, rows, links),
     sequenceMarkup(incident, rows, links),
+  );
+}
+
+function summary(incident: Incident, links: StoryLinks): Markup | undefined {
+  const { effect, notes = [], remedies = [], overlapping = [] } = incident;
+  if (effect === undefined) return undefined;
+  return element(
+    'section',
+    { class: 'story-card story-summary' },
+    element('p', { class: 'story-effect' }, `${effect.failure} `, element('b', {}, effect.noticed)),
+    ...notes.map((text) => element('p', {}, text)),
+    ...overlapping.map((other) =>
+      element('p', {}, element('a', { href: links.incident?.(other.id) }, overlapText(incident, other))),
+    ),
+    ...remedies.map((text) => element('p', { class: 'story-remedy' }, text)),
   );
 }
 
@@ -45,8 +69,10 @@ function facts(incident: Incident, rows: readonly StoryRow[]): Markup {
   return element(
     'dl',
     { class: 'story-facts' },
-    recovery === undefined ? undefined : fact('Worked again after', recovery, 'good'),
-    state === 'ongoing' ? fact('Works again', 'not yet', 'bad') : undefined,
+    recovery === undefined
+      ? undefined
+      : fact(`The cluster ${recoveryWords(incident).past} after`, recovery, 'good'),
+    state === 'ongoing' && recovery === undefined ? fact('Recovered', 'not yet', 'bad') : undefined,
     waited < 1 ? undefined : fact('Spent waiting for timers', spanText(waited), 'wait'),
     fact(`Steps of ${counted(components, 'component')}`, String(steps.length)),
     fact('Still open', open.length === 0 ? 'nothing' : open.join('; '), open.length === 0 ? 'plain' : 'open'),

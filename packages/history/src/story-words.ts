@@ -1,6 +1,6 @@
 import type { StepWait } from '@kubelab/telemetry';
 import type { Incident, IncidentStep, IncidentSummary } from './incidents.js';
-import { isTimer, type Wait } from './story.js';
+import { fitOf, type Wait } from './story.js';
 
 /* The wording that the terminal, the saved file and the web page share. */
 
@@ -46,9 +46,28 @@ export function recoveryText({ startMs, recoveredMs }: IncidentSummary): string 
   return recoveredMs === undefined ? undefined : spanText(recoveredMs - startMs);
 }
 
+/** Returns the words for the moment `recoveredMs`. If clients were always served, nothing works "again". */
+export function recoveryWords({ effect }: IncidentSummary): {
+  readonly present: string;
+  readonly past: string;
+} {
+  return effect !== undefined && effect.servedMs === undefined
+    ? { present: 'has made up for it', past: 'made up for it' }
+    : { present: 'works again', past: 'worked again' };
+}
+
+/** Returns the sentence that names another incident of the same time. */
+export function overlapText(
+  { startMs }: Incident,
+  other: NonNullable<Incident['overlapping']>[number],
+): string {
+  const when = `${spanText(Math.abs(other.fromMs - startMs))} ${other.fromMs < startMs ? 'earlier' : 'later'}`;
+  return `Incident ${other.id} began ${when}, and overlaps this one: ${other.title}.`;
+}
+
 export function outcomeText(incident: IncidentSummary): string {
   const recovery = recoveryText(incident);
-  if (recovery !== undefined) return `the cluster worked again after ${recovery}`;
+  if (recovery !== undefined) return `the cluster ${recoveryWords(incident).past} after ${recovery}`;
   if (incident.state === 'unknown') return 'its end is not known, because it has outlasted its first steps';
   return incident.state === 'ongoing'
     ? 'the cluster has not recovered yet'
@@ -57,7 +76,14 @@ export function outcomeText(incident: IncidentSummary): string {
 
 /** Precedes the name of the setting: `Waited 5.0 s:`. */
 export function waitText(wait: Wait): string {
-  return `${isTimer(wait) ? 'Waited' : 'Took'} ${spanText(wait.toMs - wait.fromMs)}:`;
+  const span = spanText(wait.toMs - wait.fromMs);
+  const texts = {
+    switch: `Took ${span}:`,
+    fits: `Waited ${span}:`,
+    shorter: `Waited ${span}, the rest of a timer that began ${wait.since === undefined ? 'earlier' : `with ${wait.since}`}:`,
+    longer: `Took ${span}, longer than the timer explains:`,
+  };
+  return texts[fitOf(wait)];
 }
 
 /** Follows the name of the setting: `is 5 s here; default in Kubernetes: 300 s`. */

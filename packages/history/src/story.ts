@@ -76,9 +76,26 @@ function waitOf(step: IncidentStep, byNumber: ReadonlyMap<number, IncidentStep>)
   return { ...step.wait, fromMs, toMs: step.timeMs };
 }
 
-/** Whether the setting is a duration. Other settings are switches, such as `--elect-on-disconnect`. */
-export function isTimer({ value }: StepWait): boolean {
-  return /^\d/.test(value);
+/** A timer is checked periodically, so it may end this much later than its setting says. */
+const timerSlack = { factor: 1.25, ms: 1_000 };
+
+/**
+ * Compares a wait with its setting, such as `5 s`, `1 s to 2 s` or `3 times 10 s`. A setting that is no
+ * duration is a `switch`.
+ */
+export function fitOf({ value, fromMs, toMs }: Wait): 'switch' | 'shorter' | 'fits' | 'longer' {
+  const [, times = 1, least, most = least] =
+    /^(?:(\d+) times )?([\d.]+) s(?: to ([\d.]+) s)?/.exec(value) ?? [];
+  if (least === undefined) return 'switch';
+  const msOf = (seconds: string | undefined) => Number(times) * Number(seconds) * 1_000;
+  if (toMs - fromMs < 0.95 * msOf(least)) return 'shorter';
+  const isOver = toMs - fromMs > timerSlack.factor * msOf(most) + timerSlack.ms;
+  return isOver && !value.includes('doubled') ? 'longer' : 'fits';
+}
+
+/** Whether a timer explains the whole wait. */
+export function isTimer(wait: Wait): boolean {
+  return ['shorter', 'fits'].includes(fitOf(wait));
 }
 
 /** Returns how long the main chain waited for timers, up to the recovery. */
@@ -113,7 +130,7 @@ export function componentOf(subject: string): string | undefined {
 
 /** Returns `scheduler` for `scheduler-1`, and `kubelet` for `node-1`. */
 export function familyOf(instance: string): string {
-  const family = instance.replace(/-\d+$/, '');
+  const family = instance === 'the store' ? 'etcd-raft' : instance.replace(/-\d+$/, '');
   return family === 'node' ? 'kubelet' : family;
 }
 
@@ -136,6 +153,8 @@ const failureKinds: ReadonlySet<IncidentStep['kind']> = new Set([
   'component.silent',
   'container.unhealthy',
   'container.crashed',
+  'raft.majorityLost',
+  'app.failing',
 ] as const);
 
 /** Reports whether the step is a failure, not a reaction to one. */

@@ -1,9 +1,9 @@
 import t from 'tap';
-import { storyRows, waitedMs } from '../src/story.js';
+import { isTimer, storyRows, waitedMs } from '../src/story.js';
 import { storyFile } from '../src/story-file.js';
 import { lanesOf } from '../src/story-lanes.js';
 import { timeScale } from '../src/story-scale.js';
-import { offsetText, spanText } from '../src/story-words.js';
+import { offsetText, spanText, waitText } from '../src/story-words.js';
 import { incidentOf, lostNode, startMs } from './incidents.js';
 
 t.test('times from milliseconds to hours are readable', async (t) => {
@@ -98,4 +98,20 @@ t.test("users' text stays text in the file", async (t) => {
   const file = storyFile(incidentOf([step], { title: text, open: [text] }), { all: true });
   t.notMatch(file, /<script|"><\/title>/);
   t.match(file, '&#60;script&#62;alert(&#39;x&#39;)');
+});
+
+t.test('a wait is a timer only if it fits its setting', async (t) => {
+  const setting = {
+    setting: '--election-timeout',
+    value: '1 s to 2 s',
+    kubernetes: '',
+    since: 'the last heartbeat',
+  };
+  const waits = [776, 1_900, 59_000].map((toMs) => ({ ...setting, fromMs: 0, toMs }));
+  t.same(waits.map(isTimer), [true, true, false]);
+  t.same(waits.map(waitText), [
+    'Waited 776 ms, the rest of a timer that began with the last heartbeat:',
+    'Waited 1.9 s:',
+    'Took 59.0 s, longer than the timer explains:',
+  ]);
 });

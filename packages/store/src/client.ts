@@ -49,6 +49,8 @@ export interface StoreClientOptions {
   /** Addresses of all members. The client learns the members' names from their responses. */
   readonly addresses: MayChange<readonly Address[]>;
   readonly tls: TlsMaterial;
+  /** Called when a member closes its connection, or announces that it stops. */
+  readonly memberLost?: (() => void) | undefined;
 }
 
 /**
@@ -80,7 +82,10 @@ class StoreClient implements Store {
         tls: options.tls,
         to: `${address.host}:${address.port}`,
         describe: describeStoreMessage,
-        lost: (server, how) => this.#steps.lost(server, how),
+        lost: (server, how) => {
+          this.#steps.lost(server, how);
+          if (how !== 'silent') options.memberLost?.();
+        },
       }),
     );
   }

@@ -21,6 +21,19 @@ export type StepKind =
   | 'component.removed'
   | 'history.stopped'
   | 'history.resumed'
+  // A component reports these two about itself when they are over, with `untilMs`.
+  | 'component.stalled'
+  | 'machine.overloaded'
+  // history-0 concludes these. Subject `machine/NAME`, `cluster/all` or `store/majority`.
+  | 'machine.ended'
+  | 'machine.silent'
+  | 'cluster.ended'
+  | 'raft.majorityLost'
+  | 'raft.majorityBack'
+  // Measurements, with the subject `api/APISERVER/writes` or `api/APISERVER/reads`.
+  | 'api.stalled'
+  | 'api.served'
+  | 'api.hung'
   // Subject `link/FROM/TO`, where TO is a kind of component.
   | 'connection.lost'
   | 'connection.moved'
@@ -100,6 +113,8 @@ export interface StepWait {
   readonly value: string;
   /** The default of Kubernetes or etcd: `300 s`, `50 s (--node-monitor-grace-period)`. */
   readonly kubernetes: string;
+  /** The event that starts the timer, if that comes before the step's cause: `the last heartbeat`. */
+  readonly since?: string | undefined;
 }
 
 export interface Step {
@@ -116,6 +131,13 @@ export interface Step {
    * before it, because others may react before the response arrives.
    */
   readonly timeMs?: number | undefined;
+  /** The range of a time that is not known exactly. */
+  readonly earliestMs?: number | undefined;
+  readonly latestMs?: number | undefined;
+  /** The end of a step that describes a period. */
+  readonly untilMs?: number | undefined;
+  /** The component has ended because this machine is down. */
+  readonly machine?: string | undefined;
   /** Components that a command or a fault acts on. The step can also be named as `component/TARGET`. */
   readonly targets?: readonly string[] | undefined;
   /** The fault kills or pauses its targets. It can also be named as `process/TARGET`. */

@@ -27,17 +27,18 @@ export class FailoverSteps {
 
   lost(server: string, how: ConnectionLoss): void {
     if (this.#lost === server) return;
-    this.#lost = server;
+    this.#lost = how === 'silent' && !this.#isUrgent ? undefined : server;
     const value = secondsText(limits.quietMs + limits.silenceMaxMs);
     const kubernetes = '45 s in client-go, 40 s for connections to etcd';
     this.#telemetry.tracer.step({
       kind: 'connection.lost',
       subject: this.#subject,
-      text: `loses ${server}: ${reasons[how]}`,
+      // A client of the store turns to another member long before it closes a silent connection.
+      text: `${how === 'silent' && !this.#isUrgent ? 'closes its old connection to' : 'loses'} ${server}: ${reasons[how]}`,
       causes: [{ ...failureOf(server), inferred: how === 'silent' ? true : undefined }],
       wait:
         how === 'silent'
-          ? { setting: 'the fixed limit for silent connections', value, kubernetes }
+          ? { setting: 'the fixed limit for silent connections', value, kubernetes, since: 'the last answer' }
           : undefined,
       endsHere: this.#isUrgent ? undefined : true,
     });
@@ -46,8 +47,7 @@ export class FailoverSteps {
   /** Cheap if no server has been lost. */
   reached(server: string | undefined): void {
     if (this.#lost === undefined || server === undefined) return;
-    const next = this.#isUrgent ? `goes on with ${server}` : `sends its next request to ${server}`;
-    const text = server === this.#lost ? `uses ${server} again` : next;
+    const text = server === this.#lost ? `uses ${server} again` : `goes on with ${server}`;
     this.#lost = undefined;
     const subject = this.#subject;
     const causes = [{ kind: 'connection.lost', subject } as const];

@@ -12,6 +12,7 @@ import type { AuditConfig } from './audit/contract.js';
 import { authenticate, type Credentials } from './auth/authenticate.js';
 import { type AuthorizationMode, Authorizer } from './auth/authorize.js';
 import { ownTokenConfig, type TokenConfig, Tokens } from './auth/tokens/index.js';
+import { AvailabilityMeter } from './availability/meter.js';
 import { CustomResources } from './crd/custom-resources.js';
 import { GateMetrics } from './endpoints/monitoring/gate-metrics.js';
 import { healthChecks } from './endpoints/monitoring/health.js';
@@ -127,7 +128,10 @@ export async function startApiserver(
   config: ApiserverConfig & { readonly store: StoreConfig },
 ): Promise<RunningApiserver> {
   const { telemetry, links } = config;
-  return serveApiserver(world, config, await openStore({ world, telemetry, links }, config.store));
+  let meter: AvailabilityMeter | undefined;
+  const store = await openStore({ world, telemetry, links }, config.store, () => meter?.memberLost());
+  if (telemetry.journal.isKept) meter = new AvailabilityMeter(world, telemetry, store);
+  return serveApiserver(world, config, meter?.measured() ?? store);
 }
 
 /** Creates the storage and flow control, with their metrics. */

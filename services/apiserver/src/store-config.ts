@@ -64,9 +64,13 @@ async function readTls(
   return { caPem, certPem, keyPem, identity: identityOf(certPem) };
 }
 
-export async function openStore(context: WireContext, config: StoreConfig): Promise<Store> {
+export async function openStore(
+  context: WireContext,
+  config: StoreConfig,
+  memberLost?: () => void,
+): Promise<Store> {
   const { servers, type } = config;
-  if (type === 'kubelab') return connectStore(context, { addresses: servers, tls: config.tls });
+  if (type === 'kubelab') return connectStore(context, { addresses: servers, tls: config.tls, memberLost });
   // Imported on demand, because gRPC is a quarter of the code that an apiserver would load.
   const { connectEtcd } = await import('@kubelab/store/etcd');
   return connectEtcd(context, {

@@ -32,7 +32,7 @@ export interface Source {
   /** Aborts when the component is removed from the cluster, or history-0 stops. */
   readonly over: AbortSignal;
   /** Reports changes of the connection (see DialOptions) until the returned function is called. */
-  follow(listener: (event: 'opened' | 'refused' | ConnectionLoss) => void): () => void;
+  follow(listener: (event: 'opened' | 'refused' | ConnectionLoss, machine?: string) => void): () => void;
 }
 
 /** The components that the cluster has at the moment. */
@@ -53,6 +53,8 @@ export interface KeeperContext {
   readonly sources: Sources;
   /** The variables OTEL_* of this process. */
   readonly otel: Readonly<Record<string, string | undefined>>;
+  /** Set in docker compose, with the id of history-0's container if that is known. */
+  readonly compose?: { readonly container: string | undefined } | undefined;
   /** Aborts when history-0 stops. */
   readonly stopping: AbortSignal;
 }

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { FlagError, runComponent } from '@kubelab/component';
 import { historyHours, historyMiB, type Limit } from '@kubelab/history/limits';
 import { startHistory } from './start.js';
@@ -14,6 +15,7 @@ void runComponent({
       description: "the apiservers' wire addresses, to check permissions",
     },
     'data-dir': { kind: 'path', description: 'folder of the history' },
+    compose: { kind: 'boolean', description: 'the cluster runs in docker compose' },
     'max-size': { kind: 'int', description: 'size of the folder in MiB', default: `${historyMiB.usual}` },
     'max-age': {
       kind: 'int',
@@ -30,10 +32,16 @@ void runComponent({
       apiservers: flags.apiserver,
       dataDirectory: flags['data-dir'],
       limits: { bytesMax: flags['max-size'] * 2 ** 20, ageMaxMs: flags['max-age'] * 3_600_000 },
+      compose: flags.compose ? { container: containerId() } : undefined,
       otel: Object.fromEntries(Object.entries(process.env).filter(([name]) => name.startsWith('OTEL_'))),
     });
   },
 });
+
+/** Docker mounts /etc/hostname from a folder that is named after the container. */
+function containerId(): string | undefined {
+  return /\/([0-9a-f]{64})\/hostname /.exec(readFileSync('/proc/self/mountinfo', 'utf8'))?.[1];
+}
 
 function requireWithin(flag: string, value: number, { min, max }: Limit): void {
   if (value < min || value > max)

@@ -26,7 +26,7 @@ import { keepUsage } from './usage/keeper.js';
 const tidyEveryMs = 60_000;
 
 /** The keepers' shares of the disk space add up to less than 1 (docs/history.md). */
-const keepers = [keepIncidents, keepLogs, keepDecisions, keepUsage];
+const keepers = [keepLogs, keepDecisions, keepUsage];
 
 export interface HistoryConfig extends ComponentConfig {
   /** The wire addresses of all other components, and of the supervisor if there is one. */
@@ -35,6 +35,7 @@ export interface HistoryConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;
   readonly dataDirectory: string;
   readonly limits: LogLimits;
+  readonly compose?: KeeperContext['compose'];
   readonly otel?: KeeperContext['otel'];
 }
 
@@ -45,7 +46,7 @@ export function startHistory(world: World, config: HistoryConfig): Promise<Runni
 }
 
 async function start(world: World, config: HistoryConfig): Promise<RunningComponent> {
-  const { telemetry, links, tls, otel = {} } = config;
+  const { telemetry, links, tls, compose, otel = {} } = config;
   const wire = { world, telemetry, links };
   const folder = await DataFolder.open(world, telemetry.log, config.dataDirectory, config.limits);
   const gaps = await Gaps.open(folder, telemetry.metrics);
@@ -55,8 +56,9 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
     [config.name]: ownAddress(config.listen),
   }));
   const sources = dialSources(wire, tls, addresses, stop.signal);
-  const context = { world, telemetry, folder, gaps, sources, otel, stopping: stop.signal };
+  const context = { world, telemetry, folder, gaps, sources, otel, compose, stopping: stop.signal };
   const started: Keeper[] = [keepStatus(context)];
+  started.push(await keepIncidents(context, started));
   for (const keep of keepers) started.push(await keep(context));
   const api = connectApiserver(wire, { addresses: config.apiservers, tls });
   const ofChanges = await keepChanges(context);

@@ -71,8 +71,9 @@ export function startSimulatedHistory(
   world: World,
   config: ComponentConfig,
   { others, bytesMax }: { readonly others: readonly string[]; readonly bytesMax: number },
+  start = startHistory,
 ): Promise<RunningComponent> {
-  return startHistory(world, {
+  return start(world, {
     ...config,
     components: wireAddressesOf(others),
     apiservers,

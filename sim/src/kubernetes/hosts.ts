@@ -2,6 +2,7 @@ import { ownTokenConfig, type RunningApiserver } from '@kubelab/apiserver';
 import { Client, connectApiserver } from '@kubelab/client';
 import { type ComponentConfig, operatorsGroup, type RunningComponent } from '@kubelab/component';
 import type { startControllerManager } from '@kubelab/controller-manager';
+import type { startHistory } from '@kubelab/history-service';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import type { Address, Simulation, TlsMaterial, World } from '@kubelab/world';
@@ -35,6 +36,9 @@ export interface ClusterOptions extends Observation {
   readonly timings?: World['timings'];
   /** Default: without planted bugs. */
   readonly startControllerManager?: typeof startControllerManager;
+  readonly startHistory?: typeof startHistory;
+  /** Default: the cluster has no kube-proxy. */
+  readonly startProxy?: Start;
   readonly fail: (property: string, message: string) => void;
 }
 
@@ -74,6 +78,7 @@ export class SimulatedCluster {
       this.machines.set(name, machine);
       this.#add(name, 'kubelet', (world, parts) => machine.startKubelet(world, configOf(parts, tls)));
     }
+    if (options.startProxy !== undefined) this.#add('kube-proxy-3', 'kube-proxy', options.startProxy);
     if (withHistory === true) this.#add('history-0', 'history', (...args) => this.#startHistory(...args));
   }
 
@@ -183,7 +188,7 @@ export class SimulatedCluster {
   #startHistory(world: World, parts: ComponentParts): Promise<RunningComponent> {
     const others = this.hosts().filter((name) => name !== world.host);
     const config = configOf(parts, tlsOf('kubelab:history', [operatorsGroup]));
-    return startSimulatedHistory(world, config, { others, bytesMax: 2 ** 30 });
+    return startSimulatedHistory(world, config, { others, bytesMax: 2 ** 30 }, this.#options.startHistory);
   }
 }
 

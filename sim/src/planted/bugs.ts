@@ -193,11 +193,58 @@ export const controllerBugs = {
   },
 } as const satisfies Readonly<Record<string, PlantedBug>>;
 
+/** Mistakes in the telling of incidents, in services/history. */
+export const historyBugs = {
+  recoveryAtRepair: {
+    effect: '"worked again" is the moment of the repair, whatever clients got',
+    edits: [
+      {
+        file: 'incidents/story.js',
+        find: 'recoveredMs: servedMs ??',
+        replace: 'recoveredMs: this.#repair?.timeMs ??',
+      },
+    ],
+  },
+  faultsShareStory: {
+    effect: 'faults within half a minute are told as one',
+    edits: [
+      {
+        file: 'incidents/assemble.js',
+        find: 'return apartMs < togetherMs',
+        replace: 'return apartMs < 30000',
+      },
+    ],
+  },
+  outageBeginsLate: {
+    effect: 'an outage is counted from a second after its beginning',
+    edits: [
+      {
+        file: 'incidents/api-effects.js',
+        find: 'isDated ? first.step.timeMs : outage.fromMs',
+        replace: 'outage.fromMs + 1000',
+      },
+    ],
+  },
+  majorityOfAll: {
+    effect: 'one missing member is told as a lost majority',
+    edits: [{ file: 'incidents/conclusions.js', find: 'members.length - majority + 1', replace: '1' }],
+  },
+  periodsForConnections: {
+    effect: 'seconds with failed connections are told as connections',
+    edits: [{ file: 'incidents/service-effects.js', find: 'sum + failed', replace: 'sum + 1' }],
+  },
+} as const satisfies Readonly<Record<string, PlantedBug>>;
+
+export type HistoryBug = keyof typeof historyBugs;
 export type StoreBug = keyof typeof storeBugs;
 export type ControllerBug = keyof typeof controllerBugs;
 
 export function isStoreBug(name: string): name is StoreBug {
   return Object.hasOwn(storeBugs, name);
+}
+
+export function isHistoryBug(name: string): name is HistoryBug {
+  return Object.hasOwn(historyBugs, name);
 }
 
 export function isControllerBug(name: string): name is ControllerBug {

@@ -1,5 +1,5 @@
 import type { InitializeHook, LoadHook, ResolveHook } from 'node:module';
-import { controllerBugs, type Edit, plant, storeBugs } from './bugs.js';
+import { controllerBugs, type Edit, historyBugs, plant, storeBugs } from './bugs.js';
 
 /*
  * Hooks for Node.js' module loader. A module whose URL ends with `?planted=BUG` is loaded with that
@@ -9,6 +9,7 @@ import { controllerBugs, type Edit, plant, storeBugs } from './bugs.js';
 const bugs: Readonly<Record<string, { readonly edits: readonly Edit[] }>> = {
   ...storeBugs,
   ...controllerBugs,
+  ...historyBugs,
 };
 const serviceRoot = /^.*\/dist\/src\//;
 

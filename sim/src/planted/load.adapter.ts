@@ -2,9 +2,11 @@ import { register } from 'node:module';
 import type * as controllers from '@kubelab/controller-manager';
 import type * as store from '@kubelab/etcd-raft';
 import type * as core from '@kubelab/etcd-raft/core';
-import type { ControllerBug, StoreBug } from './bugs.js';
+import type * as history from '@kubelab/history-service';
+import type { ControllerBug, HistoryBug, StoreBug } from './bugs.js';
 
 interface Services {
+  readonly '@kubelab/history-service': { readonly module: typeof history; readonly bug: HistoryBug };
   readonly '@kubelab/controller-manager': {
     readonly module: typeof controllers;
     readonly bug: ControllerBug;

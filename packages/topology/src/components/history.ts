@@ -10,7 +10,7 @@ export const history = describe({
   calls: [],
   identity: { user: () => 'kubelab:history', groups: [groups.operators] },
   ports: { wire: { offset: 59, container: 6500 } },
-  flags: ({ others, peers, settings, dataDirectory }) => {
+  flags: ({ others, peers, settings, dataDirectory, shape }) => {
     const supervisor = settings.supervisor ?? settings.containerSupervisor;
     return {
       components: `${memberList(others())}${supervisor === undefined ? '' : `,supervisor=${supervisor}`}`,
@@ -18,6 +18,7 @@ export const history = describe({
       'data-dir': dataDirectory,
       'max-size': settings.historyMiB,
       'max-age': settings.historyHours,
+      compose: shape.containers === true && shape.machines === undefined ? true : undefined,
     };
   },
   process: { semiSpaceMiB: 2, callsOutside: true },

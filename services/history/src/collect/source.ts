@@ -39,15 +39,15 @@ export function dialSources(
 
 function dialSource(context: WireContext, tls: TlsMaterial, name: string, address: Address) {
   const listeners = new Set<Listener>();
-  const report: Listener = (event) => {
-    for (const listener of listeners) listener(event);
+  const report: Listener = (event, machine) => {
+    for (const listener of listeners) listener(event, machine);
   };
   const client = dialWire(context, {
     addresses: [address],
     tls,
     to: name,
     opened: () => report('opened'),
-    refused: () => report('refused'),
+    refused: (machine?: string) => report('refused', machine),
     lost: (_server, how) => report(how),
   });
   const over = new AbortController();

@@ -1,9 +1,19 @@
 import type { StepKind, StepRecord } from '@kubelab/telemetry';
-import { instanceNamed, machineOf } from '@kubelab/topology';
+import { isEnd, nameOf } from './absences.js';
 import { type Link, type LinkedStep, linkSteps } from './causes.js';
+import { machineNameOf, sameMachineMs, shutdownMs } from './conclusions.js';
+import { byTime } from './observations.js';
 import { Outages } from './outages.js';
-import { problemsEndedBy, problemsGoneWith, problemsOf, removedBy } from './problems.js';
-import { Story } from './story.js';
+import {
+  noLeader,
+  noMajority,
+  problemsEndedBy,
+  problemsGoneWith,
+  problemsOf,
+  removedBy,
+} from './problems.js';
+import { covers, type Span } from './spans.js';
+import { type Effects, Story } from './story.js';
 
 /** Steps of these kinds begin an incident, unless they have a cause that belongs to one. */
 const failures: ReadonlySet<StepKind> = new Set([
@@ -16,6 +26,10 @@ const failures: ReadonlySet<StepKind> = new Set([
   'component.silent',
   'container.unhealthy',
   'container.crashed',
+  'machine.ended',
+  'machine.silent',
+  'cluster.ended',
+  'app.failing',
 ] as const);
 /**
  * Signs of a failure that was not observed directly, such as a real partition or a stalled machine. These
@@ -27,6 +41,7 @@ const symptoms: ReadonlySet<StepKind> = new Set([
   'lease.holderLost',
   'node.missed',
   'node.lost',
+  'api.stalled',
 ] as const);
 
 /** Symptoms are ignored this long after a component's start. They are left over from the last shutdown. */
@@ -37,45 +52,74 @@ const startingMs = 30_000;
  */
 const clusterStartCount = 4;
 const clusterStartMs = 8_000;
-/** A component that stops within this time of history-0's own stop counts as part of a cluster shutdown. */
-const shutdownMs = 10_000;
 /** Failures within `togetherMs` form one incident. On the same machine, the window is `sameMachineMs`. */
 const togetherMs = 500;
-const sameMachineMs = 3_000;
 /** Crashes of one workload form one incident if they are this close. */
 const groupMs = 600_000;
+/** A shorter stall is only an incident if another component reacts to it, or writes wait for it. */
+const stallMinMs = 2_000;
+/** A shortage of processor time explains symptoms this long afterwards. */
+const shortageMs = 12_000;
+/** Symptoms of a shortage form one incident if they are this close. */
+const shortageGroupMs = 120_000;
+/** Leases and heartbeats run out within this time after an outage of the API that is at least `longMs`. */
+const expiryMs = 20_000;
+const longMs = 3_000;
 
 export function beginsIncident({ kind, endsHere }: StepRecord): boolean {
   return failures.has(kind) || (symptoms.has(kind) && endsHere !== true);
 }
 
 /** Joins steps to the stories of incidents, in the order of their beginnings. Pure. */
-export function assembleStories(records: readonly StepRecord[], components: readonly string[]): Story[] {
-  const assembly = new Assembly(new Outages([...components, ...records.flatMap(removedBy)]));
+export function assembleStories(
+  records: readonly StepRecord[],
+  components: readonly string[],
+  noWrites: readonly Span[],
+): Story[] {
   const steps = linkSteps(records);
+  const shortages = steps.filter(({ record }) => record.kind === 'machine.overloaded');
+  const assembly = new Assembly(new Outages([...components, ...records.flatMap(removedBy)]), {
+    shortages,
+    noWrites,
+  });
   const shutdowns = shutdownsIn(steps);
   for (const step of steps)
     if (shutdowns.has(step))
       for (const story of assembly.stories.filter(({ isOpen }) => isOpen)) story.mention(step);
     else assembly.take(step);
   // In a cluster shutdown, a component may exit before it has reported its stop request.
-  const isShutdown = ({ record: { kind }, timeMs }: LinkedStep) => {
-    const isEnd = kind === 'component.ended' || kind === 'component.exited' || symptoms.has(kind);
-    const limitMs = kind === 'component.stopping' ? shutdownMs : isEnd ? togetherMs : 0;
+  const isShutdown = ({ record, timeMs }: LinkedStep) => {
+    const isStop = record.kind === 'component.stopping' || record.kind === 'machine.ended';
+    const limitMs = isStop ? shutdownMs : isEnd(record) || symptoms.has(record.kind) ? togetherMs : 0;
     return [...shutdowns].some((stop) => Math.abs(stop.timeMs - timeMs) < limitMs);
   };
-  return assembly.stories.filter(({ roots: [first] }) => first !== undefined && !isShutdown(first));
+  return assembly.stories.filter(({ first }) => !isShutdown(first)).sort((a, b) => a.startMs - b.startMs);
+}
+
+/** Returns the periods from `down` to `up`. */
+export function shutdownPeriods(records: readonly StepRecord[]): Span[] {
+  const steps = byTime(records).map((record) => ({ record }));
+  return [...shutdownsIn(steps)].map(({ record: { timeMs: fromMs } }) => {
+    const next = steps.find(({ record }) => record.kind === 'api.served' && record.timeMs > fromMs);
+    return { fromMs, toMs: next?.record.timeMs ?? Number.POSITIVE_INFINITY };
+  });
 }
 
 /** Returns the stops of history-0, except those after which it found that the cluster had kept running. */
-function shutdownsIn(steps: readonly LinkedStep[]): Set<LinkedStep> {
+function shutdownsIn<Step extends Pick<LinkedStep, 'record'>>(steps: readonly Step[]): Set<Step> {
   const marks = steps.filter(({ record }) => record.kind.startsWith('history.'));
-  const isShutdown = ({ record }: LinkedStep, at: number) =>
+  const isShutdown = ({ record }: Step, at: number) =>
     record.kind === 'history.stopped' && marks[at + 1]?.record.kind !== 'history.resumed';
   return new Set(marks.filter(isShutdown));
 }
 
+interface Circumstances {
+  readonly shortages: readonly LinkedStep[];
+  readonly noWrites: readonly Span[];
+}
+
 class Assembly {
+  readonly #circumstances: Circumstances;
   readonly stories: Story[] = [];
   readonly #outages: Outages;
   readonly #storiesOf = new Map<LinkedStep, readonly Story[]>();
@@ -89,11 +133,12 @@ class Assembly {
    */
   readonly #moot = new Set<string>();
 
-  constructor(outages: Outages) {
+  constructor(outages: Outages, circumstances: Circumstances) {
+    this.#circumstances = circumstances;
     this.#outages = outages;
   }
 
-  /** A step belongs to the stories of its causes, and to those in which it ends a problem. */
+  /** A step belongs to one story, which its effects follow. Others mention it if it ends a problem there. */
   take(step: LinkedStep): void {
     const { record } = step;
     if (record.kind === 'component.started') {
@@ -104,24 +149,125 @@ class Assembly {
     }
     const moot = removedBy(record).flatMap(problemsOf);
     for (const key of moot) this.#moot.add(key);
-    const joined = new Map<Story, Link[]>();
-    for (const cause of step.causes)
-      for (const story of this.#storiesOf.get(cause.step) ?? [])
-        joined.set(story, [...(joined.get(story) ?? []), cause]);
-    const home = joined.size === 0 ? this.#storyForRoot(step) : undefined;
-    if (home !== undefined) joined.set(home, []);
     const outages = this.#outages.take(record);
     const ended = [...problemsEndedBy(record), ...outages.ended, ...moot];
-    for (const [story, since] of this.#end(ended))
-      if (!joined.has(story)) joined.set(story, [{ step: since, inferred: true }]);
+    const homes = this.#homesOf(step, ended);
+    const relieved = new Map(this.#end(ended));
+    // Without a cause, a step that ends a problem continues the story of that problem.
+    if (homes.size === 0)
+      for (const [story, since] of [...relieved].slice(-1))
+        homes.set(story, [{ step: since, inferred: true }]);
     const gone = problemsGoneWith(record);
     for (const [story] of this.#end(gone)) story.forget(gone);
-    for (const [story, causes] of joined) {
-      if (record.group !== undefined) this.#byGroup.set(record.group, story);
-      for (const key of story.add(step, causes, { ended, outages: outages.begun, moot: this.#moot }))
-        this.#waiting.set(key, (this.#waiting.get(key) ?? new Set()).add(story));
+    for (const [story, since] of relieved) if (!homes.has(story)) story.relieve(step, since, ended);
+    for (const [story, links] of homes) {
+      const adopted = this.#adoptCauses(story, step).filter((link) => !links.includes(link));
+      this.#add(story, step, [...links, ...adopted], { ended, outages: outages.begun });
     }
-    if (joined.size > 0) this.#storiesOf.set(step, [...joined.keys()]);
+  }
+
+  #add(
+    story: Story,
+    step: LinkedStep,
+    causes: readonly Link[],
+    effects: Pick<Effects, 'ended' | 'outages'>,
+  ): void {
+    if (step.record.group !== undefined) this.#byGroup.set(step.record.group, story);
+    const latestFailureMs = this.stories.at(-1)?.startMs ?? 0;
+    for (const key of story.add(step, causes, { ...effects, moot: this.#moot, latestFailureMs }))
+      this.#waiting.set(key, (this.#waiting.get(key) ?? new Set()).add(story));
+    this.#storiesOf.set(step, [...(this.#storiesOf.get(step) ?? []), story]);
+  }
+
+  /** Adds the causes that only matter because of this step, such as the change before an outage. */
+  #adoptCauses(story: Story, step: LinkedStep): Link[] {
+    const latent = step.causes.filter(
+      (cause) => this.#isLatent(cause.step) && !this.#storiesOf.has(cause.step),
+    );
+    for (const { step: cause } of latent) {
+      this.#adoptCauses(story, cause);
+      story.mention(
+        cause,
+        cause.causes.filter((link) => story.steps.has(link.step)),
+      );
+      this.#storiesOf.set(cause, [story]);
+    }
+    return latent;
+  }
+
+  #isLatent({ record: { kind, timeMs, untilMs, instance } }: LinkedStep): boolean {
+    if (kind === 'app.changed' || kind === 'app.affected' || kind === 'machine.overloaded') return true;
+    if (kind !== 'component.silent' || untilMs === undefined || untilMs - timeMs >= stallMinMs) return false;
+    const stalls = ({ fromMs }: Span) => covers({ fromMs: timeMs, toMs: untilMs }, fromMs);
+    return !/^(etcd-raft|apiserver)-/.test(instance) || !this.#circumstances.noWrites.some(stalls);
+  }
+
+  #waitingFor(keys: readonly string[]): [Story, Link[]] | undefined {
+    const found = keys.flatMap((key) =>
+      [...(this.#waiting.get(key) ?? [])].flatMap((story): [Story, Link[]][] => {
+        const since = story.since(key);
+        return since === undefined ? [] : [[story, [{ step: since, inferred: true }]]];
+      }),
+    );
+    return newest(found);
+  }
+
+  /** Returns the story of a step with its causes there. Only a repair of several failures has several. */
+  #homesOf(step: LinkedStep, ended: readonly string[]): Map<Story, Link[]> {
+    const { kind, subject, instance } = step.record;
+    const ofCauses = new Map<Story, Link[]>();
+    for (const cause of step.causes)
+      for (const story of this.#storiesOf.get(cause.step) ?? [])
+        ofCauses.set(story, [...(ofCauses.get(story) ?? []), cause]);
+    if (kind === 'command.mended') return ofCauses;
+    // An election belongs to the latest failure that waits for it, whichever member begins it.
+    const isElection = /^raft\.(preCampaign|preVote|campaign|vote|elected|committed)$/.test(kind);
+    const leaderless = isElection
+      ? this.#waitingFor([noMajority, noLeader, `leader ${instance}`])
+      : undefined;
+    if (leaderless !== undefined && !ofCauses.has(leaderless[0])) ofCauses.set(...leaderless);
+    const keys =
+      isElection || (kind.startsWith('raft.') && kind !== 'raft.majorityBack') ? [] : [subject, ...ended];
+    const concerned = [...ofCauses].filter(([story]) => keys.some((key) => story.since(key) !== undefined));
+    const home =
+      newest(concerned) ?? newest([...ofCauses]) ?? this.#explained(step) ?? this.#storyForRoot(step);
+    return new Map(home === undefined ? [] : [home]);
+  }
+
+  /** Finds the story for another sign of a failure that is known already. */
+  #explained(step: LinkedStep): [Story, Link[]] | undefined {
+    const { record, timeMs, causes } = step;
+    const { kind, subject } = record;
+    if (isEnd(record)) return this.#waitingFor([subject]);
+    if (kind === 'component.silent')
+      return this.#waitingFor([subject, `silent ${nameOf(subject)}`, `paused ${nameOf(subject)}`]);
+    const linked = (story: Story | undefined, cause = story?.first): [Story, Link[]] | undefined =>
+      story && cause && [story, [{ step: cause, inferred: true }]];
+    if (kind === 'app.failing') {
+      const again = this.#waitingFor([`app ${subject}`]);
+      if (again !== undefined || leadsToChange(step)) return again;
+      const removal = (story: Story) =>
+        story
+          .stepsAbout(nameOf(subject))
+          .findLast((other) => other.record.kind === 'endpoint.removed' && timeMs - other.timeMs < expiryMs);
+      const taker = this.stories.findLast(removal);
+      if (taker !== undefined) return linked(taker, removal(taker));
+      return linked(
+        this.stories.findLast((story) => story.touchesTraffic && timeMs <= story.troubledUntilMs + longMs),
+      );
+    }
+    if (
+      !/^(lease\.(lost|holderLost)|node\.lost)$/.test(kind) ||
+      causes.some((cause) => this.#isLatent(cause.step))
+    )
+      return undefined;
+    const outage = this.#circumstances.noWrites.findLast(
+      ({ fromMs, toMs }) => toMs - fromMs >= longMs && covers({ fromMs, toMs: toMs + expiryMs }, timeMs),
+    );
+    const during = outage && { fromMs: outage.fromMs - longMs, toMs: outage.toMs };
+    return (
+      during && linked(this.stories.findLast((story) => story.touchesApi && covers(during, story.startMs)))
+    );
   }
 
   /**
@@ -142,19 +288,45 @@ class Assembly {
   /**
    * Returns the story for a step whose causes are in no story, or undefined if the step begins no incident.
    */
-  #storyForRoot(step: LinkedStep): Story | undefined {
+  #storyForRoot(step: LinkedStep): [Story, Link[]] | undefined {
     const { record, timeMs } = step;
-    if (!beginsIncident(record)) return undefined;
-    if (symptoms.has(record.kind) && this.#isStarting(step)) return undefined;
-    const ofGroup = this.#byGroup.get(record.group ?? '');
-    if (ofGroup !== undefined && timeMs - ofGroup.lastMs < groupMs) return ofGroup;
-    const known = this.stories
-      .slice(-10)
-      .findLast(({ roots }) => roots.some((root) => cameTogether(root, step)));
-    if (known !== undefined) return known;
-    const story = new Story();
-    this.stories.push(story);
-    return story;
+    if (!beginsIncident(record) || this.#isLatent(step)) return undefined;
+    const stall = step.causes.find((cause) => cause.step.record.kind === 'component.silent')?.step;
+    if (symptoms.has(record.kind) && stall === undefined && this.#isStarting(step)) return undefined;
+    const shortage = stall === undefined ? this.#shortageBehind(step) : undefined;
+    const links = shortage === undefined ? [] : [{ step: shortage, inferred: true }];
+    step.causes = [...step.causes, ...links];
+    const group = shortage === undefined ? (record.group ?? '') : 'shortage';
+    const ofGroup = this.#byGroup.get(group);
+    const isRecent =
+      ofGroup !== undefined && timeMs - ofGroup.lastMs < (shortage === undefined ? groupMs : shortageGroupMs);
+    const together = () =>
+      this.stories.slice(-10).findLast(({ roots }) => roots.some((root) => cameTogether(root, step)));
+    const known = isRecent ? ofGroup : (this.#storyOfLatentCause(step) ?? together());
+    const story = known ?? new Story(stall ?? step);
+    if (known === undefined) this.stories.push(story);
+    if (shortage !== undefined) this.#byGroup.set(group, story);
+    return [story, links];
+  }
+
+  /** Another symptom may have brought the same change into a story, by way of other steps. */
+  #storyOfLatentCause(step: LinkedStep): Story | undefined {
+    return step.causes
+      .filter((cause) => this.#isLatent(cause.step))
+      .map((cause) => this.#storiesOf.get(cause.step)?.[0] ?? this.#storyOfLatentCause(cause.step))
+      .find((story) => story !== undefined);
+  }
+
+  /** A silence is only put down to a shortage if that kept the component itself waiting for seconds. */
+  #shortageBehind({ record, timeMs }: LinkedStep): LinkedStep | undefined {
+    const isSilence = record.kind === 'component.silent' && record.untilMs === undefined;
+    if (!isSilence && (!symptoms.has(record.kind) || record.kind === 'node.missed')) return undefined;
+    return this.#circumstances.shortages.findLast(
+      ({ timeMs: fromMs, record: { instance, untilMs = fromMs } }) =>
+        isSilence
+          ? instance === record.instance && fromMs <= timeMs && untilMs >= timeMs + stallMinMs
+          : covers({ fromMs, toMs: untilMs + shortageMs }, timeMs),
+    );
   }
 
   #isStarting({ record, timeMs }: LinkedStep): boolean {
@@ -172,12 +344,23 @@ function cameTogether(earlier: LinkedStep, later: LinkedStep): boolean {
   const apartMs = later.timeMs - earlier.timeMs;
   if (symptoms.has(first.kind) && symptoms.has(second.kind)) return apartMs < sameMachineMs;
   if (!first.kind.startsWith('component.') || !second.kind.startsWith('component.')) return false;
-  const [machine, other] = [first, second].map(({ subject }) => {
-    const instance = instanceNamed(subject.slice('component/'.length));
-    return instance && machineOf(instance);
-  });
+  // Everything that ended while history-0 was down has the same vague time.
+  if ([first, second].some((record) => isEnd(record) && record.latestMs !== undefined)) return false;
+  const machine = machineNameOf(nameOf(first.subject));
+  if (machine !== undefined && machine === machineNameOf(nameOf(second.subject)))
+    return apartMs < sameMachineMs;
   const areBothSilent = first.kind === 'component.silent' && second.kind === 'component.silent';
-  return (
-    apartMs < (areBothSilent || (machine !== undefined && machine === other) ? sameMachineMs : togetherMs)
+  const mayCoincide = (second.earliestMs ?? later.timeMs) <= (first.latestMs ?? earlier.timeMs);
+  return apartMs < togetherMs || (areBothSilent && mayCoincide);
+}
+
+function newest(candidates: readonly [Story, Link[]][]): [Story, Link[]] | undefined {
+  return candidates.toSorted(([a], [b]) => a.startMs - b.startMs).at(-1);
+}
+
+function leadsToChange({ causes }: LinkedStep): boolean {
+  return causes.some(
+    ({ step }) =>
+      step.record.kind === 'app.changed' || (step.record.kind === 'app.affected' && leadsToChange(step)),
   );
 }

@@ -7,6 +7,9 @@ const noticeMs = 2_000;
 /** A component may notice a failure this long after it is over, for example because it was paused itself. */
 const aftermathMs = 5_000;
 
+/** The last messages of a failed component are handled within this time. */
+const inFlightMs = 250;
+
 /** A step with the steps that its causes name. */
 export interface LinkedStep {
   readonly record: StepRecord;
@@ -67,6 +70,12 @@ function isNoticedLate({ record: { kind } }: LinkedStep): boolean {
 function withoutRepeats(records: readonly StepRecord[]): StepRecord[] {
   const lastMs = new Map<string, number>();
   return records.filter(({ kind, subject, text, timeMs }) => {
+    if (kind === 'app.changed') {
+      const change = `${subject} ${timeMs} ${text}`;
+      const isNew = !lastMs.has(change);
+      lastMs.set(change, timeMs);
+      return isNew;
+    }
     const isFromChaosClient = subject === 'link/chaos-0/etcd-raft';
     if (kind !== 'container.crashed' && !isFromChaosClient) return true;
     const isRepeat =
@@ -124,13 +133,35 @@ class StepIndex {
         cause.kind === 'failure' ? this.#failure(cause, effect) : this.#named(cause.kind, cause, effect);
       if (link !== undefined && !links.some(({ step }) => step === link.step)) links.push(link);
     }
-    return links;
+    return this.#areStale(links, effect) ? [] : links;
+  }
+
+  /**
+   * A failure does not explain the loss of a leader that the member has found after it, or of a majority that
+   * has answered long after it. An active fault can act at any time.
+   */
+  #areStale(links: readonly Link[], effect: LinkedStep): boolean {
+    const { kind, instance, subject } = effect.record;
+    if (kind !== 'raft.leaderLost' && kind !== 'raft.steppedDown') return false;
+    const found = (['raft.followed', 'raft.committed'] as const).map(
+      (sort) => this.#latest(sort, `by/${instance}`, effect, 0)?.timeMs ?? 0,
+    );
+    return links.every(({ step: { record, timeMs } }) => {
+      if (record.kind === 'fault.injected') return false;
+      const isOld =
+        kind === 'raft.steppedDown' && record.subject !== subject && effect.timeMs - timeMs > 2 * aftermathMs;
+      return isOld || (record.latestMs ?? timeMs) + inFlightMs < Math.max(...found);
+    });
   }
 
   #named(kind: StepKind, { subject, withinMs, inferred }: StepCause, effect: LinkedStep): Link | undefined {
     const step = this.#latest(kind, subject, effect);
     if (step === undefined || effect.timeMs - step.timeMs > (withinMs ?? Number.POSITIVE_INFINITY))
       return undefined;
+    if (step.record.subject === 'command/pause') {
+      const isResumed = this.#isOver(step, subject, effect.timeMs - clockErrorMs);
+      if (isResumed || effect.record.kind === 'component.ended') return undefined;
+    }
     const sequel = sequels[kind];
     const next = sequel === undefined ? undefined : this.#latest(sequel, subject, effect, 0);
     return next !== undefined && next.timeMs > step.timeMs
@@ -146,13 +177,17 @@ class StepIndex {
     const observer = `component/${effect.record.instance}`;
     const own = this.#ownFailure(subject, effect);
     // The link is certain only if the observer saw the connection close.
-    if (own !== undefined)
-      return { step: own, inferred: inferred === true || own.record.kind === 'component.silent' };
+    const ownLink = own && {
+      step: own,
+      inferred: inferred === true || own.record.kind === 'component.silent',
+    };
+    if (own !== undefined && !this.#isOver(own, own.record.subject, effect.timeMs)) return ownLink;
     const step =
       this.#command(subject, effect) ??
       this.#fault(subject, effect) ??
       (inferred === true ? this.#observerFailure(observer, effect) : undefined);
-    return step && { step, inferred: true };
+    // A failure that is over yields to a later one.
+    return step !== undefined && step.timeMs > (own?.timeMs ?? 0) ? { step, inferred: true } : ownLink;
   }
 
   /**
@@ -258,12 +293,13 @@ class StepIndex {
 }
 
 /** Returns the subjects by which causes can name a step. `component/kube-proxy` stands for any instance. */
-function namesOf({ subject, targets = [], sendsSignals }: StepRecord): string[] {
+function namesOf({ kind, instance, subject, targets = [], sendsSignals }: StepRecord): string[] {
   const prefixes = sendsSignals === true ? ['component', 'process'] : ['component'];
   const anyInstance = subject.startsWith('component/') ? [subject.replace(/-\d+$/, '')] : [];
   return [
     subject,
     ...anyInstance,
+    ...(kind.startsWith('raft.') ? [`by/${instance}`] : []),
     ...prefixes.flatMap((prefix) => targets.map((name) => `${prefix}/${name}`)),
   ];
 }

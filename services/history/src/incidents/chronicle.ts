@@ -1,3 +1,4 @@
+import type { Availability, ServiceAvailability } from '@kubelab/history/availability';
 import type { StepRecord } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { type Cursor, parseLines } from '../storage/block.js';
@@ -5,8 +6,10 @@ import type { DataFolder } from '../storage/data-folder.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 import { takingTurns } from '../storage/turns.js';
 import type { Archive, Entry } from './archive.js';
-import { assembleStories, beginsIncident } from './assemble.js';
+import { beginsIncident, shutdownPeriods } from './assemble.js';
+import { intervalOf, joined, overlap, type Span } from './spans.js';
 import { type Story, undecidedMs } from './story.js';
+import { measure, type Told, tell } from './tell.js';
 
 /** Without a reader, incidents are assembled and saved this long after a new step. */
 const saveAfterMs = 10_000;
@@ -24,7 +27,19 @@ const saveFactor = 200;
 /** Limit of history-0's own steps that are kept in memory while the disk is full. */
 const unsavedMax = 1_000;
 
+/** The figures of an incident that stays ongoing without steps are updated this often. */
+const refreshMs = 5_000;
+/** Later knowledge moves the time of a failure by at most this much. */
+const redatedMs = 2_500;
+
+interface Period {
+  readonly sinceMs: number;
+  readonly untilMs: number;
+}
+
 interface Parts {
+  readonly isCompose: boolean;
+  readonly services: (period: Period) => Promise<ServiceAvailability[]>;
   readonly world: World;
   readonly folder: DataFolder;
   readonly steps: SegmentLog;
@@ -59,7 +74,12 @@ export class Chronicle {
     const [fromMs, toMs] = [Math.min(...times), Math.max(...times)];
     await this.#parts.steps.append({ fromMs, toMs, cursor }, body);
     const matters =
-      this.#changedMs !== undefined || records.some(beginsIncident) || this.#active(fromMs).length > 0;
+      this.#changedMs !== undefined ||
+      records.some(
+        (record) =>
+          beginsIncident(record) || record.kind === 'component.stalled' || record.kind === 'api.served',
+      ) ||
+      this.#active(fromMs).length > 0;
     if (matters) this.#changed(fromMs);
   }
 
@@ -74,6 +94,22 @@ export class Chronicle {
   async update(): Promise<void> {
     if (this.#parts.world.clock.monotonicMs() >= this.#restUntilMs)
       await this.#inTurn(() => this.#assemble());
+  }
+
+  /** Returns what clients got in a period, whether or not it belongs to an incident. */
+  async availability(period: Period): Promise<Availability> {
+    const { steps, isCompose, components, services } = this.#parts;
+    const records = await this.#records(this.#beginning(period.sinceMs));
+    const { api, records: known } = measure({ records, components: components(), isCompose });
+    const asked = { fromMs: period.sinceMs, toMs: period.untilMs };
+    const within = (spans: readonly Span[]) =>
+      joined(spans.filter((span) => overlap(span, asked))).map(intervalOf);
+    const expired = { fromMs: 0, toMs: steps.status().oldestMs ?? period.untilMs };
+    const unmeasured = within([expired, ...api.unmeasured, ...shutdownPeriods(known)]);
+    return {
+      api: { noWrites: within(api.writes), noReads: within(api.reads), unmeasured },
+      services: await services(period),
+    };
   }
 
   async close(): Promise<void> {
@@ -114,42 +150,58 @@ export class Chronicle {
   }
 
   async #assemble(): Promise<void> {
-    const { world, steps, archive } = this.#parts;
+    const { world, steps, archive, components, isCompose } = this.#parts;
     const nowMs = world.clock.nowMs();
     await this.#saveOwn();
-    // An incident can also recover because nothing has happened for a while.
+    // An incident also changes with the counts of connections, and because nothing happens for a while.
     const isWaiting = ({ summary }: Entry) =>
-      summary.state === 'ongoing' && summary.lastMs + undecidedMs > this.#assembledMs;
+      (summary.state === 'ongoing' && summary.lastMs + undecidedMs > this.#assembledMs) ||
+      summary.lastMs + refreshMs > this.#assembledMs ||
+      (isOpen(summary) && nowMs - this.#assembledMs > Math.max(refreshMs, saveFactor * this.#tookMs));
     const changedMs = this.#changedMs ?? (archive.entries().some(isWaiting) ? nowMs : undefined);
     if (changedMs === undefined) return;
     this.#changedMs = undefined;
     this.#assembledMs = nowMs;
     const fromMs = this.#beginning(changedMs);
-    const records: StepRecord[] = [];
-    for await (const { body } of steps.blocks({ sinceMs: fromMs - leadMs }))
-      records.push(...parseLines<StepRecord>(body));
+    const records = await this.#records(fromMs);
+    const services = await this.#parts.services({ sinceMs: fromMs - leadMs, untilMs: nowMs });
     const startedMs = world.clock.monotonicMs();
-    const stories = assembleStories([...records, ...this.#unsaved], this.#parts.components());
+    const stories = tell({ records, services, components: components(), isCompose, nowMs });
     this.#tookMs = world.clock.monotonicMs() - startedMs;
     this.#restUntilMs = world.clock.monotonicMs() + restFactor * this.#tookMs;
     // Leave older incidents alone: their first steps have expired, so they cannot be assembled again.
-    await this.#replaceIncidents(stories, Math.max(fromMs, steps.status().oldestMs ?? 0) - 1, nowMs);
+    await this.#replaceIncidents(stories, Math.max(fromMs, steps.status().oldestMs ?? 0) - 1);
+  }
+
+  async #records(fromMs: number): Promise<StepRecord[]> {
+    const records: StepRecord[] = [];
+    for await (const { body } of this.#parts.steps.blocks({ sinceMs: fromMs - leadMs }))
+      records.push(...parseLines<StepRecord>(body));
+    return [...records, ...this.#unsaved];
   }
 
   /** Replaces the incidents that began after `fromMs`. */
-  async #replaceIncidents(stories: readonly Story[], fromMs: number, nowMs: number): Promise<void> {
+  async #replaceIncidents(stories: readonly Told[], fromMs: number): Promise<void> {
     const { archive, folder } = this.#parts;
     const known = archive.entries();
     const byMark = new Map(known.flatMap((entry) => entry.marks.map((mark) => [mark, entry] as const)));
     const outdated = new Set(known.filter(({ summary }) => summary.startMs >= fromMs));
-    for (const story of stories) {
-      const marks = marksOf(story);
-      const same = marks.flatMap((mark) => byMark.get(mark) ?? []);
-      const entry = same.find((candidate) => outdated.has(candidate));
-      const incident = story.toIncident(nowMs);
-      if (incident.startMs < fromMs) continue;
-      if (entry !== undefined) outdated.delete(entry);
-      archive.put({ id: entry?.summary.id ?? archive.nextId(), ...incident }, marks);
+    const claim = (candidates: readonly Entry[]) =>
+      candidates.find((candidate) => outdated.delete(candidate));
+    const recent = stories
+      .filter(({ incident }) => incident.startMs >= fromMs)
+      .map(({ story, incident }) => {
+        const marks = marksOf(story);
+        return { incident, marks, same: claim(marks.flatMap((mark) => byMark.get(mark) ?? [])) };
+      });
+    for (const { incident, marks, same } of recent) {
+      const isRedated = ({ summary }: Entry) =>
+        Math.abs(summary.startMs - incident.startMs) < redatedMs &&
+        summary.subjects.some((subject) => incident.subjects.includes(subject));
+      const entry = same ?? claim([...outdated].filter(isRedated));
+      // An earlier version stored this incident, and measured nothing.
+      const effect = entry !== undefined && entry.summary.effect === undefined ? undefined : incident.effect;
+      archive.put({ id: entry?.summary.id ?? archive.nextId(), ...incident, effect }, marks);
     }
     for (const { summary, marks } of known) {
       const lost = summary.startMs < fromMs && isOpen(summary) ? await archive.read(summary.id) : undefined;
@@ -167,7 +219,7 @@ export class Chronicle {
     );
     for (const { summary } of this.#parts.archive.entries().reverse())
       if (summary.lastMs >= fromMs) fromMs = Math.min(fromMs, summary.startMs);
-    return fromMs;
+    return fromMs - redatedMs;
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Incident, IncidentList } from '@kubelab/history/incidents';
+import type { Incident, IncidentList, IncidentSummary } from '@kubelab/history/incidents';
 import type { StepRecord } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { Keeper, KeeperContext, Question } from '../keeper.js';
@@ -6,14 +6,18 @@ import { numberIn, periodIn } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
 import { Archive } from './archive.js';
 import { Chronicle, isOpen } from './chronicle.js';
+import { intervalOf, overlap } from './spans.js';
 import { watchSources } from './watcher.js';
 
+const periodDefaultMs = 900_000;
+const overlappingMax = 10;
 const stepsShare = 0.016;
 const incidentsShare = 0.04;
 /** A fixed limit, whatever the history's size, because all steps may be in memory at once. */
 const stepsBytesMax = 16 * 2 ** 20;
 
-export async function keepIncidents(context: KeeperContext): Promise<Keeper> {
+/** One of the `others` has the measurements of Services. */
+export async function keepIncidents(context: KeeperContext, others: readonly Keeper[]): Promise<Keeper> {
   const { world, folder, gaps } = context;
   const { limits } = folder;
   const steps = await folder.openLog('steps', Math.min(stepsShare, stepsBytesMax / limits.bytesMax));
@@ -25,14 +29,17 @@ export async function keepIncidents(context: KeeperContext): Promise<Keeper> {
     folder,
     steps,
     archive,
+    isCompose: context.compose !== undefined,
+    services: async (period) => others.find((keeper) => keeper.services)?.services?.(period) ?? [],
     components: () => context.sources.list().map(({ name }) => name),
   });
+  const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, steps.cursor(name)?.run]));
   const watcher = await watchSources(context, {
     store: (record) => chronicle.record(record),
-    isKnown: (source) => steps.cursor(source) !== undefined,
+    earlierRun: (source) => earlierRuns.get(source),
+    open: archive.entries().flatMap(({ summary }) => summary.open),
     awaited: archive.entries().flatMap(({ summary }) => (isOpen(summary) ? summary.subjects : [])),
   });
-  const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, steps.cursor(name)?.run]));
   const current = async ({ reader }: Question) => {
     reader.requireOperator('incidents');
     await chronicle.update();
@@ -42,13 +49,16 @@ export async function keepIncidents(context: KeeperContext): Promise<Keeper> {
     lanes: {
       steps: {
         cursor: (source) => steps.cursor(source),
-        opened: (source, run) => {
-          if (earlierRuns.get(source) === run) watcher.ranOn();
-        },
+        opened: watcher.opened,
         append: (head, body) => chronicle.append(head.cursor, parseLines<StepRecord>(body), body),
       },
     },
     methods: {
+      availability: async ({ reader, fields }) => {
+        reader.requireOperator('the availability');
+        const { untilMs = world.clock.nowMs(), sinceMs = untilMs - periodDefaultMs } = periodIn(fields);
+        return chronicle.availability({ sinceMs, untilMs });
+      },
       incidents: async (question): Promise<IncidentList> => {
         const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = periodIn(question.fields);
         const all = await current(question);
@@ -64,7 +74,11 @@ export async function keepIncidents(context: KeeperContext): Promise<Keeper> {
             all.length === 0 ? 'there has been no incident' : `there is no incident ${id}`,
           );
         const period = { sinceMs: incident.startMs, untilMs: incident.lastMs + 60_000 };
-        return { ...incident, gaps: await gaps.find(period, ({ lane }) => lane === 'steps') };
+        return {
+          ...incident,
+          overlapping: overlapping(incident, all),
+          gaps: await gaps.find(period, ({ lane }) => lane === 'steps'),
+        };
       },
     },
     close: async () => {
@@ -72,4 +86,17 @@ export async function keepIncidents(context: KeeperContext): Promise<Keeper> {
       await chronicle.close();
     },
   };
+}
+
+function overlapping(incident: IncidentSummary, all: readonly IncidentSummary[]): Incident['overlapping'] {
+  const spanOf = (summary: IncidentSummary) => ({
+    fromMs: summary.startMs,
+    toMs: isOpen(summary) ? Number.POSITIVE_INFINITY : (summary.repairedMs ?? summary.lastMs),
+  });
+  const distance = ({ startMs }: IncidentSummary) => Math.abs(startMs - incident.startMs);
+  return all
+    .filter((other) => other.id !== incident.id && overlap(spanOf(other), spanOf(incident)))
+    .sort((a, b) => distance(a) - distance(b))
+    .slice(0, overlappingMax)
+    .map((other) => ({ id: other.id, title: other.title, ...intervalOf(spanOf(other)) }));
 }

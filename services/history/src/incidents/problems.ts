@@ -1,5 +1,5 @@
 import type { StepRecord } from '@kubelab/telemetry';
-import { instanceNamed } from '@kubelab/topology';
+import { kindOf, nameOf } from './absences.js';
 
 /** Something that is wrong from one step until another. */
 export interface Problem {
@@ -15,7 +15,9 @@ export interface Problem {
 /** The key of the problem that begins when a leader steps down, unless it has a successor already. */
 export const noLeader = 'no leader';
 
-const nameOf = (subject: string) => subject.slice(subject.indexOf('/') + 1);
+export const noMajority = 'no majority';
+
+export const downText = (name: string): string => `${name} is down`;
 const repair = (key: string, text: string): Problem => ({ key, text, blocks: false });
 const blocker = (key: string, text: string): Problem => ({ key, text, blocks: true });
 
@@ -35,7 +37,7 @@ export function problemsFrom(step: StepRecord): Problem[] {
     case 'component.failed':
     case 'component.ended':
     case 'component.exited':
-      return [repair(subject, `${name} is down`)];
+      return [repair(subject, downText(name))];
     case 'component.silent':
       return [repair(`silent ${name}`, `${name} does not answer`), ...missedNode(name)];
     case 'connection.lost':
@@ -47,6 +49,10 @@ export function problemsFrom(step: StepRecord): Problem[] {
         repair(`leader ${instance}`, `${instance} knows no leader`),
         blocker(noLeader, 'the store has no leader'),
       ];
+    case 'raft.majorityLost':
+      return [blocker(noMajority, 'the store has no majority')];
+    case 'app.failing':
+      return [blocker(`app ${subject}`, step.title ?? `${subject} does not work`)];
     case 'raft.elected':
       return [blocker(`leader ${instance}`, `the new leader ${instance} has not committed anything`)];
     case 'lease.holderLost':
@@ -73,7 +79,7 @@ export function problemsFrom(step: StepRecord): Problem[] {
 }
 
 function missedNode(name: string): Problem[] {
-  if (instanceNamed(name)?.description.kind !== 'kubelet') return [];
+  if (kindOf(name) !== 'kubelet') return [];
   return [blocker(`missed ${name}`, `${name} still counts as Ready`)];
 }
 
@@ -95,6 +101,10 @@ export function problemsEndedBy(step: StepRecord): string[] {
       return [subject, `silent ${name}`, `missed ${name}`, `paused ${name}`];
     case 'component.answering':
       return [`silent ${name}`, `missed ${name}`, `paused ${name}`];
+    case 'raft.majorityBack':
+      return [noMajority];
+    case 'app.recovered':
+      return [`app ${subject}`];
     case 'raft.committed':
     case 'raft.followed':
       return [`leader ${instance}`, noLeader];

@@ -2,35 +2,37 @@ import type { Step, StepCause, StepRecord } from '@kubelab/telemetry';
 import { limits } from '@kubelab/wire';
 import { aborted, type Timer } from '@kubelab/world';
 import type { KeeperContext, Source } from '../keeper.js';
+import { Downtime, type RecordStep } from './downtime.js';
+import { takeOverRun } from './last-run.js';
+import { guess, signalsTo } from './observations.js';
+import { downText } from './problems.js';
 
-/** A command or a fault that is older than this is not taken as the reason for an exit or a silence. */
-const commandMs = 3_000;
 /** Silence is recorded after this time, in which history-0 finds out whether it is cut off itself. */
 const confirmMs = 2_000;
 /**
- * A component that is still missing this long after the start of history-0 is taken to have failed before
- * that start.
+ * A component that is still missing this long after the start of history-0 has failed before that start. The
+ * first two apply if the cluster has kept running: to one that refuses connections, and to any.
  */
-const missingMs = 60_000;
+const missingMs = { refusing: 3_000, running: 15_000, starting: 60_000 };
 /** A component leaves the list of peers within this time after the command that removes it. */
 const removalMs = 60_000;
 
 interface WatcherParts {
   readonly store: (record: StepRecord) => Promise<void>;
-  /** Whether the component has ever run. */
-  readonly isKnown: (source: string) => boolean;
+  /** Returns the run of a component that the previous process of history-0 knew, if any. */
+  readonly earlierRun: (source: string) => number | string | undefined;
   /** The subjects of the incidents that are open at the start. */
   readonly awaited: readonly string[];
+  /** The problems that incidents have at the start, as sentences. */
+  readonly open: readonly string[];
 }
 
 interface Watcher {
-  /** Call it for a component that has run since before history-0 started. */
-  ranOn(): void;
+  /** Call it when the journal of a run of a component begins to arrive. */
+  opened(source: string, run: number): void;
   /** Records that history-0 stops in an orderly way. */
   stop(): Promise<void>;
 }
-
-type RecordStep = (instance: string, step: Step) => Promise<void>;
 
 /**
  * Records that a component exited or fell silent, which it cannot report itself. history-0 sees both on its
@@ -38,21 +40,16 @@ type RecordStep = (instance: string, step: Step) => Promise<void>;
  */
 export async function watchSources(
   context: KeeperContext,
-  { store, isKnown, awaited }: WatcherParts,
+  { store, earlierRun, awaited, open }: WatcherParts,
 ): Promise<Watcher> {
-  const { world, telemetry, folder, sources } = context;
+  const { world, telemetry, sources } = context;
   const { instance: self, tracer } = telemetry;
   const record: RecordStep = (instance, step) =>
     store({ ...step, instance, timeMs: step.timeMs ?? tracer.nowMs() });
   const subject = `component/${self}`;
-  const runningMarkerPath = `${folder.path}/running`;
-  if (await world.disk.exists(runningMarkerPath)) {
-    const text = 'had ended before this time without stopping; components have kept their records for it';
-    const causes = signalsTo(self);
-    const timeMs = telemetry.journal.run - 1;
-    await record(self, { kind: 'component.ended', subject, text, causes, timeMs, inferred: true });
-  }
-  await folder.attempt(() => world.disk.writeFileAtomic(runningMarkerPath, ''));
+  const run = await takeOverRun(context);
+  const downtime = new Downtime(context, run.lastRun, record);
+  await downtime.recordOwnEnd();
   const present = sources.list().map(({ name }) => name);
   for (const [, name = ''] of [...new Set(awaited)].map((text) => /^component\/(.+)$/.exec(text) ?? []))
     if (name !== '' && !present.includes(name)) await record(name, removal(name));
@@ -66,23 +63,30 @@ export async function watchSources(
     watches.delete(watch);
     if (!context.stopping.aborted) await record(source.name, removal(source.name));
   });
-  const first = [...watches];
-  const lookForMissing = () => {
-    for (const watch of first) if (watches.has(watch) && isKnown(watch.name)) watch.recordIfMissing();
-  };
-  const looking = world.timers.setTimeout(lookForMissing, missingMs);
-  let hasResumed = false;
+  const first = [...watches].filter(({ name }) => !open.includes(downText(name)));
+  const looks = Object.values(missingMs).map((afterMs) =>
+    world.timers.setTimeout(() => {
+      if (!downtime.hasClusterRunOn && afterMs < missingMs.starting) return;
+      for (const watch of first) {
+        if (!watches.has(watch) || earlierRun(watch.name) === undefined || !watch.isMissing) continue;
+        if (watch.isRefusing && downtime.hasClusterRunOn) watch.endedUnseen(downtime.unseenEnd(watch.name));
+        else if (afterMs > missingMs.refusing) watch.recordMissing();
+      }
+    }, afterMs),
+  );
+  const runs = new Map<string, number>();
   return {
-    ranOn: () => {
-      if (!hasResumed)
-        void record(self, { kind: 'history.resumed', subject, text: 'finds the cluster running' });
-      hasResumed = true;
+    opened: (name, number) => {
+      if (!runs.has(name) && name !== self) downtime.found(name, number, earlierRun(name));
+      if (runs.has(name) && runs.get(name) !== number)
+        for (const watch of watches) if (watch.name === name) watch.restarted();
+      runs.set(name, number);
     },
     stop: async () => {
-      looking.cancel();
+      for (const look of looks) look.cancel();
       await watching;
       await record(self, { kind: 'history.stopped', subject, text: 'stops together with the whole cluster' });
-      await folder.attempt(() => world.disk.remove(runningMarkerPath));
+      await run.stop();
     },
   };
 }
@@ -93,18 +97,6 @@ function removal(name: string): Step {
   return { kind: 'component.removed', subject, text: 'is no longer part of the cluster', causes };
 }
 
-function guess(kind: StepCause['kind'], subject: string, withinMs?: number): StepCause {
-  return { kind, subject, withinMs, inferred: true, otherwise: true };
-}
-
-/** Returns the commands and faults that may have killed or paused a process. */
-function signalsTo(name: string, withinMs?: number): StepCause[] {
-  return [
-    guess('command.given', `component/${name}`, withinMs),
-    guess('fault.injected', `process/${name}`, withinMs),
-  ];
-}
-
 class SourceWatch {
   readonly #context: KeeperContext;
   readonly #source: Source;
@@ -112,6 +104,9 @@ class SourceWatch {
   readonly #subject: string;
   #state: 'unknown' | 'connected' | 'cut' | 'leaving' | 'silent' | 'ended' = 'unknown';
   #lostMs = 0;
+  #isEndRecorded = true;
+  #deadMachine: string | undefined;
+  isRefusing = false;
   #isSilenceRecorded = false;
   #confirming: Timer | undefined;
   readonly stop: () => void;
@@ -122,9 +117,9 @@ class SourceWatch {
     this.#subject = `component/${source.name}`;
     this.#record = (step) => void record(source.name, { ...step, subject: this.#subject });
     if (source.client.connected) this.#opened();
-    const unfollow = source.follow((event) => {
+    const unfollow = source.follow((event, machine) => {
       if (event === 'opened') this.#opened();
-      else if (event === 'refused') this.#refused();
+      else if (event === 'refused') this.#refused(machine);
       else this.#lost(event);
     });
     this.stop = () => {
@@ -137,8 +132,23 @@ class SourceWatch {
     return this.#source.name;
   }
 
-  recordIfMissing(): void {
-    if (this.#state !== 'unknown') return;
+  get isMissing(): boolean {
+    return this.#state === 'unknown' && !this.#isSilenceRecorded;
+  }
+
+  endedUnseen(step: Step): void {
+    this.#state = 'ended';
+    this.#record({ ...step, machine: this.#deadMachine });
+  }
+
+  /** A new process can answer before a single connection has been refused. */
+  restarted(): void {
+    if (!this.#isEndRecorded)
+      this.#recordEnd('ends: its connection is lost, and a new process answers', this.#lostMs);
+  }
+
+  recordMissing(): void {
+    this.#isSilenceRecorded = true;
     const text = 'is missing: history-0 has not reached it since its own start';
     const causes = [guess('failure', this.#subject)];
     const timeMs = this.#context.telemetry.journal.run;
@@ -149,7 +159,7 @@ class SourceWatch {
     this.#confirming?.cancel();
     // An earlier run of history-0 may have recorded a silence.
     if (this.#state === 'unknown') this.#record({ kind: 'component.answering', text: 'answers history-0' });
-    if (this.#isSilenceRecorded) {
+    else if (this.#isSilenceRecorded) {
       const causes = [
         guess('command.mended', this.#subject, 10_000),
         guess('component.silent', this.#subject),
@@ -163,7 +173,10 @@ class SourceWatch {
   #lost(how: 'cut' | 'leaving' | 'silent'): void {
     const { world, telemetry } = this.#context;
     this.#state = how;
-    this.#lostMs = telemetry.tracer.nowMs();
+    // A silence begins with the ping that gets no answer.
+    this.#lostMs = telemetry.tracer.nowMs() - (how === 'silent' ? limits.silenceMaxMs : 0);
+    this.#isEndRecorded = false;
+    this.#deadMachine = undefined;
     if (how === 'silent') this.#confirming = world.timers.setTimeout(() => this.#silent(), confirmMs);
   }
 
@@ -176,29 +189,38 @@ class SourceWatch {
     this.#isSilenceRecorded = true;
     this.#record({
       kind: 'component.silent',
-      text: 'stops answering: it is paused, cut off or overloaded',
-      causes: signalsTo(this.name, commandMs),
-      // The time when the unanswered ping was sent.
-      timeMs: this.#lostMs - limits.silenceMaxMs,
+      text: 'stops answering, and does not close its connections',
+      causes: signalsTo(this.name),
+      timeMs: this.#lostMs,
+      earliestMs: this.#lostMs - limits.quietMs,
       inferred: true,
     });
   }
 
-  #refused(): void {
+  #refused(machine: string | undefined): void {
     const state = this.#state;
+    this.isRefusing = true;
+    this.#deadMachine = machine;
     if (state === 'unknown' || state === 'connected' || state === 'ended') return;
     this.#confirming?.cancel();
     this.#state = 'ended';
+    if (state === 'leaving') this.#recordEnd('has stopped serving', undefined);
+    else if (state === 'cut')
+      this.#recordEnd('ends: its connections close, and new ones are refused', this.#lostMs);
+    else
+      this.#recordEnd(
+        'has ended: new connections are refused',
+        this.#isSilenceRecorded ? undefined : this.#lostMs,
+      );
     this.#isSilenceRecorded = false;
+  }
+
+  #recordEnd(text: string, timeMs: number | undefined): void {
+    this.#isEndRecorded = true;
     const own = (['component.failed', 'component.stopping'] as const).map(
       (kind): StepCause => ({ kind, subject: this.#subject, otherwise: true }),
     );
-    this.#record({
-      kind: 'component.ended',
-      text:
-        state === 'leaving' ? 'has stopped serving' : 'ends: its connections close, and new ones are refused',
-      causes: [...own, ...signalsTo(this.name, commandMs)],
-      timeMs: state === 'cut' ? this.#lostMs : undefined,
-    });
+    const causes = [...own, ...signalsTo(this.name)];
+    this.#record({ kind: 'component.ended', text, causes, timeMs, machine: this.#deadMachine });
   }
 }

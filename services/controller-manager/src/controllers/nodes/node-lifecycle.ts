@@ -186,7 +186,7 @@ async function syncNode(
   // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
   const hasReadyNode = nodes.some((other) => statusOf(other, 'Ready') === 'True');
   const mayEvict = hasReadyNode && (before.some(evictsForReadiness) || rates.take(node, nodes));
-  if (isBad && !mayEvict) context.steps.spared(node.metadata.name);
+  if (isBad && !mayEvict) context.steps.spared(node.metadata.name, { hasReadyNode });
   const taints = taintsFor(node, mayEvict, timestamp(context.world.clock.nowMs()));
   const labels = outdatedLabels(node);
   if (deepEqual(taints, before) && labels.length === 0) return;

@@ -87,12 +87,13 @@ export class NodeSteps {
   }
 
   /** Records that the eviction rate limit delays the node's taint. */
-  spared(node: string): void {
+  spared(node: string, { hasReadyNode }: { readonly hasReadyNode: boolean }): void {
     const loss = this.#losses.get(node);
     if (loss === undefined || loss.isSpared) return;
     loss.isSpared = true;
     const subject = `node/${node}`;
-    const text = `evicts nothing from ${node} for now: other nodes are lost too`;
+    const reason = hasReadyNode ? 'the rate of evictions is limited' : 'no node is ready to take its pods';
+    const text = `evicts nothing from ${node} for now: ${reason}`;
     this.#tracer?.step({ kind: 'node.spared', subject, text, causes: [{ kind: 'node.notReady', subject }] });
   }
 
@@ -152,6 +153,7 @@ export class NodeSteps {
         setting: '--node-monitor-grace-period-ms',
         value: secondsText(silenceMs),
         kubernetes: gracePeriod,
+        since: 'the last heartbeat',
       };
     const kubernetes = '50 s without heartbeats (--node-monitor-grace-period)';
     return { setting: '--node-restart-grace-period-ms', value: secondsText(restartMs), kubernetes };

@@ -161,6 +161,10 @@ function evictionStep(pod: Pod, taints: readonly Taint[]): Step {
     text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(outlooks, owner ?? 'none') ?? ''}`,
     causes: isLost ? [{ kind: 'node.tainted', subject: `node/${node}` }] : [],
     wait: toleratedMs === 0 ? undefined : { setting, value: secondsText(toleratedMs), kubernetes: '300 s' },
+    remedy:
+      owner === 'StatefulSet' && isLost
+        ? `Pod ${keyOf(pod)} waits for ${node}. If that is off for good, release its pods and disks: kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`
+        : undefined,
     endsHere: owner === undefined ? true : undefined,
   };
 }

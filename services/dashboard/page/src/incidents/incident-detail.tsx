@@ -80,7 +80,14 @@ function Story(props: {
           New steps cannot be read at the moment: {problem}
         </p>
       )}
-      {elementsOf(storyMarkup(incident, rows, { step, chosen, beside: linksOf }))}
+      {elementsOf(
+        storyMarkup(incident, rows, {
+          step,
+          chosen,
+          beside: linksOf,
+          incident: (id) => link('/incidents', String(id)),
+        }),
+      )}
     </article>
   );
 }

@@ -40,7 +40,7 @@ export function IncidentTable() {
                 <th class="number">ID</th>
                 <th>Failure</th>
                 <th>State</th>
-                <th class="number">Worked again after</th>
+                <th class="number">Recovered after</th>
                 <th class="number">Steps</th>
                 <th>Began</th>
               </tr>
@@ -64,6 +64,7 @@ function Row({ incident }: { readonly incident: IncidentSummary }) {
       <td class="number muted">{id}</td>
       <td class="incident-title">
         <a href={link('/incidents', String(id))}>{title}</a>
+        {incident.effect === undefined ? null : <p>{incident.effect.noticed}</p>}
         {open.length === 0 ? null : <p class="muted">Still open: {open.join('; ')}</p>}
       </td>
       <td>

@@ -146,7 +146,7 @@ export class ElectionSteps {
     this.#parts.telemetry.tracer.step({
       kind: 'raft.committed',
       subject,
-      text: `commits the first entry of term ${this.#term} (index ${this.#firstIndex}): writes work again`,
+      text: `commits the first entry of term ${this.#term} (index ${this.#firstIndex}): the store takes writes again`,
       causes: [{ kind: 'raft.elected', subject }],
     });
     this.#firstIndex = undefined;
@@ -191,7 +191,12 @@ export class ElectionSteps {
   #timeout(): StepWait {
     const ms = this.#parts.electionTimeoutMs();
     const value = `${secondsText(ms)} to ${secondsText(2 * ms)}`;
-    return { setting: '--election-timeout', value, kubernetes: '1 s to 2 s in etcd' };
+    return {
+      setting: '--election-timeout',
+      value,
+      kubernetes: '1 s to 2 s in etcd',
+      since: 'the last heartbeat',
+    };
   }
 
   #startCause(): StepCause {

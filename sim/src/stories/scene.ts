@@ -9,14 +9,14 @@ import {
 } from '@kubelab/api';
 import { type Client, Informer } from '@kubelab/client';
 import { operatorsGroup } from '@kubelab/component';
-import type { Incident, IncidentList } from '@kubelab/history/incidents';
+import type { Incident, IncidentList, IncidentSummary } from '@kubelab/history/incidents';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
-import { tlsOf, wirePort } from '../src/kubernetes/control-plane.js';
-import { SimulatedCluster } from '../src/kubernetes/hosts.js';
-import { isReady } from '../src/kubernetes/invariants.js';
-import { deployment } from '../src/kubernetes/manifests.js';
+import { tlsOf, wirePort } from '../kubernetes/control-plane.js';
+import { type ClusterOptions, SimulatedCluster } from '../kubernetes/hosts.js';
+import { isReady } from '../kubernetes/invariants.js';
+import { deployment } from '../kubernetes/manifests.js';
 
 const store = {
   leaseReads: false,
@@ -37,13 +37,15 @@ export class StoryScene {
   readonly simulation: Simulation;
   readonly cluster: SimulatedCluster;
   readonly facts: Fact[] = [];
+  readonly #isolated = new Set<string>();
   readonly #client: Client;
   readonly #pods: Informer<Pod>;
 
-  private constructor(seed: number) {
+  constructor(seed: number, options: Pick<ClusterOptions, 'startHistory' | 'startProxy'> = {}) {
     this.simulation = createSimulation({ seed });
     this.cluster = new SimulatedCluster(this.simulation, {
       settings: { members: 3, nodes: 3, store, faultEveryMsMax: 1 },
+      ...options,
       withLogs: false,
       withHistory: true,
       note: () => undefined,
@@ -95,9 +97,9 @@ export class StoryScene {
     );
   }
 
-  crash(name: string): void {
+  crash(name: string, wholeNode = false): void {
     this.#note('component.ended', `component/${name}`);
-    this.cluster.crash(name);
+    this.cluster.crash(name, wholeNode);
   }
 
   restart(name: string): void {
@@ -107,9 +109,20 @@ export class StoryScene {
 
   /** Blocks all messages between the host and the others, including history-0. */
   isolate(name: string): void {
+    this.#isolated.add(name);
+    this.#setLinks(name);
+  }
+
+  rejoin(name: string): void {
+    this.#isolated.delete(name);
+    this.#setLinks(name);
+  }
+
+  #setLinks(name: string): void {
     for (const other of this.cluster.hosts().filter((host) => host !== name)) {
-      this.simulation.network.setFaults(name, other, { blocked: true });
-      this.simulation.network.setFaults(other, name, { blocked: true });
+      const blocked = this.#isolated.has(name) || this.#isolated.has(other);
+      this.simulation.network.setFaults(name, other, { blocked });
+      this.simulation.network.setFaults(other, name, { blocked });
     }
   }
 
@@ -132,20 +145,26 @@ export class StoryScene {
     return work;
   }
 
-  async incidents(): Promise<Incident[]> {
+  /** Lists the incidents that began after `sinceMs`. */
+  async summaries(sinceMs = 0): Promise<IncidentSummary[]> {
+    const { incidents } = await this.#ask<IncidentList>('incidents', {});
+    return incidents.filter(({ startMs }) => startMs >= sinceMs);
+  }
+
+  async incidents(sinceMs = 0): Promise<Incident[]> {
+    const incidents: Incident[] = [];
+    for (const { id } of await this.summaries(sinceMs)) incidents.push(await this.#ask('incident', { id }));
+    return incidents;
+  }
+
+  async #ask<T>(method: string, head: object): Promise<T> {
     const world = this.simulation.world('reader');
     const context = { world, telemetry: silentTelemetry(world, 'cli', 'reader'), links: createLinks() };
     const addresses = [{ host: 'history-0', port: wirePort }];
     const client = dialWire(context, { addresses, tls: tlsOf('admin', [operatorsGroup]), to: 'history-0' });
-    const ask = async <T>(method: string, head: object): Promise<T> => {
-      const { payload } = await this.settle(client.request(`history.${method}`, { head, payload: noBytes }));
-      return JSON.parse(Buffer.from(payload).toString());
-    };
-    const incidents: Incident[] = [];
-    for (const { id } of (await ask<IncidentList>('incidents', {})).incidents)
-      incidents.push(await ask('incident', { id }));
+    const { payload } = await this.settle(client.request(`history.${method}`, { head, payload: noBytes }));
     await client.close();
-    return incidents;
+    return JSON.parse(Buffer.from(payload).toString());
   }
 
   #podChanged(pod: Pod, old: Pod | undefined): void {

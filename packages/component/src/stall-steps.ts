@@ -1,0 +1,50 @@
+import type { Telemetry } from '@kubelab/telemetry';
+import type { Timer, World } from '@kubelab/world';
+
+/** Clients wait for these components, so their stalls are dated more exactly. Each tick wakes the process. */
+const ticksMs: Readonly<Record<string, number>> = { apiserver: 500, 'etcd-raft': 1_000 };
+const tickDefaultMs = 2_000;
+/** A tick that is later than this shows a stall. */
+const lateMs = 400;
+/** Without a stall, a shortage of processor time is recorded at most this often. */
+const shortageEveryMs = 10_000;
+
+/** How long the main thread has run so far, and how long it has waited for a free processor. */
+export type ProcessorTimes = () => { readonly ranMs: number; readonly waitedMs: number };
+
+/** Records when this process did not run, and whether it was paused or got no processor. */
+export function watchOwnStalls(
+  { clock, timers }: Pick<World, 'clock' | 'timers'>,
+  { tracer, component, instance }: Telemetry,
+  processorTimes: ProcessorTimes = () => ({ ranMs: 0, waitedMs: 0 }),
+): { cancel(): void } {
+  const subject = `component/${instance}`;
+  const tickMs = ticksMs[component] ?? tickDefaultMs;
+  const read = () => ({ atMs: clock.monotonicMs(), ...processorTimes() });
+  let before = read();
+  let shortageAtMs = Number.NEGATIVE_INFINITY;
+  let timer: Timer;
+  const tick = () => {
+    const now = read();
+    const [passedMs, waitedMs] = [now.atMs - before.atMs, now.waitedMs - before.waitedMs];
+    const unexplainedMs = passedMs - tickMs - waitedMs - (now.ranMs - before.ranMs);
+    before = now;
+    timer = timers.setTimeout(tick, tickMs);
+    const untilMs = tracer.nowMs();
+    const earliestMs = untilMs - passedMs;
+    if (unexplainedMs > Math.max(lateMs, waitedMs)) {
+      const times = { earliestMs, timeMs: earliestMs + tickMs / 2, latestMs: earliestMs + tickMs, untilMs };
+      const text = 'does not run: it is paused, or its machine stands still';
+      tracer.step({ kind: 'component.stalled', subject, text, ...times });
+      return;
+    }
+    const isNews = passedMs - tickMs > lateMs || now.atMs - shortageAtMs > shortageEveryMs;
+    if (waitedMs < Math.max(lateMs, passedMs / 2) || !isNews) return;
+    shortageAtMs = now.atMs;
+    const share = `${(Math.min(waitedMs, passedMs) / 1_000).toFixed(1)} of ${(passedMs / 1_000).toFixed(1)} s`;
+    const text = `waits ${share} for a processor: the machine is short of processor time`;
+    tracer.step({ kind: 'machine.overloaded', subject, text, timeMs: earliestMs, untilMs });
+  };
+  timer = timers.setTimeout(tick, tickMs);
+  return { cancel: () => timer.cancel() };
+}

@@ -1,0 +1,160 @@
+import { type Store, StoreError, type TxnRequest } from '@kubelab/store';
+import type { Telemetry } from '@kubelab/telemetry';
+import type { Timer, World } from '@kubelab/world';
+import { Stall } from './stall.js';
+
+/** An apiserver without traffic reads a key after this time. */
+const quietMs = 2_000;
+/** While requests wait, a probe starts this often, or half as often once they have waited for `longMs`. */
+const probeEveryMs = 200;
+const longMs = 10_000;
+const probeOptions = { deadlineMs: 1_200 };
+/** A single write that takes this long is recorded, unless a slower one was within `longMs`. */
+const hungMs = 1_000;
+/** Other errors are answers to a wrong request. */
+const outageCodes: ReadonlySet<StoreError['code']> = new Set([
+  'noLeader',
+  'timeout',
+  'unavailable',
+  'noSpace',
+  'corrupt',
+  'tooManyRequests',
+] as const);
+
+const key = new TextEncoder().encode('/kubelab/probe');
+/** The key never exists. So this passes through Raft, but makes no revision and no event for watches. */
+const emptyWrite: TxnRequest = {
+  compare: [{ key, target: 'version', result: 'greater', number: 0 }],
+  success: [{ type: 'put', key, value: new Uint8Array(0) }],
+  failure: [],
+};
+
+/**
+ * Finds out when this apiserver cannot write or read, from the requests that it sends to the store anyway.
+ * Probes are reads, which add nothing to Raft's log. A write is only probed after a stall, once a read has
+ * succeeded, so a leader without a majority collects no entries from probes.
+ */
+export class AvailabilityMeter {
+  readonly #world: Pick<World, 'timers'>;
+  readonly #telemetry: Telemetry;
+  readonly #store: Store;
+  readonly #reads: Stall;
+  readonly #writes: Stall;
+  #timer: Timer | undefined;
+  #lookAtMs = Number.POSITIVE_INFINITY;
+  #isProbingWrite = false;
+  #isClosed = false;
+  #slowest = { tookMs: 0, endMs: 0 };
+
+  constructor(world: Pick<World, 'timers'>, telemetry: Telemetry, store: Store) {
+    this.#world = world;
+    this.#telemetry = telemetry;
+    this.#store = store;
+    this.#reads = new Stall(telemetry.tracer, telemetry.instance, 'reads');
+    this.#writes = new Stall(telemetry.tracer, telemetry.instance, 'writes');
+    this.#lookWithin(probeEveryMs, telemetry.tracer.nowMs());
+  }
+
+  /** Returns the store whose requests are measured. Closing it ends the probes. */
+  measured(): Store {
+    const store = this.#store;
+    return {
+      range: (request, options) =>
+        request.serializable === true
+          ? store.range(request, options)
+          : this.#observe(this.#reads, store.range(request, options)),
+      txn: (request, options) => {
+        const isWrite = request.success.some(({ type }) => type !== 'range');
+        return this.#observe(isWrite ? this.#writes : this.#reads, store.txn(request, options));
+      },
+      watch: (request, options) => store.watch(request, options),
+      compact: (revision, options) => store.compact(revision, options),
+      leaseGrant: (request, options) => store.leaseGrant(request, options),
+      leaseRevoke: (id, options) => store.leaseRevoke(id, options),
+      leaseKeepAlive: (id, options) => store.leaseKeepAlive(id, options),
+      leaseTimeToLive: (id, options) => store.leaseTimeToLive(id, options),
+      leaseLeases: (options) => store.leaseLeases(options),
+      status: (options) => store.status(options),
+      close: () => {
+        this.#isClosed = true;
+        this.#timer?.cancel();
+        return store.close();
+      },
+    };
+  }
+
+  /** Call it when the connection to a member closes. The election may be over before the next request. */
+  memberLost(): void {
+    const nowMs = this.#telemetry.tracer.nowMs();
+    this.#reads.suspect(nowMs);
+    this.#writes.suspect(nowMs);
+    this.#lookWithin(0, nowMs);
+  }
+
+  #observe<Answer>(stall: Stall, answer: Promise<Answer>): Promise<Answer> {
+    const { tracer } = this.#telemetry;
+    const startMs = tracer.nowMs();
+    stall.begin(startMs);
+    this.#lookWithin(probeEveryMs, startMs);
+    const finish = (isAnswered: boolean) => {
+      const nowMs = tracer.nowMs();
+      if (stall === this.#writes && nowMs - startMs >= hungMs) this.#hung(startMs, nowMs);
+      if (!isAnswered) return;
+      this.#recordStalls(nowMs);
+      this.#reads.succeed(nowMs);
+      if (stall === this.#writes) stall.succeed(nowMs);
+    };
+    answer.then(
+      () => finish(true),
+      (error: unknown) => finish(error instanceof StoreError && !outageCodes.has(error.code)),
+    );
+    return answer;
+  }
+
+  #hung(startMs: number, endMs: number): void {
+    if (endMs - startMs <= this.#slowest.tookMs && endMs - this.#slowest.endMs < longMs) return;
+    this.#slowest = { tookMs: endMs - startMs, endMs };
+    const { tracer, instance } = this.#telemetry;
+    const step = { subject: `api/${instance}/writes`, text: 'waits long for the answer to a write' };
+    tracer.step({ kind: 'api.hung', ...step, timeMs: startMs, untilMs: endMs });
+  }
+
+  /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */
+  #recordStalls(nowMs: number): void {
+    if (this.#reads.look(nowMs)) this.#writes.begin(this.#reads.sinceMs ?? nowMs);
+    this.#writes.look(nowMs);
+  }
+
+  #lookWithin(delayMs: number, nowMs: number): void {
+    if (this.#isClosed || this.#lookAtMs <= nowMs + delayMs) return;
+    this.#timer?.cancel();
+    this.#lookAtMs = nowMs + delayMs;
+    this.#timer = this.#world.timers.setTimeout(() => this.#look(), delayMs);
+  }
+
+  #look(): void {
+    const nowMs = this.#telemetry.tracer.nowMs();
+    this.#recordStalls(nowMs);
+    const sinceMs = this.#writes.sinceMs ?? this.#reads.sinceMs;
+    const dueMs = sinceMs === undefined ? this.#reads.succeededMs + quietMs : sinceMs + probeEveryMs;
+    const isDue = this.#writes.isSuspected || dueMs <= nowMs + 1;
+    if (isDue) void this.#probe();
+    const pauseMs = nowMs - (sinceMs ?? nowMs) > longMs ? 2 * probeEveryMs : probeEveryMs;
+    this.#lookAtMs = Number.POSITIVE_INFINITY;
+    this.#lookWithin(isDue ? pauseMs : dueMs - nowMs, nowMs);
+  }
+
+  async #probe(): Promise<void> {
+    try {
+      await this.#observe(this.#reads, this.#store.range({ key }, probeOptions));
+      if (!this.#writes.isSuspected || this.#isProbingWrite || this.#isClosed) return;
+      this.#isProbingWrite = true;
+      await this.#observe(this.#writes, this.#store.txn(emptyWrite, probeOptions)).finally(() => {
+        this.#isProbingWrite = false;
+      });
+    } catch (error) {
+      // A failed probe leaves the stall open, which is its result.
+      if (!(error instanceof StoreError)) throw error;
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import type { Tracer } from '@kubelab/telemetry';
+
+/** A shorter wait is ordinary latency, unless the apiserver has just lost its member of the store. */
+const stallMinMs = 300;
+const afterLossMinMs = 25;
+
+/** Records the periods in which requests of one sort wait or fail, and none succeeds. */
+export class Stall {
+  readonly #tracer: Tracer;
+  readonly #subject: string;
+  readonly #what: 'writes' | 'reads';
+  /** When the first request after the last success began. */
+  sinceMs: number | undefined;
+  succeededMs: number;
+  #minMs = stallMinMs;
+  #isRecorded = true;
+
+  /** It begins as a stall without a first step, so that the first success after a start is recorded. */
+  constructor(tracer: Tracer, instance: string, what: 'writes' | 'reads') {
+    this.#tracer = tracer;
+    this.#subject = `api/${instance}/${what}`;
+    this.#what = what;
+    this.succeededMs = tracer.nowMs();
+    this.sinceMs = this.succeededMs;
+  }
+
+  /** Whether a probe has to find out when it ends. */
+  get isSuspected(): boolean {
+    return this.#isRecorded || this.#minMs === afterLossMinMs;
+  }
+
+  begin(atMs: number): void {
+    this.sinceMs = Math.min(this.sinceMs ?? atMs, Math.max(atMs, this.succeededMs));
+  }
+
+  suspect(nowMs: number): void {
+    this.begin(nowMs);
+    this.#minMs = afterLossMinMs;
+  }
+
+  /** Records the beginning once the wait is long enough. Returns whether it is. */
+  look(nowMs: number): boolean {
+    if (this.#isRecorded) return true;
+    if (this.sinceMs === undefined || nowMs - this.sinceMs < this.#minMs) return false;
+    this.#isRecorded = true;
+    this.#tracer.step({
+      kind: 'api.stalled',
+      subject: this.#subject,
+      text: `completes no ${this.#what}`,
+      timeMs: this.sinceMs,
+      earliestMs: this.succeededMs,
+    });
+    return true;
+  }
+
+  succeed(nowMs: number): void {
+    if (this.look(nowMs)) {
+      const text = `completes ${this.#what} again`;
+      this.#tracer.step({ kind: 'api.served', subject: this.#subject, text, timeMs: nowMs });
+    }
+    this.#isRecorded = false;
+    this.#minMs = stallMinMs;
+    this.sinceMs = undefined;
+    this.succeededMs = nowMs;
+  }
+}

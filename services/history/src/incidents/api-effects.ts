@@ -1,0 +1,101 @@
+import type { StepRecord } from '@kubelab/telemetry';
+import { isEnd, kindOf, nameOf } from './absences.js';
+import type { ApiOutages, Outage } from './api-outages.js';
+import type { LinkedStep } from './causes.js';
+import { covers, type Span } from './spans.js';
+import type { Story } from './story.js';
+
+/** A failure may be dated this much after the first request that waited for it. */
+const datingMs = 100;
+/** A failure shows in the requests, and an outage in the steps of Raft, within this time. */
+const reactionMs = 3_000;
+
+/** The outages of the API that one story has caused. */
+export interface ApiEffect {
+  readonly writes: Span[];
+  readonly reads: Span[];
+  readonly ofServers: (Span & { readonly server: string })[];
+}
+
+interface Trigger {
+  readonly story: Story;
+  readonly step: LinkedStep;
+  readonly names: readonly string[];
+}
+
+const isOnPath = (name: string) => ['etcd-raft', 'apiserver', 'endpoint'].includes(kindOf(name) ?? '');
+const isFailure = ({ kind }: StepRecord) =>
+  /^(component\.(ended|exited|silent|stopping|failed)|command\.given|fault\.injected|cluster\.ended)$/.test(
+    kind,
+  );
+const isSymptom = ({ kind, endsHere }: StepRecord) =>
+  /^(raft\.(leaderLost|steppedDown|majorityLost|campaign)|api\.stalled)$/.test(kind) && endsHere !== true;
+
+/** Gives each outage to the story that caused it, or to none. Pure. */
+export function apiEffects(stories: readonly Story[], api: ApiOutages): Map<Story, ApiEffect> {
+  const triggers = stories
+    .flatMap((story) =>
+      story.ownSteps.map((step) => ({
+        story,
+        step,
+        names: step.record.targets ?? [nameOf(step.record.subject)],
+      })),
+    )
+    .filter(({ step: { record }, names }) =>
+      isFailure(record) ? record.kind === 'cluster.ended' || names.some(isOnPath) : isSymptom(record),
+    )
+    .sort((a, b) => a.step.timeMs - b.step.timeMs);
+  const effects = new Map(
+    stories.map((story): [Story, ApiEffect] => [story, { writes: [], reads: [], ofServers: [] }]),
+  );
+  for (const what of ['writes', 'reads'] as const)
+    for (const outage of api[what])
+      for (const { story, ...span } of shares(outage, triggers)) effects.get(story)?.[what].push(span);
+  for (const { server, ...outage } of api.ofServers) {
+    const own = triggers.filter(({ names }) => names.includes(server));
+    const ofStore = triggers.filter(({ names }) => names.every((name) => kindOf(name) !== 'apiserver'));
+    const story = (triggerOf(outage, own) ?? triggerOf(outage, ofStore))?.story;
+    if (story !== undefined)
+      effects.get(story)?.ofServers.push({ server, fromMs: outage.fromMs, toMs: outage.toMs });
+  }
+  return effects;
+}
+
+/** If a later failure takes the majority or the last apiserver, the rest of the outage is its own. */
+function shares(outage: Outage, triggers: readonly Trigger[]): (Span & { readonly story: Story })[] {
+  const first = triggerOf(outage, triggers);
+  // An idle apiserver only notices an outage with its next request.
+  const isDated =
+    first !== undefined && covers({ fromMs: outage.earliestMs, toMs: outage.fromMs }, first.step.timeMs);
+  const parts =
+    first === undefined ? [] : [{ story: first.story, fromMs: isDated ? first.step.timeMs : outage.fromMs }];
+  for (const { story, step } of triggers) {
+    const last = parts.at(-1);
+    if (!covers(outage, step.timeMs) || story.startMs <= (last?.story.startMs ?? 0)) continue;
+    if (story.stopsApi.has(step)) parts.push({ story, fromMs: step.timeMs });
+  }
+  return parts
+    .map((part, at) => ({ ...part, toMs: parts[at + 1]?.fromMs ?? outage.toMs }))
+    .filter(({ fromMs, toMs }) => toMs > fromMs);
+}
+
+function triggerOf({ earliestMs, fromMs, toMs }: Outage, triggers: readonly Trigger[]): Trigger | undefined {
+  const failures = triggers.filter(
+    ({ step: { record, timeMs } }) =>
+      isFailure(record) &&
+      Math.min(timeMs, record.earliestMs ?? timeMs) <= Math.min(toMs, fromMs + datingMs) &&
+      timeMs >= earliestMs - (isEnd(record) ? 1_000 : reactionMs),
+  );
+  const during = { fromMs: earliestMs - datingMs, toMs: Math.min(toMs, fromMs + 2 * reactionMs) };
+  const symptom = triggers.find(({ step }) => isSymptom(step.record) && covers(during, step.timeMs));
+  const distance = ({ step }: Trigger) => Math.abs(step.timeMs - fromMs);
+  const nearest = failures.toSorted((a, b) => distance(a) - distance(b));
+  // A slow disk or a lossy link can stall writes at any time. So can a silent member that is asked again.
+  const active = () =>
+    triggers.findLast(
+      ({ story, step: { record, timeMs } }) =>
+        (record.kind === 'fault.injected' || record.kind === 'component.silent') &&
+        covers({ fromMs: timeMs, toMs: story.repairedMs + reactionMs }, fromMs),
+    );
+  return nearest.find(({ story }) => story === symptom?.story) ?? nearest[0] ?? symptom ?? active();
+}

@@ -1,0 +1,85 @@
+import type { Step } from '@kubelab/telemetry';
+import type { KeeperContext } from '../keeper.js';
+import { kindOf } from './absences.js';
+import { shutdownMs } from './conclusions.js';
+import { aliveEveryMs, type LastRun } from './last-run.js';
+import { signalsTo } from './observations.js';
+
+export type RecordStep = (instance: string, step: Step) => Promise<void>;
+
+/** Finds out what has ended while history-0 was down: only itself, other components too, or everything. */
+export class Downtime {
+  readonly #context: KeeperContext;
+  readonly #last: LastRun;
+  readonly #record: RecordStep;
+  /** The ends of components that have a new process. After `down` and `up` they are never recorded. */
+  readonly #ends = new Map<string, Step>();
+  #hasClusterEnded = false;
+  hasClusterRunOn = false;
+
+  constructor(context: KeeperContext, last: LastRun, record: RecordStep) {
+    this.#context = context;
+    this.#last = last;
+    this.#record = record;
+  }
+
+  async recordOwnEnd(): Promise<void> {
+    if (this.#last.isOrderly) return;
+    const { instance } = this.#context.telemetry;
+    const text = 'ends without stopping; components keep their records for it';
+    await this.#record(instance, { ...this.unseenEnd(instance), text, timeMs: this.#endMs() });
+  }
+
+  /** Returns the step for a component that was gone at `foundMs`. */
+  unseenEnd(name: string, foundMs = this.#context.telemetry.journal.run): Step {
+    return {
+      kind: 'component.ended',
+      subject: `component/${name}`,
+      text: 'has ended by this time, while history-0 was down',
+      causes: signalsTo(name),
+      earliestMs: this.#last.aliveMs,
+      timeMs: foundMs - 1,
+      latestMs: foundMs - 1,
+      inferred: true,
+    };
+  }
+
+  /** Call it for the first journal of each component. `run` is the time at which its process began. */
+  found(name: string, run: number, earlierRun: number | string | undefined): void {
+    const { telemetry, sources } = this.#context;
+    const { aliveMs, isWithoutDown } = this.#last;
+    if (run === earlierRun || run < (aliveMs ?? 0)) {
+      const step = { subject: `component/${telemetry.instance}`, text: 'finds the cluster running' };
+      if (!this.hasClusterRunOn) void this.#record(telemetry.instance, { kind: 'history.resumed', ...step });
+      this.hasClusterRunOn = true;
+    } else if (earlierRun !== undefined && aliveMs !== undefined && kindOf(name) !== undefined)
+      this.#ends.set(name, this.unseenEnd(name, Math.min(run, telemetry.journal.run)));
+    if (!this.hasClusterRunOn && !this.#hasClusterEnded) {
+      if (!isWithoutDown || this.#ends.size <= sources.list().length / 2) return;
+      this.#recordClusterEnd();
+    }
+    for (const [instance, end] of this.#ends) void this.#record(instance, end);
+    this.#ends.clear();
+  }
+
+  #recordClusterEnd(): void {
+    this.#hasClusterEnded = true;
+    const { isOrderly } = this.#last;
+    void this.#record('the cluster', {
+      kind: 'cluster.ended',
+      subject: 'cluster/all',
+      text: isOrderly
+        ? "is stopped without 'down': by a restart of Docker or of the computer, or by 'docker compose stop'"
+        : "ends all at once, without 'down': everything was killed, or the computer lost power",
+      earliestMs: this.#endMs() - (isOrderly ? shutdownMs : 2 * aliveEveryMs),
+      timeMs: this.#endMs(),
+      untilMs: this.#context.telemetry.journal.run,
+      inferred: true,
+    });
+  }
+
+  #endMs(): number {
+    const { aliveMs = Number.POSITIVE_INFINITY, isOrderly } = this.#last;
+    return Math.min(aliveMs + (isOrderly ? 0 : aliveEveryMs / 2), this.#context.telemetry.journal.run - 1);
+  }
+}

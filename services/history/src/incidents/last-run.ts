@@ -1,0 +1,58 @@
+import type { DiskFile } from '@kubelab/world';
+import type { KeeperContext } from '../keeper.js';
+
+/** history-0 notes this often that it runs, so that it can date its own end afterwards. */
+export const aliveEveryMs = 1_000;
+
+/** How the previous process of history-0 ended. */
+export interface LastRun {
+  readonly isOrderly: boolean;
+  /** When it was last known to run. Earlier versions did not note this. */
+  readonly aliveMs: number | undefined;
+  /** It did not end by `down`, which stops history-0 in order, and in compose removes its container. */
+  readonly isWithoutDown: boolean;
+}
+
+/** Reads the files `running` and `stopped`, and keeps them for the next process until stop() is called. */
+export async function takeOverRun({ world, folder, telemetry, compose }: KeeperContext): Promise<{
+  readonly lastRun: LastRun;
+  stop(): Promise<void>;
+}> {
+  const { disk, timers } = world;
+  const [running, stopped] = [`${folder.path}/running`, `${folder.path}/stopped`];
+  const isOrderly = !(await disk.exists(running));
+  const path = isOrderly ? stopped : running;
+  const text = (await disk.exists(path)) ? Buffer.from(await disk.readFile(path)).toString() : '';
+  const [time, container] = text.split(' ');
+  const now = () => String(Math.round(telemetry.tracer.nowMs()));
+  let file: DiskFile | undefined;
+  await folder.attempt(async () => {
+    await disk.writeFileAtomic(running, `${now()} ${compose?.container ?? ''}`);
+    file = await disk.open(running);
+  });
+  let writing: Promise<unknown> | undefined;
+  const note = () => {
+    // An overwrite needs no space, so its success must not count as the end of a full disk.
+    if (folder.problem !== undefined) return;
+    writing ??= folder
+      .attempt(async () => file?.write(0, [Buffer.from(now())]))
+      .finally(() => {
+        writing = undefined;
+      });
+  };
+  const timer = timers.setInterval(note, aliveEveryMs);
+  return {
+    lastRun: {
+      isOrderly,
+      aliveMs: Number(time) || undefined,
+      isWithoutDown: compose?.container === undefined ? !isOrderly : container === compose.container,
+    },
+    stop: async () => {
+      timer.cancel();
+      await writing;
+      await file?.close();
+      await folder.attempt(() => disk.remove(running));
+      await folder.attempt(() => disk.writeFileAtomic(stopped, `${now()} ${compose?.container ?? ''}`));
+    },
+  };
+}

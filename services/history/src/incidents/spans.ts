@@ -1,0 +1,45 @@
+import type { Interval } from '@kubelab/history/availability';
+
+/** A period. `toMs` is infinite while it lasts. */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export const overlap = (a: Span, b: Span): boolean => a.fromMs < b.toMs && b.fromMs < a.toMs;
+export const covers = ({ fromMs, toMs }: Span, atMs: number): boolean => fromMs <= atMs && atMs <= toMs;
+
+/** Sorts spans, and joins those that are at most `gapMs` apart. */
+export function joined(spans: readonly Span[], gapMs = 0): Span[] {
+  const result: { fromMs: number; toMs: number }[] = [];
+  for (const { fromMs, toMs } of spans.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    const last = result.at(-1);
+    if (last !== undefined && fromMs <= last.toMs + gapMs) last.toMs = Math.max(last.toMs, toMs);
+    else result.push({ fromMs, toMs });
+  }
+  return result;
+}
+
+/** Returns the periods that at least `count` of the lists cover. */
+export function sharedBy(lists: readonly (readonly Span[])[], count = lists.length): Span[] {
+  const edges = lists
+    .flatMap((list) => joined(list))
+    .flatMap(({ fromMs, toMs }) => [[fromMs, 1] as const, [toMs, -1] as const])
+    .sort((a, b) => a[0] - b[0] || a[1] - b[1]);
+  const result: Span[] = [];
+  let [depth, fromMs] = [0, 0];
+  for (const [atMs, change] of edges) {
+    if (change < 0 && depth === count) result.push({ fromMs, toMs: atMs });
+    depth += change;
+    if (change > 0 && depth === count) fromMs = atMs;
+  }
+  return result.filter((span) => span.toMs > span.fromMs);
+}
+
+export function lengthOf(spans: readonly Span[], nowMs: number): number {
+  return spans.reduce((sum, { fromMs, toMs }) => sum + Math.max(0, Math.min(toMs, nowMs) - fromMs), 0);
+}
+
+export function intervalOf({ fromMs, toMs }: Span): Interval {
+  return Number.isFinite(toMs) ? { fromMs, toMs } : { fromMs };
+}

@@ -1,0 +1,95 @@
+import type { Availability } from '@kubelab/history/availability';
+import type { Incident, IncidentList } from '@kubelab/history/incidents';
+import { storyFile } from '@kubelab/history/story-file';
+import { failureOf } from '@kubelab/telemetry';
+import t from 'tap';
+import { encodeBlock } from '../src/storage/block.js';
+import { runner, simulatedHistory } from './simulated.js';
+
+const names = ['dns-0', 'dns-1', 'scheduler-0', 'endpoint-0'];
+
+async function setUp() {
+  const compose = { container: 'first' };
+  const { simulation, startSource, startHistory, ask } = simulatedHistory(names, { compose });
+  const run = runner(simulation);
+  const pass = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
+  const start = async (name: string) => {
+    const { tracer } = await run(startSource(name));
+    const step = { subject: `component/${name}`, text: 'starts' };
+    tracer.step({ kind: 'component.started', ...step, causes: [failureOf(name)] });
+    tracer.step({ kind: 'component.ready', ...step });
+  };
+  for (const name of names) await start(name);
+  const history = await run(startHistory());
+  await pass(40);
+  const fromMs = simulation.startMs + simulation.nowMs;
+  const restart = async () => {
+    await run(startHistory());
+    await pass(5);
+    return (await run(ask<IncidentList>('incidents'))).incidents;
+  };
+  return { simulation, compose, run, pass, start, history, fromMs, restart, ask };
+}
+
+await t.test('history-0 dates its own end, and finds what has ended while it was down', async (t) => {
+  const { simulation, pass, start, fromMs, restart } = await setUp();
+  simulation.crash('history-0');
+  await pass(10);
+  simulation.crash('dns-1');
+  simulation.crash('scheduler-0');
+  await pass(10);
+  await start('scheduler-0');
+  await pass(10);
+  const incidents = await restart();
+  t.same(
+    incidents.map(({ title }) => title),
+    ['history-0 ended', 'scheduler-0 ended', 'dns-1 ended'],
+  );
+  t.ok(Math.abs((incidents[0]?.startMs ?? 0) - fromMs) <= 500);
+});
+
+for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
+  await t.test(`${end} is ${end === 'down' ? 'no' : 'one'} incident`, async (t) => {
+    const { simulation, compose, run, pass, start, history, restart, ask } = await setUp();
+    if (end === 'a kill of everything') simulation.crash('history-0');
+    else await run(history.running.stop());
+    for (const name of names) simulation.crash(name);
+    if (end === 'down') compose.container = 'second';
+    await pass(30);
+    for (const name of names) await start(name);
+    const incidents = await restart();
+    t.same(
+      incidents.map(({ title }) => title),
+      end === 'down' ? [] : ["the whole cluster ended without 'down'"],
+    );
+    const { api } = await run(ask<Availability>('availability'));
+    t.same(
+      api.noWrites.map(({ fromMs, toMs = 0 }) => Math.round((toMs - fromMs) / 2_000) * 2),
+      end === 'down' ? [] : [30],
+    );
+  });
+
+await t.test('an incident that was stored without an effect still opens', async (t) => {
+  const { simulation, run, history, fromMs, restart, ask } = await setUp();
+  await run(history.running.stop());
+  const startMs = fromMs - 3_600_000;
+  const summary = {
+    id: 7,
+    title: 'dns-0 ended',
+    state: 'resolved',
+    startMs,
+    recoveredMs: startMs + 90,
+    lastMs: startMs + 90,
+    open: [],
+    subjects: [],
+    stepCount: 0,
+  };
+  const head = { fromMs: startMs, toMs: startMs, summary, marks: [] };
+  const data = Buffer.concat(encodeBlock(head, Buffer.from('{"steps":[],"omitted":0}')));
+  await run(simulation.world('history-0').disk.writeFileAtomic('/data/incidents/7.incident', data));
+  t.same(await restart(), [summary]);
+  t.match(
+    storyFile(await run(ask<Incident>('incident', { id: 7 })), { all: true }),
+    /worked again after.*90 ms/,
+  );
+});

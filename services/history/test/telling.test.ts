@@ -1,0 +1,143 @@
+import type { ServiceAvailability } from '@kubelab/history/availability';
+import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
+import t from 'tap';
+import { tell } from '../src/incidents/tell.js';
+
+const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+const components = [
+  ...members,
+  'apiserver-0',
+  'apiserver-1',
+  'endpoint-0',
+  'node-1',
+  'kube-proxy-1',
+  'node-2',
+  'kube-proxy-2',
+];
+const at = (seconds: number) => 1e12 + seconds * 1_000;
+
+function step(seconds: number, instance: string, kind: StepKind, more: Partial<StepRecord> = {}): StepRecord {
+  return { timeMs: at(seconds), instance, kind, subject: `component/${instance}`, text: kind, ...more };
+}
+
+function stall(from: number, to: number, servers = ['apiserver-0', 'apiserver-1']): StepRecord[] {
+  return servers.flatMap((server) => [
+    step(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: at(from - 1) }),
+    step(to, server, 'api.served', { subject: `api/${server}/writes` }),
+  ]);
+}
+
+const suspects = (...names: string[]) => ({
+  causes: names.map((name) => ({ ...failureOf(name), inferred: true }) as const),
+});
+const told = (records: StepRecord[], services: ServiceAvailability[] = []) =>
+  tell({ records, services, components, isCompose: true, nowMs: at(200) }).map(({ incident }) => incident);
+
+const failover = [
+  step(0, 'etcd-raft-0', 'component.ended'),
+  step(0.1, 'etcd-raft-1', 'raft.leaderLost', { causes: [failureOf('etcd-raft-0')] }),
+  step(5, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
+  ...stall(0.5, 6),
+];
+
+t.test('an election long after a kill has a story of its own, whose cause is unknown', async (t) => {
+  const later = [step(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)), ...stall(58, 62)];
+  t.match(told([...failover, ...later]), [
+    {
+      recoveredMs: at(6),
+      effect: { noticed: 'Writes stalled for 6.0 s; no Service was affected.' },
+      remedies: [/docker compose start etcd-raft-0$/],
+    },
+    { effect: { failure: /^For an unknown reason/, noticed: /4\.0 s/ } },
+  ]);
+});
+
+t.test('a partition just after the restart of a killed leader keeps its own steps', async (t) => {
+  const incidents = told([
+    ...failover,
+    step(7, 'etcd-raft-0', 'component.ready'),
+    step(8, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: members }),
+    step(9, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
+    ...stall(8.2, 11),
+  ]);
+  t.match(incidents, [
+    { recoveredMs: at(6), stepCount: 4 },
+    { recoveredMs: at(11), stepCount: 2 },
+  ]);
+});
+
+t.test('symptoms on a machine that is short of processor time are one incident, which says so', async (t) => {
+  const incidents = told(
+    [0, 30, 60].flatMap((seconds) => [
+      step(seconds, 'etcd-raft-0', 'machine.overloaded', { untilMs: at(seconds + 3) }),
+      step(seconds + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+      step(seconds + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
+    ]),
+  );
+  t.same(
+    incidents.map(({ title }) => title),
+    ['the machine was short of processor time'],
+  );
+  t.same(told([step(0, 'node-1', 'machine.overloaded', { untilMs: at(3) })]), [], 'a shortage alone is none');
+});
+
+t.test('the death of a machine is one incident, however its components were missed', async (t) => {
+  const silent = [step(0, 'node-1', 'component.silent'), step(1, 'kube-proxy-1', 'component.silent')];
+  t.match(told(silent), [{ title: /^machine-1 fell silent/, effect: { failure: /the reason is unknown/ } }]);
+  for (const records of [
+    [...silent, step(60, 'node-1', 'component.ended'), step(61, 'kube-proxy-1', 'component.ended')],
+    [step(0, 'kube-proxy-1', 'component.ended'), step(1, 'node-1', 'component.silent')],
+  ]) {
+    const incidents = told(records);
+    t.same(
+      incidents.map(({ steps }) => steps.map(({ kind }) => kind)),
+      [['machine.ended', 'component.ended', 'component.ended']],
+    );
+    t.match(incidents, [
+      { title: /^machine-1 died/, startMs: at(0), remedies: [/docker compose start machine-1$/] },
+    ]);
+  }
+});
+
+t.test('a Service that keeps a pod works again after its last failed connection', async (t) => {
+  const count = {
+    fromMs: at(1),
+    toMs: at(2),
+    succeeded: 4,
+    failed: 9,
+    failedFromMs: at(1),
+    failedToMs: at(2),
+  };
+  const endpoints = [{ timeMs: at(-100), ready: 2 }];
+  const broken = {
+    service: 'default/broken',
+    endpoints: [{ timeMs: at(-100), ready: 0 }],
+    connections: [count],
+  };
+  const records = [step(0, 'node-2', 'component.silent'), step(86, 'node-2', 'component.answering')];
+  t.match(told(records, [{ service: 'default/web', endpoints, connections: [count] }, broken]), [
+    {
+      recoveredMs: at(2),
+      effect: {
+        noticed: '9 connections to Service web failed within 1.0 s, while 4 succeeded; the API kept serving.',
+      },
+    },
+  ]);
+});
+
+t.test('the API is out without its endpoint, but not without one of its apiservers', async (t) => {
+  const noticed = (...records: StepRecord[]) => told(records)[0]?.effect?.noticed;
+  t.match(
+    noticed(step(0, 'endpoint-0', 'component.ended'), step(2, 'endpoint-0', 'component.ready')),
+    /^Writes and reads stalled for 2\.0 s/,
+  );
+  t.match(
+    noticed(step(0, 'apiserver-0', 'component.ended')),
+    /^The API kept serving, but clients of apiserver-0/,
+  );
+  t.match(
+    noticed(step(0, 'apiserver-0', 'component.stalled', { untilMs: at(4) })),
+    /^Writes stalled through apiserver-0 for 4\.0 s, but/,
+  );
+  t.match(noticed(...stall(0, 20)), /^Writes stalled for 20\.0 s/, 'a long stall needs no known failure');
+});

@@ -1,0 +1,185 @@
+import type { Interval } from '@kubelab/history/availability';
+import type { Incident, IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
+import type { Period, SteadyCaller } from './clients.js';
+import type { Fact } from './scene.js';
+import type { Fault } from './schedule.js';
+
+const toleranceMs = 500;
+/** Nobody sees a pause or a partition begin, so its story is dated less exactly. */
+const datingMs = 2_500;
+
+/** What happened during one schedule, as seen without history-0. */
+export interface Truth {
+  readonly faults: readonly Fault[];
+  readonly facts: readonly Fact[];
+  readonly electionsMs: readonly number[];
+  readonly waits: readonly Period[];
+  readonly failures: SteadyCaller['failures'];
+  /** The incidents as they were told just before each fault. */
+  readonly earlier: readonly IncidentSummary[];
+}
+
+type Check = (truth: Truth, incidents: readonly Incident[]) => Iterable<string>;
+
+const isNear = (a: number, b: number, ms = toleranceMs) => Math.abs(a - b) <= ms;
+const closed = ({ fromMs, toMs = Number.POSITIVE_INFINITY }: Interval): Period => ({ fromMs, toMs });
+const lengthOf = (periods: readonly Period[]) =>
+  periods.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+const touches = (a: Period, b: Period) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
+const hitsApi = ({ victim }: Fault) => /^(etcd-raft|apiserver)/.test(victim);
+const stepKinds = {
+  kill: 'component.ended',
+  pause: 'component.silent',
+  isolate: 'component.silent',
+  change: 'app.changed',
+};
+
+function isStepOf({ action, victim, fromMs }: Fault, { kind, subject, timeMs }: IncidentStep): boolean {
+  return (
+    kind === stepKinds[action] &&
+    subject.endsWith(`/${victim}`) &&
+    isNear(timeMs, fromMs, action === 'kill' ? toleranceMs : datingMs)
+  );
+}
+
+const tells = ({ steps }: Incident, fault: Fault) => steps.some((step) => isStepOf(fault, step));
+
+function joined(periods: readonly Period[], gapMs: number): Period[] {
+  const result: Period[] = [];
+  for (const period of periods.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    const last = result.at(-1);
+    if (last === undefined || period.fromMs > last.toMs + gapMs) result.push(period);
+    else result[result.length - 1] = { fromMs: last.fromMs, toMs: Math.max(last.toMs, period.toMs) };
+  }
+  return result;
+}
+
+/** Compares the length of each outage that either side knows. */
+function* differences(what: string, seen: readonly Period[], told: readonly Period[]): Iterable<string> {
+  for (const outage of joined([...seen, ...told], 0)) {
+    const [seenMs = 0, toldMs = 0] = [seen, told].map((list) =>
+      lengthOf(list.filter((period) => touches(period, outage))),
+    );
+    if (!isNear(seenMs, toldMs))
+      yield `${what} at ${new Date(outage.fromMs).toISOString()}: the client saw ${Math.round(seenMs)} ms, the stories tell ${Math.round(toldMs)} ms`;
+  }
+}
+
+function* oneStory({ faults }: Truth, incidents: readonly Incident[]): Iterable<string> {
+  for (const fault of faults) {
+    const own = incidents.filter((incident) => tells(incident, fault));
+    if (own.length !== 1) yield `${fault.action} ${fault.victim} has ${own.length} stories`;
+    else if (own.some(({ startMs }) => startMs < fault.fromMs - datingMs))
+      yield `${fault.action} ${fault.victim} is told in the story of an earlier fault`;
+  }
+  for (const incident of incidents) {
+    if (!faults.some((fault) => tells(incident, fault))) yield `no fault explains '${incident.title}'`;
+    if (incident.state !== 'resolved')
+      yield `'${incident.title}' is ${incident.state} after all repairs: ${incident.open}`;
+  }
+}
+
+function* trueSteps({ faults, facts, electionsMs }: Truth, incidents: readonly Incident[]): Iterable<string> {
+  const membersOut = (atMs: number, slackMs: number) =>
+    faults.filter(
+      ({ victim, fromMs, toMs }) =>
+        victim.startsWith('etcd') && fromMs - slackMs <= atMs && atMs <= toMs + slackMs,
+    );
+  const isTrue = (step: IncidentStep) => {
+    const { kind, subject, timeMs } = step;
+    if (kind === 'component.ended' || kind === 'component.silent')
+      return faults.some((fault) => isStepOf(fault, step));
+    if (kind === 'raft.elected') return electionsMs.some((atMs) => isNear(atMs, timeMs, 1));
+    if (kind === 'raft.majorityLost') return membersOut(timeMs, datingMs).length >= 2;
+    if (!/^(component\.started|node\.(notReady|tainted)|pod\.(evicted|created|bound))$/.test(kind))
+      return true;
+    // The witness watches the API, so it may learn of a step only after an outage.
+    return facts.some((fact) => fact.kind === kind && fact.subject === subject && fact.timeMs >= timeMs - 1);
+  };
+  for (const incident of incidents)
+    for (const step of incident.steps) {
+      const isEarly = step.causes.some((cause) => cause.step >= step.number);
+      const isForeign =
+        step.kind === 'raft.elected' &&
+        !faults.some((fault) => tells(incident, fault) && membersOut(step.timeMs, 5_000).includes(fault));
+      const mayBeLate = incident.steps.some(({ kind }) => kind === 'raft.majorityLost');
+      if (!isTrue(step) || isEarly || (isForeign && !mayBeLate))
+        yield `'${incident.title}' wrongly says: ${step.instance} ${step.text}`;
+    }
+  const steps = incidents.flatMap((incident) => incident.steps);
+  for (const atMs of electionsMs) {
+    const count = steps.filter(
+      ({ kind, timeMs }) => kind === 'raft.elected' && isNear(atMs, timeMs, 1),
+    ).length;
+    if (count !== 1) yield `an election is told ${count} times`;
+  }
+  const isLost = faults.some(({ fromMs }) => membersOut(fromMs + datingMs, -datingMs).length >= 2);
+  if (isLost && !steps.some(({ kind }) => kind === 'raft.majorityLost'))
+    yield 'no story names the lost majority';
+}
+
+function* toldWrites({ faults, waits }: Truth, incidents: readonly Incident[]): Iterable<string> {
+  const toldBy = ({ effect }: Incident) => (effect?.noWrites ?? []).map(closed);
+  yield* differences('writes', waits, incidents.flatMap(toldBy));
+  for (const incident of incidents) {
+    const own = faults.filter((fault) => hitsApi(fault) && tells(incident, fault));
+    for (const { fromMs } of toldBy(incident))
+      if (!own.some((fault) => fault.fromMs - datingMs <= fromMs && fromMs <= fault.toMs + 5_000))
+        yield `'${incident.title}' claims an outage that it cannot have caused`;
+  }
+}
+
+function failingPeriods({ failures }: Truth, service: string): Period[] {
+  const own = failures.filter((failure) => failure.service === service);
+  return joined(
+    own.map(({ timeMs }) => ({ fromMs: timeMs, toMs: timeMs })),
+    datingMs,
+  );
+}
+
+function* toldConnections(truth: Truth, incidents: readonly Incident[]): Iterable<string> {
+  const effects = incidents.flatMap(({ effect }) => effect?.services ?? []);
+  const names = [...truth.failures, ...effects].map(({ service }) => service.replace('default/', ''));
+  for (const name of new Set(names)) {
+    const own = effects.filter(({ service }) => service === `default/${name}`);
+    yield* differences(
+      `Service ${name}`,
+      failingPeriods(truth, name),
+      own.flatMap(({ failing }) => failing.map(closed)),
+    );
+    const seen = truth.failures.filter(({ service }) => service === name).length;
+    const told = own.reduce((sum, { failed }) => sum + failed, 0);
+    if (seen !== told) yield `${seen} connections to ${name} failed, the stories tell ${told}`;
+  }
+}
+
+function* workedAgain(truth: Truth, incidents: readonly Incident[]): Iterable<string> {
+  for (const { id, title, effect, recoveredMs = 0 } of incidents) {
+    const before = truth.earlier.find((told) => told.id === id && told.recoveredMs !== undefined);
+    if (before !== undefined && !isNear(before.recoveredMs ?? 0, recoveredMs))
+      yield `the recovery of '${title}' has moved by ${Math.round(recoveredMs - (before.recoveredMs ?? 0))} ms`;
+    const ends = [
+      ...(effect?.noWrites ?? [])
+        .map(closed)
+        .flatMap((told) => [told, ...truth.waits.filter((wait) => touches(wait, told))]),
+      ...(effect?.services ?? []).flatMap(({ failing }) => failing.map(closed)),
+    ];
+    if (ends.length > 0 && !ends.some(({ toMs }) => isNear(toMs, recoveredMs)))
+      yield `'${title}' works again at a moment when no outage ended`;
+  }
+}
+
+const checks: Readonly<Record<string, Check>> = {
+  oneStory,
+  trueSteps,
+  toldWrites,
+  toldConnections,
+  workedAgain,
+};
+
+/** Returns each disagreement between the stories and the truth, with the name of its check. */
+export function disagreements(truth: Truth, incidents: readonly Incident[]): string[] {
+  return Object.entries(checks).flatMap(([name, check]) =>
+    [...check(truth, incidents)].map((text) => `${name}: ${text}`),
+  );
+}

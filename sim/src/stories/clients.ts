@@ -1,0 +1,104 @@
+import { ApiError, type EndpointSlice, endpointSliceKind } from '@kubelab/api';
+import { Client, connectApiserver, Informer } from '@kubelab/client';
+import type { RunningComponent } from '@kubelab/component';
+import { ConnectionCounter } from '@kubelab/kube-proxy/connection-counter';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks, serveWire } from '@kubelab/wire';
+import type { World } from '@kubelab/world';
+import type { ComponentParts } from '../component-parts.js';
+import { apiservers, tlsOf, wireAddressOf } from '../kubernetes/control-plane.js';
+
+const writeEveryMs = 300;
+const calmFactor = 7;
+const unsampled = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-00`;
+const connectEveryMs = 100;
+const tls = tlsOf('kubernetes-admin', ['system:masters']);
+export const podPort = 8_080;
+
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** Writes through each apiserver in turn, without waiting for answers. It knows nothing of history-0. */
+export class SteadyWriter {
+  /** Each lasts from the first write after a success until the next success. */
+  readonly waits: Period[] = [];
+  /** After this time it writes more rarely, unless a write waits. Writes are expensive to simulate. */
+  alertUntilMs = 0;
+  #sinceMs: number | undefined;
+
+  constructor(world: World) {
+    const { clock, timers } = world;
+    const context = { world, telemetry: silentTelemetry(world, 'client', world.host), links: createLinks() };
+    let count = 0;
+    const writers = apiservers.map((address) => {
+      const connect = () => connectApiserver(context, { addresses: [address], tls });
+      let kept: ReturnType<typeof connect> | undefined;
+      // Like an HTTP client, it opens a new connection unless one is idle.
+      return async () => {
+        const transport = kept ?? connect();
+        kept = undefined;
+        this.#sinceMs ??= clock.nowMs();
+        const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `write-${count}` } };
+        const request = {
+          path: '/api/v1/namespaces/default/configmaps',
+          body: Buffer.from(JSON.stringify(object)),
+        };
+        try {
+          await transport.request({ method: 'POST', ...request, deadlineMs: 1_000, trace: unsampled });
+          if (this.#sinceMs !== undefined) this.waits.push({ fromMs: this.#sinceMs, toMs: clock.nowMs() });
+          this.#sinceMs = undefined;
+          kept ??= transport;
+        } catch (error) {
+          if (!(error instanceof ApiError)) throw error;
+        }
+        if (kept !== transport) await transport.close();
+      };
+    });
+    timers.setInterval(() => {
+      count += 1;
+      const isDue =
+        clock.nowMs() < this.alertUntilMs || this.#sinceMs !== undefined || count % calmFactor === 0;
+      if (isDue) void writers[count % writers.length]?.();
+    }, writeEveryMs / writers.length);
+  }
+}
+
+/**
+ * Connects to each Service through a model of kube-proxy, which has the real one's counter. Hollow pods have
+ * no network, so a connection succeeds if a ready endpoint has the right port and its container runs.
+ */
+export class SteadyCaller {
+  readonly failures: { readonly service: string; readonly timeMs: number }[] = [];
+  services: readonly string[] = [];
+  isRunning: (podUid: string | undefined) => boolean = () => false;
+
+  async startProxy(
+    world: World,
+    { name, telemetry, links, debug }: ComponentParts,
+  ): Promise<RunningComponent> {
+    const context = { world, telemetry, links };
+    const server = await serveWire(context, { address: wireAddressOf(name), tls, services: [debug] });
+    const client = new Client(connectApiserver(context, { addresses: apiservers, tls }));
+    const slices = new Informer<EndpointSlice>(client, endpointSliceKind, { world, log: telemetry.log });
+    slices.start();
+    const counter = new ConnectionCounter(world.timers, telemetry.journal);
+    const serves = ({ ports, endpoints }: EndpointSlice) =>
+      ports?.[0]?.port === podPort &&
+      (endpoints ?? []).some(
+        ({ conditions, targetRef }) => conditions?.ready === true && this.isRunning(targetRef?.uid),
+      );
+    world.timers.setInterval(() => {
+      for (const service of this.services) {
+        const own = slices
+          .list()
+          .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === service);
+        const [isServed, timeMs] = [own.some(serves), world.clock.nowMs()];
+        counter.add(`default/${service}`, isServed ? 'succeeded' : 'failed', timeMs);
+        if (!isServed) this.failures.push({ service, timeMs });
+      }
+    }, connectEveryMs);
+    return { address: server.address, role: () => 'serving', ready: () => true, stop: () => server.close() };
+  }
+}

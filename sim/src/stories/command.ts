@@ -1,0 +1,75 @@
+import type { Incident } from '@kubelab/history/incidents';
+import type { HistoryBug } from '../planted/bugs.js';
+import { runSeeds } from '../seeds.adapter.js';
+import { disagreements } from './checks.js';
+import { drawSchedule } from './schedule.js';
+import { Trial } from './trial.js';
+
+/** Several schedules share a cluster, because its start costs as much as one of them. */
+export const schedulesPerSeed = 8;
+
+interface StoriesCommand {
+  /** `print` runs one seed and prints its stories; a `worker` prints a line of JSON for each seed. */
+  readonly mode: 'many' | 'print' | 'worker';
+  readonly from: number;
+  readonly count: number;
+  readonly step: number;
+  readonly jobs: number;
+  readonly planted: HistoryBug | undefined;
+  readonly json: boolean;
+  readonly print: (line: string) => void;
+}
+
+interface Result {
+  readonly seed: number;
+  readonly violation: readonly string[] | undefined;
+}
+
+const timeOf = (ms: number) => new Date(ms).toISOString().slice(14, 23);
+
+function storyLines({ id, effect, steps }: Incident): string[] {
+  const lines = steps.map(({ timeMs, instance, text }) => `    ${timeOf(timeMs)} ${instance} ${text}`);
+  return [`  incident ${id}: ${effect?.failure} ${effect?.noticed}`, ...lines];
+}
+
+async function runSeed(seed: number, { planted, mode, print }: StoriesCommand): Promise<Result> {
+  const trial = await Trial.start(seed, planted);
+  const { random } = trial.scene.simulation;
+  const found: string[] = [];
+  for (let number = 1; number <= schedulesPerSeed; number += 1) {
+    const { truth, incidents } = await trial.play(drawSchedule(random));
+    found.push(...disagreements(truth, incidents).map((text) => `schedule ${number}: ${text}`));
+    if (mode !== 'print') continue;
+    const faults = truth.faults.map(
+      ({ action, victim, fromMs, toMs }) => `${action} ${victim} from ${timeOf(fromMs)} to ${timeOf(toMs)}`,
+    );
+    print([`schedule ${number}: ${faults.join(', ')}`, ...incidents.flatMap(storyLines)].join('\n'));
+  }
+  return { seed, violation: found.length === 0 ? undefined : found };
+}
+
+/** Returns whether all stories agree with the clients or, with a planted mistake, whether one does not. */
+export async function runStoriesCommand(command: StoriesCommand): Promise<boolean> {
+  const { mode, from, count, step, jobs, planted, json, print } = command;
+  const report = (result: Result) => {
+    if (json || mode === 'worker') print(JSON.stringify(result));
+    else for (const text of result.violation ?? []) print(`seed ${result.seed}, ${text}`);
+    return result.violation === undefined;
+  };
+  if (mode === 'print') return report(await runSeed(from, command));
+  if (mode === 'worker') {
+    for (let seed = from; seed < from + count; seed += step) report(await runSeed(seed, command));
+    return true;
+  }
+  const range = { from, count, jobs, planted, flags: ['--stories'] };
+  const { passed, failed, crashed, seconds } = await runSeeds<Result>(
+    range,
+    (result) => report(result) || planted === undefined,
+  );
+  const tally = `${(passed + failed) * schedulesPerSeed} schedules in ${seconds.toFixed(0)} s: ${passed} seeds agree with the clients, ${failed} do not`;
+  if (!json)
+    print(
+      `${planted === undefined ? '' : `${planted}: `}${tally}${crashed.length === 0 ? '' : `; crashed: ${crashed}`}`,
+    );
+  return planted === undefined ? failed + crashed.length === 0 : failed > 0;
+}

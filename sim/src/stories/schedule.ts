@@ -1,0 +1,53 @@
+import type { Random } from '@kubelab/world';
+
+/** Those of the store are listed more often, because they disturb each other's stories most. */
+const faults = [
+  ['kill', 'leader'],
+  ['kill', 'leader'],
+  ['pause', 'leader'],
+  ['pause', 'leader'],
+  ['isolate', 'leader'],
+  ['kill', 'follower'],
+  ['pause', 'follower'],
+  ['kill', 'apiserver'],
+  ['pause', 'apiserver'],
+  ['kill', 'controller-manager'],
+  ['pause', 'scheduler'],
+  ['kill', 'node'],
+  ['change', 'selector'],
+  ['change', 'port'],
+] as const;
+
+export interface PlannedFault {
+  readonly action: (typeof faults)[number][0];
+  readonly role: (typeof faults)[number][1];
+  /** The time since the previous fault. */
+  readonly gapMs: number;
+  readonly lastsMs: number;
+}
+
+/** A fault as it was carried out. Times are milliseconds since the epoch. */
+export interface Fault extends PlannedFault {
+  /** A host, or the name of a Service. */
+  readonly victim: string;
+  fromMs: number;
+  toMs: number;
+}
+
+const gapMsMax = 30_000;
+/** history-0 needs 8 s to call a silence one, and some seconds to call failing connections an outage. */
+const lastsMsMin = { kill: 1_000, pause: 3_500, isolate: 9_000, change: 15_000 };
+
+/** Returns two or three faults. Short gaps are more likely, and one in eight is 0. */
+export function drawSchedule(random: Random): PlannedFault[] {
+  return Array.from({ length: 2 + random.int(2) }, (_, at) => {
+    const [action, role] = faults[random.int(faults.length)] ?? faults[0];
+    const gapMs = at === 0 || random.int(8) === 0 ? 0 : Math.round(random.next() ** 3 * gapMsMax);
+    return {
+      action,
+      role,
+      gapMs,
+      lastsMs: (role === 'node' ? 8_000 : lastsMsMin[action]) + Math.round(random.next() ** 2 * 15_000),
+    };
+  });
+}

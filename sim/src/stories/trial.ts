@@ -1,0 +1,196 @@
+import { ApiError, deploymentKind, type KubeObject, serviceKind } from '@kubelab/api';
+import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
+import { deployment, service } from '../kubernetes/manifests.js';
+import type { HistoryBug } from '../planted/bugs.js';
+import { importWith } from '../planted/load.adapter.js';
+import type { Truth } from './checks.js';
+import { podPort, SteadyCaller, SteadyWriter } from './clients.js';
+import { StoryScene } from './scene.js';
+import type { Fault, PlannedFault } from './schedule.js';
+
+/** The pod of `web` dies with its node. Bad changes hit the others, whose pods are on a node that stays. */
+const changed = ['shop', 'cart', 'mail'];
+const alertMs = 1_000;
+const safeNode = 'node-3';
+/** After the last repair, the stories have this long to end. */
+const calmSeconds = { first: 4, max: 60 };
+
+/** A simulated cluster with steady clients, in which schedules are played one after the other. */
+export class Trial {
+  readonly scene: StoryScene;
+  /** The module with which history-0 starts. */
+  readonly #history: object;
+  readonly #caller: SteadyCaller;
+  readonly #writer: SteadyWriter;
+  readonly #person: ReturnType<StoryScene['cluster']['person']>;
+
+  private constructor(scene: StoryScene, caller: SteadyCaller, history: object) {
+    this.#history = history;
+    this.scene = scene;
+    this.#caller = caller;
+    this.#person = scene.cluster.person('author');
+    this.#writer = new SteadyWriter(scene.simulation.world('writer'));
+  }
+
+  static async start(seed: number, planted?: HistoryBug): Promise<Trial> {
+    const history = { ...(await importWith('@kubelab/history-service', planted)) };
+    const caller = new SteadyCaller();
+    const scene = new StoryScene(seed, {
+      startHistory: (...args) => history.startHistory(...args),
+      startProxy: (...args) => caller.startProxy(...args),
+    });
+    const trial = new Trial(scene, caller, history);
+    const { client } = trial.#person;
+    await scene.until(() => scene.cluster.ready());
+    await scene.pass(2);
+    for (const name of ['web', ...changed]) {
+      await scene.settle(client.for<KubeObject>(deploymentKind).create(workload(name)));
+      await scene.settle(client.for<KubeObject>(serviceKind).create(service(name, 'ClusterIP')));
+    }
+    await scene.pass(8);
+    const machines = [...scene.cluster.machines.values()];
+    caller.isRunning = (uid) => machines.some((machine) => machine.running().some((pod) => pod.uid === uid));
+    caller.services = ['web', ...changed];
+    return trial;
+  }
+
+  /** Carries out the faults and their repairs. Returns what happened, and the new stories. */
+  async play(schedule: readonly PlannedFault[]): Promise<{ truth: Truth; incidents: Incident[] }> {
+    const { scene } = this;
+    const startMs = scene.nowMs;
+    const faults: Fault[] = [];
+    const earlier: IncidentSummary[] = [];
+    const repairs: Promise<void>[] = [];
+    await scene.pass(1);
+    for (const planned of schedule) {
+      const leadMs = faults.length === 0 ? alertMs : Math.min(alertMs, planned.gapMs);
+      await scene.pass(Math.max(0, planned.gapMs - leadMs) / 1_000);
+      this.#writer.alertUntilMs = scene.nowMs + alertMs;
+      await scene.pass(leadMs / 1_000);
+      if (planned.gapMs > 0) earlier.push(...(await scene.summaries(startMs)));
+      const isFree = (name: string) =>
+        faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
+      const others = planned.action === 'change' ? [] : scene.cluster.store.members();
+      const victim = [...this.#candidates(planned), ...others].find(isFree) ?? '';
+      const fault = { ...planned, victim, fromMs: scene.nowMs, toMs: Number.POSITIVE_INFINITY };
+      faults.push(fault);
+      repairs.push(this.#carryOut(fault));
+    }
+    await scene.settle(Promise.all(repairs));
+    await scene.pass(calmSeconds.first);
+    for (let seconds = 0; seconds < calmSeconds.max && !(await this.#isCalm(startMs)); seconds += 3)
+      await scene.pass(3);
+    const truth = {
+      faults,
+      earlier,
+      facts: scene.facts.splice(0),
+      electionsMs: scene.cluster.store.electedAtMs
+        .map((ms) => scene.simulation.startMs + ms)
+        .filter((ms) => ms > startMs),
+      waits: this.#writer.waits.splice(0),
+      failures: this.#caller.failures.splice(0),
+    };
+    return { truth, incidents: await scene.incidents(startMs) };
+  }
+
+  /** Starts history-0 again with a mistake, and returns how it tells the incidents of the same period. */
+  async retold(incidents: readonly Incident[], planted: HistoryBug | undefined): Promise<Incident[]> {
+    const { scene } = this;
+    Object.assign(this.#history, await importWith('@kubelab/history-service', planted));
+    scene.crash('history-0');
+    scene.restart('history-0');
+    await scene.pass(1);
+    return (await scene.incidents(incidents[0]?.startMs)).filter(({ title }) => title !== 'history-0 ended');
+  }
+
+  async #isCalm(startMs: number): Promise<boolean> {
+    const { scene } = this;
+    const hasLeaders = ['scheduler', 'controller-manager'].every((kind) => scene.active(kind) !== '');
+    if (
+      !hasLeaders ||
+      !scene.cluster.ready() ||
+      (this.#caller.failures.at(-1)?.timeMs ?? 0) > scene.nowMs - 3_000
+    )
+      return false;
+    return (await scene.summaries(startMs)).every(({ state }) => state === 'resolved');
+  }
+
+  /** The preferred victim comes first. */
+  #candidates({ role, action }: PlannedFault): string[] {
+    const { store, machines } = this.scene.cluster;
+    if (action === 'change') return changed;
+    if (role === 'leader' || role === 'follower')
+      return store.members().filter((name) => (name === store.leader()) === (role === 'leader'));
+    const podsOn = (name: string) => machines.get(name)?.running().length ?? 0;
+    if (role === 'node') return ['node-1', 'node-2'].sort((a, b) => podsOn(b) - podsOn(a));
+    return [this.scene.active(role), `${role}-0`, `${role}-1`].filter((name) => name !== '');
+  }
+
+  async #carryOut(fault: Fault): Promise<void> {
+    const { scene } = this;
+    const { victim, role } = fault;
+    const specs = (app: string, targetPort: number) =>
+      role === 'port' ? { ports: [{ port: 80, targetPort }] } : { selector: { app } };
+    const [inject, repair] = {
+      kill: [() => scene.crash(victim, role === 'node'), () => scene.restart(victim)],
+      pause: [() => scene.simulation.pause(victim), () => scene.simulation.resume(victim)],
+      isolate: [() => scene.isolate(victim), () => scene.rejoin(victim)],
+      change: [
+        () => this.#break(fault, specs('wrong', 81)),
+        () => this.#patch(victim, specs(victim, podPort)),
+      ],
+    }[fault.action];
+    this.#writer.alertUntilMs = scene.nowMs + alertMs;
+    await inject?.();
+    await this.#person.world.timers.sleep(fault.lastsMs);
+    this.#writer.alertUntilMs = scene.nowMs + alertMs;
+    await repair?.();
+    fault.toMs = scene.nowMs;
+  }
+
+  /** Resolves once connections fail, which needs the API and a controller-manager. */
+  async #break(fault: Fault, spec: object): Promise<void> {
+    await this.#patch(fault.victim, spec);
+    fault.fromMs = this.scene.nowMs;
+    const hasFailed = () =>
+      this.#caller.failures.some(
+        ({ service: name, timeMs }) => name === fault.victim && timeMs > fault.fromMs,
+      );
+    while (!hasFailed()) await this.#person.world.timers.sleep(500);
+  }
+
+  async #patch(name: string, spec: object): Promise<void> {
+    const { client, world } = this.#person;
+    for (; ; await world.timers.sleep(200))
+      try {
+        await client.for<KubeObject>(serviceKind).patch({ namespace: 'default', name }, 'merge', { spec });
+        return;
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+      }
+  }
+}
+
+function workload(name: string): KubeObject {
+  const { spec, ...head } = deployment(name, 1, {});
+  const matchFields = [
+    { key: 'metadata.name', operator: name === 'web' ? 'NotIn' : 'In', values: [safeNode] },
+  ];
+  const pod = {
+    containers: [{ name: 'main', image: 'node:1', ports: [{ containerPort: podPort }] }],
+    tolerations: [
+      {
+        key: 'node.kubernetes.io/unreachable',
+        operator: 'Exists',
+        effect: 'NoExecute',
+        tolerationSeconds: 5,
+      },
+    ],
+    affinity: {
+      nodeAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchFields }] },
+      },
+    },
+  };
+  return { ...head, spec: { ...spec, template: { ...spec.template, spec: pod } } };
+}

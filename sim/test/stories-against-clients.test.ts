@@ -1,0 +1,64 @@
+import type { Incident } from '@kubelab/history/incidents';
+import { storyRows, waitedMs } from '@kubelab/history/story';
+import t from 'tap';
+import type { HistoryBug } from '../src/planted/bugs.js';
+import { disagreements } from '../src/stories/checks.js';
+import { Trial } from '../src/stories/trial.js';
+
+// A sample of `npm run sim -- --stories`.
+
+t.setTimeout(300_000);
+const patience = { timeout: 240_000 };
+const trial = await Trial.start(1);
+
+await t.test(
+  'a lost majority and the wait for a person are named, and are no timers',
+  patience,
+  async (t) => {
+    const { truth, incidents } = await trial.play([
+      { action: 'kill', role: 'leader', gapMs: 0, lastsMs: 16_000 },
+      { action: 'kill', role: 'follower', gapMs: 3_000, lastsMs: 14_000 },
+    ]);
+    t.same(disagreements(truth, incidents), []);
+    const [first, second] = incidents;
+    t.ok((first?.recoveredMs ?? Number.NaN) - (first?.startMs ?? 0) < 1_000, 'the first story keeps its end');
+    t.match(second, {
+      effect: {
+        failure: /so the store lost its majority\.$/,
+        noticed: /^Writes and reads stalled for 1\d\.\d s/,
+      },
+      notes: [/no majority of its members for 13\.0 s/, /waited 13\.0 s for a person/],
+      overlapping: [{ id: first?.id }],
+    });
+    const waited = (incident: Incident) =>
+      waitedMs(storyRows(incident, { all: true }), incident.recoveredMs ?? 0);
+    t.ok(incidents.every((incident) => waited(incident) < 2_500));
+  },
+);
+
+await t.test('the stories of a dead node and a paused leader agree with the clients', patience, async (t) => {
+  const { truth, incidents } = await trial.play([
+    { action: 'kill', role: 'node', gapMs: 0, lastsMs: 16_000 },
+    { action: 'pause', role: 'leader', gapMs: 7_000, lastsMs: 5_000 },
+  ]);
+  t.same(disagreements(truth, incidents), []);
+  t.match(incidents, [
+    {
+      effect: {
+        noticed: /^Service web had no pod for 1\d\.\d s, and 1\d\d connections failed; the API kept/,
+      },
+    },
+    { effect: { failure: /the leader of the store/, noticed: /stalled for .*; no Service was affected\.$/ } },
+  ]);
+  const noticedBy: readonly (readonly [HistoryBug, RegExp])[] = [
+    ['recoveryAtRepair', /^workedAgain/m],
+    ['outageBeginsLate', /^toldWrites/m],
+    ['majorityOfAll', /^trueSteps/m],
+    ['periodsForConnections', /^toldConnections/m],
+    ['faultsShareStory', /^oneStory/m],
+  ];
+  await trial.scene.pass(10);
+  t.same(disagreements(truth, await trial.retold(incidents, undefined)), [], 'a restart changes no story');
+  for (const [bug, check] of noticedBy)
+    t.match(disagreements(truth, await trial.retold(incidents, bug)).join('\n'), check, `${bug} is noticed`);
+});

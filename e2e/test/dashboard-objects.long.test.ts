@@ -1,16 +1,17 @@
 import type { Route } from 'playwright-core';
 import t, { type Test } from 'tap';
+import { isBrief } from '../src/brief.js';
 import { type DashboardPage, openDashboard } from '../src/browser.js';
 import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
 
 /**
- * The dashboard's views of objects, in a browser with a real cluster. 1,000 of its pods are on
+ * The dashboard's views of objects, in a browser with a real cluster. Most of its pods are on
  * hollow nodes, without processes.
  */
 const cluster = testCluster({ port: 18_043, nodes: 1 });
 const patience = { timeoutMs: 60_000 };
-const crowd = 1_000;
+const crowd = isBrief ? 300 : 1_000;
 
 let dashboard: DashboardPage | undefined;
 t.teardown(async () => {
@@ -104,7 +105,7 @@ t.test('the cluster starts, and the page opens', { timeout: 360_000 }, async (t)
   dashboard = await openDashboard(cluster);
   await until('pods run', async () => (await field('sts', 'db', 'status.readyReplicas')) === 1, patience);
   await until(
-    '1,000 pods exist',
+    `${crowd} pods exist`,
     async () => {
       const ready = await cluster.kubectl().json('get', 'deployment', 'crowd', '-n', 'crowd');
       return ready.at('status.readyReplicas') === crowd;
@@ -115,7 +116,7 @@ t.test('the cluster starts, and the page opens', { timeout: 360_000 }, async (t)
 });
 
 t.test(
-  'a table of 1,000 pods has live updates, search, sorting and keyboard navigation',
+  `a table of ${crowd} pods has live updates, search, sorting and keyboard navigation`,
   { timeout: 180_000 },
   async (t) => {
     const { page, open: go } = open();
@@ -140,7 +141,7 @@ t.test(
     t.pass('the table drops a deleted pod and shows its replacement without a reload');
 
     await page.getByRole('searchbox', { name: 'Find' }).fill('hollow-3');
-    await page.getByText(/^\d+ of 1000 pods$/).waitFor();
+    await page.getByText(new RegExp(`^\\d+ of ${crowd} pods$`)).waitFor();
     await page.getByRole('searchbox', { name: 'Find' }).fill('');
     await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
     await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
@@ -344,7 +345,11 @@ t.test('nodes: capacity, and no new pods after a cordon', { timeout: 150_000 }, 
   await go('#/nodes');
   const card = page.locator('[data-node="hollow-3"]');
   await card.getByText('Ready', { exact: true }).waitFor();
-  await until('the card shows pods', async () => (await card.locator('a.o-cell').count()) > 50, patience);
+  await until(
+    'the card shows pods',
+    async () => (await card.locator('a.o-cell').count()) > crowd / 20,
+    patience,
+  );
   t.match(await card.locator('meter').first().getAttribute('aria-label'), /CPU: .* requested/);
   await page.getByRole('button', { name: 'Cordon hollow-3' }).click();
   await card.getByText('cordoned').waitFor();

@@ -34,7 +34,7 @@ export function watchOwnStalls(
     const earliestMs = untilMs - passedMs;
     if (unexplainedMs > Math.max(lateMs, waitedMs)) {
       const times = { earliestMs, timeMs: earliestMs + tickMs / 2, latestMs: earliestMs + tickMs, untilMs };
-      const text = 'does not run: it is paused, or its machine stands still';
+      const text = 'does not run: it is paused, or blocked by its machine';
       tracer.step({ kind: 'component.stalled', subject, text, ...times });
       return;
     }

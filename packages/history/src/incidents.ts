@@ -68,7 +68,7 @@ export interface Incident extends IncidentSummary {
   /** Steps that components have dropped during the incident. */
   readonly gaps: readonly Gap[];
   /** Up to ten other incidents that were open at the same time, the nearest first. */
-  readonly overlapping?: readonly (Interval & { readonly id: number; readonly title: string })[] | undefined;
+  readonly overlapping?: readonly (Interval & Pick<IncidentSummary, 'id' | 'title' | 'effect'>)[] | undefined;
 }
 
 /**

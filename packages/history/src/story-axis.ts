@@ -1,4 +1,4 @@
-import type { Interval } from './availability.js';
+import type { Effect, Interval } from './availability.js';
 import type { Incident, IncidentStep } from './incidents.js';
 import { familyOf, fitOf, isFailure, type StoryRow, type Wait } from './story.js';
 import { classes, element, type Markup } from './story-markup.js';
@@ -52,8 +52,8 @@ export function axisMarkup(incident: Incident, rows: readonly StoryRow[], links:
 const placed = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
   between(scale.at(fromMs), toMs === undefined ? 1 : scale.at(toMs));
 
-/** Draws a band for the API's writes, its reads, and each affected Service, with this incident's outages. */
-function effectLines({ effect }: Incident, scale: TimeScale): Markup[] {
+/** Draws a band for the API's writes, its reads, and each affected Service. Outages of others are grey. */
+function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   if (effect === undefined) return [];
   const gaps = (intervals: readonly Interval[], what: string, tone: string) =>
     intervals.map((interval) => {
@@ -73,14 +73,36 @@ function effectLines({ effect }: Incident, scale: TimeScale): Markup[] {
       element('div', {}, ...shapes.flat()),
     );
   const unmeasured = gaps(effect.unmeasured, 'not measured', 'unknown');
+  const isVisible = ({ fromMs, toMs }: Interval) =>
+    scale.at(fromMs) < 1 && (toMs === undefined || scale.at(toMs) > 0);
+  const foreign = (outagesOf: (other: Effect) => readonly Interval[]) =>
+    overlapping.flatMap(({ id, effect: other }) =>
+      gaps(other === undefined ? [] : outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
+    );
   const partly = effect.servers.flatMap((stall) => gaps([stall], `${stall.server} stalled`, 'partly'));
   return [
-    band('Writes to the API', effect.noticed, unmeasured, partly, gaps(effect.noWrites, 'stalled', 'out')),
-    band('Reads from the API', effect.noticed, unmeasured, gaps(effect.noReads, 'stalled', 'out')),
+    band(
+      'Writes to the API',
+      effect.noticed,
+      unmeasured,
+      foreign(({ noWrites }) => noWrites),
+      partly,
+      gaps(effect.noWrites, 'stalled', 'out'),
+    ),
+    band(
+      'Reads from the API',
+      effect.noticed,
+      unmeasured,
+      foreign(({ noReads }) => noReads),
+      gaps(effect.noReads, 'stalled', 'out'),
+    ),
     ...effect.services.map(({ service, noPod, failing, failed, succeeded }) =>
       band(
         `Service ${service}`,
         `${service}: ${counted(failed, 'connection')} failed`,
+        foreign(({ services }) =>
+          services.flatMap((other) => (other.service === service ? [...other.failing, ...other.noPod] : [])),
+        ),
         gaps(failing, 'connections failed', succeeded > 0 ? 'partly' : 'out'),
         gaps(noPod, 'no pod', 'out'),
       ),

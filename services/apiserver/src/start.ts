@@ -13,7 +13,9 @@ import { authenticate, type Credentials } from './auth/authenticate.js';
 import { type AuthorizationMode, Authorizer } from './auth/authorize.js';
 import { ownTokenConfig, type TokenConfig, Tokens } from './auth/tokens/index.js';
 import { AvailabilityMeter } from './availability/meter.js';
+import { slowRequests } from './availability/slow-requests.js';
 import { CustomResources } from './crd/custom-resources.js';
+import { type ClusterDialer, clusterDialer, webhookCaller } from './endpoints/cluster-dialer.js';
 import { GateMetrics } from './endpoints/monitoring/gate-metrics.js';
 import { healthChecks } from './endpoints/monitoring/health.js';
 import { ApiMetrics, lookedUpMetrics, meteredStore } from './endpoints/monitoring/metrics.js';
@@ -24,7 +26,6 @@ import { danglingSchemas } from './flow/dangling.js';
 import { FlowControl } from './flow/flow-control.js';
 import { FlowMetrics } from './flow/metrics.js';
 import { createHandler } from './handler.js';
-import { type ClusterDialer, clusterDialer, webhookCaller } from './endpoints/cluster-dialer.js';
 import { ApiObjects } from './objects/api-objects.js';
 import { Bootstrap, type ExtraObjects } from './objects/bootstrap.js';
 import { compactionIntervalMsDefault } from './objects/compactor.js';
@@ -142,6 +143,7 @@ function measuredStorage(world: World, config: ApiserverConfig, store: Store) {
     tracedStore(meteredStore(store, world, metrics), config.telemetry.tracer),
     config.telemetry.log,
     new ChangeJournal(config.telemetry),
+    slowRequests(config.telemetry, 'reads'),
   );
   const flowMetrics = new FlowMetrics(metrics);
   const flow = new FlowControl(world, storage, flowMetrics.observer);

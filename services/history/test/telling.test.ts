@@ -141,3 +141,16 @@ t.test('the API is out without its endpoint, but not without one of its apiserve
   );
   t.match(noticed(...stall(0, 20)), /^Writes stalled for 20\.0 s/, 'a long stall needs no known failure');
 });
+
+t.test('an apiserver that recovers later, and a list that hangs, are told too', async (t) => {
+  const [incident] = told([
+    step(0, 'etcd-raft-0', 'component.stalled', { untilMs: at(9) }),
+    ...stall(0.1, 1.8, ['apiserver-0']),
+    ...stall(0.8, 2.9, ['apiserver-1']),
+    step(1, 'apiserver-0', 'api.hung', { subject: 'api/apiserver-0/reads', untilMs: at(4) }),
+  ]);
+  t.match(
+    incident?.effect?.noticed,
+    'Writes stalled for 1.8 s (through apiserver-1 for 2.9 s, single lists hung for up to 3.0 s)',
+  );
+});

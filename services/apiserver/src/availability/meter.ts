@@ -1,6 +1,7 @@
 import { type Store, StoreError, type TxnRequest } from '@kubelab/store';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
+import { slowRequests } from './slow-requests.js';
 import { Stall } from './stall.js';
 
 /** An apiserver without traffic reads a key after this time. */
@@ -9,8 +10,6 @@ const quietMs = 2_000;
 const probeEveryMs = 200;
 const longMs = 10_000;
 const probeOptions = { deadlineMs: 1_200 };
-/** A single write that takes this long is recorded, unless a slower one was within `longMs`. */
-const hungMs = 1_000;
 /** Other errors are answers to a wrong request. */
 const outageCodes: ReadonlySet<StoreError['code']> = new Set([
   'noLeader',
@@ -44,12 +43,13 @@ export class AvailabilityMeter {
   #lookAtMs = Number.POSITIVE_INFINITY;
   #isProbingWrite = false;
   #isClosed = false;
-  #slowest = { tookMs: 0, endMs: 0 };
+  readonly #wrote: (tookMs: number) => void;
 
   constructor(world: Pick<World, 'timers'>, telemetry: Telemetry, store: Store) {
     this.#world = world;
     this.#telemetry = telemetry;
     this.#store = store;
+    this.#wrote = slowRequests(telemetry, 'writes');
     this.#reads = new Stall(telemetry.tracer, telemetry.instance, 'reads');
     this.#writes = new Stall(telemetry.tracer, telemetry.instance, 'writes');
     this.#lookWithin(probeEveryMs, telemetry.tracer.nowMs());
@@ -98,7 +98,7 @@ export class AvailabilityMeter {
     this.#lookWithin(probeEveryMs, startMs);
     const finish = (isAnswered: boolean) => {
       const nowMs = tracer.nowMs();
-      if (stall === this.#writes && nowMs - startMs >= hungMs) this.#hung(startMs, nowMs);
+      if (stall === this.#writes) this.#wrote(nowMs - startMs);
       if (!isAnswered) return;
       this.#recordStalls(nowMs);
       this.#reads.succeed(nowMs);
@@ -109,14 +109,6 @@ export class AvailabilityMeter {
       (error: unknown) => finish(error instanceof StoreError && !outageCodes.has(error.code)),
     );
     return answer;
-  }
-
-  #hung(startMs: number, endMs: number): void {
-    if (endMs - startMs <= this.#slowest.tookMs && endMs - this.#slowest.endMs < longMs) return;
-    this.#slowest = { tookMs: endMs - startMs, endMs };
-    const { tracer, instance } = this.#telemetry;
-    const step = { subject: `api/${instance}/writes`, text: 'waits long for the answer to a write' };
-    tracer.step({ kind: 'api.hung', ...step, timeMs: startMs, untilMs: endMs });
   }
 
   /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */

@@ -125,9 +125,18 @@ export class Storage {
   readonly #revision: RevisionCheck;
   readonly #turns: TurnQueue;
   readonly #changes: ChangeJournal;
+  /** Gets the time that each consistent read has waited for its cache. */
+  readonly #waited: ((ms: number) => void) | undefined;
   #stopped = false;
 
-  constructor(world: World, store: Store, log: Logger, changes: ChangeJournal) {
+  constructor(
+    world: World,
+    store: Store,
+    log: Logger,
+    changes: ChangeJournal,
+    waited?: (ms: number) => void,
+  ) {
+    this.#waited = waited;
     this.store = store;
     this.#changes = changes;
     this.#world = world;
@@ -244,7 +253,12 @@ export class Storage {
   async fresh(kind: KindInfo, signal?: AbortSignal): Promise<WatchCache> {
     const cache = this.cache(kind);
     cache.start();
-    await cache.waitFor(await this.currentRevision(), signal);
+    const startMs = this.monotonicMs();
+    try {
+      await cache.waitFor(await this.currentRevision(), signal);
+    } finally {
+      this.#waited?.(this.monotonicMs() - startMs);
+    }
     return cache;
   }
 

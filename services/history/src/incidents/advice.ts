@@ -37,7 +37,15 @@ export function remediesOf(
       return 'Find out what is paused or cut off, and how to bring it back: kubelab status';
     const isStuck =
       record.kind === 'pod.unschedulable' || (record.kind === 'pod.bound' && nowMs - timeMs > podStartMs);
-    return isStuck ? `Find out what the new pod waits for, and what helps: kubelab why ${nameOf(key)}` : [];
+    if (!isStuck) return [];
+    const lost = record.kind === 'pod.bound' ? open.filter((problem) => problem.key.startsWith('node/')) : [];
+    return [
+      `Find out what the new pod waits for: kubelab why ${nameOf(key)}`,
+      ...lost.map(
+        (problem) =>
+          `If it waits for a disk, and its old node is off for good: kubectl taint node ${nameOf(problem.key)} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`,
+      ),
+    ];
   });
   const isAutomatic =
     down.length === 0 ||

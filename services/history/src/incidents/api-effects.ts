@@ -2,7 +2,7 @@ import type { StepRecord } from '@kubelab/telemetry';
 import { isEnd, kindOf, nameOf } from './absences.js';
 import type { ApiOutages, Outage } from './api-outages.js';
 import type { LinkedStep } from './causes.js';
-import { covers, type Span } from './spans.js';
+import { covers, overlap, type Span } from './spans.js';
 import type { Story } from './story.js';
 
 /** A failure may be dated this much after the first request that waited for it. */
@@ -14,6 +14,7 @@ const reactionMs = 3_000;
 export interface ApiEffect {
   readonly writes: Span[];
   readonly reads: Span[];
+  readonly hung: ApiOutages['hung'][number][];
   readonly ofServers: (Span & { readonly server: string })[];
 }
 
@@ -46,7 +47,7 @@ export function apiEffects(stories: readonly Story[], api: ApiOutages): Map<Stor
     )
     .sort((a, b) => a.step.timeMs - b.step.timeMs);
   const effects = new Map(
-    stories.map((story): [Story, ApiEffect] => [story, { writes: [], reads: [], ofServers: [] }]),
+    stories.map((story): [Story, ApiEffect] => [story, { writes: [], reads: [], hung: [], ofServers: [] }]),
   );
   for (const what of ['writes', 'reads'] as const)
     for (const outage of api[what])
@@ -55,8 +56,17 @@ export function apiEffects(stories: readonly Story[], api: ApiOutages): Map<Stor
     const own = triggers.filter(({ names }) => names.includes(server));
     const ofStore = triggers.filter(({ names }) => names.every((name) => kindOf(name) !== 'apiserver'));
     const story = (triggerOf(outage, own) ?? triggerOf(outage, ofStore))?.story;
-    if (story !== undefined)
-      effects.get(story)?.ofServers.push({ server, fromMs: outage.fromMs, toMs: outage.toMs });
+    const effect = story && effects.get(story);
+    // Its clients waited from the beginning of the common outage, even if none of them asked at once.
+    const common = effect?.writes.find((span) => overlap(span, outage));
+    const fromMs = Math.max(outage.earliestMs, Math.min(outage.fromMs, common?.fromMs ?? outage.fromMs));
+    effect?.ofServers.push({ server, fromMs, toMs: outage.toMs });
+  }
+  for (const request of api.hung) {
+    const isDuring = ({ writes }: ApiEffect) =>
+      writes.some((span) => covers(span, request.fromMs + datingMs));
+    const story = triggerOf({ ...request, earliestMs: request.fromMs }, triggers)?.story;
+    ([...effects.values()].find(isDuring) ?? (story && effects.get(story)))?.hung.push(request);
   }
   return effects;
 }

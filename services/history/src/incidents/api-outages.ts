@@ -13,8 +13,8 @@ export interface ApiOutages {
   readonly reads: readonly Outage[];
   /** An apiserver had its connections, but completed no write. */
   readonly ofServers: readonly (Outage & { readonly server: string })[];
-  /** Single writes that took long. */
-  readonly hung: readonly Span[];
+  /** Single writes and consistent lists that took long. */
+  readonly hung: readonly (Span & { readonly what: 'write' | 'list' })[];
   readonly unmeasured: readonly Span[];
 }
 
@@ -56,8 +56,10 @@ export function apiOutagesIn(
         ...away(server).filter(({ first }) => !isEnd(first)),
       ]).map((outage) => ({ ...outage, server })),
     ),
-    hung: records.flatMap(({ kind, timeMs, untilMs = timeMs }) =>
-      kind === 'api.hung' ? [{ fromMs: timeMs, toMs: untilMs }] : [],
+    hung: records.flatMap(({ kind, subject, timeMs, untilMs = timeMs }) =>
+      kind === 'api.hung'
+        ? [{ fromMs: timeMs, toMs: untilMs, what: subject.endsWith('/writes') ? 'write' : 'list' } as const]
+        : [],
     ),
     unmeasured: joined([
       ...(servers.length === 0 ? [{ fromMs: 0, toMs: forever }] : []),

@@ -56,8 +56,11 @@ const clusterStartMs = 8_000;
 const togetherMs = 500;
 /** Crashes of one workload form one incident if they are this close. */
 const groupMs = 600_000;
-/** A shorter stall is only an incident if another component reacts to it, or writes wait for it. */
-const stallMinMs = 2_000;
+/**
+ * A shorter stall is only an incident if another component reacts to it, or writes wait for it. On a busy
+ * machine the limit is twice as high, because a process may wait for its own threads and children there.
+ */
+const stallMinMs = 1_500;
 /** A shortage of processor time explains symptoms this long afterwards. */
 const shortageMs = 12_000;
 /** Symptoms of a shortage form one incident if they are this close. */
@@ -195,9 +198,13 @@ class Assembly {
     return latent;
   }
 
-  #isLatent({ record: { kind, timeMs, untilMs, instance } }: LinkedStep): boolean {
+  #isLatent({ record: { kind, timeMs, latestMs = timeMs, untilMs, instance } }: LinkedStep): boolean {
     if (kind === 'app.changed' || kind === 'app.affected' || kind === 'machine.overloaded') return true;
-    if (kind !== 'component.silent' || untilMs === undefined || untilMs - timeMs >= stallMinMs) return false;
+    if (kind !== 'component.silent' || untilMs === undefined) return false;
+    const isBusy = this.#circumstances.shortages.some(
+      (other) => Math.abs(other.timeMs - timeMs) < shortageMs,
+    );
+    if (untilMs - latestMs >= (isBusy ? 2 : 1) * stallMinMs) return false;
     const stalls = ({ fromMs }: Span) => covers({ fromMs: timeMs, toMs: untilMs }, fromMs);
     return !/^(etcd-raft|apiserver)-/.test(instance) || !this.#circumstances.noWrites.some(stalls);
   }

@@ -32,6 +32,9 @@ const refreshMs = 5_000;
 /** Later knowledge moves the time of a failure by at most this much. */
 const redatedMs = 2_500;
 
+/** These steps begin no incident, but one may be concluded from them. */
+const hints: ReadonlySet<string> = new Set(['component.stalled', 'api.stalled', 'api.served', 'lease.lost']);
+
 interface Period {
   readonly sinceMs: number;
   readonly untilMs: number;
@@ -75,10 +78,7 @@ export class Chronicle {
     await this.#parts.steps.append({ fromMs, toMs, cursor }, body);
     const matters =
       this.#changedMs !== undefined ||
-      records.some(
-        (record) =>
-          beginsIncident(record) || record.kind === 'component.stalled' || record.kind === 'api.served',
-      ) ||
+      records.some((record) => beginsIncident(record) || hints.has(record.kind)) ||
       this.#active(fromMs).length > 0;
     if (matters) this.#changed(fromMs);
   }

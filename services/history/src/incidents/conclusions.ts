@@ -67,7 +67,9 @@ export function withMachines(records: readonly StepRecord[], components: readonl
     );
     const areAllGone =
       names.length > 1 && names.every((name) => parts.some(({ instance }) => instance === name));
-    if (!parts.some((part) => part.machine !== undefined) && (isOrdered || !areAllGone)) continue;
+    const isEverywhere = failures.some((other) => kindOf(other.instance) === 'history' && isNear(other));
+    if (!parts.some((part) => part.machine !== undefined) && (isOrdered || isEverywhere || !areAllGone))
+      continue;
     const step = machineStep(machine, parts, first.timeMs);
     for (const part of parts) {
       const ended = { kind: 'component.ended', text: `ends with ${machine}` } as const;

@@ -70,7 +70,12 @@ function duration(spans: readonly Span[], nowMs: number): string {
 }
 
 function apiClause(story: Story, { all, api, nowMs }: Measured, alone: ApiEffect['ofServers']): string {
-  const { writes = [], reads = [] } = api ?? {};
+  const { writes = [], reads = [], hung = [] } = api ?? {};
+  const slowOnes = (overMs: number) =>
+    (['write', 'list'] as const).flatMap((what) => {
+      const slowestMs = Math.max(...hung.map((span) => (span.what === what ? span.toMs - span.fromMs : 0)));
+      return slowestMs > overMs ? `single ${what}s hung for up to ${spanText(slowestMs)}` : [];
+    });
   const servers = [...new Set(alone.map(({ server }) => server))].map((name) => {
     const spans = alone.filter(({ server }) => server === name);
     return `through ${name} for ${duration(spans, nowMs)}`;
@@ -82,20 +87,17 @@ function apiClause(story: Story, { all, api, nowMs }: Measured, alone: ApiEffect
     if (story.hitsRequests)
       return 'the store kept serving, and the fault itself counts the requests that it hits';
     const gone = story.victims.filter((name) => kindOf(name) === 'apiserver');
-    return `the API kept serving${gone.length === 0 ? '' : `, but clients of ${listOf(gone)} had to connect again`}`;
+    const flaws = [
+      ...(gone.length === 0 ? [] : [`clients of ${listOf(gone)} had to connect again`]),
+      ...slowOnes(0),
+    ];
+    return `the API kept serving${flaws.length === 0 ? '' : `, but ${flaws.join(', and ')}`}`;
   }
   const stalledMs = lengthOf(writes, nowMs);
   const what =
     reads.length > 0 && stalledMs - lengthOf(reads, nowMs) < notableMs ? 'writes and reads' : 'writes';
   const goesOn = all.writes.some(({ fromMs, toMs }) => fromMs < last.toMs && last.toMs < toMs);
-  const hung = all.hung.filter((span) => writes.some((outage) => covers(outage, span.fromMs + 50)));
-  const slowestMs = Math.max(...hung.map((span) => lengthOf([span], nowMs)));
-  const remarks = [
-    ...servers,
-    ...(slowestMs > stalledMs + notableMs && !goesOn
-      ? [`a write that was under way hung for ${spanText(slowestMs)}`]
-      : []),
-  ];
+  const remarks = [...servers, ...(goesOn ? [] : slowOnes(stalledMs + notableMs))];
   const more = `${goesOn ? ', and then longer because of the next failure' : ''}${remarks.length === 0 ? '' : ` (${remarks.join(', ')})`}`;
   return `${what} stalled for ${duration(writes, nowMs)}${more}`;
 }
@@ -111,7 +113,9 @@ function servicesClause(story: Story, services: readonly ServiceLoss[], nowMs: n
     return story.hitsRequests ? 'no Service lost its pods' : `no Service was affected${uncounted}`;
   const named = services.slice(0, servicesNamedMax).map(({ service, noPod, failing, failed, succeeded }) => {
     const name = `Service ${service.replace(/^default\//, '')}`;
-    const connections = counted(failed, 'connection');
+    // The kernel may refuse connections before a kube-proxy can count them.
+    const isPartial = entries.length > 0 || lengthOf(failing, nowMs) + relapseMs < lengthOf(noPod, nowMs);
+    const connections = `${isPartial ? 'at least ' : ''}${counted(failed, 'connection')}`;
     if (noPod.length > 0)
       return `${name} had no pod for ${duration(noPod, nowMs)}${failed === 0 ? ', so no connection could succeed' : `, and ${connections} failed`}`;
     const within =
@@ -119,5 +123,7 @@ function servicesClause(story: Story, services: readonly ServiceLoss[], nowMs: n
     return `${connections} to ${name} failed${within}${succeeded === 0 ? '' : `, while ${succeeded} succeeded`}`;
   });
   const others = services.length - named.length;
-  return `${[...named, ...(others === 0 ? [] : [`${counted(others, 'more Service')} suffered too`])].join('; ')}${uncounted}`;
+  return [...named, ...(others === 0 ? [] : [`it also affected ${counted(others, 'other Service')}`])].join(
+    '; ',
+  );
 }

@@ -4,6 +4,7 @@ import { WireError } from '@kubelab/wire';
 import type { Keeper, KeeperContext, Question } from '../keeper.js';
 import { numberIn, periodIn } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
+import { kindOf } from './absences.js';
 import { Archive } from './archive.js';
 import { Chronicle, isOpen } from './chronicle.js';
 import { intervalOf, overlap } from './spans.js';
@@ -31,7 +32,12 @@ export async function keepIncidents(context: KeeperContext, others: readonly Kee
     archive,
     isCompose: context.compose !== undefined,
     services: async (period) => others.find((keeper) => keeper.services)?.services?.(period) ?? [],
-    components: () => context.sources.list().map(({ name }) => name),
+    // Another program in the place of an apiserver records nothing, and must not count as always serving.
+    components: () =>
+      context.sources
+        .list()
+        .map(({ name }) => name)
+        .filter((name) => kindOf(name) !== 'apiserver' || steps.cursor(name) !== undefined),
   });
   const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, steps.cursor(name)?.run]));
   const watcher = await watchSources(context, {
@@ -98,5 +104,10 @@ function overlapping(incident: IncidentSummary, all: readonly IncidentSummary[])
     .filter((other) => other.id !== incident.id && overlap(spanOf(other), spanOf(incident)))
     .sort((a, b) => distance(a) - distance(b))
     .slice(0, overlappingMax)
-    .map((other) => ({ id: other.id, title: other.title, ...intervalOf(spanOf(other)) }));
+    .map((other) => ({
+      id: other.id,
+      title: other.title,
+      effect: other.effect,
+      ...intervalOf(spanOf(other)),
+    }));
 }

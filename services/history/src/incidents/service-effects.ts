@@ -92,11 +92,15 @@ function ownedEmpty(
   );
   const story = distances.sort((a, b) => a.distance - b.distance)[0]?.story;
   if (story === undefined) return { ...span, story };
+  const routed = story
+    .stepsAbout(service)
+    .find(({ record, timeMs }) => record.kind === 'proxy.added' && Math.abs(timeMs - span.toMs) < routesMs);
   // A Service that is scaled to zero gets no endpoint again.
   const over = story
     .stepsAbout(service)
     .find((step) => step.record.kind === 'app.recovered' && step.timeMs > span.fromMs);
-  const toMs = over !== undefined && over.timeMs + routesMs < span.toMs ? over.timeMs : span.toMs;
+  const toMs =
+    over !== undefined && over.timeMs + routesMs < span.toMs ? over.timeMs : (routed?.timeMs ?? span.toMs);
   const before = connections.filter(
     (count) => count.toMs >= story.startMs - routesMs && count.fromMs < span.fromMs,
   );

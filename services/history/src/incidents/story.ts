@@ -246,7 +246,14 @@ export class Story {
       startMs: this.startMs,
       recoveredMs: servedMs ?? (state === 'ongoing' ? undefined : this.#recovery?.timeMs),
       repairedMs: this.isOpen ? undefined : this.repairedMs,
-      effect: { ...effect, servedMs },
+      effect: {
+        ...effect,
+        servedMs,
+        noticed:
+          state === 'ongoing' && outages.length === 0
+            ? effect.noticed.replace(/^./, (letter) => `So far, ${letter.toLowerCase()}`)
+            : effect.noticed,
+      },
       lastMs: this.lastMs,
       open: [...new Set([...this.#open.values()].map(({ text }) => text))].slice(0, 20),
       stepCount: all.length,

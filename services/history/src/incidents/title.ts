@@ -41,6 +41,7 @@ const jobs: Readonly<Record<string, string>> = {
 };
 
 interface Steps {
+  readonly killsPods: boolean;
   readonly first: LinkedStep;
   readonly ownSteps: readonly LinkedStep[];
   readonly roots: readonly LinkedStep[];
@@ -105,6 +106,8 @@ export function failureSentence(story: Steps): string {
   if (kind === 'fault.injected') return `A fault was injected (${title.replace(/^fault /, '')})${majority}.`;
   if (kind === 'cluster.ended')
     return `The whole cluster ${text.replace(/^is/, 'was').replace(/^ends/, 'ended')}.`;
+  const [, node, fate] = /^(node-\d+) and kube-proxy-\d+ were (\w+)$/.exec(title) ?? [];
+  if (node !== undefined && story.killsPods) return `The whole node ${node} was ${fate}, with its pods.`;
   const isSymptom = /^(raft|lease|node|api)\./.test(kind);
   if (isSymptom) return `For an unknown reason, ${title}.`;
   const isUnknown =

@@ -11,7 +11,7 @@ const unreachable: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoE
 export class NodeSteps {
   readonly #tracer: Tracer | undefined;
   readonly #limits: NodeLimits;
-  readonly #losses = new Map<string, { readonly trace: string; isSpared?: true }>();
+  readonly #losses = new Map<string, { readonly trace: string; isSpared?: true; isTainted?: true }>();
 
   constructor(tracer: Tracer | undefined, limits: NodeLimits) {
     this.#tracer = tracer;
@@ -89,7 +89,8 @@ export class NodeSteps {
   /** Records that the eviction rate limit delays the node's taint. */
   spared(node: string, { hasReadyNode }: { readonly hasReadyNode: boolean }): void {
     const loss = this.#losses.get(node);
-    if (loss === undefined || loss.isSpared) return;
+    // The informer may not show the taint yet that this controller has just written.
+    if (loss === undefined || loss.isSpared || (loss.isTainted && hasReadyNode)) return;
     loss.isSpared = true;
     const subject = `node/${node}`;
     const reason = hasReadyNode ? 'the rate of evictions is limited' : 'no node is ready to take its pods';
@@ -99,7 +100,9 @@ export class NodeSteps {
 
   tainted(node: string, timeMs: number | undefined, { trace }: CallContext): void {
     const subject = `node/${node}`;
-    const hasWaited = this.#losses.get(node)?.isSpared === true;
+    const loss = this.#losses.get(node);
+    if (loss !== undefined) loss.isTainted = true;
+    const hasWaited = loss?.isSpared === true;
     const value = 'one node in 10 s, and none while all nodes are lost';
     const wait = { setting: 'the rate of evictions', value, kubernetes: 'the same (--node-eviction-rate)' };
     this.#tracer?.step({

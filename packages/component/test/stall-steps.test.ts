@@ -1,0 +1,32 @@
+import { createTelemetry } from '@kubelab/telemetry';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { watchOwnStalls } from '../src/stall-steps.js';
+
+const cases = [
+  ['a pause', { ranMs: 0, waitedMs: 100 }, ['component.stalled']],
+  ['a wait for a processor', { ranMs: 100, waitedMs: 4_800 }, ['machine.overloaded']],
+  ['its own work', { ranMs: 4_900, waitedMs: 0 }, []],
+] as const;
+
+for (const [reason, after, kinds] of cases)
+  t.test(`a component that is late recognizes ${reason}`, async (t) => {
+    const simulation = createSimulation({ seed: 1 });
+    const world = simulation.world('dns-0');
+    const destination = { write: () => undefined };
+    const telemetry = createTelemetry({
+      component: 'dns',
+      instance: 'dns-0',
+      world,
+      destination,
+      keepsJournal: true,
+    });
+    watchOwnStalls(world, telemetry, () => (simulation.nowMs === 0 ? { ranMs: 0, waitedMs: 0 } : after));
+    simulation.pause('dns-0');
+    simulation.world('other').timers.setTimeout(() => simulation.resume('dns-0'), 5_000);
+    await simulation.run({ untilMs: 20_000 });
+    t.same(
+      (telemetry.journal.read('steps', 0, 2 ** 20)?.lines ?? []).map((line) => JSON.parse(line).kind),
+      kinds,
+    );
+  });

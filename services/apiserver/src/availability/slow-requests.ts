@@ -1,0 +1,29 @@
+import type { Telemetry } from '@kubelab/telemetry';
+
+const slowMs = 1_000;
+
+/**
+ * Returns a function that takes the duration of each finished request, and records the slow ones. They can
+ * hang on a silent member of the store while newer requests succeed.
+ */
+export function slowRequests(
+  { tracer, instance }: Telemetry,
+  what: 'writes' | 'reads',
+): (tookMs: number) => void {
+  let last = { tookMs: 0, untilMs: 0 };
+  return (tookMs) => {
+    if (tookMs < slowMs) return;
+    const untilMs = tracer.nowMs();
+    const timeMs = untilMs - tookMs;
+    // Of requests that wait together, only those are recorded that take clearly longer.
+    if (timeMs < last.untilMs && tookMs < 1.1 * last.tookMs) return;
+    last = { tookMs, untilMs };
+    tracer.step({
+      kind: 'api.hung',
+      subject: `api/${instance}/${what}`,
+      text: 'waits long for the store',
+      timeMs,
+      untilMs,
+    });
+  };
+}

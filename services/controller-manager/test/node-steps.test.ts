@@ -1,0 +1,30 @@
+import { createTelemetry } from '@kubelab/telemetry';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { NodeSteps } from '../src/controllers/nodes/node-steps.js';
+
+t.test('a node is told as spared with the true reason, and not after it was tainted', async (t) => {
+  const world = createSimulation({ seed: 1 }).world('manager');
+  const { tracer, journal } = createTelemetry({
+    component: 'manager',
+    instance: 'manager',
+    world,
+    level: 'silent',
+    destination: { write: () => undefined },
+    keepsJournal: true,
+  });
+  const steps = new NodeSteps(tracer, { restartMs: 5_000, silenceMs: 40_000 });
+  for (const node of ['a', 'b', 'c']) steps.lost(node, 'ended', {});
+  steps.tainted('a', undefined, {});
+  for (const node of ['a', 'b', 'c']) steps.spared(node, { hasReadyNode: node !== 'c' });
+  t.same(
+    journal
+      .read('steps', 0, 2 ** 20)
+      ?.lines.join()
+      .match(/evicts nothing[^"]*/g),
+    [
+      'evicts nothing from b for now: the rate of evictions is limited',
+      'evicts nothing from c for now: no node is ready to take its pods',
+    ],
+  );
+});

@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { createTelemetry } from '@kubelab/telemetry';
 import { terminalLine, UsageError } from '@kubelab/terminal';
@@ -12,6 +13,7 @@ import { createRealWorld, DiskError, NetworkError, UserFileError } from '@kubela
 import { defaultDataDirectory } from './cluster/data-directory.js';
 import type { CommandHost } from './command-line/command-host.js';
 import { mountPoint, sharedPath } from './command-line/shared-directory.js';
+import { keyboardSignals, onInterrupt, outputFailed, withCleanUp } from './command-line/signals.adapter.js';
 import { keepOwner } from './commands/compose/owner.adapter.js';
 import { createProgram } from './program.js';
 
@@ -48,26 +50,16 @@ function versionOf(packageJson: string): string {
   return version;
 }
 
-/** Two signals within this time count as one. Without a terminal, `docker compose run` sends Ctrl-C twice. */
-const sameInterruptMs = 200;
-
-function createOnInterrupt(): CommandHost['onInterrupt'] {
-  const handlers: (() => Promise<void>)[] = [];
-  let firstMs: number | undefined;
-  const interrupt = async () => {
-    const nowMs = world.clock.monotonicMs();
-    if (firstMs !== undefined && nowMs - firstMs < sameInterruptMs) return;
-    if (firstMs !== undefined) process.exit(130);
-    firstMs = nowMs;
-    await Promise.all(handlers.map((handler) => handler()));
+function runForeground(...[command, args, env]: Parameters<CommandHost['runForeground']>): Promise<number> {
+  const child = spawn(command, args, { env, stdio: 'inherit' });
+  const passOn = (signal: NodeJS.Signals = 'SIGTERM') => {
+    if (!(keyboardSignals.includes(signal) && [0, 1, 2].some(isatty))) child.kill(signal);
   };
-  return (handler) => {
-    if (handlers.length === 0) {
-      process.on('SIGINT', () => void interrupt());
-      process.on('SIGTERM', () => void interrupt());
-    }
-    handlers.push(handler);
-  };
+  const exited = new Promise<number>((done, failed) => {
+    child.on('error', failed);
+    child.on('exit', (code, signal) => done(signal === null ? (code ?? 1) : 130));
+  });
+  return withCleanUp(passOn, () => exited);
 }
 
 /** Limit for standard input. Manifests are smaller than this. */
@@ -153,17 +145,17 @@ const host: CommandHost = {
   },
   readStdin,
   readLine,
-  onInterrupt: createOnInterrupt(),
-  runForeground: (command, args, env) =>
-    new Promise((done, failed) => {
-      const child = spawn(command, args, { env, stdio: 'inherit' });
-      child.on('error', failed);
-      child.on('exit', (code, signal) => done(signal === null ? (code ?? 1) : 130));
-    }),
+  onInterrupt,
+  runForeground,
 };
 
+let hasLostOutput = false;
 // A reader that closes the pipe (`kubelab trace | head`) is not an error.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  hasLostOutput ||= error.code !== 'EPIPE';
+  outputFailed(hasLostOutput ? 1 : 0);
+});
+process.stderr.on('error', () => outputFailed(1));
 
 async function main(): Promise<void> {
   try {
@@ -172,7 +164,7 @@ async function main(): Promise<void> {
     const code = await createProgram(host, (early) => process.exit(early)).run(process.argv.slice(2));
     // Writes to a pipe are asynchronous. Without this, long output would be truncated.
     await new Promise<void>((flushed) => void process.stdout.write('', () => flushed()));
-    process.exit(code);
+    process.exit(code === 0 && hasLostOutput ? 1 : code);
   } catch (error) {
     const isUsersMistake = error instanceof UsageError || error instanceof UserFileError;
     if (!(isUsersMistake || error instanceof DiskError || error instanceof NetworkError)) throw error;

@@ -2,16 +2,19 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
+import type { PersistentVolume } from '@kubelab/api';
 import { tarHeader } from '@kubelab/kubelet/backup';
 import { withSettledMembers } from '@kubelab/supervisor/service';
 import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { adapt, requireOwnKeys } from '../src/backup/adapt.js';
 import { readArchive, writeArchive } from '../src/backup/archive.js';
-import { type OpenFile, writeWhole } from '../src/backup/files.adapter.js';
+import { type OpenFile, openFile, writeWhole } from '../src/backup/files.adapter.js';
 import { carryOut, nextRevision, type Site } from '../src/backup/steps.js';
 import type { Keys } from '../src/backup/stored-objects.js';
 import { storeMembers, targetOf } from '../src/backup/target.js';
+import { VolumeSaver } from '../src/backup/volume-saver.js';
 
 const world = createRealWorld({ host: 'test' });
 const manifest = { version: '1.0.0', created: '2026-12-01T10:00:00.000Z', withVolumes: true };
@@ -28,7 +31,7 @@ const entry = (path: string, type: 'directory' | 'file' | 'symlink') =>
 
 function archiveOf(...entries: Buffer[]): Promise<Buffer> {
   const snapshot = { bytes: 8, chunks: Readable.from([Buffer.from('snapshot')]) };
-  return buffer(writeArchive({ manifest, snapshot, volumes: Readable.from(entries) }));
+  return buffer(writeArchive({ manifest, snapshot, volumes: Readable.from(entries), gaps: () => ['a gap'] }));
 }
 
 function fileOf(bytes: Buffer): OpenFile {
@@ -41,7 +44,7 @@ t.test('a backup is a tar archive whose parts can be read back', async (t) => {
   const bytes = await archiveOf(entry('volumes/a', 'directory'), ...second);
   t.equal(execFileSync('tar', ['-xOf', '-', 'snapshot.db'], { input: bytes, encoding: 'utf8' }), 'snapshot');
   const archive = await readArchive(fileOf(bytes));
-  t.same(archive.manifest, manifest);
+  t.same([archive.manifest, archive.gaps], [manifest, ['a gap']]);
   t.equal(Buffer.from(await archive.snapshot.read(0, 100)).toString(), 'snapshot');
   t.same([...archive.volumes.keys()], ['volumes/a', 'volumes/b']);
   t.same(await buffer(archive.volumes.get('volumes/b')?.() ?? Readable.from([])), Buffer.concat(second));
@@ -81,6 +84,7 @@ t.test('the file is private, and an earlier one stays if the new one is not fini
   const folder = t.testdir();
   const path = `${folder}/lab.tar`;
   writeFileSync(path, 'earlier', { mode: 0o644 });
+  writeFileSync(`${path}.0123abcd.part`, 'left by kill -9');
   async function* broken() {
     yield Buffer.from('half');
     throw new Error('the member is gone');
@@ -93,11 +97,66 @@ t.test('the file is private, and an earlier one stays if the new one is not fini
   await t.rejects(writeWhole(`${folder}/no/lab.tar`, broken()), /no such file or folder/);
 });
 
-/** Returns the calls of a restore in which the call `failing` fails. */
+t.test('a gzipped file is read without leaving a copy, and other compressions are named', async (t) => {
+  const whole = gzipSync(await archiveOf());
+  const folder = t.testdir({ whole, cut: whole.subarray(0, -9), other: 'BZh91AY' });
+  const file = await openFile(`${folder}/whole`);
+  t.same((await readArchive(file)).manifest, manifest);
+  t.same(readdirSync(folder), ['cut', 'other', 'whole']);
+  await file.close();
+  await t.rejects(openFile(`${folder}/cut`), /cut is damaged/);
+  await t.rejects(openFile(`${folder}/other`), /unpack it with bunzip2/);
+});
+
+t.test('a volume in any state is saved or named', async (t) => {
+  const local = (name: string, phase: string, spec: object = {}): PersistentVolume => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name, annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } },
+    spec: { hostPath: { path: `/data/volumes/${name}` }, nodeAffinity: onNode('node-1'), ...spec },
+    status: { phase },
+  });
+  const phases = ['Pending', 'Available', 'Bound', 'Released', 'Failed'];
+  const staying = [
+    ...phases.map((phase) => local(phase, phase)),
+    local('unused', 'Bound'),
+    local('foreign', 'Available', { hostPath: { path: '/srv' } }),
+    local('joined', 'Bound', { nodeAffinity: onNode('laptop') }),
+    local('disk', 'Bound', { csi: { driver: 'disk.csi.kubelab.dev', volumeHandle: 'lost' } }),
+  ];
+  const going = [
+    local('deleted', 'Bound'),
+    local('reclaimed', 'Released', { persistentVolumeReclaimPolicy: 'Delete' }),
+  ];
+  const withData = phases.map((phase) => `volumes/${phase}`);
+  for (const isFolderShared of [true, false]) {
+    const saver = new VolumeSaver({
+      nodes: ['node-1'],
+      answeringNodes: ['node-1'],
+      isFolderShared,
+      present: async () => staying,
+      read: async function* (_node, { volume }) {
+        if (withData.includes(volume)) yield { head: null, payload: entry(volume, 'directory') };
+        if (volume === 'volumes/Bound') yield { head: { isGap: true, text: 'shrank' }, payload: Buffer.of() };
+      },
+    });
+    await buffer(saver.entries([...staying, ...going]));
+    t.same([...saver.saved], withData);
+    t.same(
+      saver.gaps.all().map((gap) => /(\w+):/.exec(gap)?.[1]),
+      ['Bound', 'foreign', 'joined', 'disk', 'deleted'],
+    );
+    t.match(saver.notes.all(), [/unused: it has no folder/]);
+  }
+});
+
+/** Returns the calls of a restore in which the call `failing` fails, or with `signal at` gets a signal. */
 async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promise<string> {
   const calls: string[] = [];
+  const interruption = new AbortController();
   const step = (name: string) => async () => {
     calls.push(name);
+    if (failing === `signal at ${name}`) interruption.abort();
     if (name === failing) throw new Error('it fails');
   };
   const stepsOf = (name: string) => ({ unstage: step(`unstage ${name}`), install: step(`install ${name}`) });
@@ -123,7 +182,7 @@ async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promis
     otherDisks: ['disks/d'],
     members: { a: address, b: address },
   };
-  const work = carryOut(world, site, plan, () => {});
+  const work = carryOut(world, site, plan, { progress: () => {}, interrupted: interruption.signal });
   await (reason === undefined ? work : t.rejects(work, reason));
   return calls.join(', ');
 }
@@ -139,6 +198,17 @@ t.test('members are fenced only after staging, and get their data only after all
     `${staged}, unstage a, unstage b, unstage v`,
   );
   t.equal(await callsOfRestore(t, 'fence b', /repeat it/), `${staged}, fence a, fence b`);
+});
+
+t.test('after a signal at any step, a restore is undone or finished', async (t) => {
+  const whole = await callsOfRestore(t, '');
+  for (const step of whole.split(', '))
+    if (step.startsWith('stage'))
+      t.match(
+        await callsOfRestore(t, `signal at ${step}`, /nothing was restored/),
+        /^(stage ., )+unstage a, unstage b, unstage v$/,
+      );
+    else t.equal(await callsOfRestore(t, `signal at ${step}`), whole);
 });
 
 t.test('revisions grow, even if all disks are lost or the clock goes back', async (t) => {

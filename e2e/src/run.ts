@@ -55,6 +55,7 @@ export interface Background {
   /** Sends SIGINT, like Ctrl-C, and waits until the command exits. */
   interrupt(): Promise<void>;
   stop(): Promise<void>;
+  signal(signal: NodeJS.Signals): void;
 }
 
 export function runInBackground(
@@ -70,7 +71,12 @@ export function runInBackground(
     child.kill(signal);
     await closed;
   };
-  return { output, interrupt: () => end('SIGINT'), stop: () => end('SIGKILL') };
+  return {
+    output,
+    interrupt: () => end('SIGINT'),
+    stop: () => end('SIGKILL'),
+    signal: (signal) => void child.kill(signal),
+  };
 }
 
 function gather(child: ChildProcess): () => Omit<Result, 'code'> {

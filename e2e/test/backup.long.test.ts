@@ -1,5 +1,5 @@
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import t from 'tap';
 import { root, type TestCluster, testCluster } from '../src/cluster.js';
 import { echoWithoutNodePort, patienceMs, untilPods } from '../src/echo.js';
@@ -127,19 +127,45 @@ t.test('watches, controllers and kubelets follow a restore', { timeout }, async 
   t.match(incidents.join('\n'), /^.* restores the backup of .*$/, 'the restore is the only incident');
 });
 
-t.test('a restore that is killed is repaired by the next one', { timeout }, async (t) => {
-  const highest = await versionOf('kept');
-  const killed = cluster.kubelabInBackground('restore', backup, '--yes');
-  await until('the old store has ended', async () => killed.output().stderr.includes('replace the data'), {
-    ...patience,
-    everyMs: 5,
+t.test(
+  'a restore keeps a second one out; if it is killed, the next one repairs it',
+  { timeout },
+  async (t) => {
+    const highest = await versionOf('kept');
+    const killed = cluster.kubelabInBackground('restore', backup, '--yes');
+    t.teardown(() => killed.stop());
+    await until('the old store has ended', async () => killed.output().stderr.includes('replace the data'), {
+      ...patience,
+      everyMs: 5,
+    });
+    killed.signal('SIGSTOP');
+    t.match(await cluster.kubelabResult('restore', backup, '--yes'), { code: 1, stderr: /is in use by/ });
+    await killed.stop();
+    await cluster.kubelab('restore', backup, '--yes');
+    t.equal(readFileSync(noteIn(cluster), 'utf8'), 'saved');
+    t.ok((await versionOf('kept')) > highest);
+    await untilPods(kubectl, 3);
+    await cluster.untilReady();
+  },
+);
+
+t.test('a retained volume is saved, and only force deletes it with its node', { timeout }, async (t) => {
+  const volume = basename(dirname(noteIn(cluster)));
+  const node = String((await kubectl.json('get', 'pod', 'notes')).at('spec.nodeName'));
+  await kubectl('patch', 'pv', volume, '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}');
+  await kubectl('delete', 'pod/notes', 'pod/early', 'pvc/notes', '--now');
+  await kubectl('patch', 'pv', volume, '-p', '{"spec":{"claimRef":null}}');
+  const foreign = `apiVersion: v1\nkind: PersistentVolume\nmetadata: {name: foreign}
+spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: ${fileOf('foreign')}}}`;
+  await kubectl.result(['apply', '-f', '-'], foreign);
+  t.match(await cluster.kubelabResult('backup', '--volumes', fileOf('second.tar')), {
+    code: 1,
+    stdout: /and 2 volumes/,
+    stderr: /the volume foreign: its data is outside/,
   });
-  await killed.stop();
-  await cluster.kubelab('restore', backup, '--yes');
-  t.equal(readFileSync(noteIn(cluster), 'utf8'), 'saved');
-  t.ok((await versionOf('kept')) > highest);
-  await untilPods(kubectl, 3);
-  await cluster.untilReady();
+  t.match((await cluster.kubelabResult('remove', node)).stderr, volume);
+  await cluster.kubelab('remove', node, '--force');
+  t.same([noteIn(cluster), noteIn(cluster, 'volumes/disks')].map(existsSync), [false, true]);
 });
 
 t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { timeout }, async (t) => {

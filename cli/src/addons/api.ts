@@ -4,6 +4,7 @@ import { ifNotFound, withApiClient } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { ManifestError } from 'kubelab';
 import { kindOf } from 'kubelab/for-commands';
+import { withCommandLock } from '../cluster/command-lock.js';
 import { requireCluster, requireRunning } from '../cluster/running-cluster.js';
 import type { CommandHost } from '../command-line/command-host.js';
 import { type AddonName, addonLabel, addonNamespace } from './contract.js';
@@ -28,6 +29,19 @@ export async function withApi(
     if (!(error instanceof ApiError)) throw error;
     throw new UsageError(`${error.message}${error.code >= 500 ? "; see 'kubelab status'" : ''}`);
   });
+}
+
+/** Runs `work` with the lock of commands. Waiting for pods belongs outside, because it can take minutes. */
+export async function changing(
+  host: CommandHost,
+  dataDirectory: string,
+  work: () => Promise<void>,
+): Promise<void> {
+  return withCommandLock(
+    host,
+    { of: await requireCluster(host.world, dataDirectory), command: 'addons' },
+    work,
+  );
 }
 
 /** Returns the cluster's objects that have the kinds and names of these, in the same order. */

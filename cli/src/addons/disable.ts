@@ -6,7 +6,7 @@ import { UsageError } from '@kubelab/terminal';
 import { kindOf } from 'kubelab/for-commands';
 import type { CommandHost } from '../command-line/command-host.js';
 import { withWaitNotice } from '../commands/wait-notice.js';
-import { existing, holdsWithin, podsOf, withApi } from './api.js';
+import { changing, existing, holdsWithin, podsOf, withApi } from './api.js';
 import { catalogue, objectsOf } from './catalogue.js';
 import { type AddonName, addonLabel, type DisableOptions } from './contract.js';
 import { belongsTo, titleOf } from './state.js';
@@ -24,7 +24,11 @@ export async function disable(
     throw new UsageError(`${name} has no routes; leave out --delete-routes`, 2);
   await withApi(host, dataDirectory, async (client) => {
     const remove = (title: string, objects: readonly KubeObject[]) =>
-      withWaitNotice(host, `${title} to go`, removeAll(host, client, { name, objects, timeoutMs }));
+      withWaitNotice(
+        host,
+        `${title} to go`,
+        removeAll(host, client, { dataDirectory, name, objects, timeoutMs }),
+      );
     const wanted = await objectsOf(host.world.disk, host.root, name);
     const present = (await existing(client, wanted)).filter((object) => belongsTo(name, object));
     await remove(`the objects of ${name}`, present.toReversed());
@@ -47,17 +51,24 @@ export async function disable(
 async function removeAll(
   host: CommandHost,
   client: Client,
-  removal: { readonly name: AddonName; readonly objects: readonly KubeObject[]; readonly timeoutMs: number },
+  removal: {
+    readonly dataDirectory: string;
+    readonly name: AddonName;
+    readonly objects: readonly KubeObject[];
+    readonly timeoutMs: number;
+  },
 ): Promise<void> {
-  const { name, objects, timeoutMs } = removal;
+  const { dataDirectory, name, objects, timeoutMs } = removal;
   if (objects.length === 0) return;
-  for (const object of objects) {
-    const options = { propagationPolicy: 'Background', preconditions: { uid: object.metadata.uid } };
-    await client
-      .for(await kindOf(client, object))
-      .delete(object.metadata, options)
-      .catch(ifNotFound);
-  }
+  await changing(host, dataDirectory, async () => {
+    for (const object of objects) {
+      const options = { propagationPolicy: 'Background', preconditions: { uid: object.metadata.uid } };
+      await client
+        .for(await kindOf(client, object))
+        .delete(object.metadata, options)
+        .catch(ifNotFound);
+    }
+  });
   let left: KubeObject[] = [];
   const areGone = await holdsWithin(host, timeoutMs, async () => {
     left = [...(await existing(client, objects)), ...(await podsOf(client, name))];

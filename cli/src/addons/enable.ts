@@ -14,7 +14,7 @@ import type { CommandHost } from '../command-line/command-host.js';
 import { serviceUrls } from '../commands/access/service-urls.js';
 import { readManifestFile } from '../commands/manifest-file.js';
 import { withWaitNotice } from '../commands/wait-notice.js';
-import { existing, holdsWithin, podsOf, withApi } from './api.js';
+import { changing, existing, holdsWithin, podsOf, withApi } from './api.js';
 import { catalogue, objectsOf } from './catalogue.js';
 import { type AddonName, addonLabel, addonNamespace, type EnableOptions } from './contract.js';
 import { definitionNames, definitionsIn, downloadDefinition } from './gateway-api.js';
@@ -45,7 +45,8 @@ export async function enable(
         `${titleOf(foreign)} exists and is no part of the add-on. Delete it, or give it the label ${addonLabel}=${name}`,
       );
     const definitions = usesGatewayApi ? await missingDefinitions(host, client, options.definitions) : [];
-    await apply(host, client, [...definitions.map((definition) => labelled(definition, name)), ...wanted]);
+    const objects = [...definitions.map((definition) => labelled(definition, name)), ...wanted];
+    await changing(host, dataDirectory, () => apply(host, client, objects));
     if (ranWith === undefined) host.terminal.progress(`note: kubelab's authors have never run ${name}`);
     if (!options.wait)
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);

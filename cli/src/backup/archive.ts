@@ -8,10 +8,16 @@ import { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError 
 import type { OpenFile } from './files.adapter.js';
 
 const format = 1;
-const names = { manifest: 'backup.json', snapshot: 'snapshot.db', checksum: 'sha256' } as const;
+const names = {
+  manifest: 'backup.json',
+  snapshot: 'snapshot.db',
+  gaps: 'gaps.txt',
+  checksum: 'sha256',
+} as const;
 const manifestBytesMax = 64 * 1024;
 /** Twice the store's default quota, because a snapshot's pages are not full. */
 const snapshotBytesMax = 4 * 2 ** 30;
+const gapsBytesMax = 2 * 2 ** 20;
 const volumesMax = 100_000;
 const pieceBytes = 256 * 1024;
 /** The entry with the checksum, and the two empty blocks that end a tar archive. */
@@ -32,6 +38,8 @@ export interface Content {
   readonly snapshot: { readonly bytes: number; readonly chunks: AsyncIterable<Uint8Array> };
   /** The entries of all volumes. */
   readonly volumes: AsyncIterable<Uint8Array>;
+  /** Returns what the backup lacks. It is called when the volumes are read. */
+  gaps(): readonly string[];
 }
 
 export interface Archive {
@@ -40,6 +48,7 @@ export interface Archive {
   readonly snapshot: SnapshotSource;
   /** Returns the entries of each volume, by its path. */
   readonly volumes: ReadonlyMap<string, () => AsyncIterable<Uint8Array>>;
+  readonly gaps: readonly string[];
 }
 
 function headerOf(path: string, sizeBytes: number, mtimeSeconds: number): Buffer {
@@ -60,7 +69,7 @@ export async function* writeArchive(content: Content): AsyncGenerator<Uint8Array
   yield trailerOf(hash.digest('hex'));
 }
 
-async function* entriesOf({ manifest, snapshot, volumes }: Content): AsyncGenerator<Uint8Array> {
+async function* entriesOf({ manifest, snapshot, volumes, gaps }: Content): AsyncGenerator<Uint8Array> {
   const text = Buffer.from(encodeDocument(format, manifest, 2));
   const seconds = Date.parse(manifest.created) / 1_000;
   yield Buffer.concat([headerOf(names.manifest, text.length, seconds), text, padding(text.length)]);
@@ -68,6 +77,13 @@ async function* entriesOf({ manifest, snapshot, volumes }: Content): AsyncGenera
   yield* snapshot.chunks;
   yield padding(snapshot.bytes);
   yield* volumes;
+  const lines = Buffer.from(
+    gaps()
+      .map((gap) => `${gap}\n`)
+      .join(''),
+  );
+  if (lines.length > 0)
+    yield Buffer.concat([headerOf(names.gaps, lines.length, seconds), lines, padding(lines.length)]);
 }
 
 /** Reads and checks the whole file, except for the content of its snapshot. Rejects with UsageError. */
@@ -77,7 +93,12 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
   const head = Buffer.from(await file.read(0, blockBytes));
   try {
     if (head.length >= boltMagic.at + 4 && head.readUInt32LE(boltMagic.at) === boltMagic.value)
-      return { manifest: undefined, snapshot: snapshotAt(file, { from: 0, to: bytes }), volumes: new Map() };
+      return {
+        manifest: undefined,
+        snapshot: snapshotAt(file, { from: 0, to: bytes }),
+        volumes: new Map(),
+        gaps: [],
+      };
     if (!head.toString('latin1').startsWith(`${names.manifest}\0`))
       throw new UsageError(`${path} is not a backup of kubelab, and not a snapshot of etcdctl`);
     const manifest = await readManifest(file);
@@ -138,14 +159,25 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   const spans = new Map<string, Span>();
   let snapshot: Span | undefined;
   let current: { readonly volume: string; readonly span: Span; readonly order: EntryOrder } | undefined;
+  let gaps: string[] = [];
   let position = 0;
-  for await (const part of readTar(chunksOf(file, { from: 0, to: file.bytes - trailerBytes }))) {
+  for await (const part of readTar(chunksOf(file, { from: 0, to: file.bytes - trailerBytes }), {
+    sparse: true,
+  })) {
     const from = position;
     position += Buffer.isBuffer(part) ? part.length : part.header.length;
     if (Buffer.isBuffer(part) || from === 0) continue;
     if (snapshot === undefined) {
       if (part.path !== names.snapshot) break;
       snapshot = { from: position, to: position + part.sizeBytes };
+      continue;
+    }
+    if (part.path === names.gaps && part.sizeBytes <= gapsBytesMax) {
+      gaps = Buffer.from(await file.read(position, part.sizeBytes))
+        .toString()
+        .trimEnd()
+        .split('\n');
+      current = undefined;
       continue;
     }
     const volume = part.path.split('/', 2).join('/');
@@ -162,7 +194,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   if (snapshot === undefined) throw new TarError(`its second entry is not ${names.snapshot}`);
   if (position !== file.bytes - trailerBytes) throw new TarError('it has more than its entries');
   const volumes = new Map([...spans].map(([volume, span]) => [volume, () => chunksOf(file, span)]));
-  return { snapshot: snapshotAt(file, snapshot), volumes };
+  return { snapshot: snapshotAt(file, snapshot), volumes, gaps };
 }
 
 function snapshotAt(file: OpenFile, { from, to }: Span): SnapshotSource {

@@ -5,13 +5,16 @@ import { connectStore, prefixEnd, StoreError } from '@kubelab/store';
 import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import { namesIn } from '@kubelab/supervisor/reshape';
 import { UsageError } from '@kubelab/terminal';
+import { withCommandLock } from '../cluster/command-lock.js';
 import { requireCluster, requireRunning } from '../cluster/running-cluster.js';
 import type { CommandHost } from '../command-line/command-host.js';
+import { interruptible } from '../command-line/signals.adapter.js';
 import { counted } from '../command-line/words.js';
 import { writeArchive } from './archive.js';
 import { CallFailed, Calls } from './calls.js';
-import { archivePathOf, nodeOf, objectIn, volumesPrefix } from './claims.js';
+import { objectIn, volumesPrefix } from './claims.js';
 import { writeWhole } from './files.adapter.js';
+import { VolumeSaver } from './volume-saver.js';
 
 /** Long enough for an election. */
 const leaderMs = 8_000;
@@ -42,35 +45,64 @@ export async function backup(
   file: string,
   options: BackupOptions,
 ): Promise<void> {
-  const { world, terminal } = host;
+  const { world } = host;
   const path = backupPath(host, file);
-  const known = await requireCluster(world, dataDirectory);
-  await requireRunning(world, known);
-  const calls = new Calls(host.wireContext('kubelab'), known);
-  const source = { host, known, calls };
-  // After Ctrl-C the pending call fails, and the unfinished file is removed.
-  let isInterrupted = false;
-  host.onInterrupt(() => {
-    isInterrupted = true;
-    return calls.close();
+  await withCommandLock(
+    host,
+    { of: await requireCluster(world, dataDirectory), command: 'backup' },
+    async ({ lost }) => {
+      // The command that held the lock may have changed the shape.
+      const known = await requireCluster(world, dataDirectory);
+      await requireRunning(world, known);
+      const calls = new Calls(host.wireContext('kubelab'), known);
+      const isWhole = await interruptible((interrupted) => {
+        // The pending call then fails, and the unfinished file is removed.
+        for (const signal of [interrupted, lost]) signal?.addEventListener('abort', () => void calls.close());
+        return save({ host, known, calls }, { path, file }, options).catch((error: unknown) => {
+          lost?.throwIfAborted();
+          throw interrupted.aborted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
+        });
+      }).finally(() => calls.close());
+      if (!isWhole)
+        throw new UsageError(
+          `${file} is not whole: it lacks what the warnings name, and can restore the rest. If files have changed, stop their pods and repeat the backup`,
+        );
+    },
+  );
+}
+
+/** Returns whether the backup is whole. */
+async function save(
+  source: Source,
+  { path, file }: { readonly path: string; readonly file: string },
+  options: BackupOptions,
+): Promise<boolean> {
+  const { host, known, calls } = source;
+  const { world, terminal } = host;
+  const { member, revision, ...snapshot } = await openSnapshot(source, options.member);
+  const all = await listVolumes(source, { member, revision });
+  const wanted = options.volumes ? all : [];
+  const saver = new VolumeSaver({
+    nodes: namesIn(known.cluster, 'kubelet'),
+    answeringNodes: wanted.length === 0 ? [] : await answeringNodes(source),
+    isFolderShared: known.cluster.containers !== true,
+    read: (node, head) => calls.download(node, volumeMethods.read, head),
+    present: () => listVolumes(source, { member: options.member, revision: 0 }),
   });
-  try {
-    const { member, revision, ...snapshot } = await openSnapshot(source, options.member);
-    const saved = new Set<string>();
-    const all = await listVolumes(source, { member, revision });
-    const volumes = volumeEntries(source, options.volumes ? all : [], saved);
-    const created = new Date(world.clock.nowMs()).toISOString();
-    const manifest = { version: host.version, created, withVolumes: options.volumes };
-    const bytes = await writeWhole(path, writeArchive({ manifest, snapshot, volumes }));
-    const data = options.volumes ? ` and ${counted(saved.size, 'volume')}` : '';
-    terminal.print(`saved revision ${revision}${data} in ${file} (${(bytes / 2 ** 20).toFixed(1)} MiB)`);
-    if (!options.volumes && all.length > 0)
-      terminal.progress(`the data of ${counted(all.length, 'volume')} is not in it; --volumes includes that`);
-  } catch (error) {
-    throw isInterrupted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
-  } finally {
-    await calls.close();
-  }
+  const created = new Date(world.clock.nowMs()).toISOString();
+  const manifest = { version: host.version, created, withVolumes: options.volumes };
+  const gaps = () => saver.gaps.all();
+  const bytes = await writeWhole(
+    path,
+    writeArchive({ manifest, snapshot, volumes: saver.entries(wanted), gaps }),
+  );
+  for (const note of saver.notes.all()) terminal.progress(`note: ${note}`);
+  for (const gap of gaps()) terminal.progress(`warning: ${gap}`);
+  const data = options.volumes ? ` and ${counted(saver.saved.size, 'volume')}` : '';
+  terminal.print(`saved revision ${revision}${data} in ${file} (${(bytes / 2 ** 20).toFixed(1)} MiB)`);
+  if (!options.volumes && all.length > 0)
+    terminal.progress(`the data of ${counted(all.length, 'volume')} is not in it; --volumes includes that`);
+  return gaps().length === 0;
 }
 
 /** Begins to read a snapshot from the leader, or from the member that the user has named. */
@@ -124,13 +156,13 @@ async function snapshotOf(calls: Calls, member: string, serializable: boolean) {
   return { member, revision, bytes, chunks: checkingHash(chunks(), damaged) };
 }
 
-/** Returns the volumes of claims as the snapshot has them. */
+/** Returns all PersistentVolumes at a revision, or with 0 the latest. Without `member`, any one answers. */
 async function listVolumes(
   { host, known }: Source,
-  { member, revision }: { readonly member: string; readonly revision: number },
+  { member, revision }: { readonly member: string | undefined; readonly revision: number },
 ): Promise<PersistentVolume[]> {
-  const addresses = components(known.cluster).flatMap(({ name, listen }) =>
-    name === member ? [listen] : [],
+  const addresses = components(known.cluster).flatMap(({ name, kind, listen }) =>
+    kind === 'etcd-raft' && name === (member ?? name) ? [listen] : [],
   );
   const store = connectStore(host.wireContext('kubelab'), { addresses, tls: known.tls });
   const first = Buffer.from(volumesPrefix);
@@ -141,41 +173,15 @@ async function listVolumes(
       const { kvs, more } = await store.range({ key, ...range });
       volumes.push(...kvs.flatMap(({ value }) => objectIn<PersistentVolume>(value) ?? []));
       const last = kvs.at(-1);
-      if (!more || last === undefined) return volumes.filter(({ spec }) => spec?.claimRef !== undefined);
+      if (!more || last === undefined) return volumes;
       key = Buffer.concat([last.key, Buffer.of(0)]);
     }
   } catch (error) {
-    throw error instanceof StoreError ? new CallFailed(`${member}: ${error.message}; try again`) : error;
+    throw error instanceof StoreError
+      ? new CallFailed(`${member ?? 'the store'}: ${error.message}; try again`)
+      : error;
   } finally {
     await store.close();
-  }
-}
-
-async function* volumeEntries(source: Source, volumes: readonly PersistentVolume[], saved: Set<string>) {
-  const { terminal } = source.host;
-  const nodes = volumes.length === 0 ? [] : await answeringNodes(source);
-  for (const volume of volumes) {
-    const path = archivePathOf(volume);
-    const claim = `${volume.spec?.claimRef?.namespace}/${volume.spec?.claimRef?.name}`;
-    // Nodes that are processes share their folder, so any node can read the volume.
-    const node = (source.known.cluster.containers === true ? nodeOf(volume) : undefined) ?? nodes[0];
-    const isOnOwnNode = node === undefined || namesIn(source.known.cluster, 'kubelet').includes(node);
-    if (path === undefined || !isOnOwnNode) {
-      terminal.progress(
-        `warning: the data of the claim ${claim} is not saved, because it is outside of the cluster's folders`,
-      );
-      continue;
-    }
-    if (node === undefined || !nodes.includes(node))
-      throw new UsageError(
-        `the data of the claim ${claim} cannot be read, because ${node ?? 'every node'} is down. Start it, or leave out --volumes`,
-      );
-    // Two PersistentVolumes may name one disk, so each path is saved only once.
-    if (saved.has(path)) continue;
-    for await (const { payload } of source.calls.download(node, volumeMethods.read, { volume: path })) {
-      saved.add(path);
-      yield payload;
-    }
   }
 }
 

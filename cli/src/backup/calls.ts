@@ -14,6 +14,7 @@ export class Calls {
   readonly #context: WireContext;
   readonly #known: KnownCluster;
   readonly #clients = new Map<string, WireClient>();
+  #isClosed = false;
 
   constructor(context: WireContext, known: KnownCluster) {
     this.#context = context;
@@ -70,6 +71,7 @@ export class Calls {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await Promise.all([...this.#clients.values()].map((client) => client.close()));
   }
 
@@ -88,6 +90,7 @@ export class Calls {
   }
 
   #client(name: string): WireClient {
+    if (this.#isClosed) throw new CallFailed(`${name} is not called, because the command ends`);
     const { cluster, tls } = this.#known;
     const known = this.#clients.get(name);
     if (known !== undefined) return known;

@@ -5,7 +5,8 @@ import type { RestoreOptions } from './restore.js';
 
 const backupNote = `
 The file is a tar archive that holds all Secrets, so only you can read it. Volumes are copied while
-their pods use them. More: docs/backup.md`;
+their pods use them. If data is missing, or changes meanwhile, the command names it and exits with 1.
+More: docs/backup.md`;
 
 const restoreNote = `
 Everything that was written after the backup is lost. This works without a quorum, in a stopped cluster,
@@ -39,7 +40,7 @@ export const addBackup: AddCommands = (program, host, data) => {
   program
     .command('restore')
     .description("replace the cluster's objects, and the data of claims, by those of a backup")
-    .argument('<file>', "a file of 'kubelab backup' or of 'etcdctl snapshot save'")
+    .argument('<file>', "a file of 'kubelab backup' or of 'etcdctl snapshot save', also gzipped")
     .option('-y, --yes', 'do not ask', false)
     .option('--volumes', 'refuse a backup that was made without --volumes')
     .option('--no-volumes', 'leave the data of claims as it is')

@@ -1,4 +1,5 @@
 import type { CommandHost } from '../command-line/command-host.js';
+import { interruptible, uninterrupted } from '../command-line/signals.adapter.js';
 import { openFile } from './files.adapter.js';
 import { backupName, loadBackup, type PlanOptions, planRestore } from './plan.js';
 import { carryOut } from './steps.js';
@@ -12,7 +13,13 @@ export async function restoreAtStart(host: CommandHost, path: string, options: P
     const backup = await loadBackup(world, file);
     const plan = planRestore(backup, options);
     for (const note of plan.notes) terminal.progress(`note: ${note}`);
-    await carryOut(world, stoppedSite(host, options.cluster), plan, terminal.progress);
+    const site = stoppedSite(host, options.cluster);
+    // After a signal the restore is undone or finished, and then `up` ends.
+    await uninterrupted(() =>
+      interruptible((interrupted) =>
+        carryOut(world, site, plan, { progress: terminal.progress, interrupted }),
+      ),
+    );
     terminal.progress(`restored ${backupName(backup)}`);
   } finally {
     await file.close();

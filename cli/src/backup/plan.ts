@@ -69,6 +69,7 @@ export function planRestore(
     notes.push(
       `the data of ${counted(all.length - volumes.length, 'volume')} is not restored; it stays as it is in this cluster, or is empty`,
     );
+  if (withVolumes) notes.push(...archive.gaps.map((gap) => `the backup is not whole: ${gap}`));
   const otherDisks = [...byPath.keys()].filter(
     (path) => path.startsWith('disks/') && !(withVolumes && archive.volumes.has(path)),
   );

@@ -2,9 +2,11 @@ import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import { containersAreDown, NoSupervisor } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../cluster/cluster-lock.js';
+import { withCommandLock } from '../cluster/command-lock.js';
 import { stateDirectory } from '../cluster/data-directory.js';
 import { chosenCluster, isRunning } from '../cluster/running-cluster.js';
 import type { CommandHost } from '../command-line/command-host.js';
+import { interruptible } from '../command-line/signals.adapter.js';
 import { chunksOf } from './archive.js';
 import { backupPath } from './backup.js';
 import { hasTerminal, type OpenFile, openFile, writeWhole } from './files.adapter.js';
@@ -34,7 +36,11 @@ export async function restore(
       throw new UsageError(`${name} has no data of volumes, because it was made without --volumes`);
     const known = await chosenCluster(host.world, dataDirectory);
     if (known === undefined) await leaveForFirstStart(host, { dataDirectory, file, backup }, options);
-    else await restoreInto(host, known, backup, options);
+    // It does not wait for its turn, because it would overwrite the result of the other command.
+    else
+      await withCommandLock(host, { of: known, command: 'restore', waitMs: 0 }, ({ lost }) =>
+        restoreInto(host, { known, lost }, backup, options),
+      );
   } finally {
     await file.close();
   }
@@ -42,7 +48,7 @@ export async function restore(
 
 async function restoreInto(
   host: CommandHost,
-  known: KnownCluster,
+  { known, lost }: { readonly known: KnownCluster; readonly lost: AbortSignal | undefined },
   backup: Backup,
   options: RestoreOptions,
 ): Promise<void> {
@@ -68,7 +74,9 @@ async function restoreInto(
     // Removes a backup left by an interrupted first start. The next start would restore it over this one.
     if (!runs)
       for (const path of Object.values(waitingPaths(cluster.dataDirectory))) await world.disk.remove(path);
-    await carryOut(world, site, plan, terminal.progress);
+    await interruptible((interrupted) =>
+      carryOut(world, site, plan, { progress: terminal.progress, interrupted, lost }),
+    );
   } finally {
     await site.close();
     await lock?.release();

@@ -56,17 +56,31 @@ export function nextRevision(highestKnown: number, nowMs: number): number {
   return Math.max(highestKnown + revisionMargin, Math.floor((nowMs - epochMs) / 1_000) * revisionsPerSecond);
 }
 
-/** Carries out a restore, in the order that services/etcd-raft/src/backup/contract.ts requires. */
+export interface Caller {
+  progress(line: string): void;
+  readonly interrupted: AbortSignal;
+  /** See CommandLock. */
+  readonly lost?: AbortSignal | undefined;
+}
+
+/**
+ * Carries out a restore, in the order that services/etcd-raft/src/backup/contract.ts requires. If it is
+ * interrupted while it stages, it undoes that. Later it finishes, because there is no way back.
+ */
 export async function carryOut(
   { clock, random }: Pick<World, 'clock' | 'random'>,
   site: Site,
   plan: Plan,
-  progress: (line: string) => void,
+  caller: Caller,
 ): Promise<void> {
+  const { progress, interrupted } = caller;
   const id = random.uuid();
   const { keys, volumes } = plan;
   const members = await site.prepare(volumes.length > 0);
-  await stage({ id, site, plan, progress });
+  await stage({ id, site, plan }, caller);
+  interrupted.addEventListener('abort', () =>
+    progress('the restore goes on, because it cannot be undone; a second Ctrl-C leaves it unfinished'),
+  );
   const highest = Math.max(keys.revision, await site.revision());
   try {
     progress('stop the old store');
@@ -93,20 +107,31 @@ export async function carryOut(
   }
 }
 
-async function stage(parts: {
-  id: string;
-  site: Site;
-  plan: Plan;
-  progress(line: string): void;
-}): Promise<void> {
-  const { id, site, plan, progress } = parts;
+async function stage(
+  { id, site, plan }: { readonly id: string; readonly site: Site; readonly plan: Plan },
+  { progress, interrupted, lost }: Caller,
+): Promise<void> {
+  // Ends the data early instead of failing the call, so that the receiver has stopped before the clean-up.
+  async function* untilInterrupted(chunks: AsyncIterable<Uint8Array>) {
+    for await (const chunk of chunks) {
+      if (interrupted.aborted || lost?.aborted) return;
+      yield chunk;
+    }
+  }
+  const requireGoingOn = () => {
+    lost?.throwIfAborted();
+    interrupted.throwIfAborted();
+  };
   const members = Object.keys(plan.members).map((name) => site.member(name));
   try {
     progress(`copy the backup to the members${plan.volumes.length > 0 ? ' and nodes' : ''}`);
-    await onEach(members, (member) => member.stage(id, plan.keys.snapshot()));
+    await onEach(members, (member) => member.stage(id, untilInterrupted(plan.keys.snapshot())));
     let notOwned = 0;
-    for (const { path, node, entries } of plan.volumes)
-      notOwned += await site.volumes(node).stage(path, entries());
+    for (const { path, node, entries } of plan.volumes) {
+      requireGoingOn();
+      notOwned += await site.volumes(node).stage(path, untilInterrupted(entries()));
+    }
+    requireGoingOn();
     if (notOwned > 0)
       progress(
         `warning: this cluster cannot give files to the users who had them, so the node's user gets ${counted(notOwned, 'file')}`,
@@ -114,7 +139,10 @@ async function stage(parts: {
   } catch (error) {
     // Clean-up is best-effort. The next restore removes any leftovers.
     await Promise.allSettled(members.map((member) => member.unstage(id)));
+    // Staged volumes have no id, so they may be those of the command that has the lock.
+    if (lost?.aborted) throw withAdvice(lost.reason, 'Nothing was restored');
     await Promise.allSettled(plan.volumes.map(({ path, node }) => site.volumes(node).unstage(path)));
+    if (interrupted.aborted) throw new UsageError('interrupted; nothing was restored', 130);
     throw withAdvice(error, 'Nothing was restored');
   }
 }

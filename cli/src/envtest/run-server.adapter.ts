@@ -1,4 +1,5 @@
 import { terminalLine, UsageError } from '@kubelab/terminal';
+import { endingSignals } from '../command-line/signals.adapter.js';
 import type { Server, Warn } from './contract.js';
 
 const parentPollMs = 500;
@@ -13,7 +14,7 @@ export async function runServer(name: string, start: (warn: Warn) => Promise<Ser
   const print = (line: string) => void process.stderr.write(`${name} (kubelab): ${terminalLine(line)}\n`);
   const parent = process.ppid;
   const ended = new Promise<unknown>((resolve) => {
-    for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, resolve);
+    for (const signal of endingSignals) process.on(signal, resolve);
     // The reader of the output has gone.
     process.stderr.on('error', resolve);
     setInterval(() => process.ppid === parent || resolve(undefined), parentPollMs);

@@ -1,6 +1,7 @@
 import { chown, open, readFile, realpath, rm, stat } from 'node:fs/promises';
 import { UsageError } from '@kubelab/terminal';
 import { parseUserFile, UserFileError, type World } from '@kubelab/world';
+import { uninterrupted } from '../command-line/signals.adapter.js';
 
 const lockTries = 40;
 const lockRetryMs = 50;
@@ -21,24 +22,26 @@ export async function changeKubeconfig(
   const target = await realpath(path).catch(() => path);
   // The lock is next to a symbolic link rather than its target, which matches kubectl.
   const lock = `${path}.lock`;
-  await takeLock(lock, timers);
-  try {
-    const before = await readText(target);
-    const after = applyChange(path, before ?? '', change);
-    const old = before === undefined ? undefined : await stat(target);
-    const mode = old === undefined ? privateMode : old.mode & 0o777;
-    const isPublic = (mode & readableByOthers) !== 0;
-    if (after === undefined || after === before) return { isPublic };
-    if (backup && before !== undefined)
-      await disk.writeFileAtomic(`${target}.before-kubelab`, before, { mode: privateMode });
-    await disk.writeFileAtomic(target, after, { mode });
-    // Restores the owner. Under sudo the file would otherwise belong to root, and be unreadable to the user.
-    if (old !== undefined && process.getuid?.() === 0) await chown(target, old.uid, old.gid);
-    return { isPublic };
-  } finally {
-    // The user may have removed the lock already, as the error message below advises.
-    await rm(lock, { force: true });
-  }
+  return uninterrupted(async () => {
+    await takeLock(lock, timers);
+    try {
+      const before = await readText(target);
+      const after = applyChange(path, before ?? '', change);
+      const old = before === undefined ? undefined : await stat(target);
+      const mode = old === undefined ? privateMode : old.mode & 0o777;
+      const isPublic = (mode & readableByOthers) !== 0;
+      if (after === undefined || after === before) return { isPublic };
+      if (backup && before !== undefined)
+        await disk.writeFileAtomic(`${target}.before-kubelab`, before, { mode: privateMode });
+      await disk.writeFileAtomic(target, after, { mode });
+      // Keeps the owner. Under sudo the file would otherwise belong to root, and be unreadable to the user.
+      if (old !== undefined && process.getuid?.() === 0) await chown(target, old.uid, old.gid);
+      return { isPublic };
+    } finally {
+      // The user may have removed the lock already, as the error message below advises.
+      await rm(lock, { force: true });
+    }
+  });
 }
 
 function applyChange(

@@ -10,6 +10,7 @@ import {
 } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import type { CommandHost } from '../command-line/command-host.js';
+import { uninterrupted } from '../command-line/signals.adapter.js';
 import type { Attempt } from './search.js';
 
 /**
@@ -48,7 +49,7 @@ export async function prove(
   const scratch = `${folder}/node`;
   await disk.makeDirectory(folder, { private: true });
   const lock = await disk.lock(folder, { holder: 'a test of containers', waitMs: lockWaitMs });
-  try {
+  return uninterrupted(async () => {
     // Removes the leftovers of an earlier proof that was killed.
     await removeWithAllOwners(host, scratch, attempt.placement);
     await disk.makeDirectory(scratch);
@@ -60,9 +61,7 @@ export async function prove(
     } finally {
       await removeWithAllOwners(host, scratch, attempt.placement);
     }
-  } finally {
-    await lock.release();
-  }
+  }).finally(() => lock.release());
 }
 
 async function proveIn(

@@ -9,7 +9,9 @@ import { scalingOf } from '@kubelab/supervisor/kinds';
 import { begin } from '@kubelab/supervisor/reshape';
 import { UsageError } from '@kubelab/terminal';
 import { instanceNamed } from '@kubelab/topology';
+import { withCommandLock } from '../cluster/command-lock.js';
 import { withOwnCommands } from '../cluster/data-directory.js';
+import type { CommandLock } from '../cluster/lock-contract.js';
 import { requireCluster, requireRunning } from '../cluster/running-cluster.js';
 import type { CommandHost } from '../command-line/command-host.js';
 import { isPortInUse } from '../machine/port.adapter.js';
@@ -39,6 +41,7 @@ interface Session {
   readonly known: KnownCluster;
   readonly client: SupervisorClient;
   readonly docker: DockerSteps | undefined;
+  readonly lock: CommandLock;
 }
 
 interface Following extends Session {
@@ -88,19 +91,23 @@ async function inSession(
   words: readonly string[],
   work: (session: Session) => Promise<void>,
 ): Promise<number> {
-  const known = await requireCluster(host.world, dataDirectory);
-  const { cluster, tls } = known;
-  if (cluster.fromMachine === true) {
+  const found = await requireCluster(host.world, dataDirectory);
+  if (found.cluster.fromMachine === true) {
     const { throughWrapper } = await import('../containers/through-wrapper.js');
     // Check first: the Compose project is found by its ports, which another cluster may be using.
-    await requireRunning(host.world, known);
-    return throughWrapper(host, cluster, words);
+    await requireRunning(host.world, found);
+    return throughWrapper(host, found.cluster, words);
   }
-  const docker = cluster.containers
-    ? await (await import('./docker-steps.js')).dockerStepsFor(host, known)
-    : undefined;
-  const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
-  await work({ host, dataDirectory, known, client, docker }).finally(() => client.close());
+  await withCommandLock(host, { of: found, command: words[0] ?? 'finish' }, async (lock) => {
+    // The command that held the lock may have changed the shape.
+    const known = await requireCluster(host.world, dataDirectory);
+    const { cluster, tls } = known;
+    const docker = cluster.containers
+      ? await (await import('./docker-steps.js')).dockerStepsFor(host, known)
+      : undefined;
+    const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
+    await work({ host, dataDirectory, known, client, docker, lock }).finally(() => client.close());
+  });
   return 0;
 }
 
@@ -158,6 +165,8 @@ async function follow(following: Following, name: string): Promise<void> {
     if (steps.length !== shown) [shown, sinceMs] = [steps.length, clock.monotonicMs()];
     if (done) return;
     if (waitsFor !== undefined && clock.monotonicMs() - sinceMs >= reportAfterMs) {
+      // The remedy may be another command, such as `remove --force` or `restore`.
+      await following.lock.release();
       if (waitsFor !== shownReason)
         host.terminal.progress(
           withOwnCommands(

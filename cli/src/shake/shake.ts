@@ -6,7 +6,6 @@ import { startCluster } from 'kubelab';
 import type { CommandHost } from '../command-line/command-host.js';
 import { type ClusterFlags, rethrowStartError, startOptionsOf } from '../test-run/cluster-flags.js';
 import { type Plan, type PlanKind, planKinds } from './contract.js';
-import { onHangUp } from './hang-up.adapter.js';
 import { builtInIgnores, type Ignore, parseIgnore } from './ignores.js';
 import { planText, stepsOfPlan } from './plan-text.js';
 import { exitCodeOf, junitXml, reportLines } from './report.js';
@@ -61,7 +60,6 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   if (junit !== undefined) await world.disk.makeDirectory(dirname(junit));
   const interruption = new AbortController();
   host.onInterrupt(async () => interruption.abort());
-  onHangUp(() => interruption.abort());
   const { signal } = interruption;
   const settings: RunSettings = {
     world,

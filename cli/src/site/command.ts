@@ -1,5 +1,6 @@
 import type { AddCommands } from '../command-line/command-host.js';
 import { examples } from '../command-line/help.js';
+import { uninterrupted } from '../command-line/signals.adapter.js';
 import type { OwnFolders } from './site-files.js';
 
 export const addSite: AddCommands = (program, host) => {
@@ -13,6 +14,6 @@ export const addSite: AddCommands = (program, host) => {
     .action(async (folder: string, own: OwnFolders) => {
       const { writeSite } = await import('./write-site.js');
       const [exercises, labs] = [own.exercises, own.labs].map((path) => path && host.resolvePath(path));
-      await writeSite(host, host.resolvePath(folder), { exercises, labs });
+      await uninterrupted(() => writeSite(host, host.resolvePath(folder), { exercises, labs }));
     });
 };

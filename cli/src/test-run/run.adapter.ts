@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import { type Cluster, startCluster } from 'kubelab';
 import type { CommandHost } from '../command-line/command-host.js';
+import { endingSignals, keyboardSignals } from '../command-line/signals.adapter.js';
 import { type ClusterFlags, rethrowStartError, startOptionsOf } from './cluster-flags.js';
 import { exitCodeOfSignal, type ProcessTree, startProcessTree } from './process-tree.adapter.js';
 
@@ -12,9 +13,6 @@ export interface TestFlags extends ClusterFlags {
 
 /** Processes that outlive the command have this time between SIGTERM and SIGKILL. */
 const leftoverGraceMs = 2_000;
-const signals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'];
-/** A terminal sends these to all processes of its foreground group. */
-const keyboardSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
 
 /**
  * Runs `kubelab test` and returns its exit code. From here on signals no longer end this process: the command
@@ -29,7 +27,7 @@ export async function runTest(
   let received: NodeJS.Signals | undefined;
   let tree: ProcessTree | undefined;
   const interrupted = new Promise<void>((done) => {
-    for (const signal of signals)
+    for (const signal of endingSignals)
       process.on(signal, () => {
         received = signal;
         if (!(sharesTerminal && keyboardSignals.includes(signal))) tree?.signal(signal);

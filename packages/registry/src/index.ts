@@ -21,4 +21,4 @@ export {
   parseReference,
 } from './reference.js';
 export { ImageStore, type PullProgress } from './store.js';
-export { readTar, shown, type TarEntry, TarError } from './tar.js';
+export { type Extent, readTar, shown, type TarEntry, TarError } from './tar.js';

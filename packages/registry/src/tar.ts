@@ -16,6 +16,13 @@ export interface TarEntry {
   readonly sizeBytes: number;
   /** The unchanged header from the archive, including the extension headers before it. */
   readonly header: Buffer;
+  /** For a sparse file: where its data belongs. The file ends with the last extent, which may be empty. */
+  readonly extents?: readonly Extent[];
+}
+
+export interface Extent {
+  readonly at: number;
+  readonly bytes: number;
 }
 
 /** The archive is damaged or not supported, or contains a path that leads out of it. */
@@ -48,12 +55,15 @@ const typesByFlag: Readonly<Record<string, TarEntryType>> = {
  * Reads an archive in the formats that image-spec allows (ustar and pax of POSIX.1-2001, and GNU's long
  * names). Yields each entry, followed by its data in pieces, including padding. Headers are passed on
  * unchanged, so a filtered archive contains exactly what was checked here. Rejects with TarError for `..` in
- * a name, sparse files and other extensions.
+ * a name and for other extensions. Sparse files (GNU's pax format 0.1) are accepted only with `sparse`.
  */
-export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry | Buffer> {
+export async function* readTar(
+  chunks: AsyncIterable<Uint8Array>,
+  { sparse = false } = {},
+): AsyncGenerator<TarEntry | Buffer> {
   const source = new ByteReader(chunks);
   try {
-    yield* entriesOf(source);
+    yield* entriesOf(source, sparse);
     // Read the rest too, because the layer's digest covers it.
     if ((await source.discard(trailerBytesMax + 1)) > trailerBytesMax)
       throw new TarError(`more than ${trailerBytesMax} bytes follow the end of the archive`);
@@ -62,8 +72,8 @@ export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
   }
 }
 
-async function* entriesOf(source: ByteReader): AsyncGenerator<TarEntry | Buffer> {
-  let extensions = new Extensions();
+async function* entriesOf(source: ByteReader, sparse: boolean): AsyncGenerator<TarEntry | Buffer> {
+  let extensions = new Extensions(sparse);
   let globalBytes = 0;
   for (;;) {
     const header = await source.take(blockBytes);
@@ -82,7 +92,7 @@ async function* entriesOf(source: ByteReader): AsyncGenerator<TarEntry | Buffer>
       continue;
     }
     const entry = entryOf(header, flag, sizeBytes, extensions);
-    extensions = new Extensions();
+    extensions = new Extensions(sparse);
     yield entry;
     const missingBytes = yield* source.pieces(padded(entry.sizeBytes));
     if (missingBytes > padded(entry.sizeBytes) - entry.sizeBytes)
@@ -105,7 +115,26 @@ function entryOf(header: Buffer, flag: string, sizeInHeader: number, extensions:
   const linkName = extensions.linkPath ?? textAt(header, 157, 100);
   const target = entryType === 'link' ? pathOf(linkName) : entryType === 'symlink' ? linkName : '';
   const headers = Buffer.concat([...extensions.raw, header]);
-  return { path: pathOf(name), type: entryType, target, sizeBytes, header: headers };
+  const entry = { path: pathOf(name), type: entryType, target, sizeBytes, header: headers };
+  return extensions.sparseMap === undefined
+    ? entry
+    : { extents: extentsOf(extensions.sparseMap, entry), ...entry };
+}
+
+/** Parses `OFFSET,SIZE,OFFSET,SIZE`. */
+function extentsOf(map: string, { path, sizeBytes }: TarEntry): Extent[] {
+  const numbers = map.split(',');
+  const extents: Extent[] = [];
+  let end = 0;
+  for (let index = 0; index < numbers.length; index += 2) {
+    const [at, bytes] = [sizeOf(Number(numbers[index])), sizeOf(Number(numbers[index + 1]))];
+    if (at < end) throw new TarError(`the parts of ${shown(path)} overlap`);
+    end = sizeOf(at + bytes);
+    extents.push({ at, bytes });
+  }
+  if (extents.reduce((sum, { bytes }) => sum + bytes, 0) !== sizeBytes)
+    throw new TarError(`the parts of ${shown(path)} do not add up to its data`);
+  return extents;
 }
 
 function pathOf(name: string): string {
@@ -122,7 +151,13 @@ class Extensions {
   path: string | undefined;
   linkPath: string | undefined;
   sizeBytes: number | undefined;
+  sparseMap: string | undefined;
   readonly #seen = new Set<string>();
+  readonly #sparseKeys: readonly string[];
+
+  constructor(sparse: boolean) {
+    this.#sparseKeys = sparse ? ['GNU.sparse.size', 'GNU.sparse.numblocks', 'GNU.sparse.map'] : [];
+  }
 
   add(flag: string, header: Buffer, data: Buffer, sizeBytes: number): void {
     // A global header, which contains at most a comment. Container runtimes ignore it too.
@@ -146,7 +181,9 @@ class Extensions {
       const record = content.toString('latin1', space + 1, at + length - 1);
       const equals = record.indexOf('=');
       const [key, value] = [record.slice(0, equals), record.slice(equals + 1)];
-      if (key.startsWith('GNU.sparse.')) throw new TarError('sparse files are refused');
+      if (key.startsWith('GNU.sparse.') && !this.#sparseKeys.includes(key))
+        throw new TarError('sparse files are refused');
+      if (key === 'GNU.sparse.map') this.sparseMap = value;
       if (key === 'path') this.path = value;
       if (key === 'linkpath') this.linkPath = value;
       if (key === 'size') this.sizeBytes = sizeOf(Number(value));

@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { volumeFolders } from '../src/backup/folders.adapter.js';
 import { volumeBackupService } from '../src/backup/service.js';
@@ -9,6 +10,18 @@ import { type Header, tarHeader } from '../src/backup/tar-header.js';
 
 const volume = 'volumes/v';
 const foldersIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, disks: undefined });
+
+/** Reads the volume. `meanwhile` is called after each piece, with their number. */
+async function read(root: string, meanwhile?: (pieces: number) => unknown, recordedPath?: string) {
+  const pieces: Uint8Array[] = [];
+  const gaps: string[] = [];
+  for await (const part of foldersIn(root).read(volume, recordedPath))
+    if (part instanceof Uint8Array) {
+      pieces.push(part);
+      await meanwhile?.(pieces.length);
+    } else if (part.isGap) gaps.push(part.text);
+  return { entries: Buffer.concat(pieces), gaps };
+}
 
 /** Lists everything that a backup keeps of each file. */
 function listing(folder: string): string[] {
@@ -32,7 +45,8 @@ function fill(folder: string): void {
 t.test('a volume comes back with its modes, owners, times and links, also by tar', async (t) => {
   const root = t.testdir({ a: { volumes: { v: {} } }, b: { volumes: { v: { later: 'x' } } }, c: {} });
   fill(`${root}/a/${volume}`);
-  const entries = await buffer(foldersIn(`${root}/a`).read(volume));
+  const { entries, gaps } = await read(`${root}/a`);
+  t.same(gaps, []);
   const target = foldersIn(`${root}/b`);
   t.equal(await target.stage(volume, Readable.from([entries])), 0);
   t.same(fs.readdirSync(`${root}/b/${volume}`), ['later'], 'staging changes nothing');
@@ -46,8 +60,88 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   }
   await t.rejects(target.install(volume), { code: 'ENOENT' }, 'nothing is staged');
   t.ok(fs.existsSync(`${root}/b/${volume}/second name`));
-  t.equal((await buffer(target.read('volumes/unused'))).length, 0);
+  t.same(await read(`${root}/unused`), { entries: Buffer.of(), gaps: [] });
+  t.match((await read(`${root}/unused`, undefined, root)).gaps, [/outside of the cluster's folders/]);
   execFileSync('rm', ['-rf', `${root}/a`, `${root}/b`, `${root}/c`]);
+});
+
+function generate(top: string, seed: number): void {
+  const { random } = createSimulation({ seed }).world('test');
+  const below = (limit: number) => Buffer.from(random.bytes(4)).readUInt32LE() % limit;
+  const [folders, files]: [string[], string[]] = [[top], []];
+  fs.mkdirSync(top, { recursive: true });
+  for (let count = 0; count < 12; count += 1) {
+    const path = `${folders[below(folders.length)]}/${count}${['a', ' ', '€', '\n', '='][below(5)]?.repeat(below(70))}`;
+    const [kind, earlier] = [below(6), files.at(-1)];
+    if (kind === 0) folders.push(fs.mkdirSync(path, { recursive: true }) ?? top);
+    else if (kind === 1 && earlier !== undefined) fs.linkSync(earlier, path);
+    else if (kind === 2) fs.symlinkSync('x'.repeat(1 + below(200)), path);
+    else {
+      const size = [0, 512, below(5_000), 4 * 2 ** 20, below(8_000_000)][below(5)] ?? 0;
+      const file = fs.openSync(path, 'w', 0o400 + below(0o400));
+      for (let parts = below(4); parts > 0; parts -= 1)
+        fs.writeSync(
+          file,
+          Buffer.alloc(70_000, random.id()),
+          0,
+          below(70_000),
+          [0, below(size + 1), Math.max(0, size - 9)][below(3)],
+        );
+      fs.ftruncateSync(file, size);
+      fs.closeSync(file);
+      files.push(path);
+    }
+  }
+}
+
+t.test(
+  'generated trees with holes come back, also by tar; KUBELAB_BACKUP_SEEDS sets their number',
+  async (t) => {
+    const root = `${t.testdir()}/trees`;
+    for (let seed = 1; seed <= Number(process.env.KUBELAB_BACKUP_SEEDS ?? 3); seed += 1) {
+      generate(`${root}/a/${volume}`, seed);
+      const { entries, gaps } = await read(`${root}/a`);
+      t.same(
+        [gaps, entries.length < 4 * 2 ** 20],
+        [[], true],
+        `seed ${seed} is whole, and has no holes stored`,
+      );
+      const cut = (seed * 100_003) % entries.length;
+      await foldersIn(`${root}/b`).stage(
+        volume,
+        Readable.from([entries.subarray(0, cut), entries.subarray(cut)]),
+      );
+      await foldersIn(`${root}/b`).install(volume);
+      execFileSync('tar', ['-xpf', '-', '-C', root], { input: entries });
+      for (const copy of [`${root}/b/${volume}`, `${root}/${volume}`]) {
+        t.same(listing(copy), listing(`${root}/a/${volume}`));
+        execFileSync('diff', ['-r', '--no-dereference', copy, `${root}/a/${volume}`]);
+      }
+      fs.rmSync(root, { recursive: true });
+    }
+  },
+);
+
+t.test('whatever changes while a volume is read is named, and the rest can be restored', async (t) => {
+  const root = t.testdir();
+  const [top, file] = [`${root}/${volume}`, `${root}/${volume}/d/f`];
+  const cases: [number, () => void, RegExp][] = [
+    [4, () => fs.truncateSync(file), /d\/f" shrank .* 1737856 zeros/],
+    [4, () => fs.appendFileSync(file, 'x'), /d\/f" changed/],
+    [4, () => fs.writeFileSync(file, 'x', { flag: 'r+' }), /d\/f" changed/],
+    [2, () => fs.rmSync(file), /v\/d" got or lost files/],
+    [1, () => fs.renameSync(file, `${root}/moved`), /v\/d" got or lost files/],
+  ];
+  for (const [step, change, gap] of cases) {
+    fs.mkdirSync(`${top}/d`, { recursive: true });
+    fs.writeFileSync(file, Buffer.alloc(2_000_000, 1));
+    // The times of files advance in ticks of up to 10 ms.
+    const { entries, gaps } = await read(root, (pieces) => pieces === step && sleep(25).then(change));
+    t.match(gaps, [gap]);
+    await foldersIn(root).stage(volume, Readable.from([entries]));
+    await t.rejects(foldersIn(root).stage(volume, Readable.from([entries.subarray(0, 700)])));
+    t.same(fs.readdirSync(`${root}/volumes`), ['v'], 'a failure leaves nothing staged');
+  }
 });
 
 t.test('no entry leaves its volume', async (t) => {

@@ -19,6 +19,6 @@ export interface SupervisorHost {
   readonly childEnv: Readonly<Record<string, string>>;
   /** Returns the wire context for this command. It logs to the file, or not at all. */
   wireContext(name: string, logPath?: string): WireContext;
-  /** Registers a handler for the first SIGINT or SIGTERM. A second signal ends the process immediately. */
+  /** Registers a handler for the first signal that would end the process. A second one ends it at once. */
   onInterrupt(handler: () => Promise<void>): void;
 }

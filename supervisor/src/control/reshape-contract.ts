@@ -38,7 +38,7 @@ export interface Machinery {
   /** Ends an instance, also one that is down already, and keeps it down. A kubelet's pods end too. */
   stop(name: string): Promise<void>;
   /** Deletes the data of a stopped instance, so that another one with its name starts empty. */
-  erase(name: string): Promise<void>;
+  erase(name: string, localVolumes?: readonly string[]): Promise<void>;
   /** Starts a new or stopped instance. With containers it only undoes `stop`, and creates none. */
   start(name: string): Promise<void>;
 }

@@ -84,8 +84,15 @@ export class Processes implements Machinery {
     if (managed !== undefined) await this.endPodsOf(managed);
   }
 
-  erase(name: string): Promise<void> {
-    return this.#host.world.disk.remove(`${this.#cluster.dataDirectory}/${name}`);
+  /** The local volumes of all nodes share a folder, beside those of the nodes. */
+  async erase(name: string, localVolumes: readonly string[] = []): Promise<void> {
+    const { dataDirectory } = this.#cluster;
+    // `disks` is the folder of the cloud provider's volumes.
+    for (const volume of localVolumes.filter((folder) => folder !== 'disks')) {
+      const { removeFolder } = await import('@kubelab/kubelet/backup');
+      await removeFolder(`${dataDirectory}/volumes/${volume}`);
+    }
+    await this.#host.world.disk.remove(`${dataDirectory}/${name}`);
   }
 
   /** Kills a kubelet's pods, which keep running when it stops, as in Kubernetes. Ignores other components. */

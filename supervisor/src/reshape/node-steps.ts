@@ -34,6 +34,13 @@ async function podsOn(client: Client, node: string): Promise<Pod[]> {
   return (await client.for<Pod>(podKind).list({ fieldSelector: `spec.nodeName=${node}` })).items;
 }
 
+async function volumesOn(client: Client, node: string): Promise<PersistentVolume[]> {
+  const { items } = await client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list();
+  return items
+    .filter(isLocallyProvisioned)
+    .filter(({ spec }) => JSON.stringify(spec?.nodeAffinity ?? '').includes(JSON.stringify(node)));
+}
+
 /** Returns what would be lost with the node, as a reason to refuse its removal. */
 export function refuseNodeRemoval(parts: StepParts): Promise<string | undefined> {
   const { name } = parts;
@@ -41,11 +48,14 @@ export function refuseNodeRemoval(parts: StepParts): Promise<string | undefined>
     const unmanaged = (await podsOn(client, name)).filter(
       (pod) => !hasEnded(pod) && controllerOf(pod) === undefined,
     );
-    const { items } = await client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list();
-    const claims = items
-      .filter((volume) => isLocallyProvisioned(volume) && volume.status?.phase === 'Bound')
-      .filter(({ spec }) => JSON.stringify(spec?.nodeAffinity ?? '').includes(JSON.stringify(name)))
-      .map(({ spec }) => `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`);
+    const claims = (await volumesOn(client, name))
+      .filter(
+        ({ spec, status }) =>
+          status?.phase !== 'Released' || spec?.persistentVolumeReclaimPolicy !== 'Delete',
+      )
+      .map(({ metadata, spec }) =>
+        spec?.claimRef ? `${spec.claimRef.namespace}/${spec.claimRef.name}` : metadata.name,
+      );
     const losses = [
       ...(unmanaged.length === 0
         ? []
@@ -125,4 +135,18 @@ export function deleteNode(parts: StepParts): Step {
     return undefined;
   };
   return { text: `delete the Node ${name}`, run: () => withApi(parts, deleteAll) };
+}
+
+/** Only force deletes local volumes: `up --config` also removes nodes, and has not warned of that loss. */
+export function eraseNode(parts: StepParts): Step {
+  const { name, machinery } = parts;
+  const run = async () => {
+    const volumes = parts.isForced() ? await withApi(parts, (client) => volumesOn(client, name)) : [];
+    await machinery.erase(
+      name,
+      volumes.map(({ metadata }) => metadata.name),
+    );
+    return undefined;
+  };
+  return { text: `delete the data of ${name}`, run };
 }

@@ -3,7 +3,7 @@ import { components } from '../cluster/topology.js';
 import { recordCommand } from '../control/command-steps.js';
 import type { Change } from '../control/reshape-contract.js';
 import { addLearner, leaveStore, promote, refuseMemberChange } from './member-steps.js';
-import { deleteNode, drain, labelNode, refuseNodeRemoval } from './node-steps.js';
+import { deleteNode, drain, eraseNode, labelNode, refuseNodeRemoval } from './node-steps.js';
 import type { Step, StepParts } from './step.js';
 
 /** Time for clients to reread their peers files before a member or an apiserver is stopped. */
@@ -35,7 +35,7 @@ export function stepsOf(parts: StepParts, phase: NonNullable<OwnSettings['phase'
   }
   const end = stop(parts, phase === 'replacing' ? 'replace' : 'remove');
   if (kind === 'etcd-raft') return [notifyClients(parts), leaveStore(parts), end, erase(parts)];
-  if (kind === 'kubelet') return [drain(parts), end, deleteNode(parts), erase(parts)];
+  if (kind === 'kubelet') return [drain(parts), end, deleteNode(parts), eraseNode(parts)];
   return kind === 'apiserver' ? [notifyClients(parts), end] : [end];
 }
 

@@ -1,3 +1,4 @@
 export { type RestoreAction, restoreMethod, withSettledMembers } from './backup-methods.js';
+export { lockHandler, lockMethod } from './command-lock.js';
 export { reshapeMethods } from './reshape-methods.js';
 export { controlHandler } from './service.js';

@@ -14,6 +14,7 @@ import {
 } from '../control/contract.js';
 import { instancesOf } from '../control/targets.js';
 import { restoreMethods } from './backup-methods.js';
+import { lockHandler, lockMethod } from './command-lock.js';
 import { reshapeMethods } from './reshape-methods.js';
 
 const controlActions: readonly ControlAction[] = [
@@ -33,7 +34,7 @@ export function supervisorService({ world, telemetry }: WireContext, cluster: Su
   const described = (status: ClusterStatus) => reshaper?.describe(status) ?? status;
   return {
     authorize: requireOperator,
-    stream: { [journalMethod]: journalStream(world, telemetry.journal) },
+    stream: { [journalMethod]: journalStream(world, telemetry.journal), [lockMethod]: lockHandler() },
     unary: {
       ...restoreMethods(telemetry.tracer, cluster),
       ...(reshaper && reshapeMethods(reshaper)),

@@ -11,7 +11,7 @@ import { descriptionOf } from '@kubelab/topology';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
 import { findOnPath } from '../../machine/find-on-path.js';
-import { editInTerminal } from './editor.js';
+import { editInTerminal } from './editor.adapter.js';
 
 /**
  * Runs the installed kubectl with this cluster's kubeconfig, or the built-in client if there is no

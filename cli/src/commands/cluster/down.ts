@@ -13,9 +13,11 @@ import { releaseRanges } from '@kubelab/supervisor/processes';
 import { removeLeftGroup, removeWithAllOwners } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
+import { withCommandLock } from '../../cluster/command-lock.js';
 import { stateDirectory } from '../../cluster/data-directory.js';
 import { runningInCompose } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
+import { uninterrupted } from '../../command-line/signals.adapter.js';
 import { unmergeKubeconfig } from '../../kubeconfig/merged.js';
 
 const endDeadlineMs = 20_000;
@@ -45,6 +47,22 @@ export async function down(
     if (options.wipe) await requireKubelabDirectory(host, dataDirectory);
     return;
   }
+  const ending = { dataDirectory, cluster, composeRuns, onlyDocker };
+  await withCommandLock(host, { of: dataDirectory, command: 'down' }, () =>
+    uninterrupted(() => end(host, ending, options)),
+  );
+}
+
+interface Ending {
+  readonly dataDirectory: string;
+  readonly cluster: ClusterOptions | 'damaged';
+  readonly composeRuns: boolean;
+  readonly onlyDocker: UsageError;
+}
+
+async function end(host: CommandHost, ending: Ending, options: { wipe: boolean }): Promise<void> {
+  const { terminal } = host;
+  const { dataDirectory, cluster, composeRuns, onlyDocker } = ending;
   const ended =
     cluster !== 'damaged' &&
     (await (cluster.byHand ? endByHand(host, dataDirectory) : endSupervisor(host, cluster)));

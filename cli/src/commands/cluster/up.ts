@@ -20,6 +20,7 @@ import { shellQuote, UsageError } from '@kubelab/terminal';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { restoreIfWaiting } from '../../backup/waiting.js';
 import { lockCluster } from '../../cluster/cluster-lock.js';
+import { withCommandLock } from '../../cluster/command-lock.js';
 import { clusterFlag } from '../../cluster/data-directory.js';
 import { runningInCompose } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
@@ -113,7 +114,11 @@ async function prepare(
   await requireFreePorts(cluster, async () => (await runningInCompose(world, dataDirectory)) !== undefined);
   const known = prepared ? await loadOperatorTls(world, dataDirectory) : undefined;
   const tls = known ?? (await preparePki(world, cluster));
-  await restoreIfWaiting(host, cluster, tls.caPem);
+  // A restore whose supervisor was killed may still be changing the members' folders.
+  if (!prepared)
+    await withCommandLock(host, { of: dataDirectory, command: 'up' }, () =>
+      restoreIfWaiting(host, cluster, tls.caPem),
+    );
   const addresses = await claimAddresses(world, cluster, tls);
   if (addresses === undefined && cluster.runtime === 'namespace' && placementOf(host, cluster) === 'machine')
     await requireOwnPodRange(world, cluster);

@@ -145,6 +145,9 @@ function ask(path: string): Promise<string | undefined> {
       if (code === 'ECONNREFUSED' || code === 'ENOTSOCK' || code === 'ENOENT') resolve(undefined);
       // The holder's queue of connections is full, or the holder ended while it answered.
       else if (code === 'EAGAIN' || code === 'ECONNRESET') done();
+      // Another user has held the lock, as with sudo. Only a plain file shows that it was released.
+      else if (code === 'EACCES')
+        lstat(path).then((file) => (file.isFile() ? resolve(undefined) : reject(error)), reject);
       else reject(error);
     });
   });

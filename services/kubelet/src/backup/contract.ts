@@ -6,11 +6,14 @@
  * volume's folder, and each folder is followed by all that it contains.
  */
 export interface VolumeFolders {
-  /** Yields nothing if the volume has no folder, because no pod has used it. */
-  read(volume: string): AsyncIterable<Uint8Array>;
+  /**
+   * Yields the entries, and a remark wherever they differ from the folder. Yields nothing if the volume has
+   * no folder, because no pod has used it. `recordedPath` is the path in the PersistentVolume.
+   */
+  read(volume: string, recordedPath?: string): AsyncIterable<Uint8Array | Remark>;
   /**
    * Unpacks the entries beside the volume's folder, which stays as it is. Returns the number of files whose
-   * owner could not be set.
+   * owner could not be set. After a failure, nothing stays staged.
    */
   stage(volume: string, entries: AsyncIterable<Uint8Array>): Promise<number>;
   /** Deletes the result of stage(). */
@@ -21,9 +24,15 @@ export interface VolumeFolders {
   provide(volume: string): Promise<void>;
 }
 
+export interface Remark {
+  readonly text: string;
+  /** Data is missing or wrong. False for sockets, pipes and devices, which hold none. */
+  readonly isGap: boolean;
+}
+
 /** The methods of a kubelet's wire port, for system:masters. Each takes { volume }. */
 export const volumeMethods = {
-  /** A stream of payloads from the kubelet. */
+  /** Also takes { recordedPath }. A stream from the kubelet: payloads, and heads that are remarks. */
   read: 'volumes.read',
   /** A stream of payloads from the caller. After the last one, the kubelet replies with { notOwned }. */
   stage: 'volumes.stage',

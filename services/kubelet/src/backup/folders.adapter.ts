@@ -1,4 +1,4 @@
-import { chmod, lstat, mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { chmod, lstat, mkdir, readdir, realpath, rename, rm } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { isVolumePath, type VolumeFolders } from './contract.js';
 import { codeOf, packFolder } from './pack.adapter.js';
@@ -20,12 +20,22 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
     return { root, folder: named(''), staged: named('.staged-'), replaced: named('.replaced-') };
   };
   return {
-    read: (volume) => packFolder(pathsOf(volume).folder, volume),
+    read: async function* (volume, recordedPath) {
+      const { folder } = pathsOf(volume);
+      // Pods follow a link in the place of the folder, too.
+      const real = await resolved(folder);
+      if (real !== undefined) yield* packFolder(real, volume);
+      else if (recordedPath !== undefined && (await resolved(recordedPath)) !== undefined)
+        yield { isGap: true, text: `its data is in ${recordedPath}, outside of the cluster's folders` };
+    },
     stage: async (volume, entries) => {
       const { root, staged } = pathsOf(volume);
       await mkdir(root, { recursive: true, mode: 0o700 });
       await removeFolder(staged);
-      return unpackFolder(entries, { folder: staged, volume });
+      return unpackFolder(entries, { folder: staged, volume }).catch(async (error: unknown) => {
+        await removeFolder(staged);
+        throw error;
+      });
     },
     unstage: (volume) => removeFolder(pathsOf(volume).staged),
     provide: async (volume) => {
@@ -47,8 +57,16 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
   };
 }
 
+/** Returns undefined if the path does not exist. */
+function resolved(path: string): Promise<string | undefined> {
+  return realpath(path).catch((error: unknown) => {
+    if (codeOf(error) !== 'ENOENT') throw error;
+    return undefined;
+  });
+}
+
 /** Also removes read-only folders, which a user other than root must first make writable. */
-async function removeFolder(path: string): Promise<void> {
+export async function removeFolder(path: string): Promise<void> {
   try {
     await rm(path, { recursive: true, force: true });
   } catch (error) {

@@ -1,4 +1,4 @@
 export { isVolumePath, type VolumeFolders, volumeMethods } from './contract.js';
 export { EntryOrder } from './entry-order.js';
-export { volumeFolders } from './folders.adapter.js';
+export { removeFolder, volumeFolders } from './folders.adapter.js';
 export { blockBytes, padding, tarHeader } from './tar-header.js';

@@ -1,9 +1,10 @@
 import { constants, type Stats } from 'node:fs';
 import { type FileHandle, lstat, open, opendir, readlink } from 'node:fs/promises';
 import { shown } from '@kubelab/registry';
-import { type Header, padding, tarHeader } from './tar-header.js';
+import type { Remark } from './contract.js';
+import { gapAt, headerOf, packFile } from './pack-file.adapter.js';
+import { tarHeader } from './tar-header.js';
 
-const pieceBytes = 256 * 1024;
 /** Limit of tracked files with hard links. Further ones are stored once for each of their names. */
 const linkedFilesMax = 100_000;
 /** Leaves room for the volume's folder in the 4,096 bytes that a path can have when it is restored. */
@@ -17,66 +18,81 @@ const changedCodes = ['ENOENT', 'ELOOP', 'EINVAL', 'ENXIO'];
 
 export const codeOf = (error: unknown): string => String(Object(error).code);
 
-/** Yields a folder as the entries of a tar archive below `name`. Sockets, pipes and devices are left out. */
-export function packFolder(folder: string, name: string): AsyncGenerator<Buffer> {
-  return pack(Buffer.from(folder), name, new Map());
+interface Walk {
+  readonly startedMs: number;
+  /** Maps each file with several hard links to the first path under which it was packed. */
+  readonly linked: Map<string, string>;
 }
 
-/** `linked` maps each file with several hard links to the first path under which it was packed. */
-async function* pack(source: Buffer, path: string, linked: Map<string, string>): AsyncGenerator<Buffer> {
-  const ignoreChanged = (error: unknown) => {
-    if (!changedCodes.includes(codeOf(error)))
-      throw new Error(`cannot read ${shown(path)}: ${codeOf(error)}`);
-    return undefined;
-  };
+interface Opened {
+  readonly source: Buffer;
+  readonly path: string;
+  readonly handle: FileHandle;
+  readonly stats: Stats;
+}
+
+type Parts = AsyncGenerator<Buffer | Remark>;
+
+/** Yields a folder as the entries of a tar archive below `name`. Sockets, pipes and devices are left out. */
+export function packFolder(folder: string, name: string): Parts {
+  // Rounds up, because the times of files have fractions of a millisecond.
+  return pack(Buffer.from(folder), name, { startedMs: Date.now() + 1, linked: new Map() });
+}
+
+const unlessChanged = (path: string) => (error: unknown) => {
+  if (!changedCodes.includes(codeOf(error))) throw new Error(`cannot read ${shown(path)}: ${codeOf(error)}`);
+  return undefined;
+};
+
+const removed = (path: string) => gapAt(path, 'was removed or renamed before it was read');
+
+async function* pack(source: Buffer, path: string, walk: Walk): Parts {
   if (path.length > pathBytesMax)
     throw new Error(`a path is longer than ${pathBytesMax} bytes: ${shown(path.slice(0, 200))}...`);
-  const found = await lstat(source).catch(ignoreChanged);
-  if (found?.isSymbolicLink() === true) {
-    const target = await readlink(source, 'latin1').catch(ignoreChanged);
-    if (target !== undefined) yield tarHeader({ ...headerOf(path, found), type: 'symlink', target });
-    return;
+  const found = await lstat(source).catch(unlessChanged(path));
+  if (found === undefined) return yield removed(path);
+  if (found.isSymbolicLink()) {
+    const target = await readlink(source, 'latin1').catch(unlessChanged(path));
+    return yield target === undefined
+      ? removed(path)
+      : tarHeader({ ...headerOf(path, found), type: 'symlink', target });
   }
-  if (found === undefined || !(found.isFile() || found.isDirectory())) return;
-  const handle = await open(source, openFlags).catch(ignoreChanged);
-  if (handle === undefined) return;
+  if (!(found.isFile() || found.isDirectory()))
+    return yield { isGap: false, text: `${shown(path)} is left out: it is a socket, a pipe or a device` };
+  const handle = await open(source, openFlags).catch(unlessChanged(path));
+  if (handle === undefined) return yield removed(path);
   try {
-    const stats = await handle.stat();
-    if (stats.isFile()) yield* packFile(handle, { path, stats, linked });
-    if (!stats.isDirectory()) return;
-    yield tarHeader({ ...headerOf(path, stats), type: 'directory' });
-    // Read through the open descriptor. A pod could replace the folder with a link that leads out of the
-    // volume.
-    const inside = process.platform === 'linux' ? Buffer.from(`/proc/self/fd/${handle.fd}`) : source;
-    for await (const { name } of (await opendir(inside, { encoding: 'latin1' }).catch(ignoreChanged)) ?? [])
-      yield* pack(Buffer.concat([inside, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, linked);
+    const opened = { source, path, handle, stats: await handle.stat() };
+    if (opened.stats.isFile()) yield* packFileOrLink(opened, walk);
+    else if (opened.stats.isDirectory()) yield* packDirectory(opened, walk);
+    else yield removed(path);
   } finally {
     await handle.close();
   }
 }
 
-function headerOf(path: string, { mode, uid, gid, mtimeMs }: Stats): Omit<Header, 'type'> {
-  return { path, mode, uid, gid, mtimeSeconds: mtimeMs / 1_000 };
+async function* packDirectory({ source, path, handle, stats }: Opened, walk: Walk): Parts {
+  yield tarHeader({ ...headerOf(path, stats), type: 'directory' });
+  // Read through the open descriptor. A pod could replace the folder with a link that leads out of the
+  // volume.
+  const inside = process.platform === 'linux' ? Buffer.from(`/proc/self/fd/${handle.fd}`) : source;
+  const entries = await opendir(inside, { encoding: 'latin1' }).catch(unlessChanged(path));
+  if (entries === undefined) return yield removed(path);
+  for await (const { name } of entries)
+    yield* pack(Buffer.concat([inside, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, walk);
+  const { mtimeMs } = await handle.stat();
+  // A change before the folder was opened counts too: a file may have moved to one that was read already.
+  if (mtimeMs !== stats.mtimeMs || (mtimeMs >= walk.startedMs && mtimeMs <= Date.now() + 1))
+    yield gapAt(path, 'got or lost files while the volume was read');
 }
 
-/** A file that grows meanwhile is cut, and one that shrinks is filled with zeros. */
-async function* packFile(
-  handle: FileHandle,
-  { path, stats, linked }: { path: string; stats: Stats; linked: Map<string, string> },
-): AsyncGenerator<Buffer> {
+async function* packFileOrLink({ path, handle, stats }: Opened, { linked }: Walk): Parts {
   // The key includes the birth time, because the inodes of deleted files are reused.
   const inode = `${stats.dev} ${stats.ino} ${stats.birthtimeMs}`;
   const target = linked.get(inode);
-  if (target !== undefined) {
-    yield tarHeader({ ...headerOf(path, stats), type: 'link', target });
-    return;
-  }
+  // A folder that changes can list a name twice, and a link to itself could not be restored.
+  if (target === path) return;
+  if (target !== undefined) return yield tarHeader({ ...headerOf(path, stats), type: 'link', target });
   if (stats.nlink > 1 && linked.size < linkedFilesMax) linked.set(inode, path);
-  yield tarHeader({ ...headerOf(path, stats), type: 'file', sizeBytes: stats.size });
-  for (let at = 0; at < stats.size; at += pieceBytes) {
-    const piece = Buffer.alloc(Math.min(pieceBytes, stats.size - at));
-    await handle.read(piece, 0, piece.length, at);
-    yield piece;
-  }
-  yield padding(stats.size);
+  yield* packFile(handle, path, stats);
 }

@@ -13,16 +13,23 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
   const carryOut = async <T>(head: unknown, work: (folders: VolumeFolders, volume: string) => Promise<T>) => {
     const { volumeFolders } = await import('./folders.adapter.js');
     try {
-      return await work(volumeFolders(roots), String(Object(head).volume));
+      return await work(volumeFolders(roots), textIn(head, 'volume') ?? '');
     } catch (error) {
       if (error instanceof WireError || !(error instanceof Error)) throw error;
       throw new WireError('failedPrecondition', error.message, { cause: error });
     }
   };
+  // The last step of a restore that was killed may still run when the next restore begins.
+  let lastChange: Promise<unknown> = Promise.resolve();
+  const inTurn: typeof carryOut = (head, work) => {
+    const result = lastChange.then(() => carryOut(head, work));
+    lastChange = Promise.allSettled([result]);
+    return result;
+  };
   const unary =
     (step: 'unstage' | 'install' | 'provide') =>
     async ({ head }: Message): Promise<Message> => {
-      await carryOut(head, (folders, volume) => folders[step](volume));
+      await inTurn(head, (folders, volume) => folders[step](volume));
       return { head: {}, payload: noBytes };
     };
   return {
@@ -38,17 +45,24 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
     stream: {
       [volumeMethods.read]: (stream, { head }) =>
         carryOut(head, async (folders, volume) => {
-          for await (const payload of folders.read(volume)) {
+          for await (const part of folders.read(volume, textIn(head, 'recordedPath'))) {
             await stream.writable();
-            if (!stream.send({ head: null, payload })) return;
+            const message =
+              part instanceof Uint8Array ? { head: null, payload: part } : { head: part, payload: noBytes };
+            if (!stream.send(message)) return;
           }
         }),
       [volumeMethods.stage]: async (stream, { head }) => {
-        const notOwned = await carryOut(head, (folders, volume) => folders.stage(volume, payloadsOf(stream)));
+        const notOwned = await inTurn(head, (folders, volume) => folders.stage(volume, payloadsOf(stream)));
         stream.send({ head: { notOwned }, payload: noBytes });
       },
     },
   };
+}
+
+function textIn(head: unknown, field: string): string | undefined {
+  const value: unknown = typeof head === 'object' && head !== null ? Reflect.get(head, field) : undefined;
+  return typeof value === 'string' ? value : undefined;
 }
 
 /** Does not close the stream when the reader stops, so that the caller still gets the reason. */

@@ -1,3 +1,5 @@
+import type { Extent } from '@kubelab/registry';
+
 /** Names are bytes, so each character stands for one byte (Latin-1), as in readTar(). */
 export interface Header {
   readonly path: string;
@@ -12,7 +14,16 @@ export interface Header {
 
 export const blockBytes = 512;
 const nameBytes = 100;
-const flags = { file: '0', link: '1', symlink: '2', directory: '5', longName: 'L', longTarget: 'K' } as const;
+const magics = { gnu: 'ustar  \0', pax: 'ustar\u000000' };
+const flags = {
+  file: '0',
+  link: '1',
+  symlink: '2',
+  directory: '5',
+  longName: 'L',
+  longTarget: 'K',
+  pax: 'x',
+} as const;
 /** The start and the length of each number in a header. */
 const fields = { mode: [100, 8], uid: [108, 8], gid: [116, 8], size: [124, 12], mtime: [136, 12] } as const;
 
@@ -34,7 +45,38 @@ export function tarHeader(header: Header): Buffer {
   ]);
 }
 
-function blockOf({ path, type, mode, uid, gid, mtimeSeconds, sizeBytes = 0, target = '' }: Header): Buffer {
+/** Returns the header of a file of which only `extents` are stored, in GNU's sparse format 0.1 for pax. */
+export function sparseHeader(
+  header: Header & { readonly sizeBytes: number },
+  extents: readonly Extent[],
+): Buffer {
+  const map = [...extents, { at: header.sizeBytes, bytes: 0 }];
+  const records = [
+    `GNU.sparse.size=${header.sizeBytes}`,
+    `GNU.sparse.numblocks=${map.length}`,
+    `GNU.sparse.map=${map.map(({ at, bytes }) => `${at},${bytes}`).join()}`,
+    `path=${header.path}`,
+  ];
+  const data = Buffer.from(records.map(paxRecord).join(''), 'latin1');
+  const sizeBytes = extents.reduce((sum, { bytes }) => sum + bytes, 0);
+  return Buffer.concat([
+    blockOf({ ...header, path: '././@PaxHeader', type: 'pax', sizeBytes: data.length }, magics.pax),
+    data,
+    padding(data.length),
+    blockOf({ ...header, sizeBytes }, magics.pax),
+  ]);
+}
+
+/** A record begins with its length, which includes the digits of that length. */
+function paxRecord(text: string): string {
+  const rest = ` ${text}\n`;
+  return `${rest.length + String(rest.length + String(rest.length).length).length}${rest}`;
+}
+
+function blockOf(
+  { path, type, mode, uid, gid, mtimeSeconds, sizeBytes = 0, target = '' }: Header,
+  magic = magics.gnu,
+): Buffer {
   const block = Buffer.alloc(blockBytes);
   block.write(path, 0, nameBytes, 'latin1');
   writeNumber(block, fields.mode, mode & 0o7777);
@@ -44,7 +86,7 @@ function blockOf({ path, type, mode, uid, gid, mtimeSeconds, sizeBytes = 0, targ
   writeNumber(block, fields.mtime, Math.max(0, Math.floor(mtimeSeconds)));
   block.write(`${' '.repeat(8)}${flags[type]}`, 148, 'latin1');
   block.write(target, 157, nameBytes, 'latin1');
-  block.write('ustar  \0', 257, 'latin1');
+  block.write(magic, 257, 'latin1');
   const sum = block.reduce((total, byte) => total + byte, 0);
   block.write(`${sum.toString(8).padStart(6, '0')}\0`, 148, 'latin1');
   return block;

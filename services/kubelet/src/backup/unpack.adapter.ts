@@ -10,7 +10,7 @@ import {
   rm,
   symlink,
 } from 'node:fs/promises';
-import { readTar, shown, type TarEntry, TarError } from '@kubelab/registry';
+import { type Extent, readTar, shown, type TarEntry, TarError } from '@kubelab/registry';
 import { EntryOrder } from './entry-order.js';
 import { codeOf } from './pack.adapter.js';
 import { attributesOf } from './tar-header.js';
@@ -28,7 +28,7 @@ export async function unpackFolder(
 ): Promise<number> {
   const unpacker = new Unpacker(target.folder, target.volume);
   try {
-    for await (const part of readTar(chunks))
+    for await (const part of readTar(chunks, { sparse: true }))
       await (Buffer.isBuffer(part) ? unpacker.write(part) : unpacker.begin(part));
     return await unpacker.end();
   } finally {
@@ -36,11 +36,14 @@ export async function unpackFolder(
   }
 }
 
+const extentsOf = ({ extents, sizeBytes }: TarEntry) => extents ?? [{ at: 0, bytes: sizeBytes }];
+
 class Unpacker {
   readonly #folder: Buffer;
   readonly #volume: string;
   readonly #order: EntryOrder;
-  #file: { readonly entry: TarEntry; readonly handle: FileHandle; position: number } | undefined;
+  /** `left` has the extents that wait for their data, the next one last. */
+  #file: { readonly entry: TarEntry; readonly handle: FileHandle; readonly left: Extent[] } | undefined;
   #notOwned = 0;
 
   constructor(folder: string, volume: string) {
@@ -65,7 +68,7 @@ class Unpacker {
     const path = this.#pathOf(entry.path);
     if (entry.type === 'directory') await mkdir(path, { mode: 0o700 });
     else if (entry.type === 'file')
-      this.#file = { entry, handle: await open(path, 'wx', 0o600), position: 0 };
+      this.#file = { entry, handle: await open(path, 'wx', 0o600), left: extentsOf(entry).toReversed() };
     else if (entry.type === 'link') await link(await this.#linkedFile(entry), path);
     else {
       await symlink(Buffer.from(entry.target, 'latin1'), path);
@@ -77,11 +80,17 @@ class Unpacker {
   async write(piece: Buffer): Promise<void> {
     const file = this.#file;
     if (file === undefined) return;
-    const data = piece.subarray(0, file.entry.sizeBytes - file.position);
-    if (!data.equals(Buffer.alloc(data.length)))
-      for (let at = 0; at < data.length; )
-        at += (await file.handle.write(data, at, data.length - at, file.position + at)).bytesWritten;
-    file.position += data.length;
+    for (let rest = piece; rest.length > 0; ) {
+      const extent = file.left.pop();
+      if (extent === undefined) return; // The rest is padding.
+      const data = rest.subarray(0, extent.bytes);
+      if (!data.equals(Buffer.alloc(data.length)))
+        for (let at = 0; at < data.length; )
+          at += (await file.handle.write(data, at, data.length - at, extent.at + at)).bytesWritten;
+      if (data.length < extent.bytes)
+        file.left.push({ at: extent.at + data.length, bytes: extent.bytes - data.length });
+      rest = rest.subarray(data.length);
+    }
   }
 
   async end(): Promise<number> {
@@ -100,7 +109,8 @@ class Unpacker {
   async #finishFile(): Promise<void> {
     if (this.#file === undefined) return;
     const { entry, handle } = this.#file;
-    await handle.truncate(entry.sizeBytes);
+    const { at = 0, bytes = 0 } = extentsOf(entry).at(-1) ?? {};
+    await handle.truncate(at + bytes);
     await this.close();
     await this.#setAttributes(entry);
   }

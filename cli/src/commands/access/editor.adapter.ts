@@ -1,5 +1,7 @@
+import { rmSync } from 'node:fs';
 import { KubectlError } from '@kubelab/kubectl';
 import type { CommandHost } from '../../command-line/command-host.js';
+import { withCleanUp } from '../../command-line/signals.adapter.js';
 
 /** Runs `KUBE_EDITOR` or `EDITOR`. Only the user can read the file, because it may hold a Secret. */
 export async function editInTerminal(host: CommandHost, name: string, text: string): Promise<Uint8Array> {
@@ -12,13 +14,12 @@ export async function editInTerminal(host: CommandHost, name: string, text: stri
   const [shell, args] = isWindows
     ? ['cmd', ['/c', ...editor.split(' '), path]]
     : ['/bin/sh', ['-c', `${editor} "$1"`, 'sh', path]];
-  await world.disk.makeDirectory(folder, { private: true });
-  try {
+  const remove = () => rmSync(folder, { recursive: true, force: true });
+  return withCleanUp(remove, async () => {
+    await world.disk.makeDirectory(folder, { private: true });
     await world.disk.writeFileAtomic(path, text, { mode: 0o600 });
     if ((await host.runForeground(shell, args, Object.fromEntries(defined))) !== 0)
       throw new KubectlError(`there was a problem with the editor "${editor}"; EDITOR selects another one`);
     return await world.disk.readFile(path);
-  } finally {
-    await world.disk.remove(folder);
-  }
+  }).finally(remove);
 }

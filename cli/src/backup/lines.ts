@@ -1,0 +1,17 @@
+const linesMax = 100;
+const lineCharactersMax = 4_000;
+
+/** Collects lines for the user. Those beyond the limit are only counted. */
+export class Lines {
+  readonly #lines: string[] = [];
+  #more = 0;
+
+  add(line: string): void {
+    if (this.#lines.length < linesMax) this.#lines.push(line.slice(0, lineCharactersMax));
+    else this.#more += 1;
+  }
+
+  all(): string[] {
+    return [...this.#lines, ...(this.#more > 0 ? [`and ${this.#more} more`] : [])];
+  }
+}

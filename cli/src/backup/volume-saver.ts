@@ -1,0 +1,85 @@
+import type { PersistentVolume } from '@kubelab/api';
+import { isRecord } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+import type { Message } from '@kubelab/wire';
+import { archivePathOf, nodeOf } from './claims.js';
+import { Lines } from './lines.js';
+
+export interface VolumeSource {
+  readonly nodes: readonly string[];
+  readonly answeringNodes: readonly string[];
+  /** Nodes that are processes share their folder, so any node can read each volume. */
+  readonly isFolderShared: boolean;
+  /** Calls volumeMethods.read. */
+  read(node: string, head: { volume: string; recordedPath: string | undefined }): AsyncIterable<Message>;
+  /** Returns the PersistentVolumes that exist now. */
+  present(): Promise<readonly PersistentVolume[]>;
+}
+
+function titleOf({ metadata, spec }: PersistentVolume): string {
+  const claim = spec?.claimRef;
+  return claim === undefined ? `the volume ${metadata.name}` : `the claim ${claim.namespace}/${claim.name}`;
+}
+
+const isBeingDeleted = ({ spec, status }: PersistentVolume) =>
+  status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Delete';
+
+/** Reads volumes in any phase. Each of them ends up saved, in `gaps` or in `notes`. */
+export class VolumeSaver {
+  /** Paths in the archive. */
+  readonly saved = new Set<string>();
+  /** Data that the backup lacks. */
+  readonly gaps = new Lines();
+  /** Things that are left out, and have no data. */
+  readonly notes = new Lines();
+  readonly #source: VolumeSource;
+
+  constructor(source: VolumeSource) {
+    this.#source = source;
+  }
+
+  /** Rejects with UsageError if a node is down. */
+  async *entries(volumes: readonly PersistentVolume[]): AsyncGenerator<Uint8Array> {
+    for (const volume of volumes) yield* this.#entriesOf(volume);
+    if (volumes.length === 0) return;
+    const staying = (await this.#source.present()).filter((volume) => !isBeingDeleted(volume));
+    const names = new Set(staying.map(({ metadata }) => metadata.name));
+    for (const volume of volumes)
+      if (!isBeingDeleted(volume) && !names.has(volume.metadata.name))
+        this.gaps.add(`${titleOf(volume)}: it was deleted during the backup, so its data may be missing`);
+  }
+
+  async *#entriesOf(volume: PersistentVolume): AsyncGenerator<Uint8Array> {
+    const { nodes, answeringNodes, isFolderShared, read } = this.#source;
+    const [path, home, title] = [archivePathOf(volume), nodeOf(volume), titleOf(volume)];
+    const gaps = isBeingDeleted(volume) ? this.notes : this.gaps;
+    if (path === undefined) return gaps.add(`${title}: its data is outside of the cluster's folders`);
+    // Two PersistentVolumes may name one disk.
+    if (this.saved.has(path)) return;
+    const isElsewhere = home !== undefined && !nodes.includes(home);
+    const elsewhere = `${title}: its data is on ${home}, which is none of kubelab's nodes`;
+    if (isElsewhere && !isFolderShared) return gaps.add(elsewhere);
+    const node = (isFolderShared ? undefined : home) ?? answeringNodes[0];
+    if (node === undefined || !answeringNodes.includes(node))
+      throw new UsageError(
+        `the data of ${title} cannot be read, because ${node ?? 'every node'} is down. Start it, or leave out --volumes`,
+      );
+    let hasFolder = false;
+    for await (const { head, payload } of read(node, {
+      volume: path,
+      recordedPath: volume.spec?.hostPath?.path,
+    })) {
+      hasFolder = true;
+      if (isRecord(head)) (head.isGap === true ? gaps : this.notes).add(`${title}: ${head.text}`);
+      else {
+        this.saved.add(path);
+        yield payload;
+      }
+    }
+    if (hasFolder) return;
+    // A disk has its folder from the start, and a local volume gets it with its first pod.
+    if (path.startsWith('disks/')) gaps.add(`${title}: the folder of its disk is missing`);
+    else if (isElsewhere) gaps.add(elsewhere);
+    else this.notes.add(`${title}: it has no folder, so there is no data to save`);
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * The lock that lets only one command at a time change or back up a cluster. It ends with its process. Faults
+ * do not take it, so they can be injected meanwhile.
+ *
+ * For a cluster of processes it is a lock on a folder. The command line of docker compose shares no folder
+ * with the machine that can be locked on all systems, so there the supervisor grants it.
+ */
+
+import type { KnownCluster } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
+import { DiskError } from '@kubelab/world';
+import type { CommandHost } from '../command-line/command-host.js';
+import type { CommandLock, LockAttempt } from './lock-contract.js';
+import { lockAtSupervisor } from './supervisor-lock.js';
+
+/** Lets the commands of a script that runs them side by side take turns. */
+const turnMs = 60_000;
+const pollMs = 200;
+
+type Host = Pick<CommandHost, 'world' | 'terminal' | 'wireContext'>;
+
+interface Request {
+  /** The cluster, or the data directory of a cluster of processes. */
+  readonly of: KnownCluster | string;
+  /** For example `restore`. */
+  readonly command: string;
+  readonly waitMs?: number;
+}
+
+/** Runs `work` with the lock. Rejects with UsageError if another command keeps it for `waitMs`. */
+export async function withCommandLock<T>(
+  host: Host,
+  { of, command, waitMs = turnMs }: Request,
+  work: (lock: CommandLock) => Promise<T>,
+): Promise<T> {
+  const { clock, timers } = host.world;
+  const untilMs = clock.monotonicMs() + waitMs;
+  for (let isFirst = true; ; isFirst = false) {
+    const attempt = await tryLock(host, of, `'kubelab ${command}'`);
+    if ('release' in attempt) return work(attempt).finally(() => attempt.release());
+    if (clock.monotonicMs() >= untilMs)
+      throw new UsageError(`the cluster is in use by ${attempt.heldBy}. Try again when that has ended`);
+    if (isFirst) host.terminal.progress(`waiting for ${attempt.heldBy}`);
+    await timers.sleep(pollMs);
+  }
+}
+
+async function tryLock(host: Host, of: Request['of'], holder: string): Promise<LockAttempt> {
+  if (typeof of === 'string') return lockFolder(host, of, holder);
+  if (of.cluster.containers !== true) return lockFolder(host, of.cluster.dataDirectory, holder);
+  return lockAtSupervisor(host.wireContext('kubelab'), of, holder);
+}
+
+/** `up` has warned if the file system has no locks. */
+async function lockFolder(
+  { world: { disk } }: Host,
+  dataDirectory: string,
+  holder: string,
+): Promise<LockAttempt> {
+  const folder = `${dataDirectory}/commands`;
+  try {
+    if (!(await disk.exists(dataDirectory))) throw new UsageError(`${dataDirectory} was removed meanwhile`);
+    await disk.makeDirectory(folder);
+    const lock = await disk.lock(folder, { holder, waitMs: 0 });
+    let released: Promise<void> | undefined;
+    return { release: () => (released ??= lock.release()) };
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    if (error.code !== 'inUse') throw new UsageError(`cannot lock ${dataDirectory}: ${error.message}`);
+    return { heldBy: error.message.replace(`${folder} is in use by `, '') };
+  }
+}

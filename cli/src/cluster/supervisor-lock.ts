@@ -1,0 +1,59 @@
+import { type KnownCluster, supervisorAddress } from '@kubelab/supervisor/cluster';
+import { lockMethod } from '@kubelab/supervisor/service';
+import { UsageError } from '@kubelab/terminal';
+import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
+import type { LockAttempt } from './lock-contract.js';
+import { isRunning } from './running-cluster.js';
+
+const answerMs = 10_000;
+const retryMs = 200;
+
+/**
+ * Takes the lock of command-lock.ts from the supervisor, and again whenever that has restarted.
+ *
+ * `backup` and `finish` must work without a supervisor, and with one of a version that has no lock. So this
+ * also succeeds then, and takes the lock as soon as it can. No change can begin without the supervisor.
+ */
+export async function lockAtSupervisor(
+  context: WireContext,
+  known: KnownCluster,
+  holder: string,
+): Promise<LockAttempt> {
+  const { world } = context;
+  const { cluster, tls } = known;
+  const patienceMs = (await isRunning(world, known)) ? answerMs : 0;
+  const client = dialWire(context, { addresses: [supervisorAddress(cluster)], tls, to: 'supervisor' });
+  const lost = new AbortController();
+  let isReleased = false;
+  const release = () => {
+    isReleased = true;
+    return client.close();
+  };
+  const hold = async (answer: (attempt: LockAttempt) => void, granted: () => void) => {
+    const request = { head: { holder }, payload: noBytes };
+    for (; !isReleased; await world.timers.sleep(retryMs)) {
+      try {
+        for await (const _ of client.openStream(lockMethod, request, {
+          deadlineMs: Number.POSITIVE_INFINITY,
+        }))
+          granted();
+      } catch (error) {
+        if (!(error instanceof WireError)) throw error;
+        if (error.code === 'unimplemented') return granted();
+        if (error.code !== 'alreadyExists') continue;
+        lost.abort(new UsageError(`${error.message} has taken over while the supervisor did not answer`));
+        answer({ heldBy: error.message });
+        return release();
+      }
+    }
+  };
+  return new Promise((resolve, reject) => {
+    const granted = () => answer({ lost: lost.signal, release });
+    const late = world.timers.setTimeout(granted, patienceMs);
+    const answer = (attempt: LockAttempt) => {
+      late.cancel();
+      resolve(attempt);
+    };
+    hold(answer, granted).catch(reject);
+  });
+}

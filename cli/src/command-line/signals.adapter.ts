@@ -1,0 +1,121 @@
+/**
+ * How a command ends when it gets a signal, or when nobody reads its output any more.
+ *
+ * The first such interruption calls the handlers, and the command then ends by itself. Without a handler,
+ * or after a second Ctrl-C, the process ends at once. In every case the clean-ups run. While there is neither
+ * a handler nor a clean-up, no signal is caught, so that a busy process ends, too.
+ */
+import { constants } from 'node:os';
+
+/** A terminal sends these to all processes of its foreground group. */
+export const keyboardSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
+
+/** The signals that end a process, except those of crashes and those that Node.js uses. */
+export const endingSignals: readonly NodeJS.Signals[] = (
+  [
+    ...keyboardSignals,
+    'SIGTERM',
+    'SIGHUP',
+    'SIGUSR2',
+    'SIGALRM',
+    'SIGVTALRM',
+    'SIGXCPU',
+    'SIGIO',
+    'SIGPWR',
+  ] as const
+).filter((signal) => signal in constants.signals);
+
+/** Two signals within this time count as one. Without a terminal, `docker compose run` sends Ctrl-C twice. */
+const sameInterruptMs = 200;
+
+/** `signal` is undefined if there is another cause. */
+type Listener = (signal: NodeJS.Signals | undefined) => unknown;
+
+const handlers = new Set<Listener>();
+const cleanUps = new Set<Listener>();
+let interruptedAtMs: number | undefined;
+
+/** Adds a handler. Returns a function that removes it. */
+export const onInterrupt = (handler: Listener): (() => void) => register(handlers, handler);
+
+/** Runs `work`. If the process ends before that has settled, it calls `cleanUp`, which cannot wait. */
+export async function withCleanUp<T>(cleanUp: Listener, work: () => Promise<T>): Promise<T> {
+  const remove = register(cleanUps, cleanUp);
+  try {
+    return await work();
+  } finally {
+    remove();
+  }
+}
+
+/** Runs `work` with a signal that an interruption aborts. */
+export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const interruption = new AbortController();
+  const remove = onInterrupt(() => interruption.abort());
+  try {
+    return await work(interruption.signal);
+  } finally {
+    remove();
+  }
+}
+
+/** Runs short `work` that must not stop halfway. A signal takes effect afterwards. */
+export async function uninterrupted<T>(work: () => Promise<T>): Promise<T> {
+  let received: NodeJS.Signals | undefined;
+  const remove = onInterrupt((signal) => {
+    received = signal;
+  });
+  try {
+    return await work();
+  } finally {
+    remove();
+    if (received !== undefined && handlers.size === 0) endBy(received);
+  }
+}
+
+/** Call this when an output has failed. Without a handler, the process exits with `exitCode`. */
+export function outputFailed(exitCode: number): void {
+  if (handlers.size === 0 && interruptedAtMs === undefined) process.exit(exitCode);
+  interrupt(undefined);
+}
+
+function register(listeners: Set<Listener>, listener: Listener): () => void {
+  if (handlers.size + cleanUps.size === 0) listen('on');
+  listeners.add(listener);
+  return () => {
+    listeners.delete(listener);
+    if (handlers.size + cleanUps.size === 0) listen('off');
+  };
+}
+
+function listen(how: 'on' | 'off'): void {
+  for (const signal of endingSignals) process[how](signal, receive);
+  process[how]('exit', atExit);
+}
+
+function receive(signal: NodeJS.Signals): void {
+  if (handlers.size === 0) endBy(signal);
+  const isSecond = interruptedAtMs !== undefined && performance.now() - interruptedAtMs >= sameInterruptMs;
+  // When a terminal closes, both the shell and the kernel send SIGHUP.
+  if (isSecond && signal !== 'SIGHUP') process.exit(130);
+  interrupt(signal);
+}
+
+function interrupt(signal: NodeJS.Signals | undefined): void {
+  if (interruptedAtMs !== undefined) return;
+  interruptedAtMs = performance.now();
+  for (const handler of [...handlers]) handler(signal);
+}
+
+function atExit(): void {
+  for (const cleanUp of cleanUps) cleanUp(undefined);
+}
+
+/** Ends by the signal itself, so that a shell also stops the script or loop around this command. */
+function endBy(signal: NodeJS.Signals): never {
+  listen('off');
+  for (const cleanUp of cleanUps) cleanUp(signal);
+  if (process.platform !== 'win32') process.kill(process.pid, signal);
+  // The first process of a container survives its own signals.
+  process.exit(128 + constants.signals[signal]);
+}

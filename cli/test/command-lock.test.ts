@@ -1,0 +1,82 @@
+import { type KnownCluster, supervisorAddress } from '@kubelab/supervisor/cluster';
+import { lockHandler, lockMethod } from '@kubelab/supervisor/service';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks, serveWire, type WireService } from '@kubelab/wire';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { withCommandLock } from '../src/cluster/command-lock.js';
+import type { CommandLock } from '../src/cluster/lock-contract.js';
+
+const tls = {
+  caPem: '',
+  certPem: '',
+  keyPem: '',
+  identity: { commonName: 'admin', organizations: ['system:masters'] },
+};
+const processes: KnownCluster = {
+  tls,
+  cluster: { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: '/data' },
+};
+const containers: KnownCluster = { tls, cluster: { ...processes.cluster, containers: true } };
+
+function setUp(of: KnownCluster) {
+  const simulation = createSimulation({ seed: 1 });
+  const contextOf = (name: string) => {
+    const world = simulation.world(name);
+    return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
+  };
+  const address = supervisorAddress(containers.cluster);
+  const [context, supervisor] = [contextOf('cli'), contextOf(address.host)];
+  const lines: string[] = [];
+  const say = (line: string) => void lines.push(line);
+  const terminal = { print: say, progress: say, write: () => {}, colour: false };
+  const host = { world: context.world, terminal, wireContext: () => context };
+  return {
+    lines,
+    sleep: (ms: number) => context.world.timers.sleep(ms),
+    serve: (service: WireService = { stream: { [lockMethod]: lockHandler() } }) =>
+      serveWire(supervisor, { address, tls, services: [service] }),
+    command: (command: string, waitMs: number, work?: (lock: CommandLock) => Promise<unknown>) =>
+      withCommandLock(host, { of, command, waitMs }, async (lock) => work?.(lock)).then(
+        () => say(`${command} done`),
+        (error: Error) => say(error.message),
+      ),
+    run: (work: () => Promise<unknown>) =>
+      Promise.all([
+        context.world.disk.makeDirectory('/data').then(work),
+        simulation.run({ untilMs: 60_000 }),
+      ]),
+  };
+}
+
+const refusal = "the cluster is in use by 'kubelab backup'. Try again when that has ended";
+
+for (const [name, known] of Object.entries({ processes, containers }))
+  t.test(`with ${name}, a second command waits for its turn or is refused`, async (t) => {
+    const { lines, sleep, serve, command, run } = setUp(known);
+    await run(async () => {
+      await serve();
+      const first = command('backup', 0, () => sleep(5_000));
+      await sleep(1_000);
+      await command('restore', 0);
+      await Promise.all([first, command('add', 10_000)]);
+    });
+    t.same(lines, [refusal, "waiting for 'kubelab backup'", 'backup done', 'add done']);
+  });
+
+t.test('a command begins without the supervisor, and keeps the lock over its restart', async (t) => {
+  const { lines, sleep, serve, command, run } = setUp(containers);
+  await run(async () => {
+    await command('backup', 0, async () => {
+      for (let starts = 0; starts < 2; starts += 1) {
+        const server = await serve();
+        await sleep(5_000);
+        await command('restore', 0);
+        await server.close(0);
+      }
+    });
+    await serve({});
+    await command('add', 0);
+  });
+  t.same(lines, [refusal, refusal, 'backup done', 'add done']);
+});

@@ -1,0 +1,29 @@
+import { spawnSync } from 'node:child_process';
+import t from 'tap';
+import { endingSignals } from '../src/command-line/signals.adapter.js';
+
+/** Returns the output of a program, and then its signal or exit code. */
+function outcomeOf(program: string): string {
+  const source = `import * as s from '${new URL('../src/command-line/signals.adapter.js', import.meta.url)}';
+    import { writeSync } from 'node:fs';
+    const say = (word) => writeSync(1, word + ' ');
+    const send = (signal) => new Promise((done) => { process.kill(process.pid, signal); setImmediate(setTimeout, done, 250); });
+    await s.withCleanUp(() => say('clean'), async () => { ${program} });`;
+  const { stdout, signal, status } = spawnSync(process.execPath, ['--input-type=module', '-e', source]);
+  return `${stdout}${signal ?? status}`;
+}
+
+t.test('a command cleans up, however it is told to end', async (t) => {
+  // These two write a core file.
+  for (const signal of endingSignals.filter((name) => name !== 'SIGQUIT' && name !== 'SIGXCPU'))
+    t.equal(outcomeOf(`await send('${signal}')`), `clean ${signal}`);
+  const handler = "s.onInterrupt(() => say('handled'));";
+  t.equal(outcomeOf(`${handler} await send('SIGQUIT'); await send('SIGINT')`), 'handled clean 130');
+  t.equal(outcomeOf(`${handler} await send('SIGHUP'); await send('SIGHUP'); s.outputFailed(1)`), 'handled 0');
+  t.equal(outcomeOf(`${handler} s.outputFailed(1)`), 'handled 0');
+  t.equal(outcomeOf('s.outputFailed(1)'), 'clean 1');
+  t.equal(
+    outcomeOf("await s.uninterrupted(() => send('SIGTERM').then(() => say('done'))); say('more')"),
+    'done clean SIGTERM',
+  );
+});

@@ -1,0 +1,99 @@
+import type { Stats } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
+import { type Extent, shown } from '@kubelab/registry';
+import type { Remark } from './contract.js';
+import { type Header, padding, sparseHeader, tarHeader } from './tar-header.js';
+
+const pieceBytes = 256 * 1024;
+/** A file up to this size is held in memory, so that it can be read again if it changes. */
+const smallBytesMax = 4 * pieceBytes;
+const readsMax = 5;
+/** The smallest hole that is left out. */
+const zeros = Buffer.alloc(32 * 1024);
+/** Keeps the map of a sparse file below the 1 MiB that readTar() accepts. Later holes are stored as zeros. */
+const extentsMax = 20_000;
+
+export function headerOf(path: string, { mode, uid, gid, mtimeMs }: Stats): Omit<Header, 'type'> {
+  return { path, mode, uid, gid, mtimeSeconds: mtimeMs / 1_000 };
+}
+
+export const gapAt = (path: string, what: string): Remark => ({
+  isGap: true,
+  text: `${shown(path)} ${what}`,
+});
+
+const isUnchanged = (before: Stats, after: Stats) =>
+  before.size === after.size && before.mtimeMs === after.mtimeMs;
+
+/** Yields the entry of a file, and then a remark if the file never had that content. */
+export async function* packFile(
+  handle: FileHandle,
+  path: string,
+  opened: Stats,
+): AsyncGenerator<Buffer | Remark> {
+  let stats = opened;
+  for (let reads = 0; reads < readsMax && stats.size <= smallBytesMax; reads += 1) {
+    const before = stats;
+    const data = Buffer.alloc(before.size);
+    const sizeBytes = await fill(handle, data, 0);
+    stats = await handle.stat();
+    if (sizeBytes < data.length || !isUnchanged(before, stats)) continue;
+    yield Buffer.concat([
+      tarHeader({ type: 'file', sizeBytes, ...headerOf(path, stats) }),
+      data,
+      padding(sizeBytes),
+    ]);
+    return;
+  }
+  yield* streamFile(handle, path, stats);
+}
+
+/** The header fixes the size. So, as with tar, a file that grows is cut, and one that shrinks gets zeros. */
+async function* streamFile(handle: FileHandle, path: string, stats: Stats): AsyncGenerator<Buffer | Remark> {
+  const header = { type: 'file', sizeBytes: stats.size, ...headerOf(path, stats) } as const;
+  const hasHoles = stats.size - stats.blocks * 512 >= smallBytesMax;
+  const extents = hasHoles ? await findData(handle, stats.size) : [{ at: 0, bytes: stats.size }];
+  const storedBytes = extents.reduce((sum, { bytes }) => sum + bytes, 0);
+  yield storedBytes < stats.size ? sparseHeader(header, extents) : tarHeader(header);
+  let missingBytes = 0;
+  for (const { at, bytes } of extents)
+    for (let done = 0; done < bytes; done += pieceBytes) {
+      const piece = Buffer.alloc(Math.min(pieceBytes, bytes - done));
+      missingBytes += piece.length - (await fill(handle, piece, at + done));
+      yield piece;
+    }
+  const after = await handle.stat();
+  yield padding(storedBytes);
+  if (missingBytes > 0)
+    yield gapAt(path, `shrank while it was read; its copy has ${missingBytes} zeros in the place of data`);
+  else if (!isUnchanged(stats, after)) yield gapAt(path, 'changed while it was read');
+}
+
+/** Reads the whole file to find the parts that are not zeros, because Node.js cannot seek to a hole. */
+async function findData(handle: FileHandle, sizeBytes: number): Promise<Extent[]> {
+  const extents: { readonly at: number; bytes: number }[] = [];
+  const buffer = Buffer.alloc(smallBytesMax);
+  for (let start = 0; start < sizeBytes; start += buffer.length) {
+    const piece = buffer.subarray(0, await fill(handle, buffer.subarray(0, sizeBytes - start), start));
+    for (let offset = 0; offset < piece.length; offset += zeros.length) {
+      const part = piece.subarray(offset, offset + zeros.length);
+      if (part.equals(zeros)) continue;
+      const [at, last] = [start + offset, extents.at(-1)];
+      if (last !== undefined && (last.at + last.bytes === at || extents.length >= extentsMax))
+        last.bytes = at + part.length - last.at;
+      else extents.push({ at, bytes: part.length });
+    }
+  }
+  return extents;
+}
+
+/** Returns the number of bytes read, which is lower than the buffer's only at the end of the file. */
+async function fill(handle: FileHandle, buffer: Buffer, position: number): Promise<number> {
+  let filled = 0;
+  while (filled < buffer.length) {
+    const { bytesRead } = await handle.read(buffer, filled, buffer.length - filled, position + filled);
+    if (bytesRead === 0) break;
+    filled += bytesRead;
+  }
+  return filled;
+}

@@ -71,7 +71,14 @@ const rows: readonly (readonly [what: string, question: string, ...answer: strin
   ['an ExternalName', 'out.shop.svc.ZONE CNAME', 'CNAME db.example.com'],
   ['an ExternalName outside', 'out.shop.svc.ZONE A', 'CNAME db.example.com', '+ -> db.example.com'],
   ['an ExternalName inside', 'in.shop.svc.ZONE A', 'CNAME web.shop.svc.ZONE', 'A 10.96.0.20'],
-  ['an ExternalName whose target does not exist', 'lost.shop.svc.ZONE A', 'CNAME gone.shop.svc.ZONE'],
+  ['an ExternalName whose target does not exist', 'lost.shop.svc.ZONE A', 'noData'],
+  ['a loop of ExternalNames', 'loop.shop.svc.ZONE A', 'noData'],
+  ['an ExternalName, another type', 'out.shop.svc.ZONE MX', 'noData'],
+  ['the port of an ExternalName', 'in.shop.svc.ZONE SRV', 'SRV 0 100 0 web.shop.svc.ZONE', '+ A 10.96.0.20'],
+  ['a slice of names', 'named.shop.svc.ZONE A', 'CNAME db.example.com', '+ -> db.example.com'],
+  ['a slice of names', '_http._tcp.named.shop.svc.ZONE SRV', 'SRV 0 100 8080 db.example.com'],
+  ['a leading zero', '01-2-3-4.shop.pod.ZONE A', 'noName'],
+  ['a leading zero', '020.0.96.10.in-addr.arpa PTR', 'outside'],
   ['an ExternalName that is an address', 'address.shop.svc.ZONE A', 'noName'],
   ['an ExternalName that DNS cannot carry', 'long.shop.svc.ZONE A', 'noName'],
   ['a name below an ExternalName', 'x.out.shop.svc.ZONE A', 'noName'],
@@ -108,9 +115,3 @@ for (const [what, question, ...answer] of rows)
     const [name = '', type = ''] = question.split(' ');
     t.equal(ask(name, type), answer.join('\n'));
   });
-
-t.test('a cycle of aliases does not loop forever', async (t) => {
-  const lines = ask('loop.shop.svc.ZONE', 'A').split('\n');
-  t.equal(lines.length, 9);
-  t.equal(lines.at(-1), 'CNAME loop.shop.svc.ZONE');
-});

@@ -133,6 +133,15 @@ t.test('before objects are loaded, cluster names fail and other names are resolv
   t.same(dataOf(await byUdp(address, question('example.com'))), ['192.0.2.7']);
 });
 
+t.test('transfers are refused, and the flag DO is returned', async (t) => {
+  const { address } = await start(t);
+  for (const type of ['AXFR', 'IXFR'] as const)
+    t.match(await byTcp(address, [question('ZONE', type)]), [{ rcode: 'REFUSED' }]);
+  const signed = Buffer.concat([question('web.shop.svc.ZONE'), Buffer.from('00002904d0000080000000', 'hex')]);
+  signed.writeUInt16BE(1, 10);
+  t.match(await byUdp(address, signed), { additionals: [{ flag_do: true }] });
+});
+
 t.test('outside names are forwarded once, and cluster names never', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7', 'db.example.com': '192.0.2.8' });
   const { address } = await start(t, [upstream.address]);
@@ -161,10 +170,10 @@ t.test('servers that return wrong data, fail or do not respond', async (t) => {
   t.match(await byUdp(alone.address, question('example.com')), { rcode: 'SERVFAIL' });
   t.match(await byUdp((await start(t)).address, question('example.com')), { rcode: 'SERVFAIL' }, 'no server');
   const external = await byUdp(alone.address, question('out.shop.svc.ZONE'));
-  t.match(external, { rcode: 'SERVFAIL', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
+  t.match(external, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
   const damaged = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { damaged: true });
   const { address: last } = await start(t, [damaged.address]);
-  t.match(await byUdp(last, question('out.shop.svc.ZONE')), { rcode: 'SERVFAIL' }, 'a damaged record');
+  t.same(dataOf(await byUdp(last, question('out.shop.svc.ZONE'))), ['db.example.com'], 'a damaged record');
 });
 
 t.test('the next upstream server is used if the first is unreachable', async (t) => {

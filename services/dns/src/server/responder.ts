@@ -120,6 +120,8 @@ export class Responder {
     const write = (rcode: Rcode, response: Partial<Response> = {}) =>
       writeResponse(query, { ...empty, ...response, rcode }, bytesMax);
     if ((query.edns?.version ?? 0) > 0) return write(rcodes.badVersion);
+    if (['AXFR', 'IXFR'].includes(query.question.type) && isAboutCluster(zone, query.question))
+      return write(rcodes.refused);
     const known = objects();
     if (known === undefined && isAboutCluster(zone, query.question)) return write(rcodes.serverFailure);
     const answer: Answer =
@@ -135,10 +137,10 @@ export class Responder {
         return write(rcode, { authorities: [authority(zone, ttl)], isAuthoritative: true });
       }
       case 'alias':
-        // An upstream record that cannot be re-encoded also counts as a failure.
+        // As in CoreDNS, the alias is the whole answer if no upstream server has usable records for it.
         return this.#follow(query, answer, transport)
-          .then((response) => write(rcodes.noError, response))
-          .catch(() => write(rcodes.serverFailure, { answers: answer.answers }));
+          .then((response) => write(rcodes.noError, { isAuthoritative: true, ...response }))
+          .catch(() => write(rcodes.noError, { isAuthoritative: true, answers: answer.answers }));
       case 'outside':
         return this.#options.forwarder.ask(query, transport).then(
           ({ answer: foreign, ageSeconds }) => {

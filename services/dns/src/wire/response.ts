@@ -41,7 +41,7 @@ export function udpLimit({ edns }: Query): number {
  */
 export function writeResponse(query: Query, response: Response, bytesMax: number): Buffer {
   const { id, flags, edns, questionBytes } = query;
-  const option = edns === undefined ? undefined : optionRecord(response.rcode, false);
+  const option = edns === undefined ? undefined : optionRecord(response.rcode, edns.dnssecOk);
   const writer = new Writer(questionBytes, bytesMax - (option?.length ?? 0));
   const answers = writer.write(response.answers);
   const authorities = answers === response.answers.length ? writer.write(response.authorities) : 0;

@@ -1,6 +1,6 @@
 import { isIP } from '@kubelab/api';
 import type { Answer as ResourceRecord, SoaAnswer } from 'dns-packet';
-import { type ClusterObjects, canonical, clusterIpsOf } from './objects.js';
+import { askedAddress, type ClusterObjects, clusterIpsOf } from './objects.js';
 import { reverseAddress, reverseNames } from './reverse.js';
 import { findTargets, type Target } from './targets.js';
 
@@ -63,13 +63,27 @@ function follow(objects: ClusterObjects, zone: string, question: Question, alias
   if (rest.length === 0) return noData;
   const found = findTargets(objects, rest);
   if (found === 'noName') return noName;
-  if ('targets' in found) return ofTargets(found.targets, { name, type, zone });
-  const cname: ResourceRecord = { type: 'CNAME', name, ttl: ttlSeconds, data: found.alias };
-  if (type === 'CNAME' || aliases === aliasesMax) return records([cname]);
-  const next = follow(objects, zone, { labels: found.alias.split('.'), type }, aliases + 1);
-  if (next.kind === 'outside') return { kind: 'alias', answers: [cname], target: found.alias };
-  if (next.kind === 'noData' || next.kind === 'noName') return records([cname]);
-  return { ...next, answers: [cname, ...next.answers] };
+  const own = ofTargets(found.targets, { name, type, zone });
+  // A name can have only one CNAME, and no other records beside it.
+  const alias = found.targets.find(({ address }) => isIP(address) === 0)?.address;
+  if (alias === undefined || aliases === aliasesMax) return own;
+  const ask = (asked: string) =>
+    follow(objects, zone, { labels: alias.split('.'), type: asked }, aliases + 1);
+  if (own.kind !== 'records') return ofAlias({ name, type, alias }, ask);
+  const hosts = type === 'SRV' ? ask('A') : noData;
+  return hosts.kind === 'records' ? records(own.answers, [...own.additionals, ...hosts.answers]) : own;
+}
+
+/** As in CoreDNS, an alias within the cluster is left out unless it leads to records. So is a loop. */
+function ofAlias(
+  { name, type, alias }: { readonly name: string; readonly type: string; readonly alias: string },
+  ask: (type: string) => Answer,
+): Answer {
+  const cname: ResourceRecord = { type: 'CNAME', name, ttl: ttlSeconds, data: alias };
+  if (type === 'CNAME') return records([cname]);
+  const next = ['A', 'AAAA', 'TXT'].includes(type) ? ask(type) : noData;
+  if (next.kind === 'outside') return { kind: 'alias', answers: [cname], target: alias };
+  return 'answers' in next ? { ...next, answers: [cname, ...next.answers] } : noData;
 }
 
 /** Returns the labels in front of the zone, or undefined if the name is not in the zone. */
@@ -99,7 +113,7 @@ function ofTargets(
   const hosts = new Map<string, ResourceRecord>();
   for (const { name: labels, address, port } of targets) {
     if (port === undefined) continue;
-    const target = `${labels.join('.')}.svc.${zone}`;
+    const target = isIP(address) === 0 ? address : `${labels.join('.')}.svc.${zone}`;
     const data = { priority: 0, weight, port, target };
     services.set(`${target} ${port}`, { type: 'SRV', name, ttl: ttlSeconds, data });
     for (const host of addressRecord(target, address)) hosts.set(`${target} ${address}`, host);
@@ -107,8 +121,9 @@ function ofTargets(
   return records([...services.values()], [...hosts.values()]);
 }
 
-/** Returns the record of an address; none if `type` is that of the other family. */
+/** Returns the record of an address; none for a name, or if `type` is that of the other family. */
 function addressRecord(name: string, address: string, type?: string): ResourceRecord[] {
+  if (isIP(address) === 0) return [];
   const own = isIP(address) === 6 ? 'AAAA' : 'A';
   return type === undefined || type === own ? [{ type: own, name, ttl: ttlSeconds, data: address }] : [];
 }
@@ -131,7 +146,7 @@ function ofPod(objects: ClusterObjects, rest: readonly string[], { labels, type 
   if (namespace === undefined) return noData;
   if (!objects.hasNamespace(namespace) || more.length > 0) return noName;
   if (host === undefined) return noData;
-  const address = canonical(host.replaceAll('-', '.')) ?? canonical(host.replaceAll('-', ':'));
+  const address = askedAddress(host.replaceAll('-', '.')) ?? askedAddress(host.replaceAll('-', ':'));
   return address === undefined ? noName : records(addressRecord(labels.join('.'), address, type));
 }
 

@@ -20,6 +20,11 @@ export function canonical(address: string): string | undefined {
   return parsed === undefined ? undefined : formatIp(parsed);
 }
 
+/** Like canonical(), for a part of a question. Only stored objects may have leading zeros in IPv4. */
+export function askedAddress(text: string): string | undefined {
+  return /(^|\.)0\d/.test(text) && text.includes('.') ? undefined : canonical(text);
+}
+
 export function clusterIpsOf({ spec }: Service): readonly string[] {
   if (spec?.type === 'ExternalName') return [];
   const addresses = spec?.clusterIPs ?? [spec?.clusterIP ?? ''];

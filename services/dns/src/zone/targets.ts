@@ -8,12 +8,13 @@ export interface Target {
    * the endpoint's host name first.
    */
   readonly name: readonly string[];
+  /** An IP address, or the name of an ExternalName Service or in a slice of the type FQDN. */
   readonly address: string;
   readonly port: number | undefined;
 }
 
 /** `targets` is empty if the name exists and has none, and `noName` means that it does not exist. */
-export type Found = { readonly targets: readonly Target[] } | { readonly alias: string } | 'noName';
+export type Found = { readonly targets: readonly Target[] } | 'noName';
 
 const labelLengthMax = 63;
 
@@ -59,11 +60,16 @@ function isAsked(port: { name?: string; protocol?: string }, asked: PortName | u
   );
 }
 
-/** An address in place of a name, or a name that DNS cannot carry, counts as no answer, as in CoreDNS. */
 function externalName({ spec }: Service): Found {
-  const name = (spec?.externalName ?? '').toLowerCase().replace(/\.$/, '');
+  const address = domainName(spec?.externalName ?? '');
+  return address === undefined ? 'noName' : { targets: [{ name: [], address, port: 0 }] };
+}
+
+/** An address in place of a name, or a name that DNS cannot carry, counts as no answer, as in CoreDNS. */
+function domainName(text: string): string | undefined {
+  const name = text.toLowerCase().replace(/\.$/, '');
   const isName = name.split('.').every((label) => label !== '' && label.length <= labelLengthMax);
-  return isName && isIP(name) === 0 ? { alias: name } : 'noName';
+  return isName && isIP(name) === 0 ? name : undefined;
 }
 
 function ofClusterIp(service: Service, asked: PortName | undefined, name: readonly string[]): Target[] {
@@ -86,7 +92,7 @@ function ofSlice(
   if (ports.length === 0 && asked.port === undefined) numbers.push(undefined);
   return endpoints.filter(isReady).flatMap((endpoint) =>
     endpoint.addresses.flatMap((text) => {
-      const address = canonical(text);
+      const address = canonical(text) ?? domainName(text);
       if (address === undefined) return [];
       const host = hostOf(endpoint, address);
       if (asked.host !== undefined && asked.host !== host) return [];

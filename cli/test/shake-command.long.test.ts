@@ -12,7 +12,45 @@ const main = fileURLToPath(new URL('../src/main.js', import.meta.url));
 const node = shellQuote(process.execPath);
 const shake = 'kubelab shake --crds crds.yaml --no-controllers --no-scheduler --patience 1s';
 const timeout = 450_000;
+const definition =
+  'apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: {name: shops.example.com}';
+const schema =
+  'served: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}';
+const clientConfig = 'clientConfig: {service: {namespace: system, name: webhook-service, path: /hook}}';
 const folder = t.testdir({
+  config: {
+    crd: {
+      'kustomization.yaml': 'patches:\n- path: patches/on.yaml\n#- path: patches/off.yaml\n',
+      bases: {
+        'shops.yaml': `${definition}\nspec: {group: example.com, scope: Namespaced, names: {kind: Shop, plural: shops},
+          versions: [{name: v1, storage: true, ${schema}}, {name: v2, storage: false, ${schema}}]}`,
+      },
+      patches: {
+        'on.yaml': `${definition}\nspec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1], ${clientConfig}}}}`,
+      },
+    },
+    webhook: {
+      'manifests.yaml': `apiVersion: admissionregistration.k8s.io/v1\nkind: ValidatingWebhookConfiguration\nmetadata: {name: shops}
+webhooks: [{name: shops.example.com, sideEffects: None, admissionReviewVersions: [v1], ${clientConfig},
+  rules: [{apiGroups: [example.com], apiVersions: [v1], resources: [shops], operations: ['*']}]}]`,
+    },
+  },
+  'v2.yaml': `steps:
+  - apply: {apiVersion: example.com/v2, kind: Shop, metadata: {name: books}, spec: {tills: 1}}
+  - delete: shop/books`,
+  'hooked.mjs': `
+    import { readFileSync } from 'node:fs';
+    import { createServer } from 'node:https';
+    import { json } from 'node:stream/consumers';
+    const [cert, key] = ['crt', 'key'].map((end) => readFileSync(process.env.TMPDIR + '/k8s-webhook-server/serving-certs/tls.' + end));
+    createServer({ cert, key }, async (incoming, answer) => {
+      const { request, ...review } = await json(incoming);
+      console.log(review.kind);
+      const convertedObjects = request.objects?.map((object) => ({ ...object, apiVersion: request.desiredAPIVersion }));
+      const response = { uid: request.uid, allowed: true, result: { status: 'Success' }, convertedObjects };
+      answer.setHeader('content-type', 'application/json').end(JSON.stringify({ ...review, response }));
+    }).listen(Number(process.argv.pop()), '127.0.0.1');
+    await import('${pathToFileURL(examples)}/dist/shop.js');`,
   clusters: {},
   'fault.yaml': 'steps:\n  - fault: { kind: kill, target: leader }\n',
   'typo.yaml': 'steps:\n  - delete: shoop/books\n',
@@ -59,6 +97,20 @@ t.test(
       code: 1,
       stdout: /! the operator is killed while it rests\n +the operator starts again\n +delete secrets/,
     });
+  },
+);
+
+t.test(
+  "the webhooks of kubebuilder's layout are set up, and their absence is no finding",
+  { timeout },
+  async (t) => {
+    const { code, stdout, stderr } = await run(
+      `${shake.replace('crds.yaml', file('config/crd'))} --kinds down --jobs 2 --verbose ${file('v2.yaml')} \
+      -- ${node} ${file('hooked.mjs')} {webhook-port}`,
+    );
+    t.equal(code, 0, code === 0 ? '' : stdout + stderr);
+    t.match(stdout, '0 findings; 2 of 2 plans passed');
+    t.match(stderr, /ConversionReview.*AdmissionReview/s);
   },
 );
 

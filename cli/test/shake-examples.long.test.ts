@@ -37,12 +37,13 @@ function settingsOf(command: readonly string[], patienceMs: number): RunSettings
   return {
     world,
     signal: new AbortController().signal,
-    startCluster: () =>
-      startCluster({
+    startSite: async () => ({
+      cluster: await startCluster({
         crds: [join(directory, 'crds.yaml')],
         controllers: ['garbage-collector'],
         scheduler: false,
       }),
+    }),
     operator: { command, env: process.env, directory },
     identity: { user: 'operator', groups: ['system:masters'] },
     ignores: builtInIgnores,

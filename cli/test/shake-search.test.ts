@@ -109,3 +109,22 @@ t.test(
     t.match(junitXml(report), '<failure message="b is &#60;missing&#62; &#38; &#34;\\u0001\ufffd">');
   },
 );
+
+t.test('symptoms that overlap are one finding, and it shows little of the output', async (t) => {
+  const lacks = (object: string) => ({ ...missing, object, text: `${object} is missing` });
+  const failure = (second: number) => `2026-01-02T03:04:0${second}Z\tERROR\t${'x'.repeat(400)} the cause`;
+  const output = [failure(1), 'example.com/pkg.(*Controller).Start', '\t/go/controller.go:1', failure(2)];
+  const symptoms = [[], ['b'], ['a', 'b'], ['c']];
+  const report = await searchWith(
+    ({ plan }) => ({ output, differences: symptoms[plan?.step ?? 0]?.map(lacks) ?? [] }),
+    { kinds: ['down'] },
+  );
+  t.same(
+    report.findings.map(({ plans }) => plans),
+    [['step 1: down', 'step 2: down'], ['step 3: down']],
+  );
+  t.match(
+    reportLines(report).join('\n'),
+    /all\):\n {2}ERROR x{69} \.\.\. x{65} the cause\nOther.*\n {2}step 2: down \(a is missing\)/,
+  );
+});

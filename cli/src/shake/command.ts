@@ -21,7 +21,7 @@ export const addShake: AddCommands = (program, host, _data, withCode) => {
     .argument('<scenario>', 'file with steps: apply, patch, delete, wait (docs/shake.md)')
     .argument(
       '<command...>',
-      'runs the operator; it gets KUBECONFIG, and {kubeconfig} is replaced by that path',
+      'runs the operator; it gets KUBECONFIG, and {kubeconfig}, {webhook-port} and {webhook-cert-dir} are replaced',
     )
     .option('--budget <time>', 'start no further plan after this time (default: 10m)', duration)
     .option('--jobs <n>', 'plans that run at the same time', numberWithin({ min: 1, max: jobsMax }), 1)
@@ -56,7 +56,7 @@ export const addShake: AddCommands = (program, host, _data, withCode) => {
     .addHelpText(
       'after',
       examples(
-        'kubelab shake --crds config/crd/bases scenario.yaml -- bin/manager',
+        'kubelab shake --crds config/crd scenario.yaml -- bin/manager',
         "kubelab shake --budget 2m --junit shake.xml scenario.yaml -- ./operator --kubeconfig '{kubeconfig}'",
       ),
     )

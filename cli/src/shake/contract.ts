@@ -127,7 +127,7 @@ export interface PlanResult {
   readonly reason: string;
 }
 
-/** The plans that lead to the same differences. The other fields describe the shortest of them. */
+/** The plans that seem to have one cause. The other fields describe the shortest of them. */
 export interface Finding {
   /** Null if the operator never settles, even without faults. */
   readonly plan: string | null;

@@ -31,6 +31,27 @@ export function symptomOf(differences: readonly Difference[]): string {
   return [sort, ...new Set(places.sort())].join('\n');
 }
 
+/**
+ * Joins groups of failures that damage the same object or field, or whose faults hit the same write. One bug
+ * often has several symptoms: of three objects, one or two are missing, depending on when the operator died.
+ */
+export function byCause(groups: readonly (readonly Failure[])[]): Failure[][] {
+  const marksOf = ({ plan, run }: Failure) => [
+    ...symptomOf(run.differences)
+      .split('\n')
+      .slice(1)
+      .filter((place) => place !== ''),
+    ...('trigger' in plan && plan.kind !== 'miss' ? [JSON.stringify([plan.step, plan.trigger])] : []),
+  ];
+  let causes: Failure[][] = [];
+  for (const group of groups) {
+    const marks = new Set(group.flatMap(marksOf));
+    const related = causes.filter((cause) => cause.flatMap(marksOf).some((mark) => marks.has(mark)));
+    causes = [...causes.filter((cause) => !related.includes(cause)), [...related.flat(), ...group]];
+  }
+  return causes;
+}
+
 /** Returns the differences of `second` that `first` has too. */
 export function commonDifferences(first: readonly Difference[], second: readonly Difference[]): Difference[] {
   const placeOf = (difference: Difference) => `${difference.in} ${difference.object} ${difference.path}`;

@@ -9,6 +9,13 @@ export interface OperatorOptions extends Pick<ProcessTreeOptions, 'command' | 'e
   readonly onLine?: ((line: string) => void) | undefined;
 }
 
+/** Settings of the operator that differ from cluster to cluster. */
+export interface Surroundings {
+  /** Values for texts such as `{webhook-port}` in its arguments. */
+  readonly placeholders?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
 /** Earlier lines, and the rest of a longer line, are dropped. */
 const outputLinesMax = 30;
 const lineLengthMax = 500;
@@ -23,13 +30,14 @@ export class Operator {
   #ended: Promise<void> = Promise.resolve();
   readonly #unfinished = { stdout: '', stderr: '' };
 
-  constructor(options: OperatorOptions, kubeconfig: string) {
+  constructor(options: OperatorOptions, kubeconfig: string, { placeholders, env }: Surroundings) {
+    const values: Surroundings['placeholders'] = { '{kubeconfig}': kubeconfig, ...placeholders };
     // Unsets these variables. If kubelab runs in a pod, clients would otherwise use that pod's cluster.
     const inCluster = { KUBERNETES_SERVICE_HOST: undefined, KUBERNETES_SERVICE_PORT: undefined };
     this.#options = {
       ...options,
-      command: options.command.map((word) => word.replaceAll('{kubeconfig}', () => kubeconfig)),
-      env: { PYTHONUNBUFFERED: '1', ...options.env, ...inCluster, KUBECONFIG: kubeconfig },
+      command: options.command.map((word) => word.replace(/\{[a-z-]+\}/g, (name) => values[name] ?? name)),
+      env: { PYTHONUNBUFFERED: '1', ...options.env, ...inCluster, ...env, KUBECONFIG: kubeconfig },
     };
   }
 

@@ -11,6 +11,11 @@ export const outcomeWords: Readonly<Record<Outcome, string>> = {
   notRun: 'not run',
 };
 const listLinesMax = 10;
+const outputLinesMax = 4;
+const outputCharactersMax = 150;
+/** A line of a stack trace: indented, or a function's name as Go prints it. */
+const stackLine = /^\s|^[\w.-]+\/\S+\.\S+$/;
+const leadingTime = /^\d{4}[-/]\d\d[-/]\d\d[T ][\d:.]+(Z|[+-][\d:]+)?\s+/;
 
 /** 1 for a finding. 3 if no plan has passed, because then the search has shown nothing. */
 export function exitCodeOf({ interrupted, findings, plans }: Report): number {
@@ -25,7 +30,32 @@ function section(title: string, lines: readonly string[], linesMax = listLinesMa
   return [`${title}:`, ...[...lines.slice(0, linesMax), ...rest].map((line) => `  ${line}`)];
 }
 
-function findingLines({ plan, plans, differences, story, output, command }: Finding): string[] {
+export function withOutput(message: string, output: readonly string[] = []): string {
+  if (output.length === 0) return `${message}\nThe operator printed nothing.`;
+  return [message, "End of the operator's output:", ...output.map((line) => `  ${line}`)].join('\n');
+}
+
+/** A long line loses its middle, because loggers put the message first and the error last. */
+function excerptOf(output: readonly string[]): string[] {
+  const lines = output
+    .filter((line) => !stackLine.test(line))
+    .map((line) => [...line.replace(leadingTime, '').replaceAll('\t', ' ')])
+    .map((all) =>
+      all.length > outputCharactersMax
+        ? all.toSpliced(outputCharactersMax / 2, all.length - outputCharactersMax, ' ... ')
+        : all,
+    )
+    .map((characters) => characters.join(''));
+  return lines.filter((line, at) => !lines.includes(line, at + 1)).slice(-outputLinesMax);
+}
+
+function findingLines(finding: Finding, results: readonly PlanResult[]): string[] {
+  const { plan, plans, differences, story, output, command } = finding;
+  const others = results
+    .filter((other) => other.plan !== plan && plans.includes(other.plan))
+    .map((other) =>
+      differences.some(({ text }) => text === other.reason) ? other.plan : `${other.plan} (${other.reason})`,
+    );
   return [
     ...section('Plan', [plan ?? 'no faults']),
     ...section(
@@ -33,11 +63,8 @@ function findingLines({ plan, plans, differences, story, output, command }: Find
       differences.map(({ text }) => text),
     ),
     ...section('Story', story, story.length),
-    ...section("End of the operator's output", output.slice(-listLinesMax)),
-    ...section(
-      'Other plans with this result',
-      plans.filter((other) => other !== plan),
-    ),
+    ...section("End of the operator's output (--verbose has all)", excerptOf(output)),
+    ...section('Other plans with this result', others),
     ...section('Repeat it', [command]),
   ];
 }
@@ -54,7 +81,7 @@ export function reportLines(report: Report): string[] {
   const header = ['KIND', ...outcomes.map((outcome) => outcomeWords[outcome].toUpperCase())];
   const notRun = having('notRun');
   const parts = [
-    ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...findingLines(finding)]),
+    ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...findingLines(finding, plans)]),
     section('Varies without faults, so its value is not compared', report.varying),
     section(
       'The fault never fired',
@@ -86,7 +113,7 @@ function xml(text: string): string {
 /** One test case for each plan. A plan that proves nothing is skipped, never passed. */
 export function junitXml({ title, seconds, plans, findings }: Report): string {
   const failure = (finding: Finding) =>
-    `<failure message="${xml(finding.differences[0]?.text ?? '')}">${xml(findingLines(finding).join('\n'))}</failure>`;
+    `<failure message="${xml(finding.differences[0]?.text ?? '')}">${xml(findingLines(finding, plans).join('\n'))}</failure>`;
   const bodyOf = ({ plan, outcome, reason }: PlanResult) => {
     const finding = findings.find((candidate) => candidate.plans.includes(plan));
     if (finding !== undefined) return failure(finding);

@@ -11,16 +11,21 @@ import type { Baseline } from './baseline.js';
 import type { Difference, Run, Stage } from './contract.js';
 import type { Ignore } from './ignores.js';
 import { anyRequest, Injector } from './injector.js';
-import { Operator, type OperatorOptions } from './operator.js';
+import { Operator, type OperatorOptions, type Surroundings } from './operator.js';
 import { actionOf, Recorder } from './recorder.js';
-import { type RunRequest, withOutput } from './search.js';
-import { changeObjects, check } from './steps.js';
+import { withOutput } from './report.js';
+import type { RunRequest } from './search.js';
+import { changesOf, check } from './steps.js';
 import { followStore } from './store-changes.js';
+
+export interface Site extends Surroundings {
+  readonly cluster: Cluster;
+}
 
 export interface RunSettings {
   readonly world: World;
   readonly signal: AbortSignal;
-  startCluster(): Promise<Cluster>;
+  startSite(): Promise<Site>;
   readonly operator: OperatorOptions;
   readonly identity: { readonly user: string; readonly groups: readonly string[] };
   readonly ignores: readonly Ignore[];
@@ -42,6 +47,9 @@ const busyTickMs = 2;
 /** The restart delay doubles with each exit in a stage, like a pod's backoff, but starts much lower. */
 const restartDelayMs = 100;
 const exitsMax = 5;
+const ticksPerRepetition = 4;
+const webhookFailure = /failed calling webhook|conversion webhook for/;
+const webhookDenial = /admission webhook .* denied the request/;
 const scenarioUser = { name: 'kubelab:shake', groups: ['system:masters', 'system:authenticated'] };
 
 /** Thrown to end a run that differs from the baseline. */
@@ -56,10 +64,15 @@ class Differs extends Error {
 /** Rejects with UsageError if the operator does not start, and with the signal's reason if that aborts. */
 export async function runInNewCluster(settings: RunSettings, request: RunRequest): Promise<Run> {
   settings.signal.throwIfAborted();
-  const cluster = await settings.startCluster();
+  const { cluster, ...surroundings } = await settings.startSite();
   try {
     const { path } = await cluster.kubeconfigFor(settings.identity);
-    return await new ScenarioRun(settings, request, cluster, new Operator(settings.operator, path)).run();
+    return await new ScenarioRun(
+      settings,
+      request,
+      cluster,
+      new Operator(settings.operator, path, surroundings),
+    ).run();
   } finally {
     await cluster.stop();
   }
@@ -210,8 +223,31 @@ class ScenarioRun {
     };
     const makesServiceAccounts =
       this.#injector?.isActive !== true && (await hasServiceAccount(client, 'kube-public'));
-    for (const target of await changeObjects({ client, until, makesServiceAccounts }, step))
-      this.#recorder.add({ is: 'input', target });
+    for (const change of changesOf({ client, until, makesServiceAccounts }, step))
+      this.#recorder.add({ is: 'input', target: await this.#pastWebhooks(change) });
+  }
+
+  /**
+   * Repeats a request of the scenario that a webhook fails, as a user would: the operator that serves it may
+   * be down, or deny it because its cache is behind. The failure counts once the operator runs and rests.
+   */
+  async #pastWebhooks<T>(request: () => Promise<T>): Promise<T> {
+    const startMs = this.#nowMs();
+    for (let isFirst = true; ; isFirst = false) {
+      try {
+        return await request();
+      } catch (error) {
+        const message = error instanceof ApiError || error instanceof ManifestError ? error.message : '';
+        const mayPass =
+          webhookFailure.test(message) || (this.#injector?.hasFired && webhookDenial.test(message));
+        const isLate =
+          this.#startingSinceMs === undefined && this.#nowMs() - startMs > this.#settings.timeoutMs;
+        if (!mayPass || isLate || (!isFirst && this.#isOutOfPatience())) throw error;
+      }
+      if (isFirst) this.#recorder.add({ is: 'note', text: 'a webhook fails the step, so it is repeated' });
+      if (this.#injector?.outlastsStage) this.#injector.release();
+      for (let ticks = 0; ticks < ticksPerRepetition; ticks += 1) await this.#tick();
+    }
   }
 
   /**
@@ -224,7 +260,7 @@ class ScenarioRun {
     let heldSinceMs: number | undefined;
     while (this.#injector?.outlastsStage !== true) {
       await this.#tick();
-      const { holds, saw } = await check(this.#client, step.expectation);
+      const { holds, saw } = await this.#pastWebhooks(() => check(this.#client, step.expectation));
       if (holds) {
         heldSinceMs ??= this.#nowMs();
         if (this.#nowMs() - heldSinceMs >= forMs) return;

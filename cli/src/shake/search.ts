@@ -2,11 +2,11 @@ import { UsageError } from '@kubelab/terminal';
 import { counted } from '../command-line/words.js';
 import { Baseline } from './baseline.js';
 import type { Finding, Outcome, Plan, PlanKind, PlanResult, Report, Run, Stage } from './contract.js';
-import { byLength, commonDifferences, type Failure, storyOf, symptomOf } from './findings.js';
+import { byCause, byLength, commonDifferences, type Failure, storyOf, symptomOf } from './findings.js';
 import type { Ignore } from './ignores.js';
 import { planText, stepsOfPlan } from './plan-text.js';
 import { derivePlans } from './plans.js';
-import { outcomeWords } from './report.js';
+import { outcomeWords, withOutput } from './report.js';
 
 /** A run of the baseline's stages in a new cluster. Without a plan, the baseline has the runs so far. */
 export interface RunRequest {
@@ -89,7 +89,7 @@ class Search {
       ),
       findings:
         unsettledRun === undefined
-          ? [...this.#failures.values()].flatMap((group) =>
+          ? byCause([...this.#failures.values()]).flatMap((group) =>
               group
                 .toSorted(byLength)
                 .slice(0, 1)
@@ -126,7 +126,7 @@ class Search {
     // All jobs end before an error is passed on, so that none leaves its cluster behind.
     const ends = await Promise.allSettled(Array.from({ length: jobs }, () => this.#work(queue)));
     for (const end of ends) if (end.status === 'rejected') throw end.reason;
-    if (shrinks) for (const [symptom, group] of this.#failures) await this.#shrink(symptom, group);
+    if (shrinks) for (const group of byCause([...this.#failures.values()])) await this.#shrink(group);
   }
 
   async #recordBaseline(stages: readonly Stage[]): Promise<Baseline> {
@@ -187,10 +187,11 @@ class Search {
   }
 
   /** Leaves out one stage after the other, last first. Each shorter scenario needs its own baseline. */
-  async #shrink(symptom: string, group: Failure[]): Promise<void> {
+  async #shrink(group: readonly Failure[]): Promise<void> {
     const [shortest] = group.toSorted(byLength);
     if (shortest === undefined) return;
     const { plan } = shortest;
+    const symptom = symptomOf(shortest.run.differences);
     let { steps } = shortest;
     const needed = [0, shortest.run.lastStep, ...stepsOfPlan(plan)];
     for (const omitted of steps.filter((step) => !needed.includes(step)).reverse()) {
@@ -206,7 +207,7 @@ class Search {
       const run = await this.#tools.run({ baseline, plan });
       if (!run.hasFired || symptomOf(run.differences) !== symptom) continue;
       steps = stepsOf(baseline, run);
-      group.push({ plan, run, steps });
+      this.#failures.get(symptom)?.push({ plan, run, steps });
     }
   }
 
@@ -244,9 +245,4 @@ function failedRun({ runs }: Baseline): Run | undefined {
 
 function stepsOf({ stages }: Baseline, { lastStep }: Run): number[] {
   return stages.map(({ step }) => step).filter((step) => step <= lastStep);
-}
-
-export function withOutput(message: string, output: readonly string[] = []): string {
-  if (output.length === 0) return `${message}\nThe operator printed nothing.`;
-  return [message, "End of the operator's output:", ...output.map((line) => `  ${line}`)].join('\n');
 }

@@ -12,6 +12,7 @@ import { exitCodeOf, junitXml, reportLines } from './report.js';
 import { type RunSettings, runInNewCluster } from './run.js';
 import { type SearchOptions, search } from './search.js';
 import { selectStages, stagesOf } from './stages.js';
+import { defaultPort, portPlaceholder, readWithWebhooks, sitesWithWebhooks } from './webhooks.js';
 
 /** Times are in milliseconds. */
 export interface ShakeFlags extends ClusterFlags {
@@ -56,6 +57,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   const { world, terminal } = host;
   const { flags } = invocation;
   const options = await searchOptionsOf(host, invocation);
+  const { startSite, jobs } = await sitesOf(host, invocation).catch(rethrowStartError);
   const junit = flags.junit === undefined ? undefined : host.resolvePath(flags.junit);
   if (junit !== undefined) await world.disk.makeDirectory(dirname(junit));
   const interruption = new AbortController();
@@ -64,7 +66,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   const settings: RunSettings = {
     world,
     signal,
-    startCluster: () => startCluster(startOptionsOf(flags, host.resolvePath)).catch(rethrowStartError),
+    startSite: () => startSite().catch(rethrowStartError),
     operator: {
       command: invocation.operator,
       env: host.env,
@@ -77,23 +79,58 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
     patienceMs: flags.patience ?? 3_000,
     timeoutMs: flags.timeout ?? 60_000,
   };
-  const report = await search(options, {
-    run: (request) => runInNewCluster(settings, request),
-    signal,
-    nowMs: () => world.clock.monotonicMs(),
-    progress: (line) => terminal.progress(line),
-    commandFor: (plan, steps) => repeatCommand(invocation, plan, steps),
-  });
+  const report = await search(
+    { ...options, jobs },
+    {
+      run: (request) => runInNewCluster(settings, request),
+      signal,
+      nowMs: () => world.clock.monotonicMs(),
+      progress: (line) => terminal.progress(line),
+      commandFor: (plan, steps) => repeatCommand(invocation, plan, steps),
+    },
+  );
   if (flags.output === 'json') terminal.print(JSON.stringify(report, undefined, 2));
   else for (const line of ['', ...reportLines(report)]) terminal.print(line);
   if (junit !== undefined) await world.disk.writeFileAtomic(junit, junitXml(report), { mode: 0o644 });
   return exitCodeOf(report);
 }
 
+/** Returns how clusters are started, and how many of them can run at once. */
+async function sitesOf(
+  { world, terminal, env, resolvePath }: CommandHost,
+  { flags, operator }: Invocation,
+): Promise<Pick<RunSettings, 'startSite'> & { readonly jobs: number }> {
+  const options = startOptionsOf(flags, resolvePath);
+  const paths = {
+    crds: flags.crds?.map(resolvePath) ?? [],
+    manifests: flags.manifests?.map(resolvePath) ?? [],
+  };
+  // kubebuilder's operators serve no webhooks with this variable.
+  const isOff = env.ENABLE_WEBHOOKS === 'false' || operator.includes('ENABLE_WEBHOOKS=false');
+  const objects = isOff ? undefined : await readWithWebhooks(world, paths);
+  if (objects === undefined) {
+    if (operator.some((word) => word.includes('{webhook-')))
+      throw new UsageError(
+        'the command has a placeholder for webhooks, but --crds and --manifests have none to set up',
+      );
+    return { jobs: flags.jobs, startSite: async () => ({ cluster: await startCluster(options) }) };
+  }
+  const picksPorts = operator.some((word) => word.includes(portPlaceholder));
+  terminal.progress(`Webhooks call the operator at ${picksPorts ? portPlaceholder : `port ${defaultPort}`}`);
+  if (!picksPorts && flags.jobs > 1)
+    terminal.progress(
+      `warning: so plans run one at a time. For --jobs, give the operator ${portPlaceholder} as an argument`,
+    );
+  return {
+    jobs: picksPorts ? flags.jobs : 1,
+    startSite: await sitesWithWebhooks(world, { options, objects, picksPorts }),
+  };
+}
+
 async function searchOptionsOf(
   host: CommandHost,
   { scenario: file, flags }: Invocation,
-): Promise<SearchOptions> {
+): Promise<Omit<SearchOptions, 'jobs'>> {
   if (flags.jobs > 1 && flags.port)
     throw new UsageError('the clusters of several --jobs cannot share one --port');
   const path = host.resolvePath(file);
@@ -109,7 +146,6 @@ async function searchOptionsOf(
     kinds: flags.kinds ?? planKinds,
     plans: flags.plan,
     budgetMs: flags.budget ?? 600_000,
-    jobs: flags.jobs,
     shrinks: flags.shrink && flags.plan === undefined,
   };
 }

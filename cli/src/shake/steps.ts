@@ -12,25 +12,25 @@ import { type ApplyTools, applyAll, kindOf } from 'kubelab/for-commands';
 import type { Identity } from './contract.js';
 import { resourceOf } from './store-changes.js';
 
-/** Applies, patches or deletes, and returns the objects. Rejects with ApiError or ManifestError. */
-export async function changeObjects(tools: ApplyTools, step: Step): Promise<Identity[]> {
+/**
+ * Returns a function for each object that the step applies, patches or deletes. It returns that object, or
+ * rejects with ApiError or ManifestError.
+ */
+export function changesOf(tools: ApplyTools, step: Step): (() => Promise<Identity>)[] {
   const { client } = tools;
-  const changed: Identity[] = [];
-  for (const object of step.do === 'apply' ? step.objects : []) {
-    await applyAll(tools, [{ object, file: undefined }]);
-    changed.push(identityOf(await kindOf(client, object), object.metadata));
-  }
-  for (const name of step.do === 'delete' ? step.targets : []) {
+  if (step.do === 'apply')
+    return step.objects.map((object) => async () => {
+      await applyAll(tools, [{ object, file: undefined }]);
+      return identityOf(await kindOf(client, object), object.metadata);
+    });
+  const names = step.do === 'delete' ? step.targets : step.do === 'patch' ? [step.target] : [];
+  return names.map((name) => async () => {
     const { kind, target } = await find(client, name);
-    await client.for(kind).delete(target, { propagationPolicy: 'Background' });
-    changed.push(identityOf(kind, target));
-  }
-  if (step.do === 'patch') {
-    const { kind, target } = await find(client, step.target);
-    await client.for(kind).patch(target, 'merge', step.merge, { fieldManager: 'kubelab' });
-    changed.push(identityOf(kind, target));
-  }
-  return changed;
+    if (step.do === 'patch')
+      await client.for(kind).patch(target, 'merge', step.merge, { fieldManager: 'kubelab' });
+    else await client.for(kind).delete(target, { propagationPolicy: 'Background' });
+    return identityOf(kind, target);
+  });
 }
 
 /** Rejects with ApiError. */

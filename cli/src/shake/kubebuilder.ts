@@ -1,0 +1,62 @@
+import { basename, dirname, join } from 'node:path';
+import { isObject, type KubeObject, parseDocuments } from '@kubelab/api';
+import { type Disk, DiskError, parseUserFile } from '@kubelab/world';
+import { isDefinition } from 'kubelab/for-commands';
+
+export interface Paths {
+  readonly crds: readonly string[];
+  readonly manifests: readonly string[];
+}
+
+/**
+ * Finds the webhooks in the folders that kubebuilder scaffolds: `config/crd` brings the patches that turn on
+ * conversion, and `config/webhook` beside it. `config/crd/bases` brings only itself, unless the user also
+ * names `config/webhook`. Returns all paths of manifests, and the patches. Rejects with UserFileError.
+ */
+export async function findScaffold(disk: Disk, paths: Paths) {
+  const manifests = new Set<string>();
+  const patches: KubeObject[] = [];
+  for (const path of paths.manifests)
+    manifests.add((await hasKustomized(disk, path, 'manifests.yaml')) ? join(path, 'manifests.yaml') : path);
+  for (const path of paths.crds) {
+    const folder = basename(path) === 'bases' ? dirname(path) : path;
+    const webhooks = join(folder, '../webhook/manifests.yaml');
+    if (!(await hasKustomized(disk, folder, 'bases')) || (folder !== path && !manifests.has(webhooks)))
+      continue;
+    // With conversion alone, the file is missing or empty.
+    if ((await disk.exists(webhooks)) && (await documentsIn(disk, webhooks)).some(isObject))
+      manifests.add(webhooks);
+    patches.push(...(await patchesIn(disk, folder)));
+  }
+  return { manifests: [...manifests], patches };
+}
+
+async function hasKustomized(disk: Disk, folder: string, name: string): Promise<boolean> {
+  try {
+    const names = await disk.list(folder);
+    return names.includes('kustomization.yaml') && names.includes(name);
+  } catch (error) {
+    // The path is a file, or its reader reports it.
+    if (!(error instanceof DiskError)) throw error;
+    return false;
+  }
+}
+
+async function documentsIn(disk: Disk, file: string): Promise<readonly unknown[]> {
+  return parseUserFile(file, await disk.readFile(file), (text) => parseDocuments(text));
+}
+
+/** Only the kustomization shows which patches count: older projects have one for each kind, commented out. */
+async function patchesIn(disk: Disk, folder: string): Promise<KubeObject[]> {
+  const [kustomization] = await documentsIn(disk, join(folder, 'kustomization.yaml'));
+  const listed: unknown[] = isObject(kustomization)
+    ? [kustomization.patches, kustomization.patchesStrategicMerge]
+    : [];
+  const patches: KubeObject[] = [];
+  for (const item of listed.flat()) {
+    const path = isObject(item) ? item.path : item;
+    if (typeof path === 'string' && !path.includes('\n'))
+      patches.push(...(await documentsIn(disk, join(folder, path))).filter(isDefinition));
+  }
+  return patches;
+}

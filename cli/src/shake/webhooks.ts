@@ -1,0 +1,106 @@
+/** Leads the webhooks that the operator serves to its process, as envtest does (docs/shake.md#webhooks). */
+import { dirname, join } from 'node:path';
+import { isObject, type KubeObject } from '@kubelab/api';
+import { createAuthority, issueCertificate } from '@kubelab/pki';
+import { UsageError } from '@kubelab/terminal';
+import type { World } from '@kubelab/world';
+import { type StartOptions, startCluster } from 'kubelab';
+import { isDefinition, readDefinitions, readManifests } from 'kubelab/for-commands';
+import { isPortInUse } from '../machine/port.adapter.js';
+import { findScaffold, type Paths } from './kubebuilder.js';
+import type { Site } from './run.js';
+
+export const portPlaceholder = '{webhook-port}';
+const host = '127.0.0.1';
+/** The defaults of controller-runtime. The folder is below that for temporary files. */
+export const defaultPort = 9443;
+const certificateFolder = 'k8s-webhook-server/serving-certs';
+/** Linux gives these to no outgoing connection, which could take the port while the operator is down. */
+const ownPorts = { first: 61_000, count: 4_000 };
+
+interface Objects {
+  readonly crds: readonly KubeObject[];
+  readonly manifests: readonly KubeObject[];
+}
+
+const fieldAt = (value: unknown, ...path: readonly string[]): unknown =>
+  path.reduce((inner: unknown, name) => (isObject(inner) ? inner[name] : undefined), value);
+
+const isAdmission = ({ kind }: KubeObject) => /^(Mutating|Validating)WebhookConfiguration$/.test(kind);
+
+/** Returns the webhooks of an object that name a Service, and for which the user has made no certificate. */
+function ownWebhooks(object: KubeObject): object[] {
+  const all: unknown[] = isDefinition(object)
+    ? [fieldAt(object, 'spec', 'conversion', 'webhook')]
+    : [isAdmission(object) ? fieldAt(object, 'webhooks') : []].flat();
+  return all.filter(isObject).filter(({ clientConfig }) => {
+    const bundle = Buffer.from(String(fieldAt(clientConfig, 'caBundle') ?? ''), 'base64');
+    return isObject(fieldAt(clientConfig, 'service')) && !bundle.includes('CERTIFICATE');
+  });
+}
+
+/** Returns the objects that a cluster begins with, or undefined if they have no webhook of the operator. */
+export async function readWithWebhooks({ disk }: World, paths: Paths): Promise<Objects | undefined> {
+  const scaffold = await findScaffold(disk, paths);
+  const crds = (await readDefinitions(disk, paths.crds)).map(({ object }) => object);
+  for (const patch of scaffold.patches) {
+    const spec = fieldAt(
+      crds.find(({ metadata }) => metadata.name === patch.metadata.name),
+      'spec',
+    );
+    const conversion = fieldAt(patch, 'spec', 'conversion');
+    if (isObject(spec) && conversion !== undefined) Object.assign(spec, { conversion });
+  }
+  // Admission comes last, because the operator does not run while the other objects are applied.
+  const manifests = (await readManifests(disk, scaffold.manifests))
+    .map(({ object }) => object)
+    .sort((a, b) => Number(isAdmission(a)) - Number(isAdmission(b)));
+  return [...crds, ...manifests].flatMap(ownWebhooks).length > 0 ? { crds, manifests } : undefined;
+}
+
+/** Returns a function that starts a cluster. With `picksPorts`, each cluster's webhooks have another port. */
+export async function sitesWithWebhooks(
+  { disk, clock, random }: World,
+  { options, objects, picksPorts }: { options: StartOptions; objects: Objects; picksPorts: boolean },
+): Promise<() => Promise<Site>> {
+  const validity = () => ({ nowMs: clock.nowMs(), days: 30, serialNumber: random.bytes(16) });
+  const authority = await createAuthority('kubelab-shake', validity());
+  const subject = { commonName: 'operator', organizations: [], hosts: [host, 'localhost'] };
+  const { certPem, keyPem } = await issueCertificate(authority, subject, validity());
+  const caBundle = Buffer.from(authority.certPem).toString('base64');
+  let offset = random.int(ownPorts.count);
+  const freePort = async () => {
+    for (let tries = picksPorts ? ownPorts.count : 1; tries > 0; tries -= 1) {
+      offset = (offset + 1) % ownPorts.count;
+      const port = picksPorts ? ownPorts.first + offset : defaultPort;
+      if (!(await isPortInUse({ host, port }))) return port;
+    }
+    throw new UsageError(
+      picksPorts
+        ? 'no port is free for the webhooks'
+        : `port ${defaultPort} for the webhooks is in use; end its program, or give the operator ${portPlaceholder} as an argument`,
+    );
+  };
+  return async () => {
+    const port = await freePort();
+    const { crds, manifests } = structuredClone(objects);
+    for (const webhook of [...crds, ...manifests].flatMap(ownWebhooks)) {
+      const url = `https://${host}:${port}${fieldAt(webhook, 'clientConfig', 'service', 'path') ?? ''}`;
+      Object.assign(webhook, { clientConfig: { url, caBundle } });
+    }
+    const cluster = await startCluster({ ...options, crds, manifests });
+    // The cluster removes its folder when it stops.
+    const temporary = join(dirname(cluster.kubeconfig.path), 'tmp');
+    const folder = join(temporary, certificateFolder);
+    try {
+      await disk.makeDirectory(folder, { private: true });
+      await disk.writeFileAtomic(join(folder, 'tls.crt'), certPem);
+      await disk.writeFileAtomic(join(folder, 'tls.key'), keyPem, { mode: 0o600 });
+    } catch (error) {
+      await cluster.stop();
+      throw error;
+    }
+    const placeholders = { [portPlaceholder]: String(port), '{webhook-cert-dir}': folder };
+    return { cluster, placeholders, env: { TMPDIR: temporary, TMP: temporary } };
+  };
+}

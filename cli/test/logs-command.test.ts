@@ -6,6 +6,7 @@ import t from 'tap';
 import { NoHistoryError } from '../src/cluster/history-client.js';
 import { filterOf, type Selection } from '../src/logs/filter.js';
 import { printLogs } from '../src/logs/logs.js';
+import { LogPrinter } from '../src/logs/printer.js';
 
 const nowMs = Date.parse('2026-01-31T12:00:00Z');
 const selected = (selection: Selection) => JSON.parse(JSON.stringify(filterOf(selection, nowMs)));
@@ -34,7 +35,15 @@ t.test('times are ages, times of day in UTC, or full timestamps', async (t) => {
   t.equal(since('11:59:01.5'), '2026-01-31T11:59:01.500Z');
   t.equal(since('23:00'), '2026-01-30T23:00:00.000Z');
   t.equal(since('2026-01-31T10:00:00+02:00'), '2026-01-31T08:00:00.000Z');
-  for (const text of ['5', '-5m', '25:00', 'yesterday']) t.throws(() => since(text), /--since needs/);
+  t.equal(since('1d'), '2026-01-30T12:00:00.000Z');
+  t.equal(since('1w1d12h'), since('2026-01-23'));
+  t.equal(since('9:05'), since('2026-01-31 09:05'));
+  for (const start of ['11:58', '5m', '23:00'])
+    t.equal(selected({ since: start, until: '12:03' }).untilMs, nowMs + 180_000);
+  t.equal(selected({ until: '12:03' }).untilMs, nowMs + 180_000);
+  t.throws(() => selected({ since: '11:30', until: '11:00' }), /is before/);
+  for (const text of ['', 'd', '2026-02-30T00:00:00Z', '5', '-5m', '25:00', 'yesterday'])
+    t.throws(() => since(text), /--since needs/);
   t.throws(() => selected({ since: '1m', until: '5m' }), /is before/);
 });
 
@@ -152,4 +161,26 @@ t.test('an empty result says what to try', async (t) => {
   await t.rejects(run({ ...pod, container: 'side' }), /containers with lines: main/);
   await t.rejects(run({ ...pod, pod: 'web' }), /pods with recent lines: shop\/web-1/);
   await t.rejects(run({ component: 'dns-7' }), /no component is called 'dns-7'; there are: dns-0/);
+});
+
+t.test('the parts of a long line are joined or marked', async (t) => {
+  const part = { timeMs: nowMs, namespace: 'n', pod: 'p', container: 'c', text: 'a' };
+  for (const [format, expected] of [
+    ['raw', /^aa\n$/],
+    ['text', /a \[continues\]\n.* a\n$/],
+    ['json', /"partial":true/],
+  ] as const) {
+    const written: Uint8Array[] = [];
+    const terminal = {
+      write: (bytes: Uint8Array) => void written.push(bytes),
+      print: () => {},
+      progress: () => {},
+      colour: false,
+    };
+    await new LogPrinter(terminal, format, nowMs).print([
+      { line: { ...part, partial: true } },
+      { line: part },
+    ]);
+    t.match(Buffer.concat(written).toString(), expected);
+  }
 });

@@ -25,7 +25,7 @@ const controllers = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Jo
 export function filterOf(selection: Selection, nowMs: number): LogFilter {
   const { since, until, grep, trace } = selection;
   const sinceMs = since === undefined ? undefined : timeOf('--since', since, nowMs);
-  const untilMs = until === undefined ? undefined : timeOf('--until', until, nowMs);
+  const untilMs = until === undefined ? undefined : endOf(until, sinceMs, nowMs);
   if (sinceMs !== undefined && untilMs !== undefined && untilMs < sinceMs)
     throw new UsageError(`--until ${until} is before --since ${since}`, 2);
   if (trace !== undefined && !/^[0-9a-f]{8,32}$/i.test(trace))
@@ -63,16 +63,39 @@ function isComponent(name: string): boolean {
   );
 }
 
-/** A time of day means its most recent occurrence. */
+const timeOfDay = /^\d?\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
+
+/** A time of day may be still to come: within 12 hours if `--since` needs that, or without it within one. */
+function endOf(text: string, sinceMs: number | undefined, nowMs: number): number {
+  const timeMs = timeOf('--until', text, nowMs);
+  if (!timeOfDay.test(text)) return timeMs;
+  const isSoon = timeMs + dayMs - nowMs <= (timeMs < (sinceMs ?? 0) ? dayMs / 2 : dayMs / 24);
+  return isSoon && (sinceMs === undefined || timeMs < sinceMs) ? timeMs + dayMs : timeMs;
+}
+
+/** Parses Go's durations, and weeks and days in front of them: `1d12h`. */
+function ageOf(text: string): number | undefined {
+  const [lead = '', weeks = 0, days = 0] = /^(?:(\d+)w)?(?:(\d+(?:\.\d+)?)d)?/.exec(text) ?? [];
+  const restMs = lead !== '' && lead === text ? 0 : parseDuration(text.slice(lead.length));
+  return restMs === undefined || restMs < 0 ? undefined : (7 * Number(weeks) + Number(days)) * dayMs + restMs;
+}
+
+/** A time of day means its most recent occurrence. Times without a zone are in UTC, as lines show them. */
 function timeOf(option: string, text: string, nowMs: number): number {
-  const ageMs = parseDuration(text);
-  if (ageMs !== undefined && ageMs >= 0) return Math.max(0, Math.round(nowMs - ageMs));
-  const isTimeOfDay = /^\d\d:\d\d(:\d\d(\.\d{1,3})?)?$/.test(text);
-  const full = isTimeOfDay ? `${new Date(nowMs).toISOString().slice(0, 10)}T${text}Z` : text;
-  const timeMs = /^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)$/.test(full) ? Date.parse(full) : Number.NaN;
-  if (timeMs >= 0) return isTimeOfDay && timeMs > nowMs ? timeMs - dayMs : timeMs;
+  const ageMs = ageOf(text);
+  if (ageMs !== undefined) return Math.max(0, Math.round(nowMs - ageMs));
+  const isTimeOfDay = timeOfDay.test(text);
+  const full = isTimeOfDay
+    ? `${new Date(nowMs).toISOString().slice(0, 10)}T${text.replace(/^\d:/, '0$&')}`
+    : text;
+  const [, date = '', time = '00:00', zone = 'Z'] =
+    /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+)(Z|[+-]\d\d:\d\d)?)?$/.exec(full) ?? [];
+  const timeMs = Date.parse(`${date}T${time}${zone}`);
+  // Date.parse() takes the 30th of February for a day in March.
+  if (timeMs >= 0 && new Date(date).getUTCDate() === Number(date.slice(-2)))
+    return isTimeOfDay && timeMs > nowMs ? timeMs - dayMs : timeMs;
   throw new UsageError(
-    `${option} needs an age (90s, 5m, 2h), a time of day in UTC (14:30), or a time like 2026-01-31T14:30:00Z, not '${text}'`,
+    `${option} needs an age (90s, 5m, 2h, 1d), a time of day in UTC (14:30), or a time like 2026-01-31T14:30:00Z, not '${text}'`,
     2,
   );
 }

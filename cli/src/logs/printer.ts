@@ -17,6 +17,8 @@ export class LogPrinter {
   readonly #format: LogFormat;
   #day: string;
   #waiting = '';
+  /** In the format `raw`, the source of a part that was printed without a line break. */
+  #open: string | undefined;
 
   constructor(terminal: Terminal, format: LogFormat, nowMs: number) {
     this.#terminal = terminal;
@@ -42,7 +44,13 @@ export class LogPrinter {
     const day = this.#format === 'text' ? dayOf(line.timeMs) : this.#day;
     if (day !== this.#day) this.note(`${day} (UTC)`);
     this.#day = day;
-    this.#waiting += `${this.#textOf(line)}\n`;
+    const source = `${line.namespace}/${line.pod}/${line.container} ${line.stream}`;
+    if (this.#open !== undefined && this.#open !== source) {
+      this.#waiting += '\n';
+      this.note(`the line of ${this.#open} continues later`);
+    }
+    this.#open = this.#format === 'raw' && line.partial ? source : undefined;
+    this.#waiting += `${this.#textOf(line)}${this.#open === undefined ? '\n' : ''}`;
   }
 
   /**
@@ -59,7 +67,7 @@ export class LogPrinter {
     const sum = [...pod].reduce((total, letter) => total + letter.charCodeAt(0), 0);
     const source = styled(terminal, podColours[sum % podColours.length] ?? 'green', `${namespace}/${pod}`);
     const prefix = `${styled(terminal, 'dim', clockOf(line.timeMs))} ${source} ${styled(terminal, 'dim', `${container}`)}`;
-    return `${terminalLine(prefix)} ${printable(line.text)}`;
+    return `${terminalLine(prefix)} ${printable(line.text)}${line.partial ? ' [continues]' : ''}`;
   }
 
   #flush(): void {

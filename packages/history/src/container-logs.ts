@@ -57,8 +57,10 @@ export const linePrefixBytes = timeDigits + 1;
  * milliseconds and `o` for standard output, `e` for standard error or `-` for a component:
  *
  *     1798309670123oGET /healthz 200
+ *
+ * A capital letter marks a part of a line, which continues in the next line of its stream.
  */
-export function linePrefix(timeMs: number, stream: 'o' | 'e' | '-'): string {
+export function linePrefix(timeMs: number, stream: 'o' | 'e' | '-', isPart = false): string {
   const time = Math.min(Math.max(0, Math.floor(timeMs)), 10 ** timeDigits - 1);
-  return `${String(time).padStart(timeDigits, '0')}${stream}`;
+  return `${String(time).padStart(timeDigits, '0')}${isPart ? stream.toUpperCase() : stream}`;
 }

@@ -13,6 +13,8 @@ export interface LogLine {
   readonly container?: string | undefined;
   readonly node?: string | undefined;
   readonly stream?: 'stdout' | 'stderr' | undefined;
+  /** The line continues in the next one of this container and stream. */
+  readonly partial?: true;
   /** The trace that the line names. */
   readonly traceId?: string | undefined;
 }

@@ -5,7 +5,6 @@ import type { BlockHead } from '../storage/block.js';
 
 export const newline = 10;
 const zero = '0'.charCodeAt(0);
-const standardError = 'e'.charCodeAt(0);
 
 export interface ComponentOrigin {
   /** The instance, such as `scheduler-0`. */
@@ -47,8 +46,10 @@ export function lineAt(origin: Origin, body: Buffer, start: number): LogLine {
   const traceId = traceIdIn(text);
   if ('component' in origin) return { timeMs, text, component: origin.component, traceId };
   const { namespace, pod, container, node } = origin;
-  const stream = body[start + timeDigits] === standardError ? 'stderr' : 'stdout';
-  return { timeMs, text, namespace, pod, container, node, stream, traceId };
+  const letter = String.fromCharCode(body[start + timeDigits] ?? 0);
+  const stream = 'eE'.includes(letter) ? 'stderr' : 'stdout';
+  const line = { timeMs, text, namespace, pod, container, node, stream, traceId } as const;
+  return 'OE'.includes(letter) ? { ...line, partial: true } : line;
 }
 
 /** A field such as `"traceId":"ID"` or `trace_id=ID`, or a traceparent of W3C Trace Context. */

@@ -1,6 +1,6 @@
 import { linePrefix } from '@kubelab/history/container-logs';
 
-/** An unfinished line is passed on when it has this size, and the rest becomes another line. */
+/** An unfinished line is passed on when it has this size, marked as a part. */
 export const lineBytesMax = 64 * 1024;
 
 const newline = 10;
@@ -9,6 +9,8 @@ const carriageReturn = 13;
 const entryHead = /(\d{4}-[\d:.T-]{14,24}(?:Z|[+-]\d\d:\d\d)) std(out|err) ([FP]) ?/y;
 
 type Stream = 'o' | 'e';
+/** The beginning of a character in UTF-8, at the end of a text. */
+const cutCharacter = /(?:[\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})$/;
 const streams: readonly Stream[] = ['o', 'e'];
 
 /** An offset in one of a log's files. */
@@ -46,6 +48,8 @@ export class LineJoiner {
   /** The position at which each stream resumed. Earlier entries were passed on by a previous reader. */
   readonly #resumed: Readonly<Record<Stream, Place>>;
   readonly #unfinished = new Map<Stream, Unfinished>();
+  /** The bytes of a character at which the last part was cut. They begin the stream's next text. */
+  #carried: Record<Stream, string>;
   #output = '';
   #fromMs = Number.POSITIVE_INFINITY;
   #toMs = 0;
@@ -53,6 +57,11 @@ export class LineJoiner {
   /** Without a position it begins at the start of the log. */
   constructor(position = '') {
     const [count = 0, outPart = 0, out = 0, errPart = 0, err = 0] = position.split('-').map(Number);
+    const [o = '', e = ''] = position
+      .split('-')
+      .slice(5)
+      .map((hex) => Buffer.from(hex, 'hex').toString('latin1'));
+    this.#carried = { o, e };
     this.#count = count;
     this.#resumed = { o: { part: outPart, offset: out }, e: { part: errPart, offset: err } };
     this.place = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
@@ -64,7 +73,8 @@ export class LineJoiner {
       const resumed = this.#resumed[stream];
       return this.#unfinished.get(stream)?.place ?? (isBefore(this.place, resumed) ? resumed : this.place);
     });
-    return [this.#count, ...places.flatMap(({ part, offset }) => [part, offset])].join('-');
+    const carried = streams.map((stream) => Buffer.from(this.#carried[stream], 'latin1').toString('hex'));
+    return [this.#count, ...places.flatMap(({ part, offset }) => [part, offset]), ...carried].join('-');
   }
 
   /** When the oldest unfinished line began. */
@@ -95,20 +105,22 @@ export class LineJoiner {
       const line = this.#unfinished.get(stream) ?? { place, timeMs, text: '' };
       line.text += text.slice(start + head.length, end);
       if (tag === 'F') this.#count += 1;
-      if (tag !== 'P' || line.text.length >= lineBytesMax) this.#finish(stream, line);
+      if (tag !== 'P' || line.text.length >= lineBytesMax) this.#finish(stream, line, tag === 'P');
       else this.#unfinished.set(stream, line);
     }
     this.place = { part, offset: offset + bytes };
   }
 
-  /** Passes on the unfinished lines that began at or before this time. */
+  /** Passes on the unfinished lines that began by this time, as parts unless it is infinite. */
   flush(untilMs = Number.POSITIVE_INFINITY): void {
-    for (const [stream, line] of this.#unfinished) if (line.timeMs <= untilMs) this.#finish(stream, line);
+    for (const [stream, line] of this.#unfinished)
+      if (line.timeMs <= untilMs) this.#finish(stream, line, Number.isFinite(untilMs));
   }
 
   /** Continues at a later file, before which the log has `lines` lines. Returns how many are missed. */
   skipTo(part: number, lines: number | undefined): number {
     this.flush();
+    this.#carried = { o: '', e: '' };
     // Without a count, at least one line is missed.
     const missed = lines === undefined ? 1 : Math.max(0, lines - this.#count);
     this.#count += missed;
@@ -124,11 +136,17 @@ export class LineJoiner {
     return lines;
   }
 
-  #finish(stream: Stream, { timeMs, text }: Unfinished): void {
+  #finish(stream: Stream, { timeMs, text: own }: Unfinished, isPart: boolean): void {
+    const text = this.#carried[stream] + own;
+    const carried = isPart ? (cutCharacter.exec(text.slice(-3))?.[0] ?? '') : '';
+    this.#carried[stream] = carried;
     this.#unfinished.delete(stream);
     // A terminal ends its lines with CR LF.
-    const content = text.charCodeAt(text.length - 1) === carriageReturn ? text.slice(0, -1) : text;
-    this.#output += `${linePrefix(timeMs, stream)}${content}\n`;
+    const content = text.slice(
+      0,
+      text.length - (!isPart && text.charCodeAt(text.length - 1) === carriageReturn ? 1 : carried.length),
+    );
+    this.#output += `${linePrefix(timeMs, stream, isPart)}${content}\n`;
     this.#fromMs = Math.min(this.#fromMs, timeMs);
     this.#toMs = Math.max(this.#toMs, timeMs);
   }

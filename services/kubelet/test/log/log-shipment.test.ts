@@ -135,6 +135,23 @@ t.test("containerd's times, endless lines and damaged entries", (t) => {
   t.end();
 });
 
+t.test('a long line becomes marked parts of whole characters, wherever its reader resumes', async (t) => {
+  const text = `x${'€😀é'.repeat(20_000)}`;
+  const data = entries('stderr', Buffer.from(`${text}\n`).toString('latin1'));
+  const parts: string[] = [];
+  for (let end = 0, position = ''; end < data.length + 9_000; end += 9_000) {
+    const joiner = new LineJoiner(position);
+    joiner.read(data.subarray(joiner.place.offset, end), 0);
+    parts.push(...linesOf(joiner.take()?.payload));
+    position = joiner.position;
+  }
+  t.same(
+    parts.map((part) => part[0]),
+    ['E', 'E', 'e'],
+  );
+  t.ok(parts.map((part) => Buffer.from(part.slice(2), 'latin1').toString()).join('') === text);
+});
+
 t.test('lines arrive within 300 ms, and quiet logs are not read', async (t) => {
   const node = simulatedNode();
   const collector = new LogCollector();
@@ -165,7 +182,7 @@ t.test('a log that cannot be watched is polled, and an unfinished line waits for
   await node.write('web', 'last');
   node.setState('web', 'ended');
   await node.wait(300);
-  t.same(collector.lines('web'), ['o loading done', 'o prompt>', 'o last']);
+  t.same(collector.lines('web'), ['o loading done', 'O prompt>', 'o last']);
 });
 
 t.test(

@@ -50,7 +50,7 @@ export function resourceLogsOf(lines: Followed['lines']): ResourceLogs[] {
   }));
 }
 
-function recordOf({ timeMs, text, stream, traceId }: LogLine): LogRecord {
+function recordOf({ timeMs, text, stream, partial, traceId }: LogLine): LogRecord {
   const level = levelField.exec(text)?.[1];
   const severityNumber = severities.get(level?.toLowerCase() ?? '');
   return {
@@ -58,7 +58,11 @@ function recordOf({ timeMs, text, stream, traceId }: LogLine): LogRecord {
     severityNumber,
     severityText: severityNumber === undefined ? undefined : level,
     body: { stringValue: text },
-    attributes: stream === undefined ? [] : [{ key: 'log.iostream', value: { stringValue: stream } }],
+    attributes: [
+      ...(stream === undefined ? [] : [{ key: 'log.iostream', value: { stringValue: stream } }]),
+      // CRI's tag for a part of a line.
+      ...(partial ? [{ key: 'logtag', value: { stringValue: 'P' } }] : []),
+    ],
     traceId,
   };
 }

@@ -76,7 +76,8 @@ export interface ReadableLine {
 /** Turns a component's JSON into `message name=value ...`, and removes a container's colour codes. */
 export function readable(line: LogLine): ReadableLine {
   const fields = line.component === undefined ? undefined : fieldsOf(line.text);
-  if (fields === undefined) return { text: withoutCodes(line.text) };
+  if (fields === undefined)
+    return { text: `${withoutCodes(line.text)}${line.partial ? ' [continues]' : ''}` };
   const {
     level,
     msg = '',

@@ -85,8 +85,10 @@ export class LogLines {
     const pieceLength = textAt(line) + lineCharactersMax;
     let rest = line;
     while (rest.length > pieceLength) {
-      this.#add(to, rest.slice(0, pieceLength));
-      rest = `${line.slice(0, textAt(line))}${rest.slice(pieceLength)}`;
+      // A character beyond U+FFFF has two units, which stay together.
+      const end = (rest.codePointAt(pieceLength - 1) ?? 0) > 0xffff ? pieceLength - 1 : pieceLength;
+      this.#add(to, rest.slice(0, end));
+      rest = `${line.slice(0, textAt(line))}${rest.slice(end)}`;
     }
     return rest;
   }

@@ -61,7 +61,7 @@ interface Ending {
 }
 
 async function end(host: CommandHost, ending: Ending, options: { wipe: boolean }): Promise<void> {
-  const { terminal } = host;
+  const { world, terminal } = host;
   const { dataDirectory, cluster, composeRuns, onlyDocker } = ending;
   const ended =
     cluster !== 'damaged' &&

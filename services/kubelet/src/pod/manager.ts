@@ -12,6 +12,7 @@ import { ContainerManager, failureRetryMs, type PreparedPod } from './containers
 import { unmetRetryMs } from './containers/image-puller.js';
 import { linuxSandbox } from './containers/linux-config.js';
 import { PodStopper, type PodStopperParts } from './containers/stop.js';
+import { notEnforcedReason } from './containers/unsupported.js';
 import { isOver, type MountedVolumes, type PodMemory } from './memory.js';
 import { planPod } from './plan.js';
 import { followTrace } from './pod-spans.js';
@@ -294,8 +295,11 @@ export class PodManager {
     if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return known;
     const isInUse = (path: string) => this.#isInUse(path, sandbox);
     const sources = this.#sources(pod, memory, sandbox);
+    const warn = (message: string) => {
+      if (known === undefined) this.#event(pod, 'Warning', notEnforcedReason, message);
+    };
     const directories = await (simulatedVolumes?.(pod, sources) ??
-      setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi }));
+      setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi, warn }));
     const isLive = hasLiveVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
     const syncMs = isLive ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, this.#tokens.refreshInMs(sandbox.uid));

@@ -110,6 +110,10 @@ export class RuntimeByHandler implements LocalRuntime {
     return this.#containerOwner(containerId).RemoveContainer(containerId);
   }
 
+  UnenforcedPodLimits(podSandboxId: string): readonly string[] {
+    return this.#sandboxOwner(podSandboxId).UnenforcedPodLimits?.(podSandboxId) ?? [];
+  }
+
   async UpdateContainerResources(containerId: string, resources: LinuxContainerResources): Promise<void> {
     await this.#containerOwner(containerId).UpdateContainerResources?.(containerId, resources);
   }

@@ -26,6 +26,11 @@ export interface ContainerRuntime {
    * Changes the resources of a running container. Absent in runtimes that cannot. Rejects with RuntimeError.
    */
   UpdateContainerResources?(containerId: string, resources: LinuxContainerResources): Promise<void>;
+  /**
+   * Returns the resources that cannot be limited for the containers of this pod together (`podResources`).
+   * Not in CRI, where the kubelet makes the pod's control group. Absent in simulated runtimes.
+   */
+  UnenforcedPodLimits?(podSandboxId: string): readonly string[];
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]>;
   /** Lists running containers. Empty where nothing can be measured. */
   ListContainerStats(request?: StatsRequest): Promise<ContainerStats[]>;
@@ -159,6 +164,8 @@ export interface Mount {
 /** CRI's LinuxContainerConfig. */
 export interface LinuxContainerConfig {
   readonly resources: LinuxContainerResources;
+  /** The limits that all containers of the pod share (KEP-2837). */
+  readonly podResources?: LinuxContainerResources;
   readonly securityContext: {
     readonly privileged: boolean;
     /** undefined: use the image's user. */
@@ -184,7 +191,7 @@ export interface LinuxContainerConfig {
     readonly pidTarget?: string;
     readonly addCapabilities: readonly string[];
     readonly dropCapabilities: readonly string[];
-    /** Requested features that no runtime here supports, such as block devices and SELinux. */
+    /** Requested features that no runtime here supports, such as block devices. */
     readonly unsupported: readonly string[];
   };
 }

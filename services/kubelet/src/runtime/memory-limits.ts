@@ -11,9 +11,16 @@ interface Access {
   readonly kill: (id: string, file: ContainerFile) => Promise<void>;
 }
 
+interface Use {
+  readonly id: string;
+  readonly pids: readonly number[];
+  readonly bytes: number;
+}
+
 /**
  * Kills the containers whose processes together have more private memory than the container's limit, as the
- * kernel's OOM killer does with `memory.oom.group`. For machines without control groups.
+ * kernel's OOM killer does with `memory.oom.group`. A pod above its shared limit loses its largest container.
+ * For machines without control groups.
  */
 export async function endOverMemoryLimit<Sandbox extends PodSandbox>(
   known: Inventory<Sandbox>,
@@ -23,13 +30,27 @@ export async function endOverMemoryLimit<Sandbox extends PodSandbox>(
   const limited = known.running().filter(([, file]) => limitOf(file) > 0);
   const table = limited.length === 0 ? undefined : await processTable();
   if (table === undefined) return;
+  const enforce = async (group: readonly Use[], limitBytes: number) => {
+    const [largest] = group.toSorted((a, b) => b.bytes - a.bytes);
+    if (largest === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes) return false;
+    if ((await anonymousBytesOnce(group.flatMap(({ pids }) => pids))) <= limitBytes) return false;
+    const current = known.findContainer(largest.id);
+    if (current === undefined || current.exitCode !== undefined) return true;
+    await known.save(largest.id, { ...current, oomKilled: true });
+    await kill(largest.id, current);
+    return true;
+  };
+  const pods = new Map<string, { readonly limitBytes: number; readonly group: readonly Use[] }>();
   for (const [id, file] of limited) {
     const pids = membersOf(table, await leaders(id, file)).map(({ pid }) => pid);
-    if ((await anonymousBytes(pids)) <= limitOf(file)) continue;
-    if ((await anonymousBytesOnce(pids)) <= limitOf(file)) continue;
-    const current = known.findContainer(id);
-    if (current === undefined || current.exitCode !== undefined) continue;
-    await known.save(id, { ...current, oomKilled: true });
-    await kill(id, file);
+    const use = { id, pids, bytes: await anonymousBytes(pids) };
+    const hasEnded = await enforce([use], limitOf(file));
+    const limitBytes = file.config.linux?.podResources?.memoryLimitInBytes ?? 0;
+    if (!hasEnded && limitBytes > 0)
+      pods.set(file.podSandboxId, {
+        limitBytes,
+        group: [...(pods.get(file.podSandboxId)?.group ?? []), use],
+      });
   }
+  for (const { group, limitBytes } of pods.values()) await enforce(group, limitBytes);
 }

@@ -14,7 +14,7 @@ import { everyFieldPods } from './every-field-pods.js';
 
 /*
  * No field of a pod may be ignored silently. These tests take the fields from the API's schema. A field
- * passes if a running kubelet is seen to read it, if a pod that has it is refused with an Event, or if a
+ * passes if a running kubelet is seen to read it, if a pod that has it gets a warning Event, or if a
  * table accounts for it. Fields are named TYPE.FIELD.
  */
 
@@ -40,7 +40,7 @@ const elsewhere: Readonly<Record<string, string>> = {
 /** Fields that have no effect on a Linux node of Kubernetes either. */
 const withoutEffect = [
   'ObjectFieldSelector.apiVersion',
-  // It applies only together with SELinux options, which are refused.
+  // It applies only together with SELinux options.
   'PodSecurityContext.seLinuxChangePolicy',
   'WindowsSecurityContextOptions.gmsaCredentialSpec',
   'WindowsSecurityContextOptions.gmsaCredentialSpecName',
@@ -68,16 +68,10 @@ const otherVolumes = [...objectType(`${core}Volume`).keys()].filter(
   (name) => name !== 'name' && !supportedVolumes.includes(name),
 );
 
-/** Fields that are refused, with everything below them: a pod that has the field, and its event. */
-const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
+/** Fields that a pod runs without, with everything below them: a pod that has the field, and its event. */
+const unenforced: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.resourceClaims': [{ resourceClaims: [{ name: 'gpu' }] }, 'resource claims'],
-
-  'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
   'ResourceRequirements.claims': [container({ resources: { claims: [{ name: 'gpu' }] } }), 'resource claims'],
-  'Container.volumeDevices': [
-    container({ volumeDevices: [{ name: 'v', devicePath: '/d' }] }),
-    'block devices',
-  ],
   'Lifecycle.stopSignal': [container({ lifecycle: { stopSignal: 'SIGINT' } }), 'stopSignal'],
   'EnvVarSource.fileKeyRef': [
     container({
@@ -94,6 +88,15 @@ const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
     { securityContext: { windowsOptions: { hostProcess: true } } },
     'hostProcess',
   ],
+};
+
+/** Fields that are refused, with everything below them: a pod that has the field, and its event. */
+const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
+  'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
+  'Container.volumeDevices': [
+    container({ volumeDevices: [{ name: 'v', devicePath: '/d' }] }),
+    'block devices',
+  ],
   ...Object.fromEntries(
     otherVolumes.map((name) => [`Volume.${name}`, [mounted({ [name]: {} }), `supported: ${name}`]]),
   ),
@@ -107,14 +110,17 @@ const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
 
 /** Values that are refused, of fields that otherwise work. */
 const refusedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
-  [container({ resources: { limits: { 'hugepages-2Mi': '2Mi' } } }), 'huge pages'],
   [container({ restartPolicyRules: [{ action: 'RestartAllContainers' }] }), 'restartPolicyRules'],
-  [{ schedulingGroup: { podGroupName: 'gang' } }, 'schedulingGroup'],
   [mounted({ emptyDir: { medium: 'HugePages' } }), 'HugePages'],
+];
+
+const unenforcedValues: typeof refusedValues = [
+  [container({ resources: { limits: { 'hugepages-2Mi': '2Mi' } } }), 'huge pages'],
+  [{ schedulingGroup: { podGroupName: 'gang' } }, 'schedulingGroup'],
   [
     {
-      resources: { limits: { memory: '1Gi' } },
-      containers: ['a', 'b'].map((name) => ({ name, image: 'busybox' })),
+      resources: { limits: { cpu: '1' } },
+      containers: ['a', 'b'].map((name) => ({ name, image: 'busybox', command: ['true'] })),
     },
     'spec.resources',
   ],
@@ -133,7 +139,7 @@ function fieldsBelow(type: FieldType, found = new Set<string>()): Set<string> {
     for (const field of objectType(type.name).values()) {
       const name = fieldName(type.name, field.name);
       found.add(name);
-      if (!(name in elsewhere) && !(name in refused)) fieldsBelow(field.type, found);
+      if (!(name in elsewhere) && !(name in refused) && !(name in unenforced)) fieldsBelow(field.type, found);
     }
   return found;
 }
@@ -217,7 +223,7 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   const type = { is: 'object', name: `${core}PodSpec` } as const;
   const all = fieldsBelow(type);
   t.ok(all.size > 250, 'the schema is found');
-  const listed = [...Object.keys(elsewhere), ...Object.keys(refused), ...withoutEffect];
+  const listed = [...Object.keys(elsewhere), ...Object.keys({ ...refused, ...unenforced }), ...withoutEffect];
   t.same(
     listed.filter((name) => !all.has(name)),
     [],
@@ -255,6 +261,14 @@ t.test('a pod with a field that is not supported gets a warning, and does not st
     const found = events.get(name) ?? [];
     const isRefused = found.some((event) => event.startsWith('Warning') && event.includes(text));
     t.ok(isRefused && !found.some((event) => event.includes('Started')), text, { found });
+  }
+});
+
+t.test('a pod with a setting that is not enforced starts with a warning', async (t) => {
+  const { events, reconcile } = await startManager(t);
+  for (const [at, [spec, text]] of [...Object.values(unenforced), ...unenforcedValues].entries()) {
+    await reconcile(`warned-${at}`, { containers: [], ...container({}), ...spec });
+    t.match(events.get(`warned-${at}`)?.join(), new RegExp(`Warning NotEnforced .*${text}.*Started`));
   }
 });
 

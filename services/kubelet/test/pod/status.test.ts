@@ -286,3 +286,8 @@ t.test('durations are written in the format of Go', async (t) => {
   const table = { 10: '10s', 80: '1m20s', 160: '2m40s', 300: '5m0s', 3601: '1h0m1s' };
   for (const [seconds, text] of Object.entries(table)) t.equal(goDuration(Number(seconds) * second), text);
 });
+
+t.test('a status and its conditions name the generation that they describe', async (t) => {
+  const found = status({ ...pod(), metadata: { name: 'p', generation: 3 } }, {});
+  t.same(new Set([found, ...(found.conditions ?? [])].map((part) => part.observedGeneration)), new Set([3]));
+});

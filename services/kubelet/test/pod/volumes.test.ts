@@ -281,10 +281,12 @@ t.test('claims are bound to a volume of this machine, or the reason is reported'
     `${directory}/pv`,
     'the claim is named after pod and volume',
   );
-  for (const spec of [{ volumeMode: 'Block' }, { mountOptions: ['noexec'] }]) {
+  for (const spec of [{ volumeMode: 'Block' }, { mountOptions: ['ro'] }]) {
     sources.volumes.set('pv-1', { spec: { local: { path: directory }, ...spec } });
-    await t.rejects(mount(volume), { message: /(Block is|mountOptions are) not supported/ });
+    await t.rejects(mount(volume), { message: /(Block|option ro) is not supported/ });
   }
+  sources.volumes.set('pv-1', { spec: { local: { path: directory }, mountOptions: ['noatime'] } });
+  t.equal(await mount(volume), directory);
 });
 
 t.test('claims of the local provisioner are open to pods and closed to other host users', async (t) => {

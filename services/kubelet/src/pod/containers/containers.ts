@@ -36,7 +36,7 @@ import { ensureImage, unmetRetryMs } from './image-puller.js';
 import { linuxContainer, linuxResources } from './linux-config.js';
 import { restarts } from './restart-policy.js';
 import type { PodStopper, PodStopperParts } from './stop.js';
-import { withPodLimits } from './unsupported.js';
+import { notEnforcedReason, unenforcedOf, withPodLimits } from './unsupported.js';
 
 const terminationPathDefault = '/dev/termination-log';
 export const failureRetryMs = 5 * unmetRetryMs;
@@ -194,6 +194,13 @@ export class ContainerManager {
       const config = await this.#config(target, attempt);
       const id = await starts.run(() => runtime.CreateContainer(sandbox.id, config));
       event('Normal', 'Created', `Created container: ${container.name}`);
+      const unenforced = unenforcedOf(pod, container, runtime.UnenforcedPodLimits?.(sandbox.id) ?? []);
+      if (unenforced.length > 0)
+        event(
+          'Warning',
+          notEnforcedReason,
+          `Container ${container.name} runs without ${unenforced.join(', ')}`,
+        );
       own.startMs = this.#parts.tracer?.nowMs();
       await starts.run(() => runtime.StartContainer(id));
       own.actuated = container.resources ?? {};

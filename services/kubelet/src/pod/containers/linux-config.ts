@@ -76,6 +76,7 @@ export function linuxContainer(pod: Pod, container: Container, pidTarget?: strin
   const seccomp = own?.seccompProfile ?? ofPod.seccompProfile;
   return {
     resources: linuxResources(withPodLimits(pod, container)),
+    ...(pod.spec?.resources?.limits === undefined ? {} : { podResources: linuxResources(pod.spec) }),
     securityContext: {
       privileged: own?.privileged === true,
       runAsUser: own?.runAsUser ?? ofPod.runAsUser,
@@ -95,7 +96,7 @@ export function linuxContainer(pod: Pod, container: Container, pidTarget?: strin
       ...(pidTarget === undefined ? {} : { pidTarget }),
       addCapabilities: own?.capabilities?.add ?? [],
       dropCapabilities: own?.capabilities?.drop ?? [],
-      unsupported: unsupportedOf(pod, container),
+      unsupported: unsupportedOf(container),
     },
   };
 }
@@ -118,7 +119,7 @@ function profileOf(annotation: string): AppArmorProfile {
 }
 
 /** Converts quantities into cgroup values in the same way as Kubernetes. */
-export function linuxResources({ resources }: Container): LinuxContainerResources {
+export function linuxResources({ resources }: Pick<Container, 'resources'>): LinuxContainerResources {
   const { limits = {}, requests = {} } = resources ?? {};
   const shares = Math.floor(quantityValue(requests.cpu ?? limits.cpu) * 1024);
   const quota = Math.round(quantityValue(limits.cpu) * cpuPeriodMicros);

@@ -1,41 +1,45 @@
 import { type Container, type Pod, podResources, quantityValue } from '@kubelab/api';
 
+const askedOf = (settings: Readonly<Record<string, boolean>>) =>
+  Object.entries(settings).flatMap(([setting, isAsked]) => (isAsked ? [setting] : []));
+
+/** Returns the settings without which a container cannot do its work, and which all runtimes refuse. Pure. */
+export function unsupportedOf({ volumeDevices = [], restartPolicyRules = [] }: Container): string[] {
+  return askedOf({
+    'block devices': volumeDevices.length > 0,
+    'restartPolicyRules with another action than Restart': restartPolicyRules.some(
+      ({ action }) => action !== 'Restart',
+    ),
+  });
+}
+
+/** The reason of the Event for a setting that a pod runs without. */
+export const notEnforcedReason = 'NotEnforced';
+
 /**
- * Returns the settings of a container and its pod that no runtime here supports. Runtimes refuse to create
- * such a container, so that no setting is ignored silently. Pure.
+ * Returns the settings that a container runs without. `unenforcedLimits` are the resources that its runtime
+ * cannot limit for a whole pod. Pure.
  */
-export function unsupportedOf(pod: Pod, container: Container): string[] {
+export function unenforcedOf(pod: Pod, container: Container, unenforcedLimits: readonly string[]): string[] {
   const { securityContext: ofPod, resourceClaims = [], schedulingGroup, resources: shared } = pod.spec ?? {};
-  const {
-    securityContext: own,
-    resources,
-    volumeDevices = [],
-    env = [],
-    restartPolicyRules = [],
-  } = container;
+  const { securityContext: own, resources, env = [] } = container;
   const { user, role, type, level } = own?.seLinuxOptions ?? ofPod?.seLinuxOptions ?? {};
   const limits = { ...shared?.limits, ...resources?.limits };
-  const asked = {
+  const settings = askedOf({
     // Ignore the empty `seLinuxOptions: {}` that many Helm charts have.
     'SELinux options': [user, role, type, level].some(Boolean),
-    'block devices': volumeDevices.length > 0,
     'huge pages': Object.entries(limits).some(
       ([name, amount]) => name.startsWith('hugepages-') && quantityValue(amount) > 0,
     ),
-    'resource claims': resourceClaims.length + (resources?.claims?.length ?? 0) > 0,
+    'the devices of resource claims': resourceClaims.length + (resources?.claims?.length ?? 0) > 0,
     schedulingGroup: schedulingGroup !== undefined,
     'windowsOptions.hostProcess':
       (own?.windowsOptions?.hostProcess ?? ofPod?.windowsOptions?.hostProcess) === true,
     'lifecycle.stopSignal': container.lifecycle?.stopSignal !== undefined,
     'env from a fileKeyRef': env.some(({ valueFrom }) => valueFrom?.fileKeyRef !== undefined),
-    'restartPolicyRules with another action than Restart': restartPolicyRules.some(
-      ({ action }) => action !== 'Restart',
-    ),
-    'a limit in spec.resources below the sum of the containers’ limits': ['cpu', 'memory'].some((name) =>
-      needsCommonLimit(pod, name),
-    ),
-  };
-  return Object.entries(asked).flatMap(([feature, isAsked]) => (isAsked ? [feature] : []));
+  });
+  const common = unenforcedLimits.filter((name) => needsCommonLimit(pod, name));
+  return [...settings, ...common.map((name) => `the shared ${name} limit of spec.resources`)];
 }
 
 /** A container without a limit of its own has that of the pod (KEP-2837). */
@@ -46,7 +50,7 @@ export function withPodLimits({ spec }: Pod, container: Container): Container {
   return { ...container, resources: { ...resources, limits: { ...limits, ...resources?.limits } } };
 }
 
-/** Whether the containers' limits add up to more than the pod's limit, which runtimes cannot enforce. */
+/** Whether the containers' limits add up to more than the pod's limit. */
 function needsCommonLimit(pod: Pod, resource: string): boolean {
   const limit = pod.spec?.resources?.limits?.[resource];
   if (limit === undefined) return false;

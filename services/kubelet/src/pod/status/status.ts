@@ -112,10 +112,11 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     ...(over ? [] : resizeConditionsOf(view)),
   ];
   return {
+    ...observedOf(pod),
     ...(previous.qosClass === undefined ? {} : { qosClass: previous.qosClass }),
     ...(view.failed === undefined ? {} : { reason: view.failed.reason, message: view.failed.message }),
     phase,
-    conditions: withTimes(conditions, previous.conditions ?? [], view.nowMs),
+    conditions: withTimes(conditions, pod, view.nowMs),
     hostIP: view.hostIp,
     hostIPs: addressList(view.hostIp, view.additionalHostIps),
     ...(view.podIp === undefined
@@ -126,6 +127,11 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     containerStatuses: statuses,
     ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
   };
+}
+
+/** A status and its conditions name the generation that they describe (KEP-5067). */
+function observedOf({ metadata: { generation } }: Pod): { observedGeneration?: number } {
+  return generation === undefined ? {} : { observedGeneration: generation };
 }
 
 function addressList(first: string, others: readonly string[] = []): { ip: string }[] {
@@ -196,15 +202,11 @@ function condition(
   return { type, status: problem === undefined ? 'True' : 'False', ...problem };
 }
 
-function withTimes(
-  conditions: readonly PodCondition[],
-  previous: readonly PodCondition[],
-  nowMs: number,
-): PodCondition[] {
+function withTimes(conditions: readonly PodCondition[], pod: Pod, nowMs: number): PodCondition[] {
   return conditions.map((wanted) => {
-    const known = previous.find(({ type }) => type === wanted.type);
+    const known = pod.status?.conditions?.find(({ type }) => type === wanted.type);
     const since = known?.status === wanted.status ? known.lastTransitionTime : undefined;
-    return { ...wanted, lastTransitionTime: since ?? timestamp(nowMs) };
+    return { ...wanted, ...observedOf(pod), lastTransitionTime: since ?? timestamp(nowMs) };
   });
 }
 

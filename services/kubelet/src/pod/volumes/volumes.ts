@@ -47,6 +47,8 @@ export interface VolumeOptions {
   readonly isInUse?: (path: string) => Promise<boolean>;
   readonly localVolumeDirectory?: string | undefined;
   readonly csi?: CsiVolumes | undefined;
+  /** Reports a setting that has no effect. */
+  readonly warn?: (message: string) => void;
 }
 
 interface VolumeContext extends VolumeOptions {
@@ -198,7 +200,10 @@ async function setUpClaim(ofPod: Volume, context: VolumeContext): Promise<string
   const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
   if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');
   if (volume?.spec?.csi !== undefined) return setUpCsi({ volume: ofPod, bound: { claim, volume } }, context);
-  if (mountOptions.length > 0) throw fail('mountOptions are not supported');
+  // Without this option, the pod could change data that is meant to be safe from it.
+  if (mountOptions.includes('ro') && persistentVolumeClaim?.readOnly !== true)
+    throw fail('the mount option ro is not supported; set readOnly beside the claimName');
+  if (mountOptions.length > 0) context.warn?.(`Volume ${ofPod.name} is mounted without its mountOptions`);
   const owner = effectiveOwner(volumeOwnerOf(pod));
   // fsGroup does not apply to a hostPath, as in Kubernetes.
   if (volume !== undefined && hostPath !== undefined) {

@@ -325,7 +325,8 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   /** Creates the container's control groups, if the node has any, or changes their limits. */
   async #setLimits({ podSandboxId, config }: ContainerFile): Promise<void> {
-    await this.#cgroups?.create(podSandboxId, cgroupNameOf(config), config.linux?.resources ?? unlimited);
+    const { resources = unlimited, podResources } = config.linux ?? {};
+    await this.#cgroups?.create(podSandboxId, cgroupNameOf(config), { shared: podResources, ...resources });
   }
 
   async #targetPid({ linux }: ContainerConfig): Promise<number | undefined> {
@@ -349,6 +350,10 @@ export class NamespaceRuntime implements ContainerRuntime {
     await this.StopContainer(containerId, 0);
     await this.#cgroups?.remove(file.podSandboxId, cgroupNameOf(file.config));
     await this.#known.removeContainer(containerId);
+  }
+
+  UnenforcedPodLimits(): readonly string[] {
+    return this.unlimited === undefined ? [] : ['cpu'];
   }
 
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {

@@ -291,6 +291,10 @@ export class ProcessRuntime implements ContainerRuntime {
     await this.#known.removeContainer(containerId);
   }
 
+  UnenforcedPodLimits(): readonly string[] {
+    return ['cpu'];
+  }
+
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
     return this.#known.statuses(podSandboxId);
   }

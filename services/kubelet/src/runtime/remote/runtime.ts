@@ -256,6 +256,10 @@ export class RemoteRuntime implements ContainerRuntime {
     await world.disk.remove(this.#directory(containerId));
   }
 
+  UnenforcedPodLimits(): readonly string[] {
+    return ['cpu', 'memory'];
+  }
+
   async UpdateContainerResources(containerId: string, resources: LinuxContainerResources): Promise<void> {
     const linux = toResources(resources);
     await this.#call(calls.updateContainerResources, { containerId: this.#remoteId(containerId), linux });

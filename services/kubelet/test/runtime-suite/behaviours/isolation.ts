@@ -398,17 +398,16 @@ export const isolation: readonly Behaviour[] = [
     run: async () => undefined,
   },
   {
-    name: 'SELinux options are refused',
-    refused: {
-      process: /does not support SELinux options/,
-      namespace: /does not support SELinux options/,
-      cri: /not supported: SELinux options/,
+    name: 'a pod with SELinux options runs, with a warning',
+    run: async (node) => {
+      const securityContext = { seLinuxOptions: { level: 's0' } };
+      const pod = create(node, 'selinux', {
+        restartPolicy: 'Never',
+        containers: [script('true', { securityContext })],
+      });
+      assert.equal((await pod.terminated()).exitCode, 0);
+      await pod.until('the warning', () => pod.events().join().includes('without SELinux options'));
     },
-    refusedPod: (node, name) =>
-      create(node, name, {
-        containers: [script('true', { securityContext: { seLinuxOptions: { level: 's0' } } })],
-      }),
-    run: async () => undefined,
   },
 ];
 

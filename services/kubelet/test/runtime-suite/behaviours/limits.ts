@@ -26,6 +26,22 @@ export const limits: readonly Behaviour[] = [
     },
   },
   {
+    name: 'containers share the memory limit of their pod',
+    not: { cri: 'each container gets the whole limit, with a warning' },
+    run: async (node) => {
+      const args = ['-e', 'const held = Buffer.alloc(100 << 20, 1); setInterval(() => held.length, 1000)'];
+      const containers = ['a', 'b'].map((name) => ({ name, image: 'node', args }));
+      const pod = create(node, 'shared', {
+        ...never,
+        resources: { limits: { memory: '180Mi' } },
+        containers,
+      });
+      const isKilled = ({ name }: { name: string }) =>
+        pod.status(name)?.state?.terminated?.reason === 'OOMKilled';
+      await pod.until('one container is killed', () => containers.some(isKilled));
+    },
+  },
+  {
     name: 'a container reads its memory limit in /sys/fs/cgroup, and cannot change it',
     not: { process: noGroups },
     run: async (node) => {

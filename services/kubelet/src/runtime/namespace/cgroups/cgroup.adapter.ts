@@ -29,6 +29,11 @@ export interface CgroupOptions {
   readonly sleep: (ms: number) => Promise<void>;
 }
 
+interface Limits extends LinuxContainerResources {
+  /** For the pod's group. */
+  readonly shared?: LinuxContainerResources | undefined;
+}
+
 export interface CgroupUse {
   readonly cpuNanoSeconds: number;
   readonly memoryBytes: number;
@@ -113,7 +118,7 @@ export class Cgroups {
   }
 
   /** Creates the container's groups, or changes their limits. Rejects with RuntimeError if that fails. */
-  async create(pod: string, container: string, limits: LinuxContainerResources): Promise<void> {
+  async create(pod: string, container: string, limits: Limits): Promise<void> {
     try {
       await this.#create(pod, container, limits);
     } catch (error) {
@@ -122,14 +127,20 @@ export class Cgroups {
     }
   }
 
-  async #create(pod: string, container: string, limits: LinuxContainerResources): Promise<void> {
+  async #create(pod: string, container: string, limits: Limits): Promise<void> {
     const pods = this.#roots.map((root) => `${root}/${this.#name}/${pod}`);
     for (const directory of pods) await mkdir(directory, { recursive: true });
     if (this.version === 2) await enable(pods[0] ?? '');
     for (const directory of pods) await set(`${directory}/pids.max`, podPidsMax);
+    const writeLimits = this.version === 1 ? writeLimitsV1 : writeLimitsV2;
+    if (limits.shared !== undefined)
+      for (const directory of pods) await writeLimits(directory, limits.shared);
     for (const directory of this.directories(pod, container)) {
       await mkdir(directory, { recursive: true });
-      await (this.version === 1 ? writeLimitsV1(directory, limits) : writeLimitsV2(directory, limits));
+      await writeLimits(directory, limits);
+      await (this.version === 1
+        ? set(`${directory}/cpu.shares`, limits.cpuShares)
+        : setUpContainerV2(directory, limits));
     }
   }
 
@@ -264,7 +275,7 @@ async function set(path: string, value: string | number): Promise<void> {
 }
 
 async function writeLimitsV1(directory: string, limits: LinuxContainerResources): Promise<void> {
-  const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod, cpuShares } = limits;
+  const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod } = limits;
   // The limit with swap must never be lower than the limit without. To raise both,
   // write the limit with swap first.
   const memory = `${directory}/memory.limit_in_bytes`;
@@ -272,20 +283,22 @@ async function writeLimitsV1(directory: string, limits: LinuxContainerResources)
   const before = (await exists(memory)) ? Number(await readFile(memory, 'utf8')) : 0;
   if (memoryBytes === 0 || memoryBytes > before) files.reverse();
   for (const file of files) await set(file, memoryBytes === 0 ? -1 : memoryBytes);
-  await set(`${directory}/cpu.shares`, cpuShares);
   await set(`${directory}/cpu.cfs_period_us`, cpuPeriod);
   await set(`${directory}/cpu.cfs_quota_us`, cpuQuota === 0 ? -1 : Math.round(cpuQuota));
 }
 
 async function writeLimitsV2(directory: string, limits: LinuxContainerResources): Promise<void> {
-  const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod, cpuShares } = limits;
+  const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod } = limits;
   await set(`${directory}/memory.max`, memoryBytes === 0 ? 'max' : memoryBytes);
   await set(`${directory}/memory.swap.max`, memoryBytes === 0 ? 'max' : 0);
+  await set(`${directory}/cpu.max`, `${cpuQuota === 0 ? 'max' : Math.round(cpuQuota)} ${cpuPeriod}`);
+}
+
+async function setUpContainerV2(directory: string, { cpuShares }: LinuxContainerResources): Promise<void> {
   // If one process runs out of memory, kill all processes of the container, like Kubernetes from 1.28 on.
   await set(`${directory}/memory.oom.group`, 1);
   // Convert 2 to 262,144 shares into a weight of 1 to 10,000 (KEP-2254).
   await set(`${directory}/cpu.weight`, Math.floor(1 + ((cpuShares - 2) * 9_999) / 262_142));
-  await set(`${directory}/cpu.max`, `${cpuQuota === 0 ? 'max' : Math.round(cpuQuota)} ${cpuPeriod}`);
 }
 
 /** Describes which limits have no effect, and why. `cgroups` is the result of Cgroups.open(). */

@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { isObject, type KubeObject, parseDocuments } from '@kubelab/api';
-import { type Disk, DiskError, parseUserFile } from '@kubelab/world';
+import { type Disk, DiskError, parseUserFile, readUserBytes } from '@kubelab/world';
 import { isDefinition } from 'kubelab/for-commands';
 
 export interface Paths {
@@ -43,7 +43,7 @@ async function hasKustomized(disk: Disk, folder: string, name: string): Promise<
 }
 
 async function documentsIn(disk: Disk, file: string): Promise<readonly unknown[]> {
-  return parseUserFile(file, await disk.readFile(file), (text) => parseDocuments(text));
+  return parseUserFile(file, await readUserBytes(disk, file), (text) => parseDocuments(text));
 }
 
 /** Only the kustomization shows which patches count: older projects have one for each kind, commented out. */

@@ -1,6 +1,7 @@
 import type { Effect } from '@kubelab/history/availability';
 import type { Incident, IncidentState, IncidentStep } from '@kubelab/history/incidents';
 import { type StepKind, traceIdOf } from '@kubelab/telemetry';
+import { limits } from '@kubelab/wire';
 import { kindOf, nameOf } from './absences.js';
 import type { Link, LinkedStep } from './causes.js';
 import { noLeader, noMajority, type Problem, problemsFrom } from './problems.js';
@@ -13,6 +14,8 @@ const endNoticedMs = 1_500;
 const silenceNoticedMs = 60_000;
 /** The state of an incident can change without a step until this long after its last one. */
 export const undecidedMs = silenceNoticedMs;
+/** A connection that is in use is given up after this much silence. */
+const silentLinkMs = limits.quietMs + limits.silenceMaxMs;
 /** Endpoints and proxies follow a ready pod within this time. */
 const settleMs = 500;
 const lastRoutesMs = 5_000;
@@ -281,7 +284,11 @@ export class Story {
     return [this.#blocker()?.since ?? this.#recovery ?? lastCrash ?? this.#repair ?? all.at(-1)];
   }
 
-  #problemsFrom({ record, timeMs }: LinkedStep): Problem[] {
+  #problemsFrom({ record, timeMs, causes }: LinkedStep): Problem[] {
+    const lateMs =
+      timeMs - (causes[0]?.step.timeMs ?? timeMs) - (record.wait === undefined ? 0 : silentLinkMs);
+    // A client that was idle or paused notices its loss late, and nothing has waited for that.
+    if (record.kind === 'connection.lost' && lateMs > endNoticedMs) return [];
     const isOwnTrouble = ['connection.lost', 'raft.leaderLost', 'raft.steppedDown'].includes(record.kind);
     if (isOwnTrouble && this.#victims.has(record.instance)) return [];
     // After a fault, the steps of pods and proxies tell when the application is back.

@@ -12,7 +12,12 @@ export interface CommandHost extends SupervisorHost {
   /** The data directory if `--data` is not given. */
   readonly dataDirectory: string;
   /** In a browser tab, the cluster has no data directory. */
-  readonly simulatedCluster?: { readonly cluster: ClusterOptions; readonly tls: TlsMaterial };
+  readonly simulatedCluster?: {
+    readonly cluster: ClusterOptions;
+    readonly tls: TlsMaterial;
+    /** The namespace of the terminal's context. */
+    readonly namespace?: string | undefined;
+  };
   /** As Node.js names it: `linux`, `darwin`, `win32`. */
   readonly platform: string;
   /** Resolves a path that is relative to the user's directory. */

@@ -32,6 +32,7 @@ export interface TabHost
     | 'readLine'
   > {
   readonly tls: TlsMaterial;
+  readonly namespace?: string;
   /** The wire addresses of the components and of `supervisor`. */
   readonly addresses: ReadonlyMap<string, Address>;
 }
@@ -104,7 +105,7 @@ function programOf(given: TabHost, withCode: (work: Promise<number>) => Promise<
   return program;
 }
 
-function commandHost({ tls, addresses, ...given }: TabHost): ActionHost {
+function commandHost({ tls, namespace, addresses, ...given }: TabHost): ActionHost {
   const dataDirectory = '/';
   const cluster = {
     port: defaultPort,
@@ -116,7 +117,7 @@ function commandHost({ tls, addresses, ...given }: TabHost): ActionHost {
   return {
     ...given,
     actions,
-    simulatedCluster: { cluster, tls },
+    simulatedCluster: { cluster, tls, namespace },
     dataDirectory,
     root: '',
     example: (name) => `examples/${name}`,

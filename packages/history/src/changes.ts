@@ -185,3 +185,22 @@ export interface SpanList {
   /** The answer has reached 6 MiB, so the spans that were stored first are missing. */
   readonly isCut: boolean;
 }
+
+/** A write that changed more than an object's status. The objects have no managedFields. */
+export interface Edit {
+  readonly change: Change;
+  /** Absent for a creation, and if the history lacks the state that the write replaced. */
+  readonly before?: Readonly<Record<string, unknown>> | undefined;
+  /** Absent for a deletion. */
+  readonly after?: Readonly<Record<string, unknown>> | undefined;
+  /** For workloads and pods: the longest time since then for which all pods were up to date and ready. */
+  readonly workedMs: number;
+}
+
+/**
+ * The answer of `history.edits { group, resource, namespace, name? }`: the edits among the latest 4 MiB of
+ * writes, oldest first. It needs the same permissions as `history.changes`.
+ */
+export interface EditList {
+  readonly edits: readonly Edit[];
+}

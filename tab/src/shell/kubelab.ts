@@ -19,7 +19,10 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
   onAbort(ended.signal, end);
   const handlers: (() => Promise<void>)[] = [];
   const host = tabHost(session.context, world, { ...task, signal: ended.signal });
-  const running = kubelabInTab({ ...host, onInterrupt: (handler) => handlers.push(handler) }, args);
+  const running = kubelabInTab(
+    { ...host, namespace: session.settings.namespace, onInterrupt: (handler) => handlers.push(handler) },
+    args,
+  );
   const forget = onAbort(task.signal, () => {
     if (handlers.length === 0) return ended.abort();
     const cleaned = Promise.allSettled([running, ...handlers.map((handler) => handler())]);

@@ -3,6 +3,8 @@ import { keyOf } from '@kubelab/client';
 import { ingressKind, ingressServiceKey } from '@kubelab/cloud-controller-manager';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import { columns, UsageError } from '@kubelab/terminal';
+import { withOwnCommands } from '../../cluster/data-directory.js';
+import { emptyServiceLines, emptyServices } from '../../cluster/empty-services.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
 import { type ServiceUrl, serviceUrls } from './service-urls.js';
@@ -28,7 +30,10 @@ export async function services(
   const ingressService = all.services.find((service) => keyOf(service) === ingressServiceKey);
   const urls = serviceUrls({ ...asked, ingressService, inContainers: all.inContainers });
   const place = allNamespaces ? 'any namespace' : `the namespace ${namespace}`;
+  const empty = asked.services.map(keyOf).filter((service) => all.empty.includes(service));
+  const warnings = emptyServiceLines(empty).map((line) => withOwnCommands(host, dataDirectory, line));
   if (name !== undefined && urls.length === 0) {
+    for (const line of warnings) host.terminal.progress(line);
     if (asked.services.length > 0)
       throw new UsageError(
         `the Service ${name} is only for pods; give it the type NodePort, or use 'kubectl port-forward'`,
@@ -39,9 +44,16 @@ export async function services(
       );
     throw new UsageError(`there is no Service or Ingress ${name} in ${place}`);
   }
-  if (options.output === 'json') host.terminal.print(JSON.stringify(urls, undefined, 2));
+  const marked = urls.map((url) =>
+    url.type !== 'Ingress' && empty.includes(`${url.namespace}/${url.name}`)
+      ? { ...url, withoutEndpoints: true }
+      : url,
+  );
+  if (options.output === 'json') host.terminal.print(JSON.stringify(marked, undefined, 2));
   else if (urls.length === 0) host.terminal.print(`No NodePorts, load balancers or Ingresses in ${place}.`);
   else for (const line of urlLines(urls, allNamespaces)) host.terminal.print(line);
+  if (options.output === 'table' && warnings.length > 0)
+    for (const line of ['', ...warnings]) host.terminal.print(line);
   return name !== undefined && urls.every(({ url }) => url === undefined) ? 1 : 0;
 }
 
@@ -52,7 +64,12 @@ async function readObjects(host: CommandHost, dataDirectory: string) {
       client.for<Service>(serviceKind).list(),
       client.for<Ingress>(ingressKind).list(),
     ]);
-    return { services, ingresses, inContainers: cluster.containers === true };
+    return {
+      services,
+      ingresses,
+      empty: await emptyServices(client, services),
+      inContainers: cluster.containers === true,
+    };
   }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
     throw new UsageError(`cannot read the Services: ${error.message}; see 'kubelab status'`);

@@ -18,10 +18,12 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import { dialWire } from '@kubelab/wire';
 import { withOwnCommands } from '../../cluster/data-directory.js';
+import { emptyServiceLines } from '../../cluster/empty-services.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
 import { statusTable } from '../../command-line/component-text.js';
 import { hasNote } from '../../containers/docker-note.js';
+import { healthOf, probeApi } from './health.js';
 
 /** Prints the state of every component. The exit code is 1 while the cluster is not ready. */
 export async function status(
@@ -32,15 +34,18 @@ export async function status(
   const { terminal } = host;
   const known = await clusterOf(host, dataDirectory);
   const reported = await clusterStatus(host, known);
+  const empty = await probeApi(host, known, reported.components);
+  const { health, text } = healthOf(reported, empty !== undefined);
   if (output === 'json') {
-    terminal.print(JSON.stringify(reported, null, 2));
+    terminal.print(JSON.stringify({ ...reported, health, servicesWithoutEndpoints: empty }, null, 2));
   } else {
     for (const line of statusTable(terminal, reported.components)) terminal.print(line);
     terminal.print('');
     const unfinished = (await hasNote(host.world, known.cluster)) ? [unfinishedChange] : [];
     for (const line of new Set([...reported.components.flatMap(remedies), ...unfinished]))
       terminal.print(withOwnCommands(host, dataDirectory, line));
-    terminal.print(`${reported.api} is ${reported.ready ? 'ready' : 'not ready'}`);
+    for (const line of [...emptyServiceLines(empty ?? []), `${reported.api} ${text}`])
+      terminal.print(withOwnCommands(host, dataDirectory, line));
   }
   return reported.ready ? 0 : 1;
 }

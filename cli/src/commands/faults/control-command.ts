@@ -12,8 +12,13 @@ export function addWhich(program: Command, host: ActionHost, data: () => string)
     .addHelpText('after', examples('kubelab which leader', 'docker compose kill "$(kubelab which leader)"'))
     .action(async (words: string[]) => {
       const { which } = host.actions ?? (await import('./which.js'));
-      await which(host, data(), words.join(' '));
+      await which(host, data(), targetsIn(words));
     });
+}
+
+/** Each word is a target, except that `active` belongs to the next one. */
+export function targetsIn(words: readonly string[]): string[] {
+  return [...new Set(words.join(' ').match(/(active )?\S+/g) ?? words)];
 }
 
 const controls: readonly (readonly [ControlAction, string])[] = [
@@ -44,7 +49,7 @@ export function addControl(program: Command, host: ActionHost, data: () => strin
       .action(async (words: string[], options: { wholeNode: boolean; wait?: boolean }) => {
         if (words.length === 0) throw new UsageError(withoutComponent(action), 2);
         const { control } = host.actions ?? (await import('./control.js'));
-        await control(host, data(), { action, name: words.join(' '), ...options });
+        await control(host, data(), { action, names: targetsIn(words), ...options });
       });
     if (action === 'kill')
       command.option('--no-wait', 'return at once, without a report of how the cluster recovered');

@@ -10,6 +10,7 @@ import {
   type ProcessState,
   type SupervisorClient,
 } from '@kubelab/supervisor/control';
+import { UsageError } from '@kubelab/terminal';
 import { withOwnCommands } from '../../cluster/data-directory.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
@@ -39,7 +40,8 @@ const noOpStates: Readonly<Partial<Record<ControlAction, readonly ProcessState[]
   kill: ['restarting', 'stopped'],
 };
 
-export interface ControlOptions extends ControlRequest {
+export interface ControlOptions extends Omit<ControlRequest, 'name'> {
+  readonly names: readonly string[];
   /** Waits until the cluster has recovered from a kill, and reports how. */
   readonly wait?: boolean;
 }
@@ -51,13 +53,14 @@ export interface ControlOptions extends ControlRequest {
 export async function control(
   host: CommandHost,
   dataDirectory: string,
-  { wait = false, ...request }: ControlOptions,
+  { wait = false, names, ...action }: ControlOptions,
 ): Promise<void> {
+  const request = { ...action, name: names.join(' and ') };
   const known = await clusterOf(host, dataDirectory);
   const client = connectSupervisor(host.wireContext('kubelab'), known.cluster, known.tls);
   try {
     const report =
-      request.action === 'kill' && wait
+      request.action === 'kill' && wait && names.length === 1
         ? await withWaitNotice(
             host,
             'the state before the kill',
@@ -68,7 +71,9 @@ export async function control(
     const all = await withWaitNotice(
       host,
       `the supervisor to ${request.action} ${subject}`,
-      client.control(report?.request ?? request),
+      names.length === 1
+        ? client.control(report?.request ?? request)
+        : controlEach(host, client, request, names),
     );
     const unchanged = all.filter(({ before }) => isNoOp(request, before));
     const changed = all.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
@@ -86,6 +91,26 @@ export async function control(
   } finally {
     await client.close();
   }
+}
+
+/** Finds all instances first, so that a typing error changes nothing, and a role means its present holder. */
+async function controlEach(
+  host: CommandHost,
+  client: SupervisorClient,
+  request: ControlRequest,
+  targets: readonly string[],
+): Promise<readonly Controlled[]> {
+  const names = new Set<string>();
+  for (const target of targets) {
+    const found = instancesOf(target, await componentsOnceElected(host, client, target));
+    if (found.length === 0)
+      throw new UsageError(`this cluster has no ${target}; 'kubelab status' lists its components`);
+    if (request.wholeNode && !found.every((name) => name.startsWith('node-')))
+      throw new UsageError(`--whole-node needs nodes, and ${target} is none`, 2);
+    for (const name of found) names.add(name);
+  }
+  // At the same time, because members of the store wait for each other when they start.
+  return (await Promise.all([...names].map((name) => client.control({ ...request, name })))).flat();
 }
 
 function isNoOp({ action, wholeNode }: ControlRequest, before: string): boolean {

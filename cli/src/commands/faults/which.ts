@@ -9,9 +9,14 @@ import type { CommandHost } from '../../command-line/command-host.js';
  * not a terminal, because with empty output `docker compose kill $(kubelab which leader)` would kill all
  * containers.
  */
-export async function which(host: CommandHost, dataDirectory: string, target: string): Promise<void> {
+export async function which(
+  host: CommandHost,
+  dataDirectory: string,
+  targets: readonly string[],
+): Promise<void> {
   try {
-    for (const name of await namesOf(host, dataDirectory, target)) host.terminal.print(name);
+    const names = await Promise.all(targets.map((target) => namesOf(host, dataDirectory, target)));
+    for (const name of new Set(names.flat())) host.terminal.print(name);
   } catch (error) {
     if (host.terminal.columns === undefined) host.terminal.print('no-such-component');
     throw error;

@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import type { AddCommands } from '../../command-line/command-host.js';
 import { examples, outputOption } from '../../command-line/help.js';
+import { chosenNamespace } from '../../command-line/namespace-option.js';
 import { duration, wholeNumber } from '../../command-line/option-values.js';
 
 interface TraceOptions {
@@ -38,7 +39,7 @@ export const addTrace: AddCommands = (program, host, data, withCode) => {
     .option('--kind <text>', 'only messages whose kind contains the text: AppendEntries, store.txn, MODIFIED')
     .option('--about <object>', 'only messages that name this object, as KIND/NAME')
     .option('--limit <n>', 'show the latest n messages; with --follow, end after n', wholeNumber)
-    .option('-n, --namespace <name>', 'namespace of the object', 'default')
+    .option('-n, --namespace <name>', "namespace of the object (default: that of kubectl's context)")
     .option(
       '--all',
       "include routine messages (leases, heartbeats, health checks, kubelab's own questions); for an object, every span of its traces",
@@ -57,14 +58,17 @@ export const addTrace: AddCommands = (program, host, data, withCode) => {
         'kubelab trace replay /tmp/failover.ndjson.gz --speed 2x --kind AppendEntries',
       ),
     )
-    .action(async (object: string | undefined, options: TraceOptions) => {
-      if (object === undefined) {
-        const { trace } = await import('./trace.js');
-        return trace(host, data(), { ...options, object: options.about });
-      }
-      const { traceObject } = await import('./trace-object.js');
-      return withCode(traceObject(host, data(), { object, ...options }));
-    });
+    .action(
+      async (object: string | undefined, given: Omit<TraceOptions, 'namespace'> & { namespace?: string }) => {
+        const options = { ...given, namespace: await chosenNamespace(host, data(), given.namespace) };
+        if (object === undefined) {
+          const { trace } = await import('./trace.js');
+          return trace(host, data(), { ...options, object: options.about });
+        }
+        const { traceObject } = await import('./trace-object.js');
+        return withCode(traceObject(host, data(), { object, ...options }));
+      },
+    );
   command
     .command('apply')
     .description('apply manifests, wait until they are ready, and show the work of each component')

@@ -29,7 +29,7 @@ import { withApiClient } from '@kubelab/supervisor/api-client';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../command-line/command-host.js';
-import { findNamed, findSource, isIngress, isPodNamed, type SourceWorld } from './why-source.js';
+import { findNamed, findSource, type SourceWorld } from './why-source.js';
 import {
   addressDestination,
   type Destination,
@@ -79,16 +79,13 @@ export interface ConnectionReport {
 
 /**
  * Explains whether a pod can connect to another pod, a Service or an address: what the NetworkPolicies say,
- * and what else is in the way. Returns 0 if at least one endpoint can be reached. Returns undefined if there
- * is no target and `ingress/NAME` turns out to be a pod in a namespace called `ingress`.
+ * and what else is in the way. Returns 0 if at least one endpoint can be reached.
  */
 export async function whyConnection(
   host: CommandHost,
   dataDirectory: string,
   options: WhyConnectionOptions,
-): Promise<number | undefined> {
-  // Reports a typing error before connecting.
-  if (options.to !== undefined || !isIngress(options.from)) parseTarget(options.to ?? '');
+): Promise<number> {
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   return withApiClient(host.wireContext('kubelab'), { cluster, tls }, async (client) => {
     const list = async <T extends KubeObject>(kind: KindInfo) => (await client.for<T>(kind).list()).items;
@@ -104,7 +101,6 @@ export async function whyConnection(
     ]);
     const found = { pods, namespaces, policies, services, slices, nodes };
     const world = { ...found, ingresses, ingressClasses: classes };
-    if (options.to === undefined && isPodNamed(world.pods, options.from)) return undefined;
     const report = explainConnection(world, options);
     if (options.output === 'json') host.terminal.print(JSON.stringify(report, null, 2));
     else for (const line of connectionLines(host.terminal, report)) host.terminal.print(line);

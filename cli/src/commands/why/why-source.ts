@@ -30,13 +30,13 @@ export interface SourceWorld {
 }
 
 /** Whether the query is about an Ingress, which needs no target: `ingress/shop`. */
-export function isIngress(from: string): boolean {
+function isIngress(from: string): boolean {
   const [word = '', name] = from.split('/');
   return name !== undefined && findResourceByName(word)?.kind === 'Ingress';
 }
 
 /** Whether NAMESPACE/NAME is a pod. A namespace can be called `ingress`, too. */
-export function isPodNamed(pods: readonly Pod[], text: string): boolean {
+function isPodNamed(pods: readonly Pod[], text: string): boolean {
   return pods.some(({ metadata }) => `${metadata.namespace}/${metadata.name}` === text);
 }
 

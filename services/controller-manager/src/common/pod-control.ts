@@ -68,8 +68,13 @@ export async function createPod(
     if (!(error instanceof ApiError)) throw error;
     const message = `Error creating: ${error.message}`;
     // A namespace that is being deleted rejects new pods. This needs no Event.
-    if (!isNamespaceEnding(error))
-      context.events.record(owner, { type: 'Warning', reason: 'FailedCreate', message, trace });
+    if (isNamespaceEnding(error)) return error;
+    context.events.record(owner, { type: 'Warning', reason: 'FailedCreate', message, trace });
+    const { namespace, name } = owner.metadata;
+    context.log.info(
+      { owner: `${owner.kind} ${namespace}/${name}`, reason: error.message },
+      'a pod cannot be created',
+    );
     return error;
   }
 }

@@ -4,6 +4,7 @@ import './styles/frame.css';
 import { fetchView, type Lazy, LazyView } from './lazy.js';
 import { guidePath, isAtGuide } from './learn/open-guide.js';
 import { components, connection, startLive } from './live/live.js';
+import { ServiceHealth } from './live/service-health.js';
 import { tab } from './tab/tab.js';
 import './live/happenings.js';
 import './live/raft/history.js';
@@ -129,6 +130,7 @@ function Navigation() {
         ))}
       <div class="nav-foot">
         {session.value?.operator === true ? <Health /> : null}
+        {session.value?.operator === true ? <ServiceHealth /> : null}
         <ThemeSwitch />
         <p class="nav-user" title={session.value?.groups.join(', ')}>
           {session.value?.user}

@@ -1,6 +1,7 @@
 import type { Keeper, KeeperContext } from '../keeper.js';
 import { listChanges, listDifferences, listRollouts } from './change-lists.js';
 import { type ChangeHead, ChangeLog } from './change-log.js';
+import { listEdits } from './edits.js';
 import { listEvents } from './events.js';
 import { objectAtRevision, objectRevisions } from './object-history.js';
 import { type SpanHead, SpanLog } from './span-log.js';
@@ -33,6 +34,7 @@ export async function keepChanges({
       rollouts: (question) => listRollouts(changes, question),
       revisions: (question) => objectRevisions(changes, question),
       object: (question) => objectAtRevision(changes, question),
+      edits: (question) => listEdits(changes, question, world.clock.nowMs()),
       events: (question) => listEvents(changes, question),
       traces: (question) => listTraces(spans, question),
       spans: (question) => listSpans(spans, question),

@@ -50,6 +50,11 @@ export class EndpointSeries {
       this.#add(service, { timeMs, ready: new Set([...entry.slices.values()].flat()).size });
   }
 
+  /** Returns the Services that exist. */
+  services(): string[] {
+    return [...this.#entries].flatMap(([service, { points }]) => (points.at(-1)?.isDeleted ? [] : [service]));
+  }
+
   /** Returns the changes since the Service was created. */
   of(service: string): readonly Point[] {
     const points = this.#entries.get(service)?.points ?? [];

@@ -1,52 +1,74 @@
-import { type EndpointSlice, endpointSliceKind, serviceKind } from '@kubelab/api';
-import { type ApiTransport, Client, keyOf } from '@kubelab/client';
+import { type ApiTransport, Client } from '@kubelab/client';
 import type { ConnectionCount } from '@kubelab/history/availability';
 import type { ChangeLog } from '../changes/change-log.js';
+import { findEdits } from '../changes/edits.js';
+import type { Traffic } from '../diagnosis/contract.js';
+import { gatherEvidence, type Past } from '../diagnosis/evidence.js';
 import type { Keeper, KeeperContext } from '../keeper.js';
+import { textIn } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
 import { ConnectionSeries } from './connection-series.js';
 import { type EndpointRecord, EndpointSeries } from './endpoint-series.js';
+import { followedKinds, type Measurements, noteConnections, noteEndpoints, noteObject } from './news.js';
 import { ObjectFeed } from './object-feed.js';
+import { type OutageRecord, OutageWatch } from './outage-watch.js';
+import { RecentTraffic } from './traffic.js';
 
 const connectionsShare = 0.008;
 const endpointsShare = 0.002;
 /** A fixed limit, whatever the history's size, because the part is read at each start. */
 const endpointsBytesMax = 2 * 2 ** 20;
 
-/** Keeps the ready endpoints and the connections of Services. */
+/** Keeps the ready endpoints and the connections of Services, and watches for outages of applications. */
 export async function keepServices(
   context: KeeperContext,
   api: ApiTransport,
   changes: ChangeLog,
 ): Promise<Keeper> {
-  const { folder } = context;
+  const {
+    folder,
+    stopping,
+    telemetry: { tracer },
+  } = context;
   const share = Math.min(endpointsShare, endpointsBytesMax / folder.limits.bytesMax);
   const log = await folder.openLog('endpoints', share);
-  const store = (record: EndpointRecord) => {
+  const store = (record: EndpointRecord | OutageRecord) => {
     const head = { fromMs: record.timeMs, toMs: record.timeMs };
     void folder.attempt(() => log.append(head, Buffer.from(`${JSON.stringify(record)}\n`)));
   };
-  const endpoints = new EndpointSeries(store);
+  const client = new Client(api);
+  const traffic = new RecentTraffic();
+  const endpoints = new EndpointSeries((record) => {
+    store(record);
+    noteEndpoints(measurements, record);
+  });
+  const past: Past = {
+    edits: (place) => findEdits(changes, place, stopping, tracer.nowMs()),
+    traffic: async (service) => traffic.of(service),
+  };
+  const gather = () => gatherEvidence(client, past, tracer.nowMs());
+  const watch = new OutageWatch({ ...context, endpoints, traffic, gather, store });
+  const measurements: Measurements = { endpoints, traffic, watch };
   for await (const { body } of log.blocks())
-    for (const record of parseLines<EndpointRecord>(body)) endpoints.load(record);
-  const connections = new ConnectionSeries(
-    await folder.openLog('connections', connectionsShare),
-    () => undefined,
+    for (const record of parseLines<EndpointRecord | OutageRecord>(body))
+      if ('target' in record) watch.load(record);
+      else endpoints.load(record);
+  const connections = new ConnectionSeries(await folder.openLog('connections', connectionsShare), (record) =>
+    noteConnections(measurements, record),
   );
-  const feed = new ObjectFeed(
-    context,
-    new Client(api),
-    [serviceKind, endpointSliceKind],
-    ({ object, timeMs, isDeleted }) => {
-      if (object.kind === 'Service') endpoints.noteService(keyOf(object), timeMs, isDeleted);
-      else endpoints.noteSlice(object as EndpointSlice, timeMs, isDeleted);
-    },
+  const feed = new ObjectFeed(context, client, followedKinds, (sighting) =>
+    noteObject(measurements, sighting),
   );
   changes.follow((found) => feed.take(found));
   const feeding = feed.run();
   return {
     lanes: { connections },
-    methods: {},
+    methods: {
+      traffic: async ({ fields, reader }): Promise<Traffic> => {
+        reader.requireOperator('the connections of Services');
+        return traffic.of(textIn(fields, 'service') ?? '');
+      },
+    },
     services: async (period) => {
       const points = endpoints.within(period);
       const counts = new Map<string, ConnectionCount[]>([...points.keys()].map((service) => [service, []]));

@@ -102,7 +102,7 @@ export class ObjectFeed {
       for (const object of items) {
         const revision = Number(object.metadata.resourceVersion);
         if (revision > (known.get(keyOf(object))?.revision ?? 0))
-          this.#note(known, revision, { object: { ...object, kind: kind.kind }, isDeleted: false, ...seen });
+          this.#note(known, revision, { object, isDeleted: false, ...seen });
       }
       const listed = new Set(items.map(keyOf));
       for (const [key, { revision, stub }] of known)

@@ -56,6 +56,9 @@ export class Happenings {
   readonly #cutOff = new Set<string>();
   /** The latest line about replaced pods, by the node that lost them. */
   readonly #replacements = new Map<string, { happening: Happening; count: number; targets: Set<string> }>();
+  #serving: ReadonlyMap<string, boolean> = new Map();
+  /** When Services lost their last endpoint. */
+  readonly #emptiedMs = new Map<string, number>();
   #list: readonly Happening[] = [];
 
   /** Latest first. Returns the same array until something changes. */
@@ -96,6 +99,24 @@ export class Happenings {
     }
     for (const member of members) this.#members.set(member.name, member);
     this.#findCutOff(atMs);
+  }
+
+  /** Compares with the last call which Services have a ready endpoint. */
+  services(serving: ReadonlyMap<string, boolean>, atMs: number): void {
+    for (const [service, served] of this.#serving) {
+      const [name, serves, sinceMs] = [
+        `Service ${service}`,
+        serving.get(service),
+        this.#emptiedMs.get(service),
+      ];
+      if (served && serves === false) {
+        this.#emptiedMs.set(service, atMs);
+        this.add({ atMs, name, text: 'loses its last ready pod', tone: 'bad' });
+      } else if (serves && sinceMs !== undefined)
+        this.add({ atMs, name, text: `has a pod again after ${durationText(atMs - sinceMs)}`, tone: 'good' });
+      if (serves !== false) this.#emptiedMs.delete(service);
+    }
+    this.#serving = serving;
   }
 
   /** Counts the replacement of a pod. Those that follow each other closely share a line. */
@@ -201,8 +222,15 @@ export function incidentOf(
 ): IncidentSummary | undefined {
   // A silence counts from the last answer, which was up to a second before the failure.
   const begun = incidents.filter(({ startMs, lastMs }) => atMs > startMs - 1_500 && atMs < lastMs + lagMsMax);
+  const [, service] = name.split('Service ');
+  if (service !== undefined)
+    return begun.findLast(
+      ({ subjects, effect }) =>
+        subjects.includes(`service/${service}`) || effect?.services.some((own) => own.service === service),
+    );
   const isAbout = ({ subjects }: IncidentSummary) => subjects.includes(`component/${name}`);
-  const isOfComponents = ({ subjects }: IncidentSummary) => subjects.some((text) => !text.startsWith('pod/'));
+  const isOfComponents = ({ subjects }: IncidentSummary) =>
+    subjects.some((text) => /^(component|fault|node|lease)\//.test(text));
   const kind = `component/${name.replace(/\d+$/, '')}`;
   const isOfKind = ({ subjects }: IncidentSummary) => subjects.some((text) => text.startsWith(kind));
   return begun.findLast(isAbout) ?? begun.findLast(isOfKind) ?? begun.findLast(isOfComponents);

@@ -75,13 +75,26 @@ export class PodMoves {
   /** The lost pod of each replacement that has no node yet, by the replacement's uid. */
   readonly #waiting = new Map<string, PodCell>();
 
-  /** Returns the replacements that have got another node than their predecessors since the last call. */
-  look(pods: readonly PodCell[], nowMs: number): PodMove[] {
+  /**
+   * Returns the replacements that have got another node than their predecessors since the last call.
+   * `owners` tell the loss of a pod from scaling down.
+   */
+  look(
+    pods: readonly PodCell[],
+    nowMs: number,
+    owners: readonly { uid: string; desired: number }[] = [],
+  ): PodMove[] {
     const before = this.#known;
     const known = new Map(pods.map((pod) => [pod.uid, pod]));
     this.#known = known;
     if (before === undefined) return [];
     this.#findLost(before, known, nowMs);
+    const lacking = new Map(owners.map(({ uid, desired }) => [uid, desired]));
+    for (const pod of pods) {
+      const count = lacking.get(pod.owner);
+      if (count !== undefined && before.has(pod.uid) && !isLost(pod)) lacking.set(pod.owner, count - 1);
+    }
+    for (const [uid, { pod }] of this.#lost) if ((lacking.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
     for (const uid of this.#waiting.keys()) if (!known.has(uid)) this.#waiting.delete(uid);
     return pods.flatMap((to) => {
       const from = before.has(to.uid) ? this.#waiting.get(to.uid) : this.#claim(to);

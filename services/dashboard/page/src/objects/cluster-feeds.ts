@@ -1,6 +1,7 @@
 import type {
   DaemonSet,
   Deployment,
+  EndpointSlice,
   Job,
   KubeObject,
   Node,
@@ -12,6 +13,7 @@ import { isObject } from '@kubelab/api/json';
 import { quantityValue } from '@kubelab/api/quantity';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, list } from '../api.js';
+import { type SliceState, sliceState } from '../model/empty-services.js';
 import { poll } from './clock.js';
 import type { Feed } from './feed.js';
 import { type NodeCard, nodeCard } from './model/nodes.js';
@@ -58,6 +60,16 @@ export function useNodes(): Feed<NodeCard> | undefined {
     path: '/api/v1/nodes',
     include: 'Object' as const,
     project: (row, columns) => nodeCard(objectOf<Node>(row), statusOf(row, columns)),
+  }));
+}
+
+/** Follows the EndpointSlices of all Services that select pods. */
+export function useSlices(): Feed<SliceState> | undefined {
+  return useFeed('slices', () => ({
+    path: '/apis/discovery.k8s.io/v1/endpointslices',
+    labelSelector: 'endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io',
+    include: 'Object' as const,
+    project: (row) => sliceState(objectOf<EndpointSlice>(row)),
   }));
 }
 

@@ -6,7 +6,9 @@ import { link } from '../../router.js';
 import { chaosError, chaosMessage, inject } from '../chaos/chaos.js';
 import { happenings } from '../happenings.js';
 import { lacks } from '../live.js';
+import { emptyServices } from '../service-health.js';
 import { type RecentIncidents, useIncidents } from './incidents.js';
+import { ServiceAlerts } from './service-alerts.js';
 
 const incidentsShown = 2;
 const stateTones = { ongoing: 'bad', recovered: 'warn', resolved: 'good', unknown: 'warn' } as const;
@@ -19,9 +21,12 @@ const storyLink = ({ id }: IncidentSummary) => link('/incidents', String(id));
  */
 export function HappeningsStrip() {
   const recent = useIncidents();
+  const isCalm =
+    emptyServices.value.length === 0 && recent.incidents.every(({ state }) => state !== 'ongoing');
   return (
     <section class="card happenings" aria-label="What happened">
-      {happenings.value.length === 0 ? (
+      <ServiceAlerts incidents={recent.incidents} />
+      {happenings.value.length === 0 && isCalm ? (
         <p class="happenings-none">
           <strong>Nothing has happened since you opened the page.</strong>{' '}
           <span class="muted">

@@ -2,7 +2,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { otherNodes } from '../../model/layout.js';
 import { type PodMove, PodMoves } from '../../model/pod-places.js';
-import { useNodes, usePods } from '../../objects/cluster-feeds.js';
+import { useNodes, usePods, useReplicaSets, useWorkloads } from '../../objects/cluster-feeds.js';
 import { foreignNodesOf, type NodeCard } from '../../objects/model/nodes.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { updateHappenings } from '../happenings.js';
@@ -36,8 +36,13 @@ export function usePlacement(names: readonly string[]): Placement {
   const [podsVersion = 0, nodesVersion = 0] = [podFeed?.version.value, nodeFeed?.version.value];
   const pods = useMemo(() => podFeed?.items.items() ?? [], [podsVersion]);
   const nodes = useMemo(() => nodeFeed?.items.items() ?? [], [nodesVersion]);
+  const [sets, statefulSets] = [useReplicaSets(''), useWorkloads('statefulsets', '')];
+  const owners = () => [...(sets?.items.items() ?? []), ...(statefulSets?.items.items() ?? [])];
   const tracker = useMemo(() => new PodMoves(), []);
-  const moves = useMemo(() => (podsVersion === 0 ? [] : tracker.look(pods, clusterNowMs())), [pods]);
+  const moves = useMemo(
+    () => (podsVersion === 0 ? [] : tracker.look(pods, clusterNowMs(), owners())),
+    [pods],
+  );
   useEffect(() => reportMoves(moves), [moves]);
   useReadinessReports(nodes);
   const [error = ''] = [podFeed?.state.value, nodeFeed?.state.value].flatMap((state) =>

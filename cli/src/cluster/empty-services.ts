@@ -1,0 +1,28 @@
+import { type EndpointSlice, endpointSliceKind, type Service } from '@kubelab/api';
+import { type CallContext, type Client, keyOf } from '@kubelab/client';
+import { argumentsOf, readyCount } from '@kubelab/history-service/diagnosis';
+
+const linesMax = 10;
+
+/** Returns `NAMESPACE/NAME` of those Services that select pods, and have no ready endpoint. */
+export async function emptyServices(
+  client: Client,
+  services: readonly Service[],
+  call?: CallContext,
+): Promise<string[]> {
+  const { items } = await client.for<EndpointSlice>(endpointSliceKind).list({}, call);
+  return services
+    .filter(({ spec }) => spec?.type !== 'ExternalName' && Object.keys(spec?.selector ?? {}).length > 0)
+    .map(keyOf)
+    .filter((service) => readyCount(service, items) === 0);
+}
+
+export function emptyServiceLines(services: readonly string[]): string[] {
+  const lines = services.slice(0, linesMax).map((service) => {
+    const [namespace = '', name = ''] = service.split('/');
+    return `Service ${service} has no ready endpoint: 'kubelab why ${argumentsOf({ kind: 'Service', namespace, name })}'`;
+  });
+  return services.length > linesMax
+    ? [...lines, `${services.length - linesMax} more Services have none`]
+    : lines;
+}

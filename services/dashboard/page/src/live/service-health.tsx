@@ -1,0 +1,26 @@
+import { signal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { clusterNowMs } from '../cluster-clock.js';
+import { servingOf } from '../model/empty-services.js';
+import { useSlices } from '../objects/cluster-feeds.js';
+import { updateHappenings } from './happenings.js';
+
+/** `NAMESPACE/NAME` of the Services that select pods, and have no ready endpoint. */
+export const emptyServices = signal<readonly string[]>([]);
+
+/** Follows the Services in every view, and counts those without endpoints below the cluster's health. */
+export function ServiceHealth() {
+  const feed = useSlices();
+  useEffect(() => {
+    const serving = servingOf(feed?.items.items() ?? []);
+    emptyServices.value = [...serving.keys()].filter((service) => !serving.get(service));
+    updateHappenings((seen) => seen.services(serving, clusterNowMs()));
+  }, [feed?.version.value]);
+  const { length } = emptyServices.value;
+  return length === 0 ? null : (
+    <a class="health health-bad" href="#/" title={emptyServices.value.join(', ')}>
+      <span class="dot" aria-hidden="true" />
+      {length === 1 ? '1 Service has' : `${length} Services have`} no pod
+    </a>
+  );
+}

@@ -1,0 +1,40 @@
+import type { IncidentSummary } from '@kubelab/history/incidents';
+import { objectLink } from '../../objects/places.js';
+import { link } from '../../router.js';
+import { emptyServices } from '../service-health.js';
+
+const shownMax = 2;
+
+/** Names the Services without endpoints. Each leads to its story, or to the command that explains it. */
+export function ServiceAlerts({ incidents }: { readonly incidents: readonly IncidentSummary[] }) {
+  const storyOf = (service: string) =>
+    incidents.findLast(
+      ({ state, subjects, effect }) =>
+        state === 'ongoing' &&
+        (subjects.includes(`service/${service}`) || effect?.services.some((own) => own.service === service)),
+    );
+  const all = emptyServices.value.toSorted((a, b) => (storyOf(b)?.id ?? 0) - (storyOf(a)?.id ?? 0));
+  if (all.length === 0) return null;
+  return (
+    <ul class="service-alerts" aria-label="Services without endpoints">
+      {all.slice(0, shownMax).map((service) => {
+        const [namespace = '', name = ''] = service.split('/');
+        const story = storyOf(service);
+        return (
+          <li key={service}>
+            <a href={objectLink({ group: '', resource: 'services' }, namespace, name)}>Service {service}</a>{' '}
+            has no ready pod.{' '}
+            {story === undefined ? (
+              <code>
+                kubelab why service/{name} -n {namespace}
+              </code>
+            ) : (
+              <a href={link('/incidents', String(story.id))}>Why? →</a>
+            )}
+          </li>
+        );
+      })}
+      {all.length > shownMax ? <li title={all.join(', ')}>and {all.length - shownMax} more</li> : null}
+    </ul>
+  );
+}

@@ -1,0 +1,25 @@
+import type { EndpointSlice } from '@kubelab/api';
+
+export interface SliceState {
+  readonly key: string;
+  /** `NAMESPACE/NAME` */
+  readonly service: string;
+  readonly serves: boolean;
+}
+
+export function sliceState({ metadata, endpoints, ports }: EndpointSlice): SliceState {
+  const { namespace, name, labels = {} } = metadata;
+  const hasPort = Boolean(ports?.length) || 'service.kubernetes.io/headless' in labels;
+  return {
+    key: `${namespace}/${name}`,
+    service: `${namespace}/${labels['kubernetes.io/service-name']}`,
+    serves: hasPort && (endpoints ?? []).some(({ conditions }) => conditions?.ready !== false),
+  };
+}
+
+/** Returns for each Service whether it has a ready endpoint. */
+export function servingOf(slices: readonly SliceState[]): Map<string, boolean> {
+  const serving = new Map<string, boolean>();
+  for (const { service, serves } of slices) serving.set(service, serves || serving.get(service) === true);
+  return serving;
+}

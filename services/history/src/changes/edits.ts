@@ -1,0 +1,47 @@
+import { inOrder } from '@kubelab/history/change-order';
+import type { ChangeRecord, Edit, EditList, ObjectPlace } from '@kubelab/history/changes';
+import { WireError } from '@kubelab/wire';
+import { editsIn } from '../diagnosis/edits.js';
+import type { Question } from '../keeper.js';
+import { textIn } from '../request-fields.js';
+import { type ChangeLog, recordOf, tags } from './change-log.js';
+import { Latest } from './latest.js';
+import { visibility } from './permissions.js';
+
+const recordsMax = 5_000;
+
+/** Without a name, all objects of the collection. */
+type Place = Omit<ObjectPlace, 'name'> & { readonly name: string | undefined };
+
+export async function listEdits(
+  log: ChangeLog,
+  { fields, reader, signal }: Question,
+  nowMs: number,
+): Promise<EditList> {
+  const [group, resource, namespace, name] = ['group', 'resource', 'namespace', 'name'].map((field) =>
+    textIn(fields, field),
+  );
+  if (group === undefined || !resource || namespace === undefined || name === '')
+    throw new WireError('invalidArgument', 'expected { group, resource, namespace, name? }');
+  const place = { group, resource, namespace, name };
+  await visibility(reader, place);
+  return { edits: await findEdits(log, place, signal, nowMs) };
+}
+
+export async function findEdits(
+  log: ChangeLog,
+  place: Place,
+  signal: AbortSignal,
+  nowMs: number,
+): Promise<Edit[]> {
+  const { group, resource, namespace, name } = place;
+  const latest = new Latest<ChangeRecord>(recordsMax);
+  const tag = name === undefined ? tags.resource(resource) : tags.name(name);
+  for await (const found of log.search({ tags: [tag], cutoffMs: () => latest.cutoffMs, signal })) {
+    const { change, line } = found;
+    if (change.group !== group || change.resource !== resource || change.namespace !== namespace) continue;
+    if ((name ?? change.name) === change.name)
+      latest.add(recordOf(found), change.timeMs, Buffer.byteLength(line));
+  }
+  return editsIn(inOrder(latest.finish()), nowMs);
+}

@@ -1,0 +1,90 @@
+import { isKubeObject, type KubeObject } from '@kubelab/api';
+import type { Edit } from '@kubelab/history/changes';
+import type { Evidence, FieldChange, ObjectChange, Scope } from './contract.js';
+import { changedFields } from './fields.js';
+
+const fieldsMax = 4;
+const changesMax = 3;
+
+/** Describes the edits that can explain a cause. */
+export interface Suspect extends Scope {
+  /** An update must touch one of these fields. Only they are reported. Default: all. */
+  readonly fields?: RegExp;
+  /** Narrows `fields`. */
+  readonly only?: (change: FieldChange) => boolean;
+  /** The states before and after the edit must pass this test. Undefined: the object did not exist. */
+  readonly did?: (before: KubeObject | undefined, after: KubeObject | undefined) => boolean;
+  readonly sinceMs?: number | undefined;
+  /** An edit is cleared if its workload has worked for longer than this afterwards. Default: 0. */
+  readonly clearedAfterMs?: number;
+  /** Every object was created once, so by default a creation counts only if nothing else is found. */
+  readonly creation?: 'counts' | 'never';
+  readonly isInferred?: boolean;
+}
+
+/** For `did`: the edit has made the test true. */
+export function made(test: (object: KubeObject | undefined) => boolean): NonNullable<Suspect['did']> {
+  return (before, after) => !test(before) && test(after);
+}
+
+/** The deletion of an object that is missing. */
+export function deletionOf(scope: Scope): Suspect {
+  return { ...scope, did: made((object) => !object || Boolean(object.metadata.deletionTimestamp)) };
+}
+
+/** Returns the changes that fit the suspects, oldest first. */
+export async function blame(evidence: Evidence, ...suspects: readonly Suspect[]): Promise<ObjectChange[]> {
+  const found: ObjectChange[] = [];
+  const creations: ObjectChange[] = [];
+  for (const suspect of suspects) {
+    const [last, ...earlier] = fitting(await evidence.edits(suspect), suspect);
+    if (last === undefined) continue;
+    (last.type === 'created' && suspect.creation !== 'counts' ? creations : found).push(last);
+    // Of several edits after which a workload never worked, any can be the wrong one.
+    if (suspect.isInferred) found.push(...earlier.filter((change) => isStillInEffect(change, last)));
+  }
+  return (found.length > 0 ? found : creations).sort((a, b) => a.timeMs - b.timeMs).slice(-changesMax);
+}
+
+function isStillInEffect({ type, fields }: ObjectChange, last: ObjectChange): boolean {
+  return (
+    type === 'updated' && fields.some(({ field }) => last.fields.every((later) => later.field !== field))
+  );
+}
+
+/** Latest first. */
+function fitting(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
+  const { fields: wanted = /./, only = () => true, did = () => true, isInferred = false } = suspect;
+  const found: ObjectChange[] = [];
+  for (const edit of edits.toReversed()) {
+    const { kind, namespace, name, type, user, manager, timeMs } = edit.change;
+    const [before, after] = [edit.before, edit.after].map((state) =>
+      isKubeObject(state) ? state : undefined,
+    );
+    // A lost write may be the true cause, so nothing before it is blamed.
+    if ((type === 'updated' && before === undefined) || timeMs < (suspect.sinceMs ?? 0)) break;
+    const isCleared =
+      edit.workedMs > (suspect.clearedAfterMs ?? 0) || (type === 'created' && suspect.creation === 'never');
+    if (!isCleared && did(before, after)) {
+      const hasFields = type === 'updated' || (type === 'created' && suspect.fields !== undefined);
+      const fields = hasFields
+        ? changedFields(edit).filter((change) => wanted.test(change.field) && only(change))
+        : [];
+      if (!hasFields || fields.length > 0)
+        found.push({
+          kind,
+          namespace,
+          name,
+          type,
+          fields: fields.slice(0, fieldsMax),
+          user,
+          manager,
+          timeMs,
+          isInferred,
+        });
+    }
+    // Earlier edits belong to another object of this name.
+    if (type === 'created' && suspect.name !== undefined) break;
+  }
+  return found;
+}

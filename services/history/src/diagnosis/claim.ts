@@ -1,0 +1,75 @@
+import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
+import { chainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
+import { blame, deletionOf } from './blame.js';
+import type { Evidence, Finding, Ref } from './contract.js';
+import { because, finding, get, refOf, warningOf, worst } from './findings.js';
+import { diagnoseMissing, referenceTo } from './missing.js';
+
+export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeClaim): Promise<Finding> {
+  const ref = refOf(claim);
+  const { storageClassName = '', volumeName = '' } = claim.spec ?? {};
+  if (claim.metadata.deletionTimestamp)
+    return finding(
+      'broken',
+      ref,
+      'is being deleted, so no new pod can use it',
+      await blame(evidence, deletionOf(ref)),
+    );
+  if (claim.status?.phase === 'Bound') return finding('works', ref, `is bound to the volume ${volumeName}`);
+  const kind = volumeName === '' ? 'StorageClass' : 'PersistentVolume';
+  const needed = { kind, namespace: '', name: volumeName || storageClassName };
+  const found = await get(evidence, kind, needed);
+  if (needed.name !== '' && found === undefined)
+    return because(ref, 'has no volume', await diagnoseMissing(evidence, needed, ref));
+  const warning = await warningOf(evidence, claim, /Failed|Mismatch/);
+  if (warning !== undefined || found === undefined) {
+    const reason = warning?.message ?? 'it has no StorageClass, and no free volume fits';
+    return finding(
+      'broken',
+      ref,
+      `has no volume: ${reason}`,
+      await blame(evidence, { ...ref, fields: /^spec/, isInferred: true }),
+    );
+  }
+  const needsPod =
+    found.volumeBindingMode === 'WaitForFirstConsumer' &&
+    claim.metadata.annotations?.['volume.kubernetes.io/selected-node'] === undefined;
+  return finding(
+    'waiting',
+    ref,
+    needsPod
+      ? 'gets its volume when a pod that uses it is scheduled'
+      : `waits for ${found.provisioner ?? volumeName}`,
+  );
+}
+
+/** Returns undefined if the pod waits for none of its claims. */
+export async function diagnoseClaims(
+  evidence: Evidence,
+  pod: Pod,
+  source: Ref,
+): Promise<Finding | undefined> {
+  if (claimNamesOf(pod).length === 0) return undefined;
+  const { namespace } = source;
+  const chains = chainsOf(pod, {
+    claims: await evidence.list('PersistentVolumeClaim', namespace),
+    volumes: await evidence.list('PersistentVolume'),
+    attachments: await evidence.list('VolumeAttachment'),
+  });
+  const found: Finding[] = [];
+  for (const chain of chains) {
+    const ref = { kind: 'PersistentVolumeClaim', namespace, name: chain.name };
+    const own = await (chain.claim
+      ? diagnoseClaim(evidence, chain.claim)
+      : diagnoseMissing(evidence, ref, source));
+    const { text, isAwaited } = claimState(chain, pod.spec?.nodeName ?? '');
+    const use =
+      chain.claim && own.state === 'broken'
+        ? await blame(evidence, { ...referenceTo(source, chain.name), creation: 'never' })
+        : [];
+    if (own.state !== 'works')
+      found.push({ ...own, changes: [...own.changes, ...use].sort((a, b) => a.timeMs - b.timeMs) });
+    else if (isAwaited) found.push(finding('waiting', ref, `is ${text}`));
+  }
+  return worst(found);
+}

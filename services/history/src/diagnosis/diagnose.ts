@@ -1,0 +1,54 @@
+import type { KubeObject } from '@kubelab/api';
+import { blame } from './blame.js';
+import { diagnoseClaim } from './claim.js';
+import type { Evidence, Finding, ObjectChange, Ref } from './contract.js';
+import { get } from './findings.js';
+import { diagnoseIngress } from './ingress.js';
+import { diagnoseMissing } from './missing.js';
+import { diagnoseNode } from './node.js';
+import { diagnosePod } from './pod.js';
+import { diagnoseService } from './service.js';
+import { diagnoseCronJob, diagnoseWorkload } from './workload.js';
+import { is, isWorkload, workloadKinds } from './workload-state.js';
+
+export const diagnosedKinds = [
+  'Service',
+  'Ingress',
+  ...workloadKinds,
+  'CronJob',
+  'Pod',
+  'PersistentVolumeClaim',
+  'Node',
+] as const;
+
+export interface Target extends Ref {
+  readonly kind: (typeof diagnosedKinds)[number];
+}
+
+/** Answers "why does it not work?" with a finding for each cause, and at least one. */
+export async function diagnose(evidence: Evidence, target: Target): Promise<Finding[]> {
+  const object: KubeObject | undefined = await get(evidence, target.kind, target);
+  if (is('Service', object)) return diagnoseService(evidence, object);
+  if (is('Ingress', object)) return diagnoseIngress(evidence, object);
+  if (is('Pod', object)) return [await diagnosePod(evidence, object)];
+  if (is('PersistentVolumeClaim', object)) return [await diagnoseClaim(evidence, object)];
+  if (is('Node', object)) return [await diagnoseNode(evidence, object)];
+  if (is('CronJob', object)) return [await diagnoseCronJob(evidence, object)];
+  if (object !== undefined && isWorkload(object)) return [await diagnoseWorkload(evidence, object)];
+  return [{ ...(await diagnoseMissing(evidence, target)), state: 'off' }];
+}
+
+/** Returns the latest change of any of these objects, whatever it did. */
+export async function lastChange(
+  evidence: Evidence,
+  objects: readonly Ref[],
+): Promise<ObjectChange | undefined> {
+  const suspects = objects.map(({ kind, namespace, name }) => ({
+    kind,
+    namespace,
+    name,
+    creation: 'counts' as const,
+    clearedAfterMs: Number.POSITIVE_INFINITY,
+  }));
+  return (await blame(evidence, ...suspects)).at(-1);
+}

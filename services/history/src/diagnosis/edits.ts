@@ -1,0 +1,40 @@
+import { isKubeObject, type KubeObject } from '@kubelab/api';
+import type { ChangeRecord, Edit } from '@kubelab/history/changes';
+import { timeOf } from './findings.js';
+import { countsOf, is, isComplete, isReady, isWorkload } from './workload-state.js';
+
+/** Pairs each write with the state that it replaced. `records` are in the order of their revisions. */
+export function editsIn(records: readonly ChangeRecord[], nowMs: number): Edit[] {
+  const states = new Map<number | undefined, KubeObject | undefined>();
+  for (const { revision, previous, object } of records) {
+    // A heartbeat has no object, and leaves it as it was.
+    if (!isKubeObject(object)) states.set(revision, states.get(previous));
+    else {
+      const { managedFields: _, ...metadata } = object.metadata;
+      states.set(revision, { ...object, metadata });
+    }
+  }
+  const edits: Edit[] = [];
+  /** For each object, going back in time: when it stopped working, and its longest time of working. */
+  const later = new Map<string, { readonly endMs: number; readonly workedMs: number }>();
+  for (const { object: _, heartbeats, ...change } of records.toReversed()) {
+    const { uid, type, timeMs } = change;
+    const state = states.get(change.revision);
+    const { endMs, workedMs } = later.get(uid) ?? { endMs: nowMs, workedMs: 0 };
+    const isEdit = change.subresource !== 'status' && heartbeats === undefined;
+    const before = type === 'deleted' ? state : states.get(change.previous);
+    if (isEdit) edits.push({ change, before, after: type === 'deleted' ? undefined : state, workedMs });
+    if (works(state)) later.set(uid, { endMs, workedMs: Math.max(workedMs, endMs - timeMs, 1) });
+    // A state that worked until somebody replaced it counts as if it had gone on working.
+    else later.set(uid, { endMs: isEdit ? Number.MAX_SAFE_INTEGER : timeMs, workedMs });
+  }
+  return edits.reverse();
+}
+
+function works(object: KubeObject | undefined): boolean {
+  if (object === undefined) return false;
+  if (is('Pod', object)) return isReady(object);
+  if (is('CronJob', object))
+    return timeOf(object.status?.lastSuccessfulTime) >= timeOf(object.status?.lastScheduleTime);
+  return isWorkload(object) && isComplete(object) && countsOf(object).wanted > 0;
+}

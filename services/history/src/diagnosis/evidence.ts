@@ -1,0 +1,46 @@
+import { findResourceByName, type KindInfo } from '@kubelab/api';
+import type { Client } from '@kubelab/client';
+import type { Edit, ObjectPlace } from '@kubelab/history/changes';
+import type { Evidence, Objects } from './contract.js';
+
+const deadlineMs = 10_000;
+
+/** The history's part of the evidence. */
+export interface Past {
+  edits(place: Omit<ObjectPlace, 'name'> & { readonly name: string | undefined }): Promise<readonly Edit[]>;
+  readonly traffic: Evidence['traffic'];
+}
+
+export function kindNamed(name: string): KindInfo {
+  const kind = findResourceByName(name.toLowerCase());
+  if (kind === undefined) throw new Error(`${name} is no built-in kind`);
+  return kind;
+}
+
+/** Fetches each answer once, when it is first needed. Lists reject with ApiError. */
+export function gatherEvidence(client: Client, past: Past, nowMs: number): Evidence {
+  const answers = new Map<string, Promise<unknown>>();
+  const once = <T>(question: string, fetch: () => Promise<T>): Promise<T> => {
+    if (!answers.has(question)) answers.set(question, fetch());
+    return answers.get(question) as Promise<T>;
+  };
+  return {
+    nowMs,
+    list: <Kind extends keyof Objects>(kind: Kind, namespace = '') =>
+      once(`list ${kind} ${namespace}`, async () => {
+        const options = {
+          namespace: namespace || undefined,
+          fieldSelector: kind === 'Event' ? 'type=Warning' : undefined,
+        };
+        const { items } = await client.for<Objects[Kind]>(kindNamed(kind)).list(options, { deadlineMs });
+        return items;
+      }),
+    edits: ({ kind, namespace, name }) => {
+      const { group, resource } = kindNamed(kind);
+      return once(`edits ${kind} ${namespace} ${name}`, () =>
+        past.edits({ group, resource, namespace, name }),
+      );
+    },
+    traffic: (service) => once(`traffic ${service}`, () => past.traffic(service)),
+  };
+}

@@ -1,0 +1,49 @@
+import { deepEqual, isObject } from '@kubelab/api';
+import type { Edit } from '@kubelab/history/changes';
+import { credentialName, hiddenValue } from '@kubelab/history/credentials';
+import type { FieldChange } from './contract.js';
+
+const valueLengthMax = 120;
+const bookkeeping = /^(status|kind|apiVersion|metadata\.(?!labels|deletionTimestamp).*)$/;
+/** Values that are only understood as a whole. */
+const whole =
+  /(^spec\.(selector|podSelector|ingress|egress|taints)|\.(nodeSelector|tolerations|clientConfig\.service))$/;
+/** Passwords in URLs and flags. Stories are sent to others, so they hide more than the history does. */
+const inlineCredential =
+  /(:\/\/[^\s:/@]{0,100}:)[^\s@/]{1,200}(?=@)|((?:passw(?:or)?d|secret|token|api.?key)(?:=|: |","))[^\s",]+/gi;
+
+/** Lists the fields that an edit has changed. Items of lists go by name: `spec.containers[web].image`. */
+export function changedFields({ change, before, after }: Edit): FieldChange[] {
+  const found: FieldChange[] = (change.changedKeys ?? []).map((key) => ({
+    field: `data.${key}`,
+    old: hiddenValue,
+    new: hiddenValue,
+  }));
+  const visit = (field: string, was: unknown, is: unknown): void => {
+    if (bookkeeping.test(field) || deepEqual(was, is)) return;
+    const [a, b] = [partsOf(was), partsOf(is)];
+    if (a !== undefined && b !== undefined && !whole.test(field)) {
+      for (const part of new Set([...a.keys(), ...b.keys()]))
+        visit(field === '' ? part.slice(1) : `${field}${part}`, a.get(part), b.get(part));
+    } else if (!field.endsWith('].name')) {
+      const isSecret =
+        change.kind === 'Secret' || (change.kind === 'ConfigMap' && credentialName.test(field));
+      const text = (value: unknown) =>
+        value === undefined ? undefined : isSecret ? hiddenValue : valueText(value);
+      found.push({ field, old: text(was), new: text(is) });
+    }
+  };
+  visit('', before, after);
+  return found;
+}
+
+function partsOf(value: unknown = {}): Map<string, unknown> | undefined {
+  if (isObject(value)) return new Map(Object.entries(value).map(([key, part]) => [`.${key}`, part]));
+  if (!Array.isArray(value) || !value.every(isObject)) return undefined;
+  return new Map(value.map((item, at) => [`[${item.name || at}]`, item]));
+}
+
+function valueText(value: unknown): string {
+  const text = JSON.stringify(value).replace(inlineCredential, `$1$2${hiddenValue}`);
+  return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text;
+}

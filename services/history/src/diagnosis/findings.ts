@@ -1,0 +1,79 @@
+import type { Event, KubeObject } from '@kubelab/api';
+import type { Evidence, Finding, ObjectChange, Objects, Ref } from './contract.js';
+
+const textLengthMax = 400;
+const worstFirst: readonly Finding['state'][] = ['broken', 'doubtful', 'waiting', 'off', 'works'];
+
+export function refOf({ kind, metadata: { namespace = '', name } }: KubeObject): Ref {
+  return { kind, namespace, name };
+}
+
+export function finding(
+  state: Finding['state'],
+  about: Ref,
+  text: string,
+  changes: readonly ObjectChange[] = [],
+): Finding {
+  const line = text.replace(/\s+/g, ' ').trim().replace(/[.:]$/, '');
+  const short = line.length > textLengthMax ? `${line.slice(0, textLengthMax)}...` : line;
+  return { state, links: [{ ...about, text: short }], changes };
+}
+
+/** Puts a consequence in front of its cause. `changes` have led to the consequence, too. */
+export function because(
+  about: Ref,
+  text: string,
+  cause: Finding,
+  changes: readonly ObjectChange[] = [],
+): Finding {
+  return {
+    ...cause,
+    links: [...finding(cause.state, about, text).links, ...cause.links],
+    changes: [...changes, ...cause.changes].sort((a, b) => a.timeMs - b.timeMs),
+  };
+}
+
+export function worst(findings: readonly Finding[]): Finding | undefined {
+  return findings.toSorted((a, b) => worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state))[0];
+}
+
+export async function get<Kind extends keyof Objects>(
+  evidence: Evidence,
+  kind: Kind,
+  { namespace, name }: Omit<Ref, 'kind'>,
+): Promise<Objects[Kind] | undefined> {
+  return (await evidence.list(kind, namespace)).find(({ metadata }) => metadata.name === name);
+}
+
+/** Returns the latest warning about an object whose reason matches. */
+export async function warningOf(
+  evidence: Evidence,
+  { metadata }: KubeObject,
+  reasons: RegExp,
+  fits: (event: Event) => boolean = () => true,
+): Promise<Event | undefined> {
+  return (await evidence.list('Event', metadata.namespace))
+    .filter(({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && reasons.test(reason))
+    .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
+    .findLast(fits);
+}
+
+interface Condition {
+  readonly type: string;
+  readonly status: string;
+  readonly reason?: string;
+  readonly message?: string;
+  readonly lastTransitionTime?: string | null;
+}
+
+export function conditionOf(
+  { status }: { readonly status?: { readonly conditions?: readonly Condition[] } },
+  wanted: string,
+): Condition | undefined {
+  return status?.conditions?.find(({ type }) => type === wanted);
+}
+
+/** NaN without a time, so that every comparison fails. */
+export function timeOf(timestamp: string | null | undefined): number {
+  return Date.parse(timestamp ?? '');
+}

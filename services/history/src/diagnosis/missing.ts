@@ -1,0 +1,53 @@
+import { isObject } from '@kubelab/api';
+import { blame, deletionOf, made, type Suspect } from './blame.js';
+import type { Evidence, Finding, Ref } from './contract.js';
+import { finding } from './findings.js';
+
+/** The edit that made `source` refer to one of these names. */
+export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
+  return {
+    ...source,
+    fields: /^spec.*(Ref\.(name|key)|[a-z]Name|(configMap|secret|service)\.name|\]\.key)$/,
+    only: (change) => names.some((name) => change.new === JSON.stringify(name)),
+  };
+}
+
+/** Explains an object that does not exist: it was deleted, or `source` got a wrong name. */
+export async function diagnoseMissing(evidence: Evidence, missing: Ref, source?: Ref): Promise<Finding> {
+  const references = source === undefined ? [] : [referenceTo(source, missing.name)];
+  return finding(
+    'broken',
+    missing,
+    'does not exist',
+    await blame(evidence, deletionOf(missing), ...references),
+  );
+}
+
+/** Follows a kubelet's message about a ConfigMap or a Secret. Undefined if it is about something else. */
+export async function diagnoseSettings(
+  evidence: Evidence,
+  message: string,
+  source: Ref,
+): Promise<Finding | undefined> {
+  const { word, name, key } =
+    [
+      /(?<word>configmap|secret) "(?<name>[^"]+)" not found/i,
+      /find key (?<key>\S+) in (?<word>ConfigMap|Secret) [^/]+\/(?<name>\S+)/,
+      /non-existent (?<word>config|secret)\w* key: (?<key>\S+)/i,
+    ]
+      .map((pattern) => pattern.exec(message)?.groups)
+      .find(Boolean) ?? {};
+  if (word === undefined) return undefined;
+  const scope = { kind: /^s/i.test(word) ? 'Secret' : 'ConfigMap', namespace: source.namespace };
+  if (key === undefined) return diagnoseMissing(evidence, { ...scope, name: name ?? '' }, source);
+  const removal: Suspect = {
+    ...scope,
+    name,
+    only: (change) => change.old === undefined || change.new === undefined,
+    did: made((object) => !(isObject(object?.data) && key in object.data)),
+  };
+  const changes = await blame(evidence, removal, referenceTo(source, key, name ?? key));
+  return name === undefined
+    ? finding('broken', source, `mounts the key ${key}, which its ${scope.kind} lacks`, changes)
+    : finding('broken', { ...scope, name }, `has no key ${key}`, changes);
+}

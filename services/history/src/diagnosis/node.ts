@@ -1,0 +1,44 @@
+import type { Node } from '@kubelab/api';
+import { blame } from './blame.js';
+import type { Evidence, Finding } from './contract.js';
+import { conditionOf, finding, refOf } from './findings.js';
+
+/** Returns undefined if the node is Ready. */
+export function nodeFailure(node: Node): Finding | undefined {
+  const { status, message = 'its kubelet has never reported' } = conditionOf(node, 'Ready') ?? {};
+  if (status === 'True') return undefined;
+  const remedy = "'kubelab status' shows whether its kubelet runs, and 'kubelab incidents' what happened.";
+  return { ...finding('broken', refOf(node), `is NotReady: ${message}`), remedy, isFault: true };
+}
+
+/** The taints that keep pods away, without those that controllers derive from the node's state. */
+export function ownTaints({ spec }: Node) {
+  return (spec?.taints ?? []).filter(
+    ({ key, effect }) =>
+      effect !== 'PreferNoSchedule' && !/^node\.(cloudprovider\.)?kubernetes\.io\//.test(key),
+  );
+}
+
+export async function diagnoseNode(evidence: Evidence, node: Node): Promise<Finding> {
+  const ref = refOf(node);
+  const failure = nodeFailure(node);
+  if (failure !== undefined) return failure;
+  const pressure = node.status?.conditions?.find(
+    ({ type, status }) => /Pressure$|Unavailable$/.test(type) && status === 'True',
+  );
+  if (pressure !== undefined)
+    return finding('broken', ref, `has ${pressure.type}: ${pressure.message ?? ''}`);
+  if (node.spec?.unschedulable === true)
+    return finding(
+      'off',
+      ref,
+      'is cordoned, so it gets no new pods',
+      await blame(evidence, { ...ref, fields: /^spec.unschedulable/ }),
+    );
+  const taints = ownTaints(node).map(({ key, effect }) => `${key}:${effect}`);
+  return finding(
+    'works',
+    ref,
+    taints.length === 0 ? 'is Ready' : `is Ready, but only for pods that tolerate ${taints.join(', ')}`,
+  );
+}

@@ -1,0 +1,63 @@
+import { type KubeObject, type Pod, requiredNodeAffinity, tolerates } from '@kubelab/api';
+import { blame, made, type Suspect } from './blame.js';
+import type { Evidence, Finding, Ref } from './contract.js';
+import { because, conditionOf, finding, refOf } from './findings.js';
+import { nodeFailure, ownTaints } from './node.js';
+import { is } from './workload-state.js';
+
+/** Limit of nodes whose edits are read. */
+const nodesMax = 10;
+
+/** The scheduler's reasons, with the fields of a workload that lead to them. */
+const reasons: readonly (readonly [RegExp, string])[] = [
+  [/Insufficient|Too many pods/, 'resources\\.(requests|limits)|^spec\\.replicas'],
+  [/node affinity/, 'nodeSelector|nodeAffinity'],
+  [/taint/, 'tolerations'],
+  [/pods? (anti-)?affinity|topology spread/, 'pod(Anti)?Affinity|topologySpread|^spec\\.replicas'],
+  [/free ports/, 'hostPort|hostNetwork|^spec\\.replicas'],
+];
+
+/** Scaling down never makes room scarce. */
+export const isNoScaleDown: NonNullable<Suspect['only']> = (change) =>
+  change.field !== 'spec.replicas' || Number(change.new) > Number(change.old ?? 1);
+
+/** Explains why a pod has no node. */
+export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Ref): Promise<Finding> {
+  const ref = refOf(pod);
+  const { reason, message = '' } = conditionOf(pod, 'PodScheduled') ?? {};
+  if (reason !== 'Unschedulable') {
+    const text =
+      reason === 'SchedulingGated'
+        ? 'is held back by its schedulingGates'
+        : `waits for the scheduler "${pod.spec?.schedulerName}"`;
+    const only: Suspect['only'] = (change) => change.new !== '"default-scheduler"';
+    return finding(
+      'waiting',
+      ref,
+      text,
+      await blame(evidence, { ...source, fields: /schedulerName$/, only }),
+    );
+  }
+  const text = `fits on no node: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
+  if (pod.status?.nominatedNodeName) return finding('waiting', ref, text);
+  const matches = requiredNodeAffinity(pod) ?? (() => true);
+  const admits = (node: KubeObject | undefined) =>
+    is('Node', node) &&
+    matches(node) &&
+    node.spec?.unschedulable !== true &&
+    ownTaints(node).every((taint) =>
+      pod.spec?.tolerations?.some((toleration) => tolerates(toleration, taint)),
+    );
+  const nodes = await evidence.list('Node');
+  const [failure] = nodes.filter(admits).flatMap((node) => nodeFailure(node) ?? []);
+  // The pod might fit on the node that has failed, so no change is blamed.
+  if (failure !== undefined) return because(ref, text, failure);
+  const fields = reasons.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
+  const closed = nodes.filter((node) => !admits(node)).slice(0, nodesMax);
+  const changes = await blame(
+    evidence,
+    ...(fields === '' ? [] : [{ ...source, fields: new RegExp(fields), only: isNoScaleDown }]),
+    ...closed.map((node) => ({ ...refOf(node), did: made((state) => !admits(state)) })),
+  );
+  return finding('broken', ref, text, changes);
+}

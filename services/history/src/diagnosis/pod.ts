@@ -1,0 +1,70 @@
+import type { Pod } from '@kubelab/api';
+import { diagnoseClaims } from './claim.js';
+import { diagnoseContainer } from './container.js';
+import type { Evidence, Finding, Ref } from './contract.js';
+import { because, conditionOf, finding, get, refOf, warningOf, worst } from './findings.js';
+import { diagnoseMissing, diagnoseSettings } from './missing.js';
+import { nodeFailure } from './node.js';
+import { diagnosePlacement } from './placement.js';
+import { isReady, sourceOf } from './workload-state.js';
+
+/** Limit of the pods that are examined for one workload or Service. */
+const podsMax = 5;
+
+/** Returns the worst finding about the newest pods that are not ready. */
+export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
+  const rank = ({ metadata }: Pod) => (metadata.deletionTimestamp ? '' : `${metadata.creationTimestamp}`);
+  const ill = pods
+    .filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
+    .sort((a, b) => Number(rank(a) < rank(b)) - Number(rank(a) > rank(b)));
+  return worst(await Promise.all(ill.slice(0, podsMax).map((pod) => diagnosePod(evidence, pod))));
+}
+
+export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding> {
+  const ref = refOf(pod);
+  const { metadata, spec, status = {} } = pod;
+  if (status.phase === 'Succeeded') return finding('works', ref, 'has finished');
+  if (isReady(pod)) return finding('works', ref, 'is ready');
+  const source = refOf(await sourceOf(evidence, pod));
+  if (spec?.nodeName) {
+    const wanted = { kind: 'Node', namespace: '', name: spec.nodeName };
+    const node = await get(evidence, 'Node', wanted);
+    const failure = node === undefined ? await diagnoseMissing(evidence, wanted, source) : nodeFailure(node);
+    if (failure !== undefined) return because(ref, `is on ${spec.nodeName}`, failure);
+  }
+  if (metadata.deletionTimestamp)
+    return finding(
+      'waiting',
+      ref,
+      `is being deleted${metadata.finalizers?.length ? `, and waits for ${metadata.finalizers.join(', ')}` : ''}`,
+    );
+  if (status.phase === 'Failed' && status.reason)
+    return finding('broken', ref, `has failed (${status.reason}): ${status.message ?? ''}`);
+  const claim = status.phase === 'Pending' ? await diagnoseClaims(evidence, pod, source) : undefined;
+  const needsClaim =
+    spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
+  if (claim !== undefined && (claim.state === 'broken' || needsClaim))
+    return because(ref, 'waits for a volume', claim);
+  return spec?.nodeName ? diagnoseOnNode(evidence, pod, source) : diagnosePlacement(evidence, pod, source);
+}
+
+async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promise<Finding> {
+  const ref = refOf(pod);
+  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+  const found: Finding[] = [];
+  for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
+    const status = statuses.find(({ name }) => name === container.name);
+    const own = status && (await diagnoseContainer({ evidence, pod, source, container, status }));
+    if (own !== undefined) found.push(own);
+  }
+  const ofContainer = worst(found);
+  if (ofContainer !== undefined) return ofContainer;
+  if (pod.status?.phase === 'Running')
+    return finding('waiting', ref, `is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
+  const { message } = (await warningOf(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
+  if (message === undefined) return finding('waiting', ref, `is being started on ${pod.spec?.nodeName}`);
+  const settings = await diagnoseSettings(evidence, message, source);
+  return settings
+    ? because(ref, 'cannot mount a volume', settings)
+    : finding('waiting', ref, `cannot start: ${message}`);
+}

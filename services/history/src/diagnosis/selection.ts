@@ -1,0 +1,85 @@
+import { type KubeObject, labelSelectorText, matchesSelector, type Service } from '@kubelab/api';
+import { isOver } from '@kubelab/network-policy';
+import { blame, made, type Suspect } from './blame.js';
+import type { Evidence, Finding } from './contract.js';
+import { finding, refOf, worst } from './findings.js';
+import { diagnosePods } from './pod.js';
+import { diagnoseWorkload } from './workload.js';
+import { controllerOf, is, isWorkload, templateOf, workloadKinds } from './workload-state.js';
+
+const labelsOf = (object: KubeObject | undefined) => templateOf(object)?.metadata?.labels ?? {};
+
+/** Whether a Service selects a pod, or the pods of a workload. */
+export function selects(service: KubeObject | undefined, object: KubeObject | undefined): boolean {
+  const matchLabels = (is('Service', service) && service.spec?.selector) || {};
+  return Object.keys(matchLabels).length > 0 && matchesSelector({ matchLabels }, labelsOf(object));
+}
+
+/** Explains why a Service has no ready pod. Further findings would remain if the first were mended. */
+export async function diagnoseSelection(evidence: Evidence, service: Service): Promise<Finding[]> {
+  const ref = refOf(service);
+  const lists = await Promise.all(workloadKinds.map((kind) => evidence.list(kind, ref.namespace)));
+  const workloads = lists.flat().filter((workload) => controllerOf(workload)?.kind !== 'Deployment');
+  const pods = (await evidence.list('Pod', ref.namespace)).filter(
+    (pod) => !isOver(pod) && !pod.metadata.deletionTimestamp,
+  );
+  const isSelected = (object: KubeObject | undefined) => selects(service, object);
+  const found =
+    worst(await Promise.all(workloads.filter(isSelected).map((own) => diagnoseWorkload(evidence, own)))) ??
+    (await diagnosePods(evidence, pods.filter(isSelected)));
+  if (found !== undefined && found.state !== 'works') return [found];
+  if (found?.links[0]?.kind === 'Job') return [{ ...found, state: 'off' }];
+  if (found !== undefined || pods.some(isSelected))
+    return [finding('waiting', ref, 'waits for a controller-manager to list its pods as endpoints')];
+  return diagnoseSelector(evidence, service, [...workloads, ...pods]);
+}
+
+/** The Service selects none of `others`. */
+async function diagnoseSelector(
+  evidence: Evidence,
+  service: Service,
+  others: readonly KubeObject[],
+): Promise<Finding[]> {
+  const ref = refOf(service);
+  const selector = service.spec?.selector ?? {};
+  let former: KubeObject | undefined;
+  const did: Suspect['did'] = (before) => {
+    former ??= others.find((other) => selects(before, other));
+    return true;
+  };
+  const [own] = await blame(evidence, { ...ref, fields: /^spec.selector/, did });
+  const left = made((object) => !selects(service, object) || Boolean(object?.metadata.deletionTimestamp));
+  const leaving = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Pod'].map(
+    (kind): Suspect => ({
+      kind,
+      namespace: ref.namespace,
+      fields: /metadata\.(labels|deletion)/,
+      sinceMs: own?.timeMs,
+      clearedAfterMs: Number.POSITIVE_INFINITY,
+      did: (before, after) =>
+        left(before, after) && !(before && /^(Pod|ReplicaSet)$/.test(kind) && controllerOf(before)),
+    }),
+  );
+  const last = (await blame(evidence, ...leaving)).at(-1);
+  const text = `selects ${labelSelectorText({ matchLabels: selector })}, which no pod has`;
+  if (last?.fields.every(({ field }) => field.endsWith('deletionTimestamp')))
+    return [finding('off', ref, text, [last])];
+  const near =
+    former ??
+    others.find(({ metadata }) => metadata.name === ref.name) ??
+    others.find((other) => Object.keys(selector).some((key) => key in labelsOf(other)));
+  const hint =
+    near && `; ${near.kind} ${near.metadata.name} has ${labelSelectorText({ matchLabels: labelsOf(near) })}`;
+  // Without pods that it could mean, the selector is not to blame.
+  const change = last ?? (near && own);
+  const behind = former !== undefined && isWorkload(former) ? [await diagnoseWorkload(evidence, former)] : [];
+  return [
+    finding(
+      last || former ? 'broken' : 'doubtful',
+      ref,
+      `${text}${hint ?? ''}`,
+      change && [{ ...change, isInferred: !last && !former }],
+    ),
+    ...behind.filter(({ state }) => state === 'broken'),
+  ];
+}

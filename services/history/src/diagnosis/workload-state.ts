@@ -1,0 +1,91 @@
+import type { KubeObject, Pod, PodTemplateSpec } from '@kubelab/api';
+import type { Evidence, Objects } from './contract.js';
+import { conditionOf, get } from './findings.js';
+
+export const workloadKinds = [
+  'Deployment',
+  'StatefulSet',
+  'DaemonSet',
+  'ReplicaSet',
+  'ReplicationController',
+  'Job',
+] as const;
+
+/** The fields of all these kinds. */
+export interface Workload extends KubeObject {
+  readonly spec?: {
+    readonly replicas?: number;
+    readonly template?: PodTemplateSpec;
+    readonly paused?: boolean;
+    readonly suspend?: boolean;
+  };
+  readonly status?: Partial<
+    Omit<NonNullable<Objects['StatefulSet']['status'] & Objects['DaemonSet']['status']>, 'conditions'>
+  > & { readonly ready?: number } & Parameters<typeof conditionOf>[0]['status'];
+}
+
+export function isWorkload(object: KubeObject): object is Workload {
+  return workloadKinds.some((kind) => kind === object.kind);
+}
+
+export function is<Kind extends keyof Objects>(
+  kind: Kind,
+  object: KubeObject | undefined,
+): object is Objects[Kind] {
+  return object?.kind === kind;
+}
+
+export function isReady(pod: Pod): boolean {
+  return conditionOf(pod, 'Ready')?.status === 'True' && !pod.metadata.deletionTimestamp;
+}
+
+export function countsOf({
+  kind,
+  spec,
+  status = {},
+}: Workload): Record<'wanted' | 'ready' | 'updated', number> {
+  const wanted = status.desiredNumberScheduled ?? spec?.replicas ?? 1;
+  const hasRollouts = kind === 'Deployment' || kind === 'StatefulSet' || kind === 'DaemonSet';
+  return {
+    wanted,
+    ready: status.numberReady ?? status.readyReplicas ?? status.ready ?? 0,
+    updated: hasRollouts ? (status.updatedNumberScheduled ?? status.updatedReplicas ?? 0) : wanted,
+  };
+}
+
+export function isObserved({ kind, metadata, status }: Workload): boolean {
+  return kind === 'Job' || (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+}
+
+/** All wanted pods are up to date and ready, and there are no others. */
+export function isComplete(workload: Workload): boolean {
+  const { wanted, ready, updated } = countsOf(workload);
+  const hasOld = (workload.status?.replicas ?? 0) > updated;
+  return isObserved(workload) && ready >= wanted && updated >= wanted && !hasOld;
+}
+
+export function isRollingOut(workload: Workload): boolean {
+  const { kind, status = {} } = workload;
+  if (kind === 'Deployment') return conditionOf(workload, 'Progressing')?.reason !== 'NewReplicaSetAvailable';
+  if (kind === 'StatefulSet') return status.currentRevision !== status.updateRevision;
+  return (status.updatedNumberScheduled ?? 0) < (status.currentNumberScheduled ?? 0);
+}
+
+export function controllerOf({ metadata }: KubeObject) {
+  return metadata.ownerReferences?.find(({ controller }) => controller);
+}
+
+/** Returns the object in which people edit a pod: its Deployment, for example, or the pod itself. */
+export async function sourceOf(evidence: Evidence, object: KubeObject, levels = 2): Promise<KubeObject> {
+  const { kind: wanted, name = '' } = controllerOf(object) ?? {};
+  const kind = [...workloadKinds, 'CronJob' as const].find((known) => known === wanted);
+  const owner =
+    kind && levels > 0 && (await get(evidence, kind, { namespace: object.metadata.namespace ?? '', name }));
+  return owner ? sourceOf(evidence, owner, levels - 1) : object;
+}
+
+export function templateOf(object: KubeObject | undefined): PodTemplateSpec | undefined {
+  if (is('Pod', object)) return object;
+  if (is('CronJob', object)) return object.spec?.jobTemplate.spec?.template;
+  return object && isWorkload(object) ? object.spec?.template : undefined;
+}

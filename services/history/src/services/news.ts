@@ -1,0 +1,70 @@
+import { keyOf } from '@kubelab/client';
+import type { Target } from '../diagnosis/diagnose.js';
+import { kindNamed } from '../diagnosis/evidence.js';
+import { keepsFailing } from '../diagnosis/service.js';
+import { is, isWorkload, workloadKinds } from '../diagnosis/workload-state.js';
+import type { ConnectionRecord } from './connection-series.js';
+import type { EndpointRecord, EndpointSeries } from './endpoint-series.js';
+import type { Sighting } from './object-feed.js';
+import type { OutageWatch } from './outage-watch.js';
+import type { RecentTraffic } from './traffic.js';
+
+/** The Services of the cluster's own components, whose failures are incidents already. */
+const ofComponents = /^(default\/kubernetes|kube-system\/(kube-dns|kubelab-ingress))$/;
+
+export const followedKinds = ['Service', 'EndpointSlice', 'NetworkPolicy', ...workloadKinds].map(kindNamed);
+
+/** The functions of this file update the measurements, and say which objects the watch has to examine. */
+export interface Measurements {
+  readonly endpoints: EndpointSeries;
+  readonly traffic: RecentTraffic;
+  readonly watch: OutageWatch;
+}
+
+/** Good news only matters for a Service that is in doubt. */
+function report(watch: OutageWatch, service: string, timeMs: number, mayBeBad: boolean): void {
+  const [namespace = '', name = ''] = service.split('/');
+  const target: Target = { kind: 'Service', namespace, name };
+  if (name !== '' && !ofComponents.test(service) && (mayBeBad || watch.isDoubted(target)))
+    watch.doubt(target, timeMs);
+}
+
+export function noteObject({ endpoints, traffic, watch }: Measurements, sighting: Sighting): void {
+  const { object, timeMs, isDeleted, isListed } = sighting;
+  const hadPods = (service: string) => endpoints.of(service).some(({ ready }) => ready > 0);
+  const kind = workloadKinds.find((known) => known === object.kind);
+  if (object.kind === 'Service') {
+    const service = keyOf(object);
+    endpoints.noteService(service, timeMs, isDeleted);
+    if (isDeleted) traffic.forget(service);
+    else if (!isListed) traffic.reset(service, timeMs);
+    report(
+      watch,
+      service,
+      timeMs,
+      hadPods(service) && (!isListed || endpoints.of(service).at(-1)?.ready === 0),
+    );
+  } else if (object.kind === 'NetworkPolicy' && !isListed) {
+    for (const service of endpoints.services()) {
+      if (traffic.of(service).failures?.denied) traffic.reset(service, timeMs);
+      report(watch, service, timeMs, service.startsWith(`${object.metadata.namespace}/`) && hadPods(service));
+    }
+  } else if (is('EndpointSlice', object)) endpoints.noteSlice(object, timeMs, isDeleted);
+  else if (kind !== undefined && isWorkload(object)) watch.noteWorkload(object, kind, timeMs, isDeleted);
+}
+
+export function noteEndpoints(
+  { endpoints, traffic, watch }: Measurements,
+  { service, timeMs, ready }: EndpointRecord,
+): void {
+  const before = endpoints.of(service).at(-2)?.ready ?? 0;
+  if (ready > 0) traffic.reset(service, timeMs);
+  report(watch, service, timeMs, ready === 0 && before > 0);
+}
+
+export function noteConnections({ traffic, watch }: Measurements, record: ConnectionRecord): void {
+  const wasFailing = keepsFailing(traffic.of(record.service));
+  traffic.add(record);
+  if (keepsFailing(traffic.of(record.service)) !== wasFailing)
+    report(watch, record.service, record.toMs, !wasFailing);
+}

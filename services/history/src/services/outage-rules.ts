@@ -1,0 +1,68 @@
+import type { Finding, Ref, Traffic } from '../diagnosis/contract.js';
+import { sameMomentMs } from '../diagnosis/ports.js';
+import { hasNoPod, keepsFailing } from '../diagnosis/service.js';
+import { nameOf } from '../diagnosis/words.js';
+import { cannotCreatePods } from '../diagnosis/workload.js';
+import type { Outage } from './outage-steps.js';
+
+/** Pods that are merely on their way have this long. Then a Service without them is an incident, too. */
+const patienceMs = 60_000;
+
+/** The measurements that decide whether a finding is an incident. */
+export interface Circumstances {
+  readonly target: Ref;
+  readonly nowMs: number;
+  /** Since then history-0 doubts that the target works. */
+  readonly doubtedMs: number;
+  /** When a Service lost its last endpoint. Absent if it has one, or never had. */
+  readonly lostMs: number | undefined;
+  readonly traffic: Traffic;
+  readonly isRollingOut: boolean;
+}
+
+/** Returns undefined if the finding is no incident, or not yet. Pure. */
+export function outageOf(finding: Finding, given: Circumstances): Outage | undefined {
+  if (finding.isFault || finding.state === 'works') return undefined;
+  const { target } = given;
+  const [text, sinceMs] = (target.kind === 'Service' ? ofService : ofWorkload)(finding, given) ?? [];
+  return sinceMs === undefined ? undefined : { target, title: `${nameOf(target)} ${text}`, sinceMs, finding };
+}
+
+type Symptom = readonly [text: string, sinceMs: number | undefined] | undefined;
+
+function ofService(
+  { state, links, changes }: Finding,
+  { nowMs, doubtedMs, lostMs, traffic }: Circumstances,
+): Symptom {
+  const text = links[0]?.text ?? '';
+  const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
+  const last = changes.at(-1);
+  if (text !== hasNoPod) {
+    if (state !== 'broken') return undefined;
+    // Without failed connections, only a change that has just closed the Service counts.
+    const isClosed =
+      last !== undefined && last.timeMs >= doubtedMs - sameMomentMs && traffic.failures === undefined;
+    return [text, failingMs ?? (isClosed ? last.timeMs : undefined)];
+  }
+  if (state === 'broken') return [text, lostMs ?? failingMs];
+  if (state === 'doubtful') return [text, lostMs === undefined ? failingMs : undefined];
+  if (state === 'waiting')
+    return nowMs - Math.max(doubtedMs, lostMs ?? 0) > patienceMs ? [text, lostMs] : undefined;
+  // Scaling to zero is an outage only for clients. Refused connections cannot always be counted.
+  const hadClients = failingMs !== undefined || (traffic.succeededMs ?? 0) > (lostMs ?? nowMs) - sameMomentMs;
+  const isDeletion = last?.fields.every(({ field }) => field.endsWith('deletionTimestamp')) ?? true;
+  return hadClients && !isDeletion ? [text, lostMs] : undefined;
+}
+
+function ofWorkload(
+  { state, links, changes }: Finding,
+  { target, nowMs, doubtedMs, isRollingOut }: Circumstances,
+): Symptom {
+  const isOverdue =
+    state === 'waiting' && nowMs - doubtedMs > patienceMs && changes.some(({ isInferred }) => !isInferred);
+  if (state !== 'broken' && !isOverdue) return undefined;
+  if (links.some(({ text }) => text.startsWith(cannotCreatePods))) return [cannotCreatePods, doubtedMs];
+  if (target.kind === 'Job') return undefined;
+  if (isRollingOut) return ['is stuck in its rollout', doubtedMs];
+  return changes.length > 0 ? ['lacks ready pods', doubtedMs] : undefined;
+}

@@ -1,0 +1,88 @@
+import type { Step, StepCause } from '@kubelab/telemetry';
+import type { Finding, Link, ObjectChange, Ref } from '../diagnosis/contract.js';
+import { actionText, argumentsOf, fieldTexts, nameOf, remedyOf } from '../diagnosis/words.js';
+
+export function subjectOf({ kind, namespace, name }: Ref): string {
+  return `${kind.toLowerCase()}/${namespace}/${name}`;
+}
+
+const sentence = (link: Link) => `${nameOf(link)} ${link.text}`;
+const causeOf = ({ kind, subject }: Step, isInferred = false): StepCause => ({
+  kind,
+  subject,
+  inferred: isInferred || undefined,
+});
+
+function changeStep(change: ObjectChange): Step {
+  const text = [actionText(change), fieldTexts(change).join('; ')].filter(Boolean).join(': ');
+  return { kind: 'app.changed', subject: subjectOf(change), actor: change.user, text, timeMs: change.timeMs };
+}
+
+export interface Outage {
+  readonly target: Ref;
+  /** It names the symptom, and never the cause. */
+  readonly title: string;
+  readonly sinceMs: number;
+  readonly finding: Finding;
+}
+
+/** Tells an outage from its changes to its symptom. In an exercise, it tells only the symptom. */
+export function failingSteps({ target, title, sinceMs, finding }: Outage, isExercise: boolean): Step[] {
+  const timeMs = Math.max(sinceMs, ...finding.changes.map((change) => change.timeMs + 1));
+  const symptom = {
+    kind: 'app.failing',
+    subject: subjectOf(target),
+    text: `finds that ${title}`,
+    title,
+    timeMs,
+    group: finding.group,
+  } as const;
+  if (isExercise)
+    return [
+      {
+        ...symptom,
+        remedy: `An exercise is open, so the cause is left out. If you want to know it: 'kubelab why ${argumentsOf(target)}'.`,
+      },
+    ];
+  // A step can name only one change of each object. With the first, the trouble began.
+  const changes = finding.changes.filter(
+    (change, at, all) => all.findIndex((other) => subjectOf(other) === subjectOf(change)) === at,
+  );
+  const steps = changes.map(changeStep);
+  let causes = steps.map((step, at) => causeOf(step, changes[at]?.isInferred));
+  for (const link of finding.links.slice(1).reverse()) {
+    // Objects show their state, but not since when, so these steps get the time of the symptom.
+    const step: Step = {
+      kind: 'app.affected',
+      subject: subjectOf(link),
+      text: `finds that ${sentence(link)}`,
+      timeMs,
+      causes,
+      inferred: true,
+    };
+    steps.push(step);
+    causes = [causeOf(step)];
+  }
+  return [...steps, { ...symptom, causes, remedy: remedyOf(finding) }];
+}
+
+export function recoveredSteps(
+  target: Ref,
+  { links }: Finding,
+  timeMs: number,
+  mending: ObjectChange | undefined,
+): Step[] {
+  const steps = mending === undefined ? [] : [changeStep(mending)];
+  const causes = steps.map((step) => causeOf(step, true));
+  const text = `finds that ${links.map(sentence).join(', because ')}`;
+  return [
+    ...steps,
+    {
+      kind: 'app.recovered',
+      subject: subjectOf(target),
+      text,
+      timeMs: Math.max(timeMs, (mending?.timeMs ?? 0) + 1),
+      causes,
+    },
+  ];
+}

@@ -1,0 +1,244 @@
+import { ApiError } from '@kubelab/api';
+import type { Timer } from '@kubelab/world';
+import type { Evidence, Finding, Ref } from '../diagnosis/contract.js';
+import { diagnose, lastChange, type Target } from '../diagnosis/diagnose.js';
+import { conditionOf, get, refOf } from '../diagnosis/findings.js';
+import {
+  controllerOf,
+  countsOf,
+  isComplete,
+  isRollingOut,
+  type Workload,
+} from '../diagnosis/workload-state.js';
+import type { KeeperContext } from '../keeper.js';
+import type { EndpointSeries } from './endpoint-series.js';
+import { outageOf } from './outage-rules.js';
+import { failingSteps, type Outage, recoveredSteps, subjectOf } from './outage-steps.js';
+import type { RecentTraffic } from './traffic.js';
+
+const tickMs = 500;
+/** A verdict must hold for this long, because a manifest's objects arrive one by one and pods flap. */
+const confirmMs = { Service: 1_000, workload: 3_000, recovery: 3_000 };
+/** A workload is examined when it has made no progress for this long. */
+const stalledMs = 2_000;
+/** A Service that seems to work is examined once more after this time, when its connections are known. */
+const trafficMs = 5_000;
+/** The pause between two examinations is a fifth of the time since the last news, up to this. */
+const pauseMsMax = 60_000;
+/** Limits of doubted objects, and of those in one round. Further doubts are dropped. */
+const doubtsMax = 2_000;
+const roundMax = 50;
+/** After a round, the next one waits for this multiple of its duration, up to `restMsMax`. */
+const restFactor = 3;
+const restMsMax = 10_000;
+/** chaos-0 gives the namespaces of an exercise this label. */
+const exerciseLabel = 'kubelab.dev/exercise';
+
+/** An outage that has been told. */
+interface Told {
+  /** When it began, or got its latest cause. */
+  readonly changedMs: number;
+  /** Identify the causes, so that each is told once. */
+  readonly causes: readonly string[];
+  /** A change of one of these objects may mend it. */
+  readonly objects: readonly Ref[];
+}
+
+/** A line of the part `endpoints`, from which a later run continues. Without `told`, the outage is over. */
+export interface OutageRecord {
+  readonly timeMs: number;
+  readonly target: Target;
+  readonly told?: Told | undefined;
+}
+
+interface Doubt {
+  readonly target: Target;
+  readonly doubtedMs: number;
+  /** When the target last changed. */
+  newsMs: number;
+  dueMs: number;
+  told?: Told | undefined;
+  /** The last verdict, and since when it holds. */
+  verdict?: { readonly text: string; readonly sinceMs: number } | undefined;
+  rollout?: { readonly generation: number; readonly progress: number; readonly isOn: boolean };
+}
+
+interface Parts extends Pick<KeeperContext, 'world' | 'telemetry' | 'stopping'> {
+  readonly endpoints: EndpointSeries;
+  readonly traffic: RecentTraffic;
+  readonly gather: () => Evidence;
+  readonly store: (record: OutageRecord) => void;
+}
+
+/** Examines the Services and workloads that may not work, and records their outages as steps. */
+export class OutageWatch {
+  readonly #parts: Parts;
+  readonly #doubts = new Map<string, Doubt>();
+  #timer: Timer | undefined;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    parts.stopping.addEventListener('abort', () => this.#timer?.cancel());
+  }
+
+  load({ target, told }: OutageRecord): void {
+    if (told === undefined) this.#doubts.delete(subjectOf(target));
+    else this.doubt(target, this.#nowMs()).told = told;
+  }
+
+  /** Has the target examined soon, because of something that happened at `timeMs`. */
+  doubt(target: Target, timeMs: number): Doubt {
+    const dueMs = this.#nowMs() + tickMs;
+    const doubt = this.#doubts.get(subjectOf(target)) ?? { target, doubtedMs: timeMs, newsMs: timeMs, dueMs };
+    doubt.newsMs = Math.max(doubt.newsMs, timeMs);
+    doubt.dueMs = Math.min(doubt.dueMs, dueMs);
+    if (this.#doubts.size < doubtsMax) this.#doubts.set(subjectOf(target), doubt);
+    this.#schedule(tickMs);
+    return doubt;
+  }
+
+  isDoubted(target: Target): boolean {
+    return this.#doubts.has(subjectOf(target));
+  }
+
+  noteWorkload(workload: Workload, kind: Target['kind'], timeMs: number, isDeleted: boolean): void {
+    if (controllerOf(workload)?.kind === 'Deployment') return;
+    const target = { ...refOf(workload), kind };
+    const { ready, updated } = countsOf(workload);
+    const { generation = 0 } = workload.metadata;
+    const known = this.#doubts.get(subjectOf(target));
+    const isNew = known?.rollout?.generation !== generation;
+    // The Services of the workload may have another cause from here on.
+    if (isNew || isDeleted)
+      for (const other of this.#doubts.values())
+        if (other.target.kind === 'Service' && other.target.namespace === target.namespace)
+          this.doubt(other.target, timeMs);
+    const hasEnded = ['Complete', 'Failed'].some((type) => conditionOf(workload, type)?.status === 'True');
+    const isFine = isDeleted || hasEnded || isComplete(workload);
+    if (known?.told === undefined && (isFine || isNew)) this.#doubts.delete(subjectOf(target));
+    if (known?.told === undefined && isFine) return;
+    const doubt = this.doubt(target, timeMs);
+    const best = isNew ? -1 : (doubt.rollout?.progress ?? -1);
+    doubt.rollout = { generation, progress: Math.max(best, ready + updated), isOn: isRollingOut(workload) };
+    if (ready + updated <= best || isFine) return;
+    doubt.dueMs = this.#nowMs() + stalledMs;
+    doubt.verdict = undefined;
+  }
+
+  #nowMs(): number {
+    return this.#parts.telemetry.tracer.nowMs();
+  }
+
+  #schedule(delayMs: number): void {
+    const { world, stopping } = this.#parts;
+    if (stopping.aborted || this.#doubts.size === 0) return;
+    this.#timer ??= world.timers.setTimeout(async () => {
+      const startMs = this.#nowMs();
+      await this.#round(startMs);
+      this.#timer = undefined;
+      this.#schedule(Math.min(restMsMax, Math.max(tickMs, restFactor * (this.#nowMs() - startMs))));
+    }, delayMs);
+  }
+
+  async #round(nowMs: number): Promise<void> {
+    const {
+      gather,
+      stopping,
+      telemetry: { log },
+    } = this.#parts;
+    const due = [...this.#doubts.values()]
+      .filter(({ dueMs }) => dueMs <= nowMs)
+      .sort((a, b) => a.dueMs - b.dueMs);
+    const evidence = gather();
+    for (const doubt of due.slice(0, roundMax)) {
+      doubt.dueMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - doubt.newsMs) / 5));
+      try {
+        await this.#examine(doubt, evidence);
+      } catch (error) {
+        if (stopping.aborted) return;
+        // An odd object must not end the history. It is examined again after its pause.
+        log[error instanceof ApiError ? 'debug' : 'warn'](
+          { object: subjectOf(doubt.target), reason: String(error) },
+          'an object cannot be examined',
+        );
+      }
+    }
+  }
+
+  async #examine(doubt: Doubt, evidence: Evidence): Promise<void> {
+    const { target, doubtedMs, told } = doubt;
+    const { nowMs } = evidence;
+    const isService = target.kind === 'Service';
+    const service = isService ? `${target.namespace}/${target.name}` : '';
+    const findings = await diagnose(evidence, target);
+    const namespace = await get(evidence, 'Namespace', { namespace: '', name: target.namespace });
+    const [first] = findings;
+    if (first === undefined || this.#doubts.get(subjectOf(target)) !== doubt) return;
+    const points = this.#parts.endpoints.of(service);
+    const lostMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
+    const traffic = await evidence.traffic(service);
+    const given = { target, nowMs, doubtedMs, lostMs, traffic, isRollingOut: doubt.rollout?.isOn === true };
+    const outages = namespace?.metadata.deletionTimestamp
+      ? []
+      : findings.flatMap((finding) => outageOf(finding, given) ?? []);
+    const isFine =
+      first.state === 'works' ||
+      first.state === 'off' ||
+      (first.state === 'doubtful' && lostMs === undefined && traffic.failures === undefined);
+    const verdict = outages.length > 0 ? outages.map(causeOf).join() : isFine ? 'fine' : 'undecided';
+    if (doubt.verdict?.text !== verdict) doubt.verdict = { text: verdict, sinceMs: nowMs };
+    const confirmedMs =
+      doubt.verdict.sinceMs + confirmMs[verdict === 'fine' ? 'recovery' : isService ? 'Service' : 'workload'];
+    if (nowMs < confirmedMs) {
+      doubt.dueMs = Math.min(doubt.dueMs, confirmedMs);
+      return;
+    }
+    for (const outage of outages) await this.#tell(doubt, outage, evidence);
+    if (verdict !== 'fine') return;
+    if (told !== undefined) await this.#end(doubt, told, first, evidence);
+    if (nowMs > doubt.newsMs + trafficMs) this.#doubts.delete(subjectOf(target));
+  }
+
+  async #tell(doubt: Doubt, outage: Outage, evidence: Evidence): Promise<void> {
+    const { changes, links } = outage.finding;
+    const { causes = [], objects = [] } = doubt.told ?? {};
+    if (doubt.told !== undefined && (changes.length === 0 || causes.includes(causeOf(outage)))) return;
+    const isExercise = (await evidence.list('Namespace')).some(
+      ({ metadata }) => metadata.labels?.[exerciseLabel],
+    );
+    for (const step of failingSteps(outage, isExercise)) this.#parts.telemetry.tracer.step(step);
+    const edited = [...changes, ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet')].map(
+      ({ kind, namespace, name }) => ({ kind, namespace, name }),
+    );
+    doubt.told = {
+      causes: [...causes, causeOf(outage)].slice(-roundMax),
+      objects: [...objects, ...edited].slice(-roundMax),
+      changedMs: Math.max(outage.sinceMs, ...changes.map(({ timeMs }) => timeMs)),
+    };
+    this.#parts.store({ timeMs: evidence.nowMs, target: doubt.target, told: doubt.told });
+  }
+
+  async #end(doubt: Doubt, told: Told, finding: Finding, evidence: Evidence): Promise<void> {
+    const { target } = doubt;
+    const { endpoints, traffic, telemetry, store } = this.#parts;
+    const service = `${target.namespace}/${target.name}`;
+    const backMs = endpoints.of(service).findLast((_point, at, all) => all[at - 1]?.ready === 0)?.timeMs ?? 0;
+    const servedMs =
+      target.kind === 'Service' && finding.state !== 'off'
+        ? Math.max(backMs, traffic.of(service).failedMs ?? 0)
+        : 0;
+    const timeMs = Math.max(told.changedMs + 2, servedMs > told.changedMs ? servedMs : doubt.newsMs);
+    const change = await lastChange(evidence, told.objects);
+    const mending =
+      change && change.timeMs > told.changedMs && change.timeMs <= (doubt.verdict?.sinceMs ?? 0)
+        ? change
+        : undefined;
+    for (const step of recoveredSteps(target, finding, timeMs, mending)) telemetry.tracer.step(step);
+    doubt.told = undefined;
+    store({ timeMs: evidence.nowMs, target });
+  }
+}
+
+function causeOf({ finding }: Outage): string {
+  return `cause ${finding.changes.at(-1)?.timeMs}`;
+}

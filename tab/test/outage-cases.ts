@@ -1,0 +1,158 @@
+/** Each case has a namespace of its name, with the application below. `K` stands for `kubectl -n NAME`. */
+export interface OutageCase {
+  readonly change: string;
+  /** The argument of `why`. Default: service/web. */
+  readonly ask?: string;
+  /** Both `why` and the story contain these texts. Empty: it is no incident. */
+  readonly tells: readonly string[];
+  /** The outage shows only if a client connects. */
+  readonly needsClient?: true;
+}
+
+const apply = (apiVersion: string, kind: string, name: string, rest: object) =>
+  `echo '${JSON.stringify({ apiVersion, kind, metadata: { name }, ...rest })}' | K apply -f -`;
+const patch = (object: string, spec: object) => `K patch ${object} -p '${JSON.stringify({ spec })}'`;
+const pod = (spec: object) => patch('deployment web', { template: { spec } });
+const container = (fields: object) => pod({ containers: [{ name: 'web', ...fields }] });
+const policy = (spec: object) => apply('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec });
+const deletePods = 'sleep 2; K delete pods -l app=web --wait=false';
+const labels = { app: 'web' };
+const wrongSelector = patch('service web', { selector: { app: 'wbe' } });
+const wrongImage = 'K set image deployment/web web=missing:2';
+const selectorChange = 'spec.selector: {"app":"web"} -> {"app":"wbe"}';
+const imageChange = 'image: "kubelab/echo" -> "missing:2"';
+const web = {
+  name: 'web',
+  image: 'kubelab/echo',
+  imagePullPolicy: 'Never',
+  ports: [{ name: 'http', containerPort: 8080 }],
+  env: [{ name: 'WORD', valueFrom: { secretKeyRef: { name: 'keys', key: 'word' } } }],
+  volumeMounts: [{ name: 'settings', mountPath: '/settings' }],
+};
+
+export const application = [
+  'K create configmap settings --from-literal=color=red',
+  'K create secret generic keys --from-literal=word=swordfish',
+  apply('apps/v1', 'Deployment', 'web', {
+    spec: {
+      strategy: { type: 'Recreate' },
+      selector: { matchLabels: labels },
+      template: {
+        metadata: { labels },
+        spec: {
+          terminationGracePeriodSeconds: 1,
+          containers: [web],
+          volumes: [{ name: 'settings', configMap: { name: 'settings' } }],
+        },
+      },
+    },
+  }),
+  'K expose deployment web --port=80 --target-port=8080',
+].join('; ');
+
+const webhook = {
+  name: 'check.example.com',
+  admissionReviewVersions: ['v1'],
+  sideEffects: 'None',
+  clientConfig: { service: { namespace: 'webhook', name: 'nobody' } },
+  namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'webhook' } },
+  rules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }],
+};
+
+export const outageCases: Readonly<Record<string, OutageCase>> = {
+  selector: { change: `${wrongSelector}; K label service web team=a`, tells: [selectorChange] },
+  port: {
+    change: patch('service web', { ports: [{ port: 80, targetPort: 8081 }] }),
+    tells: ['targetPort: 8080 -> 8081'],
+    needsClient: true,
+  },
+  'port-name': {
+    change: patch('service web', { ports: [{ port: 80, targetPort: 'htp' }] }),
+    tells: ['targetPort: 8080 -> "htp"'],
+  },
+  'port-gone': {
+    change: `${patch('service web', { ports: [{ port: 81, targetPort: 8080 }] })} --type=merge`,
+    tells: ['port: 80 -> 81'],
+    needsClient: true,
+  },
+  image: {
+    change: `${wrongImage}; ${container({ env: [{ name: 'HARMLESS', value: '1' }] })}`,
+    tells: [imageChange],
+  },
+  rolling: {
+    change: `${patch('deployment web', { strategy: { type: 'RollingUpdate' } })}; ${wrongImage}`,
+    ask: 'deploy/web',
+    tells: [imageChange, 'rollout'],
+  },
+  command: {
+    change: container({ command: ['no-such-program'] }),
+    tells: ['command: (not set) -> ["no-such-program"]'],
+  },
+  crash: {
+    change: container({ image: 'busybox', imagePullPolicy: 'IfNotPresent', command: ['sh', '-c', 'exit 3'] }),
+    tells: ['exit code 3', '"exit 3"]'],
+  },
+  probe: {
+    change: container({ readinessProbe: { tcpSocket: { port: 81 }, periodSeconds: 2 } }),
+    tells: ['Readiness probe failed', 'port: (not set) -> 81'],
+  },
+  liveness: {
+    change: container({ livenessProbe: { tcpSocket: { port: 81 }, periodSeconds: 1 } }),
+    tells: ['Liveness probe failed', 'port: (not set) -> 81'],
+  },
+  resources: {
+    change: container({ resources: { requests: { cpu: '500' } } }),
+    tells: ['Insufficient cpu', 'cpu: (not set) -> "500"'],
+  },
+  placement: {
+    change: pod({ nodeSelector: { disk: 'ssd' } }),
+    tells: ['nodeSelector: (not set) -> {"disk":"ssd"}'],
+  },
+  config: {
+    change: `K delete configmap settings; ${deletePods}`,
+    tells: ['deletes ConfigMap config/settings'],
+  },
+  'secret-key': {
+    change: `K patch secret keys -p '{"data":{"word":null}}'; ${deletePods}`,
+    tells: ['has no key word', 'data.word: (not kept) -> (not set)'],
+  },
+  'secret-name': {
+    change: container({ envFrom: [{ secretRef: { name: 'other' } }] }),
+    tells: ['other does not exist', 'secretRef.name: (not set) -> "other"'],
+  },
+  claim: {
+    change: pod({ volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }),
+    tells: ['claim/data does not exist', 'claimName: (not set) -> "data"'],
+  },
+  quota: {
+    change: `${apply('v1', 'ResourceQuota', 'none', { spec: { hard: { pods: '0' } } })}; ${deletePods}`,
+    tells: ['creates ResourceQuota quota/none', 'spec.hard.pods: "0"'],
+  },
+  policy: { change: policy({ podSelector: {} }), tells: ['creates NetworkPolicy policy/deny'] },
+  'policy-peer': {
+    change: policy({
+      podSelector: {},
+      ingress: [{ from: [{ podSelector: { matchLabels: { app: 'other' } } }] }],
+    }),
+    tells: ['creates NetworkPolicy policy-peer/deny'],
+    needsClient: true,
+  },
+  webhook: {
+    change: `${apply('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'check', { webhooks: [webhook] })}; ${deletePods}`,
+    tells: ['failed calling webhook', 'creates ValidatingWebhookConfiguration check'],
+  },
+  zero: {
+    change: 'K scale deployment web --replicas=0',
+    tells: ['spec.replicas: 1 -> 0'],
+    needsClient: true,
+  },
+  two: { change: `${wrongSelector}; ${wrongImage}`, tells: [selectorChange, imageChange] },
+  good: {
+    change: container({ readinessProbe: { tcpSocket: { port: 8080 }, initialDelaySeconds: 8 } }),
+    tells: [],
+    needsClient: true,
+  },
+  job: { change: 'K create job once --image=busybox -- true', ask: 'job/once', tells: [] },
+  deletion: { change: 'K delete deployment web', tells: [], needsClient: true },
+  unused: { change: 'K scale deployment web --replicas=0', tells: [] },
+};

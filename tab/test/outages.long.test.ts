@@ -1,0 +1,116 @@
+import type { IncidentSummary } from '@kubelab/history/incidents';
+import t from 'tap';
+import { application, outageCases } from './outage-cases.js';
+import { pass, shell, startRun } from './support.js';
+
+const run = await startRun();
+const sh = async (line: string, namespace = 'default') =>
+  (await shell(run, line.replaceAll('K ', `kubectl -n ${namespace} `))).output;
+const cases = Object.entries(outageCases);
+
+async function incidentsIn(namespace: string): Promise<IncidentSummary[]> {
+  const all: IncidentSummary[] = JSON.parse(await sh('kubelab incidents -o json'));
+  return all.filter(({ title }) => title.includes(` ${namespace}/`));
+}
+
+async function storiesIn(namespace: string): Promise<string> {
+  let text = '';
+  for (const { id } of await incidentsIn(namespace)) text += await sh(`kubelab incidents ${id} --all`);
+  if (process.env.SHOW) console.error(text);
+  return text.replace(/\s+/g, ' ');
+}
+
+t.test('why and the story name the same change, and orderly work is no incident', async (t) => {
+  for (const [name, { needsClient }] of cases) {
+    await sh(`kubectl create namespace ${name}; sleep 0.1; ${application}`, name);
+    if (needsClient)
+      await sh(
+        `K run client --image=busybox -- sh -c 'sleep 3; while true; do wget -qO /dev/null web; sleep 1; done'`,
+        name,
+      );
+  }
+  await pass(run, 6_000);
+  for (const [name, { change }] of cases) await sh(change, name);
+  await pass(run, 18_000);
+  for (const [name, { tells, ask = 'service/web' }] of cases) {
+    const why = await sh(`kubelab why ${ask} -n ${name}`);
+    if (process.env.SHOW) console.error(`=== ${name}\n${why}`);
+    const story = await storiesIn(name);
+    if (name !== 'two')
+      t.equal((await incidentsIn(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
+    for (const text of tells) for (const told of [why, story]) t.match(told, text, `${name}: ${text}`);
+    t.notMatch(
+      why + story,
+      /swordfish|c3dvcmRmaXNo|HARMLESS|labels\.team/,
+      `${name}: no secret, no other change`,
+    );
+  }
+});
+
+t.test('the other forms of why lead to the cause, in the namespace of the context', async (t) => {
+  await sh('kubectl config set-context --current --namespace=image');
+  const pod = await sh('kubectl get pods -o jsonpath={.items[0].metadata.name}');
+  t.match(await sh(`kubelab why ${pod}`), /was scheduled.*cannot get the image.*kubernetes-admin changes/s);
+  t.match(
+    await sh('kubelab why good/client --to service/web --to-namespace webhook'),
+    /cannot connect.*creates Validating/s,
+  );
+  t.match(await sh('kubelab why service/web -n deletion'), /deletes Deployment deletion\/web/);
+  t.match(
+    await sh('kubectl cordon node-1; sleep 1; kubelab why node/node-1; kubectl uncordon node-1'),
+    /unschedulable: \(not set\) -> true/,
+  );
+  t.match(await sh('kubelab logs --grep check.example.com'), /a pod cannot be created/);
+});
+
+t.test('an outage ends with its repair, also after a restart of history-0', async (t) => {
+  t.match(
+    await sh('kubelab stop history-0; kubelab why service/web -n selector'),
+    /which no pod has.*cannot be read/s,
+  );
+  await sh(
+    `kubelab start history-0; K patch service web -p '{"spec":{"selector":{"app":"web"}}}'`,
+    'selector',
+  );
+  await sh('K delete service web', 'port-name');
+  await pass(run, 10_000);
+  for (const [name, state] of Object.entries({
+    selector: 'resolved',
+    'port-name': 'resolved',
+    port: 'ongoing',
+    image: 'ongoing',
+  }))
+    t.same(
+      (await incidentsIn(name)).map((incident) => incident.state),
+      [state],
+      name,
+    );
+  t.match(await storiesIn('selector'), '{"app":"wbe"} -> {"app":"web"}');
+});
+
+t.test('in an exercise only why tells the cause', async (t) => {
+  await sh(
+    `kubectl label namespace job kubelab.dev/exercise=true; ${outageCases.selector?.change}; sleep 5`,
+    'job',
+  );
+  const story = await storiesIn('job');
+  t.match(story, 'kubelab why service/web -n job');
+  t.notMatch(story, /wbe/);
+  t.match(await sh('kubelab why service/web -n job'), /wbe/);
+});
+
+t.test('status shows Services without endpoints, and whether the API serves', async (t) => {
+  t.match(await shell(run, 'kubelab status'), {
+    code: 0,
+    output: /Service claim\/web has no ready endpoint/,
+  });
+  t.match(await sh('kubelab stop dns-0 nothing'), /has no nothing/);
+  t.match(
+    await sh('kubelab stop dns-1 active scheduler; kubelab status'),
+    /degraded but serving; not ready: [\w-]+, [\w-]+\n/,
+  );
+  t.match(
+    await sh('kubelab stop etcd-raft-0 etcd-raft-1; kubelab status'),
+    /no majority.*start etcd-raft-0 etcd-raft-1/,
+  );
+});

@@ -6,7 +6,11 @@ import { pass, shell, startRun } from './support.js';
 const run = await startRun();
 const sh = async (line: string, namespace = 'default') =>
   (await shell(run, line.replaceAll('K ', `kubectl -n ${namespace} `))).output;
-const cases = Object.entries(outageCases);
+/** The later tests need these cases. `KUBELAB_OUTAGES=all` runs the others, too. */
+const sample = ['selector', 'port', 'image', 'webhook', 'good', 'deletion'];
+const cases = Object.entries(outageCases).filter(
+  ([name]) => process.env.KUBELAB_OUTAGES === 'all' || sample.includes(name),
+);
 
 async function incidentsIn(namespace: string): Promise<IncidentSummary[]> {
   const all: IncidentSummary[] = JSON.parse(await sh('kubelab incidents -o json'));
@@ -16,7 +20,6 @@ async function incidentsIn(namespace: string): Promise<IncidentSummary[]> {
 async function storiesIn(namespace: string): Promise<string> {
   let text = '';
   for (const { id } of await incidentsIn(namespace)) text += await sh(`kubelab incidents ${id} --all`);
-  if (process.env.SHOW) console.error(text);
   return text.replace(/\s+/g, ' ');
 }
 
@@ -34,7 +37,6 @@ t.test('why and the story name the same change, and orderly work is no incident'
   await pass(run, 18_000);
   for (const [name, { tells, ask = 'service/web' }] of cases) {
     const why = await sh(`kubelab why ${ask} -n ${name}`);
-    if (process.env.SHOW) console.error(`=== ${name}\n${why}`);
     const story = await storiesIn(name);
     if (name !== 'two')
       t.equal((await incidentsIn(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
@@ -72,11 +74,11 @@ t.test('an outage ends with its repair, also after a restart of history-0', asyn
     `kubelab start history-0; K patch service web -p '{"spec":{"selector":{"app":"web"}}}'`,
     'selector',
   );
-  await sh('K delete service web', 'port-name');
+  await sh('K delete service web', 'webhook');
   await pass(run, 10_000);
   for (const [name, state] of Object.entries({
     selector: 'resolved',
-    'port-name': 'resolved',
+    webhook: 'resolved',
     port: 'ongoing',
     image: 'ongoing',
   }))
@@ -90,19 +92,19 @@ t.test('an outage ends with its repair, also after a restart of history-0', asyn
 
 t.test('in an exercise only why tells the cause', async (t) => {
   await sh(
-    `kubectl label namespace job kubelab.dev/exercise=true; ${outageCases.selector?.change}; sleep 5`,
-    'job',
+    `kubectl label namespace good kubelab.dev/exercise=true; ${outageCases.selector?.change}; sleep 5`,
+    'good',
   );
-  const story = await storiesIn('job');
-  t.match(story, 'kubelab why service/web -n job');
+  const story = await storiesIn('good');
+  t.match(story, 'kubelab why service/web -n good');
   t.notMatch(story, /wbe/);
-  t.match(await sh('kubelab why service/web -n job'), /wbe/);
+  t.match(await sh('kubelab why service/web -n good'), /wbe/);
 });
 
 t.test('status shows Services without endpoints, and whether the API serves', async (t) => {
   t.match(await shell(run, 'kubelab status'), {
     code: 0,
-    output: /Service claim\/web has no ready endpoint/,
+    output: /Service image\/web has no ready endpoint/,
   });
   t.match(await sh('kubelab stop dns-0 nothing'), /has no nothing/);
   t.match(

@@ -153,6 +153,22 @@ t.test('a replacement moves from the place of the lost pod, once it has a node',
   t.same(movesAt(120_000, db, pod('web-d', 'node-1')), [], 'scaled up long after it was scaled down');
 });
 
+t.test('scaling to zero and back replaces no pod, and empties the Service for a while', async (t) => {
+  const moves = new PodMoves();
+  const first = pod('web-a', 'node-1');
+  const scaledTo = (desired: number, ...pods: PodCell[]) =>
+    moves.look(pods, 0, [{ uid: first.owner, desired }]).length;
+  t.same([scaledTo(1, first), scaledTo(0), scaledTo(1, pod('web-b', 'node-2'))], [0, 0, 0]);
+  t.equal(scaledTo(1, pod('web-c', 'node-1')), 1, 'a lost pod is replaced');
+  const seen = new Happenings();
+  for (const [at, serves] of [false, true, false, true].entries())
+    seen.services(new Map([['a/web', serves]]), at * 2_500);
+  t.same(linesOf(seen), [
+    '5000 Service a/web loses its last ready pod',
+    '7500 Service a/web has a pod again after 2.5 s',
+  ]);
+});
+
 t.test('pods are grouped by workload, and shrink when they are many', async (t) => {
   const many = (count: number) => Array.from({ length: count }, (_, at) => pod(`web-${at}`, 'node-1'));
   const groups = groupsOf([pod('db-0', 'node-1'), ...many(2)]);

@@ -11,7 +11,7 @@ interface TraceOptions {
   readonly kind?: string;
   readonly about?: string;
   readonly limit?: number;
-  readonly namespace: string;
+  readonly namespace?: string;
   readonly all: boolean;
   readonly output: 'text' | 'json';
 }
@@ -74,7 +74,10 @@ export const addTrace: AddCommands = (program, host, data, withCode) => {
     .description('apply manifests, wait until they are ready, and show the work of each component')
     .requiredOption('-f, --filename <file>', 'file with manifests; - reads standard input')
     .option('--timeout <seconds>', 'how long to wait', wholeNumber, 60)
-    .option('-n, --namespace <name>', 'namespace for manifests without one', 'default')
+    .option(
+      '-n, --namespace <name>',
+      "namespace for manifests without one (default: that of kubectl's context)",
+    )
     .option('--all', 'show every span: Raft, admission, Events, and work without effect', false)
     .addOption(outputOption('text'))
     .addHelpText(
@@ -87,7 +90,8 @@ export const addTrace: AddCommands = (program, host, data, withCode) => {
     )
     .action(async ({ filename: file, timeout, ...options }: ApplyOptions) => {
       const { traceApply } = await import('./trace-apply.js');
-      await withCode(traceApply(host, data(), { ...options, file, timeoutMs: timeout * 1_000 }));
+      const namespace = await chosenNamespace(host, data(), options.namespace);
+      await withCode(traceApply(host, data(), { ...options, namespace, file, timeoutMs: timeout * 1_000 }));
     });
   addRecording(command, host, data, withCode);
 };

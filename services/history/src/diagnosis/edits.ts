@@ -1,4 +1,4 @@
-import { isKubeObject, type KubeObject } from '@kubelab/api';
+import { deepEqual, isKubeObject, type KubeObject } from '@kubelab/api';
 import type { ChangeRecord, Edit } from '@kubelab/history/changes';
 import { timeOf } from './findings.js';
 import { countsOf, is, isComplete, isReady, isWorkload } from './workload-state.js';
@@ -6,12 +6,17 @@ import { countsOf, is, isComplete, isReady, isWorkload } from './workload-state.
 /** Pairs each write with the state that it replaced. `records` are in the order of their revisions. */
 export function editsIn(records: readonly ChangeRecord[], nowMs: number): Edit[] {
   const states = new Map<number | undefined, KubeObject | undefined>();
-  for (const { revision, previous, object } of records) {
+  const latest = new Map<string, KubeObject>();
+  /** Writes of the status that show another spec: an edit before them is lost. */
+  const afterLoss = new Set<number>();
+  for (const { revision, previous, uid, object } of records) {
     // A heartbeat has no object, and leaves it as it was.
     if (!isKubeObject(object)) states.set(revision, states.get(previous));
     else {
       const { managedFields: _, ...metadata } = object.metadata;
       states.set(revision, { ...object, metadata });
+      if (!states.has(previous) && !deepEqual(latest.get(uid)?.spec, object.spec)) afterLoss.add(revision);
+      latest.set(uid, object);
     }
   }
   const edits: Edit[] = [];
@@ -21,7 +26,8 @@ export function editsIn(records: readonly ChangeRecord[], nowMs: number): Edit[]
     const { uid, type, timeMs } = change;
     const state = states.get(change.revision);
     const { endMs, workedMs } = later.get(uid) ?? { endMs: nowMs, workedMs: 0 };
-    const isEdit = change.subresource !== 'status' && heartbeats === undefined;
+    const isEdit =
+      (change.subresource !== 'status' || afterLoss.has(change.revision)) && heartbeats === undefined;
     const before = type === 'deleted' ? state : states.get(change.previous);
     if (isEdit) edits.push({ change, before, after: type === 'deleted' ? undefined : state, workedMs });
     if (works(state)) later.set(uid, { endMs, workedMs: Math.max(workedMs, endMs - timeMs, 1) });

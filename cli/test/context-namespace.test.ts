@@ -1,0 +1,14 @@
+import t from 'tap';
+import { namespaceIn } from '../src/kubeconfig/context-namespace.js';
+
+const config = (server: string, namespace?: string) => ({
+  'current-context': server,
+  contexts: [{ name: server, context: { cluster: server, namespace } }],
+  clusters: [{ name: server, cluster: { server } }],
+});
+
+t.test('only a context of this cluster chooses the namespace', async (t) => {
+  t.equal(namespaceIn([undefined, config('here', 'shop'), config('there', 'prod')], config('here')), 'shop');
+  t.equal(namespaceIn([config('there', 'prod')], config('here')), 'default');
+  t.equal(namespaceIn([{ contexts: 3 }], config('here', 'own')), 'own');
+});

@@ -1,0 +1,59 @@
+import type { ChangeRecord } from '@kubelab/history/changes';
+import t from 'tap';
+import { blame } from '../src/diagnosis/blame.js';
+import { editsIn } from '../src/diagnosis/edits.js';
+import { fieldTexts } from '../src/diagnosis/words.js';
+
+const web = { kind: 'Deployment', namespace: 'shop', name: 'web' };
+
+/** Without `ready` it is an edit, and otherwise a write of the status. Revisions are a minute apart. */
+function write(revision: number, args: string, ready?: number): ChangeRecord {
+  const object = {
+    apiVersion: 'apps/v1',
+    kind: web.kind,
+    metadata: web,
+    spec: { args },
+    status: { readyReplicas: ready, updatedReplicas: 1 },
+  };
+  return {
+    ...web,
+    group: 'apps',
+    resource: 'deployments',
+    uid: '1',
+    revision,
+    previous: revision - 1,
+    timeMs: revision * 60_000,
+    type: revision === 1 ? 'created' : 'updated',
+    user: 'ann',
+    manager: '',
+    verb: 'patch',
+    subresource: ready === undefined ? '' : 'status',
+    instance: 'apiserver-0',
+    object,
+  };
+}
+
+async function blamed(...records: ChangeRecord[]): Promise<string[]> {
+  const nowMs = 600_000;
+  const evidence = {
+    nowMs,
+    list: async () => [],
+    edits: async () => editsIn(records, nowMs),
+    traffic: async () => ({}),
+  };
+  return (await blame(evidence, { ...web, fields: /args/ })).flatMap(fieldTexts);
+}
+
+t.test('an edit is blamed only if nothing has worked since, and no write is lost', async (t) => {
+  const past = [write(1, 'a'), write(2, 'a', 1), write(3, 'b')];
+  t.same(await blamed(...past, write(4, 'b', 0)), ['spec.args: "a" -> "b"']);
+  t.same(await blamed(...past, write(4, 'b', 1), write(5, 'b', 0)), [], 'it worked afterwards');
+  t.same(await blamed(...past, write(5, 'c')), [], 'the state before the last edit is lost');
+  t.same(await blamed(...past, write(5, 'c', 0)), [], 'the last edit is lost');
+});
+
+t.test('passwords in URLs and flags are hidden', async (t) => {
+  t.same(await blamed(write(1, 'pg://ann:one@db'), write(2, '--password=two')), [
+    'spec.args: "pg://ann:(not kept)@db" -> "--password=(not kept)"',
+  ]);
+});

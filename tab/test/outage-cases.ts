@@ -148,7 +148,9 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
   },
   two: { change: `${wrongSelector}; ${wrongImage}`, tells: [selectorChange, imageChange] },
   good: {
-    change: container({ readinessProbe: { tcpSocket: { port: 8080 }, initialDelaySeconds: 8 } }),
+    change: container({
+      readinessProbe: { tcpSocket: { port: 8080 }, initialDelaySeconds: 5, periodSeconds: 1 },
+    }),
     tells: [],
     needsClient: true,
   },

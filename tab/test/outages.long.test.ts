@@ -28,13 +28,13 @@ t.test('why and the story name the same change, and orderly work is no incident'
     await sh(`kubectl create namespace ${name}; sleep 0.1; ${application}`, name);
     if (needsClient)
       await sh(
-        `K run client --image=busybox -- sh -c 'sleep 3; while true; do wget -qO /dev/null web; sleep 1; done'`,
+        `K run client --image=busybox -- sh -c 'sleep 1; while true; do wget -qO /dev/null web; sleep 1; done'`,
         name,
       );
   }
-  await pass(run, 6_000);
+  await pass(run, 3_000);
   for (const [name, { change }] of cases) await sh(change, name);
-  await pass(run, 18_000);
+  await pass(run, cases.length > sample.length ? 18_000 : 7_000);
   for (const [name, { tells, ask = 'service/web' }] of cases) {
     const why = await sh(`kubelab why ${ask} -n ${name}`);
     const story = await storiesIn(name);
@@ -74,8 +74,8 @@ t.test('an outage ends with its repair, also after a restart of history-0', asyn
     `kubelab start history-0; K patch service web -p '{"spec":{"selector":{"app":"web"}}}'`,
     'selector',
   );
-  await sh('K delete service web', 'webhook');
-  await pass(run, 10_000);
+  await sh('K delete service,deployment web', 'webhook');
+  await pass(run, 6_000);
   for (const [name, state] of Object.entries({
     selector: 'resolved',
     webhook: 'resolved',
@@ -92,7 +92,7 @@ t.test('an outage ends with its repair, also after a restart of history-0', asyn
 
 t.test('in an exercise only why tells the cause', async (t) => {
   await sh(
-    `kubectl label namespace good kubelab.dev/exercise=true; ${outageCases.selector?.change}; sleep 5`,
+    `kubectl label namespace good kubelab.dev/exercise=true; ${outageCases.selector?.change}; sleep 3`,
     'good',
   );
   const story = await storiesIn('good');

@@ -53,11 +53,16 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   // The pod might fit on the node that has failed, so no change is blamed.
   if (failure !== undefined) return because(ref, text, failure);
   const fields = reasons.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
+  const own =
+    fields === ''
+      ? []
+      : await blame(evidence, { ...source, fields: new RegExp(fields), only: isNoScaleDown });
+  if (own.length > 0) return finding('broken', ref, text, own);
   const closed = nodes.filter((node) => !admits(node)).slice(0, nodesMax);
+  const did = made((state) => !admits(state));
   const changes = await blame(
     evidence,
-    ...(fields === '' ? [] : [{ ...source, fields: new RegExp(fields), only: isNoScaleDown }]),
-    ...closed.map((node) => ({ ...refOf(node), did: made((state) => !admits(state)) })),
+    ...closed.map((node) => ({ ...refOf(node), did, isInferred: nodes.some(admits) })),
   );
   return finding('broken', ref, text, changes);
 }

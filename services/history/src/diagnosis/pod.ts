@@ -30,7 +30,9 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
     const wanted = { kind: 'Node', namespace: '', name: spec.nodeName };
     const node = await get(evidence, 'Node', wanted);
     const failure = node === undefined ? await diagnoseMissing(evidence, wanted, source) : nodeFailure(node);
-    if (failure !== undefined) return because(ref, `is on ${spec.nodeName}`, failure);
+    const isMisnamed = failure?.changes.some(({ kind }) => kind !== 'Node');
+    if (failure !== undefined)
+      return because(ref, `is on ${spec.nodeName}`, isMisnamed ? failure : { ...failure, isFault: true });
   }
   if (metadata.deletionTimestamp)
     return finding(

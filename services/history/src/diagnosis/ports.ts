@@ -1,7 +1,7 @@
 import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
 import { blame } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
-import { finding, refOf } from './findings.js';
+import { conditionOf, finding, refOf, timeOf } from './findings.js';
 import { is, sourceOf } from './workload-state.js';
 
 /** Connections are taken to stop because of a change if the last one is this close to it. */
@@ -45,6 +45,9 @@ export async function diagnoseTargetPorts(
   if (odd === undefined && refusedMs === undefined) return undefined;
   const since = (slackMs: number) =>
     unnamed || (ports.length > 1 && odd) ? 0 : Math.min(succeededMs, refusedMs ?? succeededMs) - slackMs;
+  const haveServed = pods.every(
+    (own) => succeededMs > timeOf(conditionOf(own, 'Ready')?.lastTransitionTime) + sameMomentMs,
+  );
   const changes = await blame(
     evidence,
     {
@@ -58,7 +61,7 @@ export async function diagnoseTargetPorts(
     {
       ...refOf(await sourceOf(evidence, pod)),
       fields: odd ? /\.ports\[/ : /\]\.(image$|command|args|env)/,
-      sinceMs: since(rolloutMs),
+      sinceMs: haveServed && !odd ? evidence.nowMs : since(rolloutMs),
       clearedAfterMs: Number.POSITIVE_INFINITY,
       creation: 'never',
       isInferred: !odd,
@@ -69,7 +72,7 @@ export async function diagnoseTargetPorts(
   const hint = `they declare ${declared.join(', ') || 'no port'}`;
   if (unnamed) return finding('broken', ref, `${leads}, but ${hint}`, last);
   if (refusedMs !== undefined)
-    return finding('broken', ref, `${leads}, where no connection is accepted${odd ? `; ${hint}` : ''}`, last);
+    return finding('broken', ref, `${leads}, and connections to it fail${odd ? `; ${hint}` : ''}`, last);
   // A program may listen at a port that it does not declare.
   const hasWorked = succeededMs > (last[0]?.timeMs ?? 0) + sameMomentMs;
   return hasWorked ? undefined : finding('doubtful', ref, `${leads}, but ${hint}`, last);

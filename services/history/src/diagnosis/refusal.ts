@@ -1,8 +1,10 @@
-import { isObject, type KubeObject } from '@kubelab/api';
+import type { ValidatingWebhook } from '@kubelab/api';
 import { blame, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange, Ref } from './contract.js';
+import { get } from './findings.js';
 import { referenceTo } from './missing.js';
 import { isNoScaleDown } from './placement.js';
+import { selects } from './workload-state.js';
 
 const rule = (kind: string, namespace: string, name: string | undefined, fields: RegExp): Suspect => ({
   kind,
@@ -23,9 +25,15 @@ const template = (source: Ref): Suspect => ({
   isInferred: true,
 });
 
+function hookIn(
+  configuration: Readonly<Record<string, unknown>> | undefined,
+  name: string,
+): ValidatingWebhook | undefined {
+  const hooks: ValidatingWebhook[] = Array.isArray(configuration?.webhooks) ? configuration.webhooks : [];
+  return hooks.find((hook) => hook.name === name);
+}
+
 function webhooks(hook: string): Suspect[] {
-  const hasHook = (object: KubeObject | undefined) =>
-    Array.isArray(object?.webhooks) && object.webhooks.some((item) => isObject(item) && item.name === hook);
   return ['Validating', 'Mutating'].map((type) => ({
     ...rule(
       `${type}WebhookConfiguration`,
@@ -35,7 +43,7 @@ function webhooks(hook: string): Suspect[] {
     ),
     only: ({ field, old }) =>
       field.includes(`[${hook}]`) && (old !== undefined || /url$|service$|Policy$/.test(field)),
-    did: (_before, after) => hasHook(after),
+    did: (_before, after) => hookIn(after, hook) !== undefined,
   }));
 }
 
@@ -46,7 +54,6 @@ const missing = (kind: string, isNamespaced: boolean) => (source: Ref, name: str
 
 /** The messages of admission. The first group is the name of the object that decides. */
 const refusals: readonly (readonly [RegExp, (source: Ref, name: string) => Suspect[]])[] = [
-  [/failed calling webhook "([^"]+)"/, (_source, name) => webhooks(name)],
   [/admission webhook "([^"]+)"/, (source, name) => [...webhooks(name), template(source)]],
   [
     /(?:exceeded|failed) quota: ([^,:]+)/,
@@ -79,9 +86,33 @@ export async function blameRefusal(
   message: string,
   source: Ref,
 ): Promise<ObjectChange[] | undefined> {
+  const [, hook] = /failed calling webhook "([^"]+)"/.exec(message) ?? [];
+  if (hook !== undefined) return blameUnreachable(evidence, hook);
   for (const [pattern, suspects] of refusals) {
     const match = pattern.exec(message);
     if (match !== null) return blame(evidence, ...suspects(source, match[1] ?? ''));
   }
   return message.includes('is forbidden') ? [] : undefined;
+}
+
+/** Blames a later change that took a webhook's server away, or else its configuration. */
+async function blameUnreachable(evidence: Evidence, hook: string): Promise<ObjectChange[]> {
+  const configured = (await blame(evidence, ...webhooks(hook))).at(-1);
+  if (configured === undefined) return [];
+  const server = hookIn((await evidence.edits(configured)).at(-1)?.after, hook)?.clientConfig.service;
+  if (server === undefined) return [configured];
+  const service = await get(evidence, 'Service', server);
+  const later = {
+    namespace: server.namespace,
+    fields: /^spec/,
+    sinceMs: configured.timeMs,
+    creation: 'never',
+    isInferred: true,
+  } as const;
+  const changes = await blame(
+    evidence,
+    { ...later, kind: 'Service', name: server.name },
+    { ...later, kind: 'Deployment', did: (before) => selects(service, before) },
+  );
+  return [configured, ...changes.slice(-1)];
 }

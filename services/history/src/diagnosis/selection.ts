@@ -1,19 +1,11 @@
-import { type KubeObject, labelSelectorText, matchesSelector, type Service } from '@kubelab/api';
+import { type KubeObject, labelSelectorText, type Service } from '@kubelab/api';
 import { isOver } from '@kubelab/network-policy';
 import { blame, made, type Suspect } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { finding, refOf, worst } from './findings.js';
 import { diagnosePods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
-import { controllerOf, is, isWorkload, templateOf, workloadKinds } from './workload-state.js';
-
-const labelsOf = (object: KubeObject | undefined) => templateOf(object)?.metadata?.labels ?? {};
-
-/** Whether a Service selects a pod, or the pods of a workload. */
-export function selects(service: KubeObject | undefined, object: KubeObject | undefined): boolean {
-  const matchLabels = (is('Service', service) && service.spec?.selector) || {};
-  return Object.keys(matchLabels).length > 0 && matchesSelector({ matchLabels }, labelsOf(object));
-}
+import { controllerOf, isWorkload, labelsOf, selects, workloadKinds } from './workload-state.js';
 
 /** Explains why a Service has no ready pod. Further findings would remain if the first were mended. */
 export async function diagnoseSelection(evidence: Evidence, service: Service): Promise<Finding[]> {

@@ -5,11 +5,14 @@ import { readyCount } from './endpoints.js';
 import { because, conditionOf, finding, refOf, timeOf } from './findings.js';
 import { diagnosePolicies } from './policies.js';
 import { diagnoseClosedPort, diagnoseTargetPorts } from './ports.js';
-import { diagnoseSelection, selects } from './selection.js';
-import { isReady } from './workload-state.js';
+import { diagnoseSelection } from './selection.js';
+import { isReady, selects } from './workload-state.js';
 
 /** A pod without a readiness probe gets connections before it listens. It has this long to begin. */
 const listenMs = 10_000;
+
+/** Failures are forgotten this long after the last one, unless a wrong port explains them. */
+const staleMs = 30_000;
 
 export const hasNoPod = 'has no ready pod';
 
@@ -39,14 +42,16 @@ export async function diagnoseService(evidence: Evidence, service: Service): Pro
   const traffic = await evidence.traffic(key);
   const { failures } = traffic;
   const isRefused = ready > 0 && failures !== undefined && failures.count > failures.denied;
-  const port = await diagnoseTargetPorts(
+  const isStale = failures !== undefined && evidence.nowMs - failures.toMs > staleMs;
+  const ofPorts = await diagnoseTargetPorts(
     evidence,
     service,
     pods.filter(isReady),
     traffic,
     isRefused ? failures.fromMs : undefined,
   );
-  const policy = await diagnosePolicies(evidence, service, pods, traffic);
+  const port = isRefused && isStale && ofPorts?.changes.length === 0 ? undefined : ofPorts;
+  const policy = await diagnosePolicies(evidence, service, pods, isStale ? {} : traffic);
   const failing = (cause: Finding) =>
     because(ref, cause.state === 'broken' ? 'cannot be reached' : 'may be unreachable', cause);
   if (ready === 0) {
@@ -63,8 +68,8 @@ export async function diagnoseService(evidence: Evidence, service: Service): Pro
     (await diagnoseClosedPort(evidence, service, traffic)) ?? [],
   ].flat();
   if (causes.length > 0) return causes.map(failing);
-  if (keepsFailing(traffic))
-    return [failing(finding('broken', ref, 'has endpoints that accept no connections'))];
+  if (keepsFailing(traffic) && !isStale)
+    return [failing(finding('broken', ref, 'has ready endpoints, but connections fail'))];
   return [finding('works', ref, `has ${ready} ready ${ready === 1 ? 'endpoint' : 'endpoints'}`)];
 }
 

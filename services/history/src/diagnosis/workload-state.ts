@@ -1,4 +1,4 @@
-import type { KubeObject, Pod, PodTemplateSpec } from '@kubelab/api';
+import { type KubeObject, matchesSelector, type Pod, type PodTemplateSpec } from '@kubelab/api';
 import type { Evidence, Objects } from './contract.js';
 import { conditionOf, get } from './findings.js';
 
@@ -84,8 +84,16 @@ export async function sourceOf(evidence: Evidence, object: KubeObject, levels = 
   return owner ? sourceOf(evidence, owner, levels - 1) : object;
 }
 
-export function templateOf(object: KubeObject | undefined): PodTemplateSpec | undefined {
+function templateOf(object: KubeObject | undefined): PodTemplateSpec | undefined {
   if (is('Pod', object)) return object;
   if (is('CronJob', object)) return object.spec?.jobTemplate.spec?.template;
   return object && isWorkload(object) ? object.spec?.template : undefined;
+}
+
+export const labelsOf = (object: KubeObject | undefined) => templateOf(object)?.metadata?.labels ?? {};
+
+/** Whether a Service selects a pod, or the pods of a workload. */
+export function selects(service: KubeObject | undefined, object: KubeObject | undefined): boolean {
+  const matchLabels = (is('Service', service) && service.spec?.selector) || {};
+  return Object.keys(matchLabels).length > 0 && matchesSelector({ matchLabels }, labelsOf(object));
 }

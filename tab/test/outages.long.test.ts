@@ -1,4 +1,3 @@
-import type { IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
 import { application, outageCases } from './outage-cases.js';
 import { pass, shell, startRun } from './support.js';
@@ -12,8 +11,8 @@ const cases = Object.entries(outageCases).filter(
   ([name]) => process.env.KUBELAB_OUTAGES === 'all' || sample.includes(name),
 );
 
-async function incidentsIn(namespace: string): Promise<IncidentSummary[]> {
-  const all: IncidentSummary[] = JSON.parse(await sh('kubelab incidents -o json'));
+async function incidentsIn(namespace: string) {
+  const all: { id: number; title: string; state: string }[] = JSON.parse(await sh('kubelab incidents -o json'));
   return all.filter(({ title }) => title.includes(` ${namespace}/`));
 }
 

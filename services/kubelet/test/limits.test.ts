@@ -133,6 +133,28 @@ t.test('memory limits count the private memory of a container', async (t) => {
   });
 });
 
+t.test('a pod above its shared memory limit loses its largest container', async (t) => {
+  const api = new PodApi();
+  const kubelet = await startKubelet(freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  // dd holds one block in memory while nobody reads it.
+  const containers = Object.entries({ main: 20, small: 12 }).map(([name, mebibytes]) => ({
+    name,
+    image: 'busybox',
+    command: ['sh', '-c', `dd if=/dev/zero bs=${mebibytes * mebi} count=1 | sleep 60`],
+  }));
+  const spec = { restartPolicy: 'Never', resources: { limits: { memory: '30Mi' } }, containers };
+  api.putPod({ ...shellPod('shared', ''), spec });
+  while (main(api.pod('shared'))?.state?.terminated === undefined) {
+    await kubelet.runtime.endOverMemoryLimit();
+    await world.timers.sleep(100);
+  }
+  await kubelet.runtime.endOverMemoryLimit();
+  t.equal(main(api.pod('shared'))?.state?.terminated?.reason, 'OOMKilled');
+  const runs = await kubelet.runtime.ListContainers('uid-shared');
+  t.equal(runs.find(({ name }) => name === 'small')?.state, 'CONTAINER_RUNNING');
+});
+
 t.test('a pod runs with a volume whose mountPath is a parent of its own folder', async (t) => {
   const api = new PodApi();
   const directory = freshDirectory();

@@ -27,7 +27,10 @@ export const limits: readonly Behaviour[] = [
   },
   {
     name: 'containers share the memory limit of their pod',
-    not: { cri: 'each container gets the whole limit, with a warning' },
+    not: {
+      process: 'only checked every second, without control groups',
+      cri: 'each container gets the whole limit, with a warning',
+    },
     run: async (node) => {
       const args = ['-e', 'const held = Buffer.alloc(100 << 20, 1); setInterval(() => held.length, 1000)'];
       const containers = ['a', 'b'].map((name) => ({ name, image: 'node', args }));

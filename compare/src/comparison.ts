@@ -8,6 +8,8 @@ import { Side } from './side.js';
 import { type Difference, defectOf, differences, type Transcript } from './transcript/differences.js';
 
 const savedFolder = fileURLToPath(new URL('../../../node_modules/.cache/compare', import.meta.url));
+/** Increase it when sessions record more, so that `--reuse` ignores earlier transcripts. */
+const transcriptFormat = 2;
 
 export interface ComparisonOptions {
   readonly kubectl: string;
@@ -38,6 +40,7 @@ export class Comparison {
   async run(scenario: Scenario): Promise<Outcome> {
     const { self, kubectl, reuse } = this.#options;
     const digest = createHash('sha256')
+      .update(String(transcriptFormat))
       .update((scenario.steps ?? String(scenario.run)).replace(/[\s'",;()]/g, ''))
       .digest('hex');
     const file = join(savedFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);

@@ -9,6 +9,7 @@ import type { Mirror } from './plane/mirror.js';
 import { type Transcript, timedOut } from './transcript/differences.js';
 import { Mask } from './transcript/mask.js';
 import { snapshotOf } from './transcript/snapshot.js';
+import { Writes } from './writes.js';
 
 /**
  * The quiet period must exceed the second for which Kubernetes batches changes of Jobs and EndpointSlices.
@@ -35,6 +36,7 @@ export class RecordingSession implements Session {
   readonly namespace: string;
   readonly kubelet: Kubelet;
   readonly #place: SessionPlace;
+  readonly #writes: Writes;
   readonly #mask = new Mask();
   /** Values are masked at the end, when all hashes are known. */
   readonly #records: { readonly label: string; readonly masked: () => unknown }[] = [];
@@ -43,6 +45,7 @@ export class RecordingSession implements Session {
 
   constructor(place: SessionPlace) {
     this.#place = place;
+    this.#writes = new Writes(place.api);
     this.namespace = place.namespace;
     this.kubelet = place.kubelet;
     this.#stopListening = place.mirror.listen((object) => {
@@ -50,6 +53,13 @@ export class RecordingSession implements Session {
       this.#changes += 1;
       this.#mask.learn(object);
     });
+  }
+
+  /** Records what has become of the objects that the scenario wrote. */
+  async readAgain(): Promise<void> {
+    await this.settle();
+    for (const [title, changes] of await this.#writes.readAgain())
+      this.record(`at the end, ${title}`, changes);
   }
 
   finish(): Transcript {
@@ -90,10 +100,11 @@ export class RecordingSession implements Session {
 
   async request(request: Request): Promise<Answer> {
     const { method = 'GET', path, label = `${method} ${path}`, select = (whole) => whole } = request;
-    const answer = await this.#place.api.send(request);
+    const { answer, moved } = await this.#writes.send(request);
     if (isKubeObject(answer.body) && answer.body.metadata.generateName !== undefined)
       this.#mask.learn(answer.body);
     this.record(label, select(answer));
+    if (moved !== undefined) this.record(`moved by ${label}`, moved.join(', '));
     return answer;
   }
 

@@ -1,0 +1,68 @@
+import { isKubeObject, type KubeObject } from '@kubelab/api';
+import type { Answer, Request } from './contract.js';
+import { type Api, pathOf } from './plane/api.js';
+import { differences } from './transcript/differences.js';
+
+/** Timers and random choices of controllers change these kinds. Snapshots compare them. */
+const restlessKinds = ['Pod', 'Node', 'Event', 'Lease'];
+
+/** Observes the effects of a scenario's writes that masked answers do not show. */
+export class Writes {
+  readonly #api: Api;
+  /** The answer to the last write of each object, by its kind, namespace and name. */
+  readonly #written = new Map<string, KubeObject>();
+
+  constructor(api: Api) {
+    this.#api = api;
+  }
+
+  /** Sends any request. After an update or patch, `moved` lists the counters that it has changed. */
+  async send(request: Request): Promise<{ readonly answer: Answer; readonly moved?: string[] }> {
+    const { method = 'GET', path } = request;
+    if (method === 'GET' || path.includes('dryRun=')) return { answer: await this.#api.send(request) };
+    const isChange = method === 'PUT' || method === 'PATCH';
+    const before = isChange ? (await this.#api.send({ path: path.replace(/\?.*/, '') })).body : undefined;
+    const answer = await this.#api.send(request);
+    const { body: after } = answer;
+    if (!isStored(after)) return { answer };
+    if (!restlessKinds.includes(after.kind))
+      this.#written.set(`${after.kind} ${after.metadata.namespace ?? ''}/${after.metadata.name}`, after);
+    if (!isStored(before)) return { answer };
+    const counters = ['resourceVersion', 'generation'] as const;
+    return { answer, moved: counters.filter((name) => before.metadata[name] !== after.metadata[name]) };
+  }
+
+  /**
+   * Reads each written object again, in the preferred version if its own is no longer served. Returns the
+   * fields that differ from the answer to its last write, or the code of a refusal.
+   */
+  async readAgain(): Promise<Map<string, unknown>> {
+    const resources = await this.#api.discover();
+    const found = new Map<string, unknown>();
+    for (const [title, written] of this.#written) {
+      const { apiVersion, kind, metadata } = written;
+      const group = apiVersion.replace(/\/?[^/]*$/, '');
+      const versions = resources.filter((resource) => resource.kind === kind && resource.group === group);
+      const resource = versions.find((version) => version.apiVersion === apiVersion) ?? versions[0];
+      if (resource === undefined) continue;
+      const path = `${pathOf(resource, metadata.namespace)}/${encodeURIComponent(metadata.name)}`;
+      const { code, body } = await this.#api.send({ path });
+      if (isStored(body) && body.metadata.deletionTimestamp === undefined)
+        found.set(title, changedFields(written, body));
+      else if (code !== 200 && code !== 404) found.set(title, code);
+    }
+    return found;
+  }
+}
+
+function isStored(body: unknown): body is KubeObject {
+  return isKubeObject(body) && body.metadata.uid !== undefined;
+}
+
+/** Controllers write the metadata and the status, so these are left to snapshots. */
+function changedFields(before: KubeObject, after: KubeObject): object {
+  const content = ({ metadata: _metadata, status: _status, ...rest }: KubeObject) => rest;
+  return differences(content(before), content(after))
+    .map(({ path, actual }) => ({ path: path.join('.'), [path.at(-1) ?? '']: actual ?? null }))
+    .sort((a, b) => String(a.path).localeCompare(String(b.path)));
+}

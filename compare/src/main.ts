@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { fetchFromCondaForge, kubernetesProgram, kubernetesVersion, run } from '@kubelab/e2e';
 import { Comparison, type Outcome } from './comparison.js';
 import type { Scenario } from './contract.js';
-import { searchSeed } from './random/search.js';
+import { type Subject, searchSeed, subjects } from './random/search.js';
 import { outcomeLines, type Verdict, verdictOf, verdicts } from './report.js';
 import { areas } from './scenarios/index.js';
 
@@ -17,7 +17,8 @@ A word is an area (${Object.keys(areas).join(', ')}) or a part of a scenario's n
   --kubernetes FOLDER  has kube-apiserver, kube-controller-manager, kube-scheduler and kubectl
                        (default: ${kubernetesVersion} of conda-forge, which needs micromamba); etcd must be in PATH
   --self               compare Kubernetes with a second Kubernetes
-  --random N           run N random sequences instead, and shrink those that differ
+  --random N           run N random sequences of each subject instead, and shrink those that differ;
+                       a word is then a subject (${subjects.map(({ name }) => name).join(', ')})
   --seed N             the seed of the first sequence (default 1)
   --brief              leave out slow scenarios, and those that need the cluster for themselves
   --reuse              take Kubernetes' answers from an earlier run, if the text of the scenario is the same
@@ -60,6 +61,12 @@ function choose(words: readonly string[], brief: boolean): Scenario[] {
   return chosen;
 }
 
+function chooseSubjects(words: readonly string[]): readonly Subject[] {
+  const unknown = words.find((word) => !subjects.some(({ name }) => name === word));
+  if (unknown !== undefined) throw new Error(`random sequences have no subject '${unknown}'`);
+  return subjects.filter(({ name }) => words.length === 0 || words.includes(name));
+}
+
 /** Prints the version of Kubernetes, and returns the path of its kubectl. */
 async function findPrograms(folder: string | undefined): Promise<string> {
   if (folder !== undefined) process.env.KUBERNETES_SERVERS = resolve(process.env.INIT_CWD ?? '', folder);
@@ -92,6 +99,7 @@ async function main(): Promise<number> {
   const firstSeed = count('seed', values.seed, 2 ** 31);
   const sequences = values.random === undefined ? 0 : count('random', values.random, 10_000);
   const scenarios = sequences > 0 ? [] : choose(positionals, values.brief);
+  const searched = sequences > 0 ? chooseSubjects(positionals) : [];
   const kubectl = await findPrograms(values.kubernetes);
   const comparison = new Comparison({ kubectl, self, reuse: values.reuse });
   for (const signal of ['SIGINT', 'SIGTERM'])
@@ -102,18 +110,21 @@ async function main(): Promise<number> {
     print(...outcomeLines(outcome, { self, show }));
     if (out !== undefined) writeTranscripts(out, outcome);
   };
-  const seeds = Array.from({ length: sequences }, (_, index) => firstSeed + index).values();
-  const search = async () => {
+  const search = async (subject: Subject, seeds: Iterable<number>) => {
     for (const seed of seeds) {
-      const { outcome, operations } = await searchSeed(seed, (scenario) => comparison.run(scenario));
+      const { outcome, steps } = await searchSeed(subject, seed, (scenario) => comparison.run(scenario));
       report(outcome);
-      print(...operations.map(({ text }, index) => `  step ${index + 1}: ${text}`));
-      if (operations.length > 0) print(`  again: npm run compare -- --random 1 --seed ${seed}`);
+      print(...steps.map((text, index) => `  step ${index + 1}: ${text}`));
+      if (outcome.differences.length > 0)
+        print(`  again: npm run compare -- --random 1 --seed ${seed} ${subject.name}`);
     }
   };
   try {
     await comparison.runAll(scenarios, jobs, report);
-    await Promise.all(Array.from({ length: jobs }, search));
+    for (const subject of searched) {
+      const seeds = Array.from({ length: sequences }, (_, index) => firstSeed + index).values();
+      await Promise.all(Array.from({ length: subject.isSerial ? 1 : jobs }, () => search(subject, seeds)));
+    }
   } finally {
     await comparison.close();
   }

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Scenario, Session } from '../src/contract.js';
-import { searchSeed } from '../src/random/search.js';
+import { searchSeed, subjects } from '../src/random/search.js';
 import { verdictOf } from '../src/report.js';
 import { differences, failureLabel, type Transcript, timedOut } from '../src/transcript/differences.js';
 import { Mask } from '../src/transcript/mask.js';
@@ -84,8 +84,7 @@ t.test('a sequence shrinks to the steps that its difference needs', async (t) =>
     await scenario.run(session as Session);
     return outcomeOf(scenario, expected, actual);
   };
-  const texts = async (seed: number) =>
-    (await searchSeed(seed, run)).operations.map(({ text }) => text).join('\n');
+  const texts = async (seed: number) => (await searchSeed(subjects[0], seed, run)).steps.join('\n');
   const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
   const results = await Promise.all(seeds.map(texts));
   const found = results.filter((text) => text !== '');

@@ -1,14 +1,12 @@
 import type { Pod } from '@kubelab/api';
-import type { Random } from '@kubelab/world';
 import type { PatchType, Session } from '../contract.js';
+import type { Pick } from './pick.js';
 
 /** One step of a random sequence. It is valid in any state, so shrinking can drop any step. */
 export interface Operation {
   readonly text: string;
   run(session: Session): Promise<void>;
 }
-
-type Pick = <T>(...choices: readonly [T, ...T[]]) => T;
 
 /** An object, and the changes that users make to it. */
 interface Subject {
@@ -127,8 +125,7 @@ const companions: readonly [Subject, ...Subject[]] = [
 ];
 
 /** Returns operations on one workload, its pods, and one object that selects them. */
-export function randomOperations(random: Random, length: number): Operation[] {
-  const pick: Pick = (...choices) => choices[random.int(choices.length)] ?? choices[0];
+export function randomOperations(pick: Pick, length: number): Operation[] {
   const [main, companion] = [pick(...workloads), pick(...companions)];
   const change = (subject: Subject) => () =>
     patch(subject.target, { spec: subject.change(pick) }, 'strategic');

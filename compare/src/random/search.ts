@@ -1,8 +1,18 @@
 import { omissions } from '@kubelab/checker';
-import { createSimulation } from '@kubelab/world';
 import type { Outcome } from '../comparison.js';
 import type { Scenario } from '../contract.js';
+import { scripted } from '../scenarios/api/script.js';
+import { patchScript, selectorScript } from './inputs.js';
 import { type Operation, randomOperations } from './operations.js';
+import { type Pick, picker } from './pick.js';
+import {
+  classScript,
+  definitionScript,
+  managerScript,
+  type ScriptMaker,
+  scenarioOfScript,
+  webhookScript,
+} from './scripts.js';
 
 const sequenceLength = 10;
 /** Endpoints have one annotation, last-change-trigger-time, which depends on the controller's timing. */
@@ -13,31 +23,83 @@ const triggerTimes = ['Endpoints', 'EndpointSlice'].flatMap((kind) => [
 /** Not compared, because these depend on how many changes each pass of a controller sees. */
 const random = ['Event.count', 'Event:NoPods', ...triggerTimes];
 
+/** The steps of one seed. */
+interface Sequence {
+  readonly texts: readonly string[];
+  /** Returns the scenario with the steps at these positions. */
+  scenario(name: string, kept: readonly number[]): Scenario;
+}
+
+function workloads(pick: Pick): Sequence {
+  const all = randomOperations(pick, sequenceLength);
+  return {
+    texts: all.map(({ text }) => text),
+    scenario: (name, kept) =>
+      scenarioOf(
+        name,
+        all.filter((_, at) => kept.includes(at)),
+      ),
+  };
+}
+
+function ofScript(maker: ScriptMaker): Sequence {
+  const texts = Array.from({ length: sequenceLength }, maker.step);
+  return {
+    texts,
+    scenario: (name, kept) =>
+      scenarioOfScript(
+        name,
+        maker,
+        texts.filter((_, at) => kept.includes(at)),
+      ),
+  };
+}
+
+const ofInputs = (script: string): Sequence => ({ texts: [], scenario: (name) => scripted(name, script) });
+
+export interface Subject {
+  readonly name: string;
+  /** Its objects affect the whole cluster, so its sequences run one at a time. */
+  readonly isSerial?: boolean;
+  sequence(pick: Pick): Sequence;
+}
+
+export const subjects: readonly [Subject, ...Subject[]] = [
+  { name: 'workloads', sequence: workloads },
+  { name: 'definitions', sequence: (pick) => ofScript(definitionScript(pick)) },
+  { name: 'webhooks', sequence: (pick) => ofScript(webhookScript(pick)) },
+  { name: 'classes', isSerial: true, sequence: (pick) => ofScript(classScript(pick)) },
+  { name: 'managers', sequence: (pick) => ofScript(managerScript(pick)) },
+  { name: 'patches', sequence: (pick) => ofInputs(patchScript(pick)) },
+  { name: 'selectors', sequence: (pick) => ofInputs(selectorScript(pick)) },
+];
+
 export interface Finding {
   readonly outcome: Outcome;
   /** The shortest sequence that still differs. Empty if the sequence is equal. */
-  readonly operations: readonly Operation[];
+  readonly steps: readonly string[];
 }
 
 /** Runs the sequence of a seed, and shrinks it if it differs. */
 export async function searchSeed(
+  subject: Subject,
   seed: number,
   run: (scenario: Scenario) => Promise<Outcome>,
 ): Promise<Finding> {
-  const whole = randomOperations(createSimulation({ seed }).random, sequenceLength);
+  const { texts, scenario } = subject.sequence(picker(seed));
   let attempts = 0;
-  const attempt = async (operations: readonly Operation[]): Promise<Finding> => {
+  const attempt = async (kept: readonly number[]) => {
     attempts += 1;
-    const outcome = await run(scenarioOf(`seed-${seed}-run-${attempts}`, operations));
-    return { outcome, operations: operations.slice(0, firstDifferingStep(outcome)) };
+    const outcome = await run(scenario(`${subject.name}-${seed}-run-${attempts}`, kept));
+    return { outcome, kept: kept.slice(0, firstDifferingStep(outcome)) };
   };
-  let best = await attempt(whole);
+  let best = await attempt([...texts.keys()]);
   // The last step shows the difference, so it stays.
-  for (const { rest } of omissions(() => best.operations.slice(0, -1))) {
-    const shorter = await attempt([...rest, ...best.operations.slice(-1)]);
-    if (shorter.operations.length > 0) best = shorter;
+  for (const { rest } of omissions(() => best.kept.slice(0, -1))) {
+    const shorter = await attempt([...rest, ...best.kept.slice(-1)]);
+    if (shorter.kept.length > 0) best = shorter;
   }
-  return best;
+  return { outcome: best.outcome, steps: texts.filter((_, at) => best.kept.includes(at)) };
 }
 
 function scenarioOf(name: string, operations: readonly Operation[]): Scenario {
@@ -53,7 +115,7 @@ function scenarioOf(name: string, operations: readonly Operation[]): Scenario {
   };
 }
 
-/** Counts from 1, and returns 0 if all steps are equal. Each step's records end with its snapshot. */
+/** Counts from 1, and returns 0 if all steps are equal. Each step's records end with its number. */
 function firstDifferingStep({ expected, differences: [first] }: Outcome): number {
   if (first === undefined) return 0;
   const labels = Object.keys(expected);

@@ -1,6 +1,7 @@
 import type { Scenario } from '../contract.js';
 import { apiScenarios } from './api/index.js';
 import { clusterScenarios } from './cluster/index.js';
+import { registryScenarios } from './registry/index.js';
 import { requestsScenarios } from './requests/index.js';
 import { schedulerScenarios } from './scheduler/index.js';
 import { usageScenarios } from './usage/index.js';
@@ -12,5 +13,6 @@ export const areas: Readonly<Record<string, readonly Scenario[]>> = {
   cluster: clusterScenarios,
   scheduler: schedulerScenarios,
   usage: usageScenarios,
+  registry: registryScenarios,
   requests: requestsScenarios,
 };

@@ -72,7 +72,9 @@ export class Mask {
       const items = value.map((item) => this.value(item, field));
       const isSortedByRandomNames =
         (field === 'items' || field === 'rows') && hasRandomName(JSON.stringify(items));
-      return isSortedByRandomNames || (unorderedLists.has(field) && items.every(isObject))
+      // The conflicts of an apply are listed by manager, in the order of a Go map.
+      const areConflicts = isObject(items[0]) && items[0].reason === 'FieldManagerConflict';
+      return isSortedByRandomNames || areConflicts || (unorderedLists.has(field) && items.every(isObject))
         ? sortedByContent(items)
         : items;
     }

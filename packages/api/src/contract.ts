@@ -93,9 +93,16 @@ type UnpublishedField =
 export interface CustomKind {
   /** Removes fields that are not in the schema, in place, and returns their paths. */
   prune(object: KubeObject): string[];
+  /** Finds the values of embedded objects that cannot be decoded. */
+  undecodable?(object: KubeObject): FieldError[];
   /** Applies the schema's defaults, in place. */
   applyDefaults(object: KubeObject, options?: DefaultingOptions): void;
-  validate(object: KubeObject, old: KubeObject | undefined): FieldError[];
+  /** `warn` gets the violations of rules that an update may keep, because their values are unchanged. */
+  validate(
+    object: KubeObject,
+    old: KubeObject | undefined,
+    request: { readonly subresource: string; readonly warn: (text: string) => void },
+  ): FieldError[];
   /** The apiVersion of stored objects. */
   readonly storedApiVersion: string;
   /**

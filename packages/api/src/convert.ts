@@ -1,7 +1,8 @@
-import type { CustomKind, KindInfo, KubeObject } from './contract.js';
+import type { ApiError, CustomKind, KindInfo, KubeObject } from './contract.js';
 import { isObject, type JsonObject } from './json/json.js';
 import { groupVersionOf } from './kinds.js';
 import { cpuMetric } from './rules/conditions.js';
+import { apiError } from './status-errors.js';
 
 /**
  * Converts objects of kinds with two versions. One version is stored, and the other is derived from it when
@@ -26,13 +27,22 @@ export function fromStored(kind: KindInfo, object: KubeObject): KubeObject {
 }
 
 /**
- * The conversion strategy None: only the apiVersion changes. The current schema is applied to older objects.
+ * The conversion strategy None only changes the apiVersion. An object is pruned and gets defaults by the
+ * current schema of the version in which it is stored, and is then pruned by that of `kind`. Throws ApiError
+ * 500 if its version was removed from the definition, and it cannot be read without a loss.
  */
 function customFromStored(kind: KindInfo, custom: CustomKind, object: KubeObject): KubeObject {
   const seen: KubeObject = { ...object, apiVersion: groupVersionOf(kind), kind: kind.kind };
-  custom.prune(seen);
-  custom.applyDefaults(seen);
+  const own = object.apiVersion === seen.apiVersion ? custom : custom.version?.(object.apiVersion)?.custom;
+  if (own === undefined && custom.prune(seen).length > 0) throw removedVersionError(object.apiVersion);
+  own?.prune(seen);
+  (own ?? custom).applyDefaults(seen);
+  if (own !== custom) custom.prune(seen);
   return seen;
+}
+
+export function removedVersionError(apiVersion: string): ApiError {
+  return apiError('', `request to convert CR from an invalid group/version: ${apiVersion}`);
 }
 
 function conversionOf(kind: KindInfo): Conversion {

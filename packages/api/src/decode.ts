@@ -3,7 +3,7 @@ import { base64Error, MismatchError, quantityError, timeError } from './go/decod
 import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
 import { findKind, groupVersionOf } from './kinds.js';
 import { type Field, type FieldType, hasType, objectType, type ScalarType } from './schema.js';
-import { statusErrors } from './status-errors.js';
+import { fieldErrors, statusErrors } from './status-errors.js';
 import { canonicalTime } from './values/names.js';
 import { parseQuantity } from './values/quantity.js';
 
@@ -41,6 +41,12 @@ export function decodeObject(kind: KindInfo, value: unknown): Decoded<KubeObject
   if (!isObject(value))
     throw statusErrors.badRequest(`${label} cannot be handled as a ${kind.kind}: expected an object`);
   const given = { apiVersion: value.apiVersion || version, kind: value.kind || kind.kind };
+  if (kind.custom !== undefined && typeof given.kind === 'string' && given.kind !== kind.kind) {
+    const name =
+      isObject(value.metadata) && typeof value.metadata.name === 'string' ? value.metadata.name : '';
+    const error = fieldErrors.invalid('kind', given.kind, `must be ${kind.kind}`);
+    throw statusErrors.invalid({ group: kind.group, kind: given.kind }, name, [error]);
+  }
   if (given.apiVersion !== version || given.kind !== kind.kind)
     throw statusErrors.badRequest(otherKindText(kind, String(given.apiVersion), String(given.kind)));
   if (kind.custom !== undefined) return decodeCustom(kind.custom, { ...value, ...given }, version, kind.kind);
@@ -75,10 +81,12 @@ function decodeCustom(
   apiVersion: string,
   kind: string,
 ): Decoded<KubeObject> {
-  const sent = isObject(value.metadata) ? value.metadata : {};
-  const { object, unknownFields } = decodeAs(metadataSchema, sent, `${kind} cannot be handled`);
+  const label = `${kind} in version "${apiVersion.split('/').at(-1)}" cannot be handled as a ${kind}`;
+  const { object, unknownFields } = decodeAs(metadataSchema, value.metadata ?? {}, label);
   const name = typeof object.name === 'string' ? object.name : '';
   const decoded: KubeObject = { ...deepClone(value), apiVersion, kind, metadata: { ...object, name } };
+  const [fault] = custom.undecodable?.(decoded) ?? [];
+  if (fault !== undefined) throw statusErrors.badRequest(`${label}: ${fault.field}: ${fault.message}`);
   const dropped = custom.prune(decoded);
   return {
     object: decoded,

@@ -1,6 +1,6 @@
 export { builtInOf } from './built-in/index.js';
 export * from './contract.js';
-export { fromStored, toStored } from './convert.js';
+export { fromStored, removedVersionError, toStored } from './convert.js';
 export { type Decoded, decodeAs, decodeObject } from './decode.js';
 export { applyDefaults, qosClass } from './defaults.js';
 export { fieldDescription, typeDescription } from './descriptions/index.js';
@@ -24,6 +24,7 @@ export {
   undeclaredText,
   untypedIntent,
 } from './patch/declared.js';
+export { managedFieldsFault } from './patch/entries.js';
 export type { ConvertVersion } from './patch/field-versions.js';
 export { goText } from './patch/go-text.js';
 export { type FailedOperation, jsonPatch } from './patch/json-patch.js';

@@ -16,8 +16,8 @@ export type ScalarType =
 export type FieldType =
   | { readonly is: 'scalar'; readonly scalar: ScalarType }
   | { readonly is: 'list'; readonly of: FieldType }
-  | { readonly is: 'map'; readonly of: FieldType }
-  | { readonly is: 'object'; readonly name: string };
+  | { readonly is: 'map'; readonly of: FieldType; readonly isAtomic?: boolean }
+  | { readonly is: 'object'; readonly name: string; readonly isAtomic?: boolean };
 
 /**
  * The type of values without a schema: objects are merged by field, and lists are atomic (like

@@ -6,6 +6,7 @@ import {
   type StatusCause,
   type StatusReason,
 } from './contract.js';
+import { goFloat, goQuoted } from './go/scalars.js';
 import { jsonText } from './json/exact-json.js';
 import { qualifiedResource } from './kinds.js';
 
@@ -202,6 +203,8 @@ export const fieldErrors = {
 } as const;
 
 function show(value: unknown): string {
+  if (typeof value === 'string') return goQuoted(value);
+  if (typeof value === 'number') return goFloat(value);
   return typeof value === 'object' ? escapedLikeGo(jsonText(value)) : jsonText(value);
 }
 

@@ -131,7 +131,9 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
   // Cluster-scoped objects are not served at paths with a namespace. Otherwise, roles of that namespace
   // could grant access to them.
   if (kind === undefined || (!kind.namespaced && info.namespace !== '')) return notServed(call);
-  if (kind.namespaced && info.namespace === '' && info.name !== '') return notServed(call);
+  const needsNamespace =
+    info.name !== '' || (kind.custom !== undefined && !['list', 'watch'].includes(info.verb));
+  if (kind.namespaced && info.namespace === '' && needsNamespace) return notServed(call);
   noteKind(parts, state, kind);
   const isRequest =
     reviewKinds.includes(kind) || kind === bindingKind || requestSubresources.includes(info.subresource);
@@ -180,7 +182,7 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
     case 'update':
       return updateObject(request);
     case 'patch':
-      return patchObject(request);
+      return patchObject(kind.custom === undefined ? request : withCreationCheck(parts, request));
     case 'delete':
       return deleteObject(request);
     case 'deletecollection':
@@ -272,4 +274,14 @@ function requestScope(
     annotate,
     authorizeCreate: () => authorizeRequest(parts.authorizer, call, { ...request, verb: 'create' }),
   };
+}
+
+/** An apply must not create a custom object while its definition is being deleted. */
+function withCreationCheck({ custom }: HandlerParts, request: ObjectCall): ObjectCall {
+  const { kind, name, scope } = request;
+  const authorizeCreate = () => {
+    custom.assertCreatable(kind, () => name);
+    scope.authorizeCreate?.();
+  };
+  return { ...request, scope: { ...scope, authorizeCreate } };
 }

@@ -41,7 +41,7 @@ export async function nonResource(parts: HandlerParts, call: ApiCall, path: stri
   };
   const answer =
     health(parts.health, call, path) ??
-    discovery(call, path, apiServices.discovered([...custom.groupVersions(), metricsGroupVersion])) ??
+    discovery(call, path, apiServices.discovered([...custom.discovered(), metricsGroupVersion])) ??
     (await openApi(call, path, turn, () => documentsWith(apiServices.documents(custom.documents()))));
   if (answer !== undefined) return answer;
   const keys = tokenKeys(parts, path);

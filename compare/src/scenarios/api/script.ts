@@ -46,6 +46,7 @@ const actions = new Map<string, (session: Session, words: string[]) => Promise<v
   ['kubectl', kubectl],
   ['create', (session, words) => session.create(...[yaml(words.join(' '))].flat().filter(isObject))],
   ['watch', watch],
+  ['step', async (session, [number]) => session.record(`step ${number}`, true)],
   ['settle', (session) => session.settle()],
   ['snapshot', (session, [label = '', ...random]) => session.snapshot(label, { random })],
   ['ready', (session, [pods = '1']) => makeReady(session, Number(pods))],

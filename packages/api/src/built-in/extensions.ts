@@ -1,7 +1,7 @@
 import type { APIService } from '../generated/types.js';
 import { ageColumn, column, nameColumn } from '../printing/column.js';
 import { apiServiceValidator } from '../validate/extension/api-service.js';
-import { definitionValidator } from '../validate/extension/definition-fields.js';
+import { definitionValidator, definitionWarner } from '../validate/extension/definition-fields.js';
 import type { BuiltInKind } from './contract.js';
 
 export const customResourceDefinition: BuiltInKind = {
@@ -12,6 +12,7 @@ export const customResourceDefinition: BuiltInKind = {
   hasGeneration: true,
   requiresResourceVersion: true,
   validator: definitionValidator,
+  warner: definitionWarner,
 };
 
 /** An APIService without a service is served by the apiserver itself. */

@@ -30,6 +30,8 @@ export interface Type {
   readonly isNullable?: boolean;
   /** Maximum size of values, if a schema limits it: characters, or elements. */
   readonly sizeMax?: number;
+  /** Set for lists whose order does not count: the keys of a map list, and none for a set. */
+  readonly listKeys?: readonly string[] | undefined;
 }
 
 export interface Field {

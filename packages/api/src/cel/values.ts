@@ -1,4 +1,5 @@
-import { isObject } from '../json/json.js';
+import { jsonText } from '../json/exact-json.js';
+import { getField, isObject } from '../json/json.js';
 import { type Type, types } from './types.js';
 
 /** A value of an expression. `bigint` is CEL's int, and `number` its double. */
@@ -136,6 +137,10 @@ class JsonMap extends MapValue {
     this.typeName = type.kind === 'struct' ? type.name : 'map';
   }
 
+  property(name: string): unknown {
+    return getField(this.#json, name) ?? null;
+  }
+
   override get size(): number {
     return [...this.keys()].length;
   }
@@ -184,6 +189,27 @@ export class LazyMap extends MapValue {
   }
 }
 
+/** Lists of the types set and map, with their keys. */
+const unorderedLists = new WeakMap<readonly Value[], readonly string[]>();
+
+/** Returns a text that is equal for the same item of a set, or for items of a map list with the same keys. */
+function identityOf(item: Value, keys: readonly string[]): string {
+  visit(1);
+  if (isList(item)) return `[${item.map((inner) => identityOf(inner, []))}]`;
+  if (item instanceof JsonMap && keys.length > 0) return jsonText(keys.map((key) => item.property(key)));
+  if (!(item instanceof MapValue)) return jsonText(numberOf(item));
+  return `{${[...item.keys()].map((key) => identityOf([key, item.get(key) ?? null], [])).sort()}}`;
+}
+
+/** `a + b`. If `a` is a set or a map list, an item of `b` replaces the one with its identity. */
+export function joinLists(a: readonly Value[], b: readonly Value[]): Value[] {
+  const keys = unorderedLists.get(a);
+  if (keys === undefined) return [...a, ...b];
+  const joined = [...new Map([...a, ...b].map((item) => [identityOf(item, keys), item])).values()];
+  unorderedLists.set(joined, keys);
+  return joined;
+}
+
 /**
  * Converts a JSON value of a type. Without a type, whole numbers are ints. Values that do not fit
  * their type are converted as dyn.
@@ -196,7 +222,9 @@ export function fromJson(json: unknown, type: Type = types.dyn): Value {
   if (typeof json === 'string') return fromText(json, type);
   if (Array.isArray(json)) {
     const [item = types.dyn] = type.kind === 'list' ? type.params : [];
-    return json.map((element) => fromJson(element, item));
+    const list = json.map((element) => fromJson(element, item));
+    if (type.listKeys !== undefined) unorderedLists.set(list, type.listKeys);
+    return list;
   }
   return isObject(json) ? new JsonMap(json, type) : String(json);
 }
@@ -275,7 +303,11 @@ export function isEqual(a: Value, b: Value): boolean {
   if (isList(a)) {
     if (!isList(b) || a.length !== b.length) return false;
     visit(1);
-    return a.every((element, at) => isEqual(element, b[at] ?? null));
+    if (a.every((element, at) => isEqual(element, b[at] ?? null))) return true;
+    const keys = unorderedLists.get(a);
+    if (keys === undefined) return false;
+    const own = new Map(a.map((item) => [identityOf(item, keys), item]));
+    return b.every((item) => isEqual(own.get(identityOf(item, keys)) ?? null, item));
   }
   if (a instanceof MapValue) return b instanceof MapValue && isEqualMap(a, b);
   if (a instanceof Uint8Array) return b instanceof Uint8Array && Buffer.compare(a, b) === 0;

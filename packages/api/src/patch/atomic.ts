@@ -14,7 +14,8 @@ const atomicItems: ReadonlySet<string> = new Set([
 ]);
 
 export function isAtomicItem(type: FieldType): boolean {
-  return type.is === 'object' && atomicItems.has(type.name);
+  if (type.is === 'scalar' || type.is === 'list') return false;
+  return type.isAtomic === true || (type.is === 'object' && atomicItems.has(type.name));
 }
 
 const untyped: FieldType = { is: 'scalar', scalar: 'any' };

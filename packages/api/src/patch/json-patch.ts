@@ -1,25 +1,26 @@
 import { jsonText } from '../json/exact-json.js';
-import { bodyBytesMax, deepClone, deepEqual, depthMax, isDeeperThan, isObject } from '../json/json.js';
+import {
+  bodyBytesMax,
+  deepClone,
+  deepEqual,
+  depthMax,
+  getField,
+  isDeeperThan,
+  isObject,
+  type JsonObject,
+} from '../json/json.js';
 import { apiError, statusErrors } from '../status-errors.js';
 
 const operationsMax = 10_000;
 /** Maximum size of all copies in a patch. Copying a document into itself doubles it each time. */
 const copiedBytesMax = bodyBytesMax;
 
-interface Operation {
-  readonly op: string;
-  readonly path: readonly string[];
-  readonly from: readonly string[] | undefined;
-  readonly value: unknown;
-}
-
-/** An operation that cannot be applied to the document, or a `test` that failed. */
+/** An operation that cannot be applied to the document. */
 export interface FailedOperation {
-  readonly op: string;
-  readonly path: readonly string[];
-  readonly from: readonly string[] | undefined;
-  /** The document after the earlier operations. */
-  readonly document: unknown;
+  /** In the words of Kubernetes. */
+  readonly why: string;
+  /** The operation is a `test` that found another value. */
+  readonly isFailedTest: boolean;
 }
 
 class NotApplicable extends Error {
@@ -27,66 +28,38 @@ class NotApplicable extends Error {
 }
 
 /**
- * Applies a JSON patch (RFC 6902). Throws 400 if the patch is malformed. If an operation cannot be applied,
- * it throws the error that `errorOf` returns, by default 422. The target is not changed.
+ * Applies a JSON patch. Throws 400 if it is not a list of objects. If an operation cannot be applied, it
+ * throws the error that `errorOf` returns, by default 422. The target is not changed.
  *
- * Like in Kubernetes, `replace` adds a missing field of an object.
+ * Kubernetes departs from RFC 6902, and so does this function:
+ * - A negative index counts from the end of its list.
+ * - The text before a path's first slash is ignored, and so is a `~` that escapes nothing.
+ * - A missing value, and a missing field in `test` and `copy`, count as null. `replace` adds a missing field.
+ * - Only `replace` and `test` can address the whole document.
  */
 export function jsonPatch(
   target: unknown,
   patch: unknown,
   errorOf: (failed: FailedOperation) => Error = rejected,
 ): unknown {
-  if (!Array.isArray(patch))
+  if (!Array.isArray(patch) || !patch.every((operation) => operation === null || isObject(operation)))
     throw statusErrors.badRequest('error decoding patch: a JSON patch is a list of operations');
   if (patch.length > operationsMax) {
     throw apiError(
       'RequestEntityTooLarge',
-      `The allowed maximum operations in a JSON patch is ${operationsMax}, got ${patch.length}`,
+      `Request entity too large: The allowed maximum operations in a JSON patch is ${operationsMax}, got ${patch.length}`,
     );
   }
-  const budget = { copiedBytes: 0 };
-  const result = patch.map(parseOperation).reduce<unknown>((document, operation) => {
-    try {
-      return applyOperation(document, operation, budget);
-    } catch (error) {
-      throw error instanceof NotApplicable ? errorOf({ ...operation, document }) : error;
-    }
-  }, deepClone(target));
+  const document = new Document(deepClone(target));
+  try {
+    for (const operation of patch) document.apply(operation ?? {});
+  } catch (error) {
+    if (!(error instanceof NotApplicable)) throw error;
+    throw errorOf({ why: error.message, isFailedTest: error.message.startsWith('testing value') });
+  }
   // Several shallow operations can create a deep result, and later steps process it recursively.
-  if (isDeeperThan(result, depthMax)) throw tooDeep();
-  return result;
-}
-
-function parseOperation(raw: unknown): Operation {
-  if (!isObject(raw) || typeof raw.op !== 'string' || typeof raw.path !== 'string') {
-    throw statusErrors.badRequest('error decoding patch: each operation needs op and path');
-  }
-  if ((raw.op === 'move' || raw.op === 'copy') && typeof raw.from !== 'string') {
-    throw statusErrors.badRequest(`error decoding patch: ${raw.op} needs from`);
-  }
-  if ((raw.op === 'add' || raw.op === 'replace' || raw.op === 'test') && !Object.hasOwn(raw, 'value')) {
-    throw statusErrors.badRequest(`error decoding patch: ${raw.op} needs value`);
-  }
-  return {
-    op: raw.op,
-    path: pointer(raw.path),
-    from: typeof raw.from === 'string' ? pointer(raw.from) : undefined,
-    value: raw.value,
-  };
-}
-
-/** Parses a JSON pointer (RFC 6901): `/a~1b/0` -> [`a/b`, `0`]. */
-function pointer(text: string): string[] {
-  if (text === '') return [];
-  if (!text.startsWith('/'))
-    throw statusErrors.badRequest(`error decoding patch: path "${text}" must begin with /`);
-  if (/~(?![01])/.test(text))
-    throw statusErrors.badRequest(`error decoding patch: path "${text}" has a ~ that is neither ~0 nor ~1`);
-  return text
-    .slice(1)
-    .split('/')
-    .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
+  if (isDeeperThan(document.root, depthMax)) throw tooDeep();
+  return document.root;
 }
 
 /** Kubernetes' error for an operation that cannot be applied. It contains no details. */
@@ -101,89 +74,120 @@ function tooDeep() {
   return apiError('Invalid', `a patched document may not be nested deeper than ${depthMax} levels`);
 }
 
-function applyOperation(document: unknown, operation: Operation, budget: { copiedBytes: number }): unknown {
-  const { op, path, from, value } = operation;
-  switch (op) {
-    case 'add':
-      return add(document, path, deepClone(value));
-    case 'remove':
-      return remove(document, path);
-    case 'replace':
-      if (path.length === 0) return deepClone(value);
-      return add(isMissingKey(document, path) ? document : remove(document, path), path, deepClone(value));
-    case 'test':
-      if (!deepEqual(isMissingKey(document, path) ? null : lookUp(document, path), value))
-        throw new NotApplicable();
-      return document;
-    case 'copy': {
-      const copied = lookUp(document, from ?? []);
-      if (isDeeperThan(copied, depthMax)) throw tooDeep();
-      budget.copiedBytes += jsonText(copied).length;
-      if (budget.copiedBytes > copiedBytesMax) throw tooMuchCopied(budget.copiedBytes);
-      return add(document, path, deepClone(copied));
-    }
-    case 'move': {
-      if (isInside(path, from ?? [])) throw new NotApplicable();
-      const moved = lookUp(document, from ?? []);
-      return add(remove(document, from ?? []), path, moved);
-    }
-    default:
-      throw rejected();
+/** The operations, each with its words for a path whose parent does not exist. */
+const missingParent: Readonly<Record<string, (path: string) => string>> = {
+  add: (path) => `doc is missing path: "${path}"`,
+  remove: (path) => `doc is missing path: "${path}"`,
+  replace: (path) => `doc is missing path: ${path}`,
+  test: (path) => `is missing path: ${path}`,
+  move: (path) => `doc is missing destination path: ${path}`,
+  copy: (path) => `doc is missing destination path: ${path}`,
+};
+
+/** A field or an item, which need not exist. */
+interface Place {
+  readonly parent: JsonObject | unknown[];
+  readonly key: string;
+  /** The beginning of an error about it. */
+  readonly about: string;
+}
+
+class Document {
+  root: unknown;
+  #copiedBytes = 0;
+
+  constructor(root: unknown) {
+    this.root = root;
+  }
+
+  apply({ op: given, path, from, value = null }: JsonObject): void {
+    const op = typeof given === 'string' ? given : 'unknown';
+    const describe = getField(missingParent, op);
+    if (describe === undefined) throw new NotApplicable(`Unexpected kind: ${op}`);
+    if (typeof path !== 'string')
+      throw new NotApplicable(`${op} operation failed to decode path: missing value`);
+    const target = () => this.#find(op, path, describe(path));
+    if (op === 'add') insert(target(), deepClone(value));
+    else if (op === 'remove') take(target());
+    else if (op === 'test') {
+      if (!deepEqual(path === '' ? this.root : read(target()), value))
+        throw new NotApplicable(`testing value ${path} failed: test failed`);
+    } else if (op !== 'replace') {
+      const moved = this.#source(op, from);
+      insert(target(), moved);
+    } else if (path !== '') replace(target(), path, deepClone(value));
+    else if (typeof value === 'object' && value !== null) this.root = deepClone(value);
+  }
+
+  #source(op: string, from: unknown): unknown {
+    if (typeof from !== 'string')
+      throw new NotApplicable(
+        `${op} operation failed to decode from: operation, missing from field: missing value`,
+      );
+    const place = this.#find(op, from, `doc is missing from path: ${from}`);
+    if (op === 'move') return take({ ...place, about: `error in move for path: '${place.key}'` });
+    const copied = read({ ...place, about: `error in copy for from: '${from}'` });
+    if (isDeeperThan(copied, depthMax)) throw tooDeep();
+    this.#copiedBytes += jsonText(copied).length;
+    if (this.#copiedBytes <= copiedBytesMax) return deepClone(copied);
+    throw new NotApplicable(
+      `Unable to complete the copy, the accumulated size increase of copy is ${this.#copiedBytes}, exceeding the limit ${copiedBytesMax}`,
+    );
+  }
+
+  #find(op: string, path: string, missing: string): Place {
+    const keys = path
+      .split('/')
+      .slice(1)
+      .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
+    const key = keys.pop();
+    const parent = keys.reduce(child, this.root);
+    if (key === undefined || key === '__proto__' || !(isObject(parent) || Array.isArray(parent)))
+      throw new NotApplicable(`${op} operation does not apply: ${missing}: missing value`);
+    return { parent, key, about: `error in ${op} for path: '${path}'` };
   }
 }
 
-function tooMuchCopied(bytes: number) {
-  return apiError(
-    'RequestEntityTooLarge',
-    `Unable to complete the copy, the accumulated size increase of copy is ${bytes}, exceeding the limit ${copiedBytesMax}`,
-  );
-}
-
-function isInside(path: readonly string[], from: readonly string[]): boolean {
-  return path.length > from.length && from.every((key, at) => path[at] === key);
-}
+const integer = /^[-+]?\d+$/;
 
 function child(parent: unknown, key: string): unknown {
-  if (Array.isArray(parent)) return parent[listIndex(key, parent.length - 1)];
-  if (isObject(parent) && Object.hasOwn(parent, key)) return parent[key];
-  throw new NotApplicable();
+  if (Array.isArray(parent)) return integer.test(key) ? parent.at(Number(key)) : undefined;
+  return isObject(parent) ? getField(parent, key) : undefined;
 }
 
-function lookUp(document: unknown, path: readonly string[]): unknown {
-  return path.reduce<unknown>(child, document);
+/** Returns one of `count` positions. */
+function positionOf({ key, about }: Place, count: number): number {
+  if (!integer.test(key)) throw new NotApplicable(`${about}: strconv.Atoi: parsing "${key}": invalid syntax`);
+  const index = Number(key);
+  if (index >= -count && index < count) return (index + count) % count;
+  throw new NotApplicable(`${about}: Unable to access invalid index: ${index}: invalid index referenced`);
 }
 
-function listIndex(key: string, max: number): number {
-  const index = /^(0|[1-9]\d*)$/.test(key) ? Number(key) : -1;
-  if (index < 0 || index > max) throw new NotApplicable();
-  return index;
+function read(place: Place): unknown {
+  const { parent, key } = place;
+  return Array.isArray(parent) ? parent[positionOf(place, parent.length)] : (getField(parent, key) ?? null);
 }
 
-function add(document: unknown, path: readonly string[], value: unknown): unknown {
-  const key = path.at(-1);
-  if (key === undefined) return value;
-  const parent = lookUp(document, path.slice(0, -1));
-  if (Array.isArray(parent))
-    parent.splice(key === '-' ? parent.length : listIndex(key, parent.length), 0, value);
-  else if (isObject(parent) && key !== '__proto__') parent[key] = value;
-  else throw new NotApplicable();
-  return document;
+function insert(place: Place, value: unknown): void {
+  const { parent, key } = place;
+  if (!Array.isArray(parent)) parent[key] = value;
+  else parent.splice(key === '-' ? parent.length : positionOf(place, parent.length + 1), 0, value);
 }
 
-function remove(document: unknown, path: readonly string[]): unknown {
-  const key = path.at(-1);
-  if (key === undefined) throw new NotApplicable();
-  const parent = lookUp(document, path.slice(0, -1));
-  child(parent, key);
-  if (Array.isArray(parent)) parent.splice(Number(key), 1);
-  else if (isObject(parent)) delete parent[key];
-  return document;
+function replace(place: Place, path: string, value: unknown): void {
+  const { parent, key } = place;
+  if (!Array.isArray(parent)) parent[key] = value;
+  else if (child(parent, key) !== undefined) parent[positionOf(place, parent.length)] = value;
+  else
+    throw new NotApplicable(`replace operation does not apply: doc is missing key: ${path}: missing value`);
 }
 
-/** The operation `test` treats a missing key of an object as null. */
-function isMissingKey(document: unknown, path: readonly string[]): boolean {
-  const [key] = path.slice(-1);
-  if (key === undefined) return false;
-  const parent = lookUp(document, path.slice(0, -1));
-  return isObject(parent) && !Object.hasOwn(parent, key);
+function take(place: Place): unknown {
+  const { parent, key, about } = place;
+  if (Array.isArray(parent)) return parent.splice(positionOf(place, parent.length), 1)[0];
+  const value = getField(parent, key);
+  if (value === undefined)
+    throw new NotApplicable(`${about}: Unable to remove nonexistent key: ${key}: missing value`);
+  delete parent[key];
+  return value;
 }

@@ -1,4 +1,4 @@
-import type { KindInfo, KubeObject, ManagedFieldsEntry, StatusCause } from '../contract.js';
+import type { KindInfo, KubeObject, StatusCause } from '../contract.js';
 import { decodeObject } from '../decode.js';
 import { deepClone, deepEqual, isObject, type JsonObject } from '../json/json.js';
 import { groupVersionOf } from '../kinds.js';
@@ -10,6 +10,7 @@ import { timestamp } from '../values/names.js';
 import { isAtomicItem } from './atomic.js';
 import { compareObjects, isEmptyContainer } from './compare.js';
 import { untypedIntent } from './declared.js';
+import { type Entry, managedFieldsFault, readEntries, writeEntries } from './entries.js';
 import {
   difference,
   elementOf,
@@ -23,30 +24,11 @@ import {
   pathText,
   union,
 } from './field-set.js';
-import {
-  abandonedFields,
-  type ConvertVersion,
-  changesIn,
-  isKnownVersion,
-  otherVersion,
-} from './field-versions.js';
+import { abandonedFields, type ConvertVersion, changesIn, otherVersion } from './field-versions.js';
 import { keepLastApplied, kubectlManager, lastAppliedFields } from './last-applied.js';
 import { mergeOrder } from './merge-order.js';
 import { removePaths } from './remove-paths.js';
-import { withSentNulls } from './sent-nulls.js';
-
-/** Maximum of entries with the operation Update. The oldest ones are merged into one entry. */
-const updateEntriesMax = 10;
-const ancientManager = 'ancient-changes';
-
-interface Entry {
-  readonly manager: string;
-  readonly operation: 'Apply' | 'Update';
-  readonly apiVersion: string;
-  readonly subresource: string;
-  readonly time: string;
-  readonly set: FieldSet;
-}
+import { asSent } from './sent-values.js';
 
 export interface WriteContext {
   readonly kind: KindInfo;
@@ -56,61 +38,6 @@ export interface WriteContext {
   readonly nowMs: number;
   /** Needed for kinds with a conversion webhook. */
   readonly convert?: ConvertVersion;
-}
-
-function isFieldSet(value: unknown): value is FieldSet {
-  return isObject(value);
-}
-
-function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
-  const entries = (object.metadata.managedFields ?? []).map(
-    (entry): Entry => ({
-      manager: entry.manager ?? '',
-      operation: entry.operation ?? 'Update',
-      apiVersion: entry.apiVersion ?? '',
-      subresource: entry.subresource ?? '',
-      time: entry.time ?? '',
-      set: isFieldSet(entry.fieldsV1) ? entry.fieldsV1 : emptySet,
-    }),
-  );
-  return entries.filter(({ apiVersion }) => isKnownVersion(kind, apiVersion));
-}
-
-/** Entries are sorted by operation (Apply first), time, name, version and subresource. */
-function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
-  const rank = (entry: Entry) =>
-    `${entry.operation} ${entry.time} ${entry.manager} ${entry.apiVersion} ${entry.subresource}`;
-  const kept = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.set))).sort((a, b) =>
-    rank(a) < rank(b) ? -1 : 1,
-  );
-  object.metadata.managedFields = kept.map(
-    ({ manager, operation, apiVersion, subresource, time, set }): ManagedFieldsEntry => ({
-      manager,
-      operation,
-      apiVersion,
-      // Kubernetes drops the timestamp when it copies a Scale's managedFields back to the object.
-      ...(time === '' || subresource === 'scale' ? {} : { time }),
-      fieldsType: 'FieldsV1',
-      fieldsV1: set,
-      ...(subresource === '' ? {} : { subresource }),
-    }),
-  );
-  if (kept.length === 0) delete object.metadata.managedFields;
-}
-
-function mergeOldUpdates(entries: readonly Entry[]): Entry[] {
-  if (entries.length <= updateEntriesMax) return [...entries];
-  const updates = entries
-    .filter((entry) => entry.operation === 'Update')
-    .sort((a, b) => (a.time < b.time ? -1 : 1));
-  const folded = updates.slice(0, Math.max(0, updates.length - updateEntriesMax + 1));
-  const [first] = folded;
-  if (first === undefined || folded.length < 2) return [...entries];
-  const set = folded.reduce((all, entry) => union(all, entry.set), emptySet);
-  return [
-    ...entries.filter((entry) => !folded.includes(entry)),
-    { ...first, manager: ancientManager, subresource: '', set },
-  ];
 }
 
 function isSame(entry: Entry, context: WriteContext, operation: Entry['operation']): boolean {
@@ -132,7 +59,7 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   const { kind } = context;
   const given = after.metadata.managedFields;
   // Clients reset the ownership by sending an empty list, or a list with one empty entry.
-  const cleared = context.subresource === '' && given?.every((entry) => entry.manager === undefined) === true;
+  const cleared = context.subresource === '' && (deepEqual(given, []) || deepEqual(given, [{}]));
   const start = before ?? emptyObject(kind);
   const entries = cleared ? [] : readEntries(kind, managedFieldsSource(context, start, after));
   // An existing object without entries is not tracked until its first apply.
@@ -187,10 +114,7 @@ function managedFieldsSource(
   after: KubeObject,
 ): KubeObject {
   const given = after.metadata.managedFields ?? [];
-  const areValid = given.every(
-    ({ operation, apiVersion = '', fieldsType }) =>
-      (operation === 'Apply' || operation === 'Update') && apiVersion !== '' && fieldsType === 'FieldsV1',
-  );
+  const areValid = managedFieldsFault(given) === undefined;
   return subresource === '' && areValid && given.length > 0 ? after : before;
 }
 
@@ -202,7 +126,7 @@ function identity(context: WriteContext, operation: Entry['operation']) {
 /**
  * Applies an intent to the live object (server-side apply, KEP-555). Without `force`, it throws
  * ApiError 409 with all conflicts. Fields that this manager applied earlier and now omits are removed,
- * unless another manager owns them. `sent` is the intent with its nulls, which the applier owns too.
+ * unless another manager owns them. `sent` is the intent before decoding, if that differs.
  */
 export function applyIntent(
   context: WriteContext & { readonly force: boolean; readonly sent?: KubeObject | undefined },
@@ -220,11 +144,14 @@ export function applyIntent(
   const entries = live === undefined ? [] : withFirstOwner(context, live);
   const mine = entries.find((entry) => isSame(entry, context, 'Apply'));
   const others = entries.filter((entry) => entry !== mine);
-  const merged = toObject(mergeIntent(kind.schema, deepClone(start), withSentNulls(intent, sent)), intent);
-  // A null counts as a change, and then clears its field.
+  const merged = toObject(mergeIntent(kind.schema, deepClone(start), asSent(intent, sent)), intent);
+  // Values are compared as sent: `cpu: 0.5` changes `500m`, and a null changes and clears its field.
   const [before, result] =
     sent === undefined ? [start, merged] : [withNulls(kind, start), decodeObject(kind, merged).object];
-  const changed = others.length === 0 ? emptySet : compareObjects(kind.schema, before, merged).changed;
+  const changed =
+    others.length === 0 && sent === undefined
+      ? emptySet
+      : compareObjects(kind.schema, before, merged).changed;
   const conflicts = others.map((entry) => {
     const other = otherVersion(kind, entry.apiVersion);
     const theirs = other === undefined ? changed : changesIn(other, context, start, result).changed;
@@ -247,7 +174,9 @@ export function applyIntent(
     return { ...entry, set: difference(entry.set, union(set, theirs)) };
   });
   const time =
-    live !== undefined && sameContent(start, result) ? (mine?.time ?? '') : timestamp(context.nowMs);
+    live !== undefined && isEmpty(changed) && sameContent(start, result)
+      ? (mine?.time ?? '')
+      : timestamp(context.nowMs);
   const set = sent === undefined ? wanted : fieldsOf(kind.schema, sent, 'applied');
   writeEntries(result, [...left, { time, set, ...identity(context, 'Apply') }]);
   return result;

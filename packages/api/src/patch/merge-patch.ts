@@ -2,9 +2,10 @@ import { isObject, type JsonObject } from '../json/json.js';
 
 /**
  * Applies a merge patch (RFC 7396): null deletes, objects are merged, other values are
- * replaced. The target is not changed.
+ * replaced. The target is not changed. As in Kubernetes, objects in a new list lose their nulls too.
  */
 export function mergePatch(target: unknown, patch: unknown): unknown {
+  if (Array.isArray(patch) && !isObject(target)) return patch.map((item) => mergePatch(undefined, item));
   if (!isObject(patch)) return patch;
   const result: JsonObject = isObject(target) ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) {

@@ -31,13 +31,19 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
     if (isIntOrString(inner)) return untyped;
     const items = itemsOf(inner);
     const additional = additionalOf(inner);
+    const isAtomic = inner['x-kubernetes-map-type'] === 'atomic';
     if (items !== undefined) return { is: 'list', of: typeOf(items, `${typeName}[]`) };
-    if (additional !== undefined) return { is: 'map', of: typeOf(additional, `${typeName}{}`) };
-    if (inner.properties === undefined && (preservesUnknown(inner) || inner.additionalProperties === true))
+    if (additional !== undefined) return { is: 'map', of: typeOf(additional, `${typeName}{}`), isAtomic };
+    if (
+      inner.properties === undefined &&
+      !isEmbedded(inner) &&
+      !isAtomic &&
+      (preservesUnknown(inner) || inner.additionalProperties === true)
+    )
       return deducedType;
     if (inner.type !== 'object') return inner.type === undefined ? deducedType : scalarOf(inner);
     defineObject(inner, typeName, isEmbedded(inner));
-    return { is: 'object', name: typeName };
+    return { is: 'object', name: typeName, isAtomic };
   };
   const defineObject = (inner: Schema, typeName: string, isResource: boolean) => {
     defined.push(typeName);

@@ -11,16 +11,28 @@ const reviewVersions = ['v1', 'v1beta1'];
 const clientConfigField = 'spec.conversion.webhookClientConfig';
 const versionsField = 'spec.conversion.conversionReviewVersions';
 
-/** Validates `spec.conversion`, except for the names of the strategies. */
+/** Validates `spec.conversion`. `old` is the established definition that an update replaces. */
 export function conversionErrors(
   conversion: Conversion,
   old: CustomResourceDefinition | undefined,
 ): FieldError[] {
-  if (conversion?.strategy !== 'Webhook') {
-    const why = 'should not be set when strategy is not set to Webhook';
-    return conversion?.webhook === undefined ? [] : [fieldErrors.forbidden(clientConfigField, why)];
+  if (conversion === undefined) return [];
+  const { strategy, webhook } = conversion;
+  const { clientConfig, conversionReviewVersions = [] } = webhook ?? {};
+  if (strategy !== 'Webhook') {
+    const [field, why] = [
+      'spec.conversion.strategy',
+      'should not be set when strategy is not set to Webhook',
+    ];
+    const unknown = strategy
+      ? fieldErrors.notSupported(field, strategy, ['None', 'Webhook'])
+      : fieldErrors.required(field);
+    return [
+      ...(strategy === 'None' ? [] : [unknown]),
+      ...(clientConfig === undefined ? [] : [fieldErrors.forbidden(clientConfigField, why)]),
+      ...(conversionReviewVersions.length === 0 ? [] : [fieldErrors.forbidden(versionsField, why)]),
+    ];
   }
-  const { clientConfig, conversionReviewVersions = [] } = conversion.webhook ?? {};
   return [
     ...(clientConfig === undefined
       ? [fieldErrors.required(clientConfigField, 'required when strategy is set to Webhook')]
@@ -36,16 +48,10 @@ export function conversionErrors(
  */
 function caBundleErrors(caBundle: string, old: CustomResourceDefinition | undefined): FieldError[] {
   const before = old?.spec?.conversion?.webhook?.clientConfig?.caBundle ?? '';
-  if (caBundle === '' || isCaBundle(caBundle) || before === '' || !isCaBundle(before)) return [];
-  const bytes = [...Buffer.from(caBundle, 'base64')].map((byte) => `0x${byte.toString(16)}`).join(', ');
+  if (caBundle === '' || isCaBundle(caBundle) || old === undefined || (before !== '' && !isCaBundle(before)))
+    return [];
   const why = 'unable to load root certificates: unable to parse bytes as PEM block';
-  return [
-    {
-      reason: 'FieldValueInvalid',
-      field: `${clientConfigField}.caBundle`,
-      message: `Invalid value: []byte{${bytes}}: ${why}`,
-    },
-  ];
+  return [fieldErrors.invalid(`${clientConfigField}.caBundle`, caBundle, why)];
 }
 
 function reviewVersionErrors(versions: readonly string[]): FieldError[] {

@@ -1,209 +1,178 @@
 import type { FieldError } from '../contract.js';
 import { fieldErrors } from '../status-errors.js';
-import { additionalOf, itemsOf, propertiesOf, propertyOf, type Schema } from './model.js';
+import { childSchemas, isEmbedded, itemsOf, propertiesOf, propertyOf, type Schema } from './model.js';
+import { resolveFieldPath } from './path.js';
 
 /** Checks that a definition's schema uses only the features of OpenAPI that Kubernetes supports. */
 
 const types = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
-
+const listTypes = ['atomic', 'set', 'map'];
+const mapTypes = ['atomic', 'granular'];
+const reasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];
 const unsupported = [
+  'id',
+  'additionalItems',
+  'patternProperties',
   'definitions',
   'dependencies',
-  'patternProperties',
-  'additionalItems',
-  'id',
-  '$schema',
+  '$ref',
 ] as const;
+const { forbidden, invalid, notSupported, required } = fieldErrors;
 
-export function usageErrors(schema: Schema, path: string, structural: boolean): FieldError[] {
-  const errors: FieldError[] = [];
-  for (const name of unsupported) {
-    const given = schema[name];
-    if (given !== undefined && given !== '')
-      errors.push(fieldErrors.forbidden(`${path}.${name}`, `${name} is not supported`));
-  }
-  if ((schema.$ref ?? '') !== '') errors.push(fieldErrors.forbidden(`${path}.$ref`, '$ref is not supported'));
-  if (schema.uniqueItems === true)
-    errors.push(
-      fieldErrors.forbidden(
-        `${path}.uniqueItems`,
-        'uniqueItems cannot be set to true since the runtime complexity becomes quadratic',
-      ),
-    );
-  if ((schema.type ?? '') === 'null')
-    errors.push(
-      fieldErrors.forbidden(`${path}.type`, 'type cannot be set to null, use nullable as an alternative'),
-    );
-  else if ((schema.type ?? '') !== '' && !types.includes(schema.type ?? ''))
-    errors.push(fieldErrors.notSupported(`${path}.type`, schema.type, types));
+interface Place {
+  readonly path: string;
+  readonly isRoot?: boolean;
+  /** The schema describes the apiVersion, the kind or a part of the metadata of a resource. */
+  readonly isMeta?: boolean;
+  /** Says where the schema is, if it may have no default there. */
+  readonly noDefaults?: string | undefined;
+}
+
+/** The structure of a schema with such a feature is not checked. */
+export function hasUnsupported(schema: Schema): boolean {
+  return (
+    unsupported.some((name) => schema[name] !== undefined) ||
+    schema.$schema !== undefined ||
+    Array.isArray(schema.items) ||
+    schema['x-kubernetes-preserve-unknown-fields'] === false
+  );
+}
+
+export function usageErrors(schema: Schema, place: Place): FieldError[] {
+  const { path } = place;
+  return [
+    ...keywordErrors(schema, place),
+    ...childSchemas(schema).flatMap(([step, inner]) => usageErrors(inner, placeBelow(schema, place, step))),
+    ...extensionErrors(schema, path),
+    ...(schema['x-kubernetes-validations'] === undefined ? [] : ruleErrors(schema, path)),
+  ];
+}
+
+function placeBelow(schema: Schema, { path: above, isRoot, isMeta, noDefaults }: Place, step: string): Place {
+  const path = `${above}.${step}`;
+  if (isMeta && step === 'additionalProperties')
+    return { path, isMeta, noDefaults: 'inside additionalProperties applying to object metadata' };
+  const name = (isRoot || isEmbedded(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(step)?.[1];
+  if (!name) return { path, isMeta, noDefaults };
+  return { path, isMeta: true, noDefaults: isRoot ? `in top-level ${name}` : noDefaults };
+}
+
+function* keywordErrors(schema: Schema, { path, isMeta, noDefaults }: Place): Iterable<FieldError> {
+  const { type, additionalProperties = true } = schema;
+  if (type && !types.includes(type)) yield notSupported(`${path}.type`, type, types);
+  if (schema.default !== undefined && noDefaults)
+    yield forbidden(`${path}.default`, `must not be set ${noDefaults}`);
+  for (const name of unsupported)
+    if (schema[name] !== undefined && schema[name] !== '')
+      yield forbidden(`${path}.${name}`, `${name} is not supported`);
+  if (type === 'null')
+    yield forbidden(`${path}.type`, 'type cannot be set to null, use nullable as an alternative');
   if (Array.isArray(schema.items))
-    errors.push(fieldErrors.forbidden(`${path}.items`, 'items must be a schema object and not an array'));
-  if (
-    schema.additionalProperties !== undefined &&
-    Object.keys(schema.properties ?? {}).length > 0 &&
-    schema.additionalProperties !== true
-  )
-    errors.push(
-      fieldErrors.forbidden(
-        `${path}.additionalProperties`,
-        'additionalProperties and properties are mutual exclusive',
-      ),
+    yield forbidden(`${path}.items`, 'items must be a schema object and not an array');
+  if (isMeta && isEmbedded(schema))
+    yield forbidden(`${path}.x-kubernetes-embedded-resource`, 'must not be used inside of resource meta');
+  if (schema.uniqueItems)
+    yield forbidden(
+      `${path}.uniqueItems`,
+      'uniqueItems cannot be set to true since the runtime complexity becomes quadratic',
     );
-  if (structural) errors.push(...extensionErrors(schema, path));
-  for (const [inner, at, isStructural] of children(schema, path))
-    errors.push(...usageErrors(inner, at, structural && isStructural));
-  return errors;
+  if (additionalProperties !== true && propertiesOf(schema).length > 0)
+    yield forbidden(
+      `${path}.additionalProperties`,
+      'additionalProperties and properties are mutual exclusive',
+    );
 }
 
-/** Returns the schemas directly below one, and whether each describes structure or only restricts values. */
-function children(schema: Schema, path: string): [Schema, string, boolean][] {
-  const items = itemsOf(schema);
-  const additional = additionalOf(schema);
-  const list = (name: 'allOf' | 'anyOf' | 'oneOf') =>
-    (schema[name] ?? []).map((branch, at): [Schema, string, boolean] => [
-      branch,
-      `${path}.${name}[${at}]`,
-      false,
-    ]);
-  return [
-    ...(items === undefined ? [] : [[items, `${path}.items`, true] as [Schema, string, boolean]]),
-    ...(additional === undefined
-      ? []
-      : [[additional, `${path}.additionalProperties`, true] as [Schema, string, boolean]]),
-    ...propertiesOf(schema).map(([name, property]): [Schema, string, boolean] => [
-      property,
-      `${path}.properties[${name}]`,
-      true,
-    ]),
-    ...list('allOf'),
-    ...list('anyOf'),
-    ...list('oneOf'),
-    ...(schema.not === undefined ? [] : [[schema.not, `${path}.not`, false] as [Schema, string, boolean]]),
-  ];
-}
-
-function extensionErrors(schema: Schema, path: string): FieldError[] {
-  const errors: FieldError[] = [];
-  const listType = schema['x-kubernetes-list-type'];
-  const mapType = schema['x-kubernetes-map-type'];
+function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
+  const { type, 'x-kubernetes-list-type': listType, 'x-kubernetes-map-type': mapType } = schema;
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
-  if (schema['x-kubernetes-preserve-unknown-fields'] === false)
-    errors.push(
-      fieldErrors.invalid(`${path}.x-kubernetes-preserve-unknown-fields`, false, 'must be true or undefined'),
-    );
-  if (listType !== undefined && schema.type !== 'array')
-    errors.push(
-      (schema.type ?? '') === ''
-        ? fieldErrors.required(`${path}.type`, 'must be array if x-kubernetes-list-type is specified')
-        : fieldErrors.invalid(
-            `${path}.type`,
-            schema.type,
-            'must be array if x-kubernetes-list-type is specified',
-          ),
-    );
-  if (listType !== undefined && !['atomic', 'set', 'map'].includes(listType))
-    errors.push(
-      fieldErrors.notSupported(`${path}.x-kubernetes-list-type`, listType, ['atomic', 'map', 'set']),
-    );
-  if (mapType !== undefined && !['atomic', 'granular'].includes(mapType))
-    errors.push(fieldErrors.notSupported(`${path}.x-kubernetes-map-type`, mapType, ['atomic', 'granular']));
-  if (mapType !== undefined && schema.type !== 'object')
-    errors.push(
-      (schema.type ?? '') === ''
-        ? fieldErrors.required(`${path}.type`, 'must be object if x-kubernetes-map-type is specified')
-        : fieldErrors.invalid(
-            `${path}.type`,
-            schema.type,
-            'must be object if x-kubernetes-map-type is specified',
-          ),
-    );
-  if (keys.length > 0 && listType !== 'map')
-    errors.push(
-      listType === undefined
-        ? fieldErrors.required(
-            `${path}.x-kubernetes-list-type`,
-            'must be map if x-kubernetes-list-map-keys is non-empty',
-          )
-        : fieldErrors.invalid(
-            `${path}.x-kubernetes-list-type`,
-            listType,
-            'must be map if x-kubernetes-list-map-keys is non-empty',
-          ),
-    );
-  if (listType === 'map') errors.push(...mapListErrors(schema, path, keys));
-  if (listType === 'set') errors.push(...setItemErrors(itemsOf(schema), `${path}.items`));
-  return errors;
-}
-
-/** Items of a set must be scalars or atomic. */
-function setItemErrors(items: Schema | undefined, path: string): FieldError[] {
-  if (items === undefined) return [];
-  if (items.nullable === true)
-    return [
-      fieldErrors.forbidden(`${path}.nullable`, 'cannot be nullable when x-kubernetes-list-type is set'),
-    ];
-  if (items.type === 'array' && (items['x-kubernetes-list-type'] ?? 'atomic') !== 'atomic')
-    return [
-      fieldErrors.invalid(
-        `${path}.x-kubernetes-list-type`,
-        items['x-kubernetes-list-type'],
-        'must be atomic as item of a list with x-kubernetes-list-type=set',
-      ),
-    ];
-  if (items.type !== 'object' || items['x-kubernetes-map-type'] === 'atomic') return [];
-  const text = 'must be atomic as item of a list with x-kubernetes-list-type=set';
-  const given = items['x-kubernetes-map-type'];
-  return [
-    given === undefined
-      ? fieldErrors.required(`${path}.x-kubernetes-map-type`, text)
-      : fieldErrors.invalid(`${path}.x-kubernetes-map-type`, given, text),
-  ];
-}
-
-function mapListErrors(schema: Schema, path: string, keys: readonly string[]): FieldError[] {
   const items = itemsOf(schema);
-  if (keys.length === 0)
-    return [
-      fieldErrors.required(
-        `${path}.x-kubernetes-list-map-keys`,
-        'must not be empty if x-kubernetes-list-type is map',
-      ),
-    ];
-  if (items === undefined || items.type !== 'object') {
-    const text = "must be object if parent array's x-kubernetes-list-type is map";
-    return [
-      items?.type === undefined
-        ? fieldErrors.required(`${path}.items.type`, text)
-        : fieldErrors.invalid(`${path}.items.type`, items.type, text),
-    ];
+  const wrong = (name: 'type' | 'x-kubernetes-list-type', why: string) =>
+    schema[name] ? invalid(`${path}.${name}`, schema[name], why) : required(`${path}.${name}`, why);
+  if (schema['x-kubernetes-preserve-unknown-fields'] === false)
+    yield invalid(`${path}.x-kubernetes-preserve-unknown-fields`, false, 'must be true or undefined');
+  if (mapType !== undefined && type !== 'object')
+    yield wrong('type', 'must be object if x-kubernetes-map-type is specified');
+  if (mapType !== undefined && !mapTypes.includes(mapType))
+    yield notSupported(`${path}.x-kubernetes-map-type`, mapType, mapTypes);
+  if (listType !== undefined && type !== 'array')
+    yield wrong('type', 'must be array if x-kubernetes-list-type is specified');
+  else if (listType === 'set' && items !== undefined) yield* setItemErrors(items, `${path}.items`);
+  if (listType !== undefined && !listTypes.includes(listType))
+    yield notSupported(`${path}.x-kubernetes-list-type`, listType, listTypes);
+  if (keys.length > 0 && listType !== 'map')
+    yield wrong('x-kubernetes-list-type', 'must be map if x-kubernetes-list-map-keys is non-empty');
+  if (listType === 'map') yield* mapListErrors(items, path, keys);
+  if (items?.nullable && (listType === 'set' || listType === 'map'))
+    yield forbidden(
+      `${path}.items.nullable`,
+      `cannot be nullable when x-kubernetes-list-type is ${listType}`,
+    );
+  if (listType === 'map' && items !== undefined) yield* absentKeyErrors(items, `${path}.items`, keys);
+}
+
+/** Items of a set must be scalars or atomic. Kubernetes quotes the list type in both errors. */
+function* setItemErrors(items: Schema, path: string): Iterable<FieldError> {
+  const { type, 'x-kubernetes-list-type': listType = null, 'x-kubernetes-map-type': mapType } = items;
+  const why = 'must be atomic as item of a list with x-kubernetes-list-type=set';
+  if (type === 'array' && (listType ?? 'atomic') !== 'atomic')
+    yield invalid(`${path}.x-kubernetes-list-type`, listType, why);
+  if (type === 'object' && mapType !== 'atomic')
+    yield invalid(`${path}.x-kubernetes-map-type`, listType, why);
+}
+
+function* mapListErrors(
+  items: Schema | undefined,
+  path: string,
+  keys: readonly string[],
+): Iterable<FieldError> {
+  const [field, isMap] = [`${path}.x-kubernetes-list-map-keys`, 'x-kubernetes-list-type is map'];
+  if (keys.length === 0) yield required(field, `must not be empty if ${isMap}`);
+  if (items === undefined) return yield required(`${path}.items`, `must have a schema if ${isMap}`);
+  if (items.type !== 'object')
+    return yield invalid(`${path}.items.type`, items.type ?? '', `must be object if parent array's ${isMap}`);
+  for (const key of keys)
+    if (['array', 'object'].includes(propertyOf(items, key)?.type ?? ''))
+      yield invalid(
+        `${path}.items.properties[${key}].type`,
+        'object',
+        `must be a scalar type if parent array's ${isMap}`,
+      );
+  if (keys.some((key) => propertyOf(items, key) === undefined))
+    yield invalid(field, keys, 'entries must all be names of item properties');
+  if (new Set(keys).size < keys.length) yield invalid(field, keys, 'must not contain duplicate entries');
+}
+
+function* absentKeyErrors(items: Schema, path: string, keys: readonly string[]): Iterable<FieldError> {
+  const isKey = 'this property is in x-kubernetes-list-map-keys, so it';
+  for (const key of keys) {
+    const [property, field] = [propertyOf(items, key), `${path}.properties[${key}]`];
+    if (property !== undefined && property.default === undefined && !items.required?.includes(key))
+      yield required(`${field}.default`, `${isKey} must have a default or be a required property`);
+    if (property?.nullable) yield forbidden(`${field}.nullable`, `${isKey} cannot be nullable`);
   }
-  const errors: FieldError[] = [];
-  const seen = new Set<string>();
-  for (const [at, key] of keys.entries()) {
-    const field = `${path}.x-kubernetes-list-map-keys[${at}]`;
-    const property = propertyOf(items, key);
-    if (seen.has(key)) errors.push(fieldErrors.duplicate(field, key));
-    seen.add(key);
-    if (property === undefined)
-      errors.push(fieldErrors.invalid(field, key, 'entries must all be names of item properties'));
-    else {
-      const inner = `${path}.items.properties[${key}]`;
-      if (['array', 'object'].includes(property.type ?? ''))
-        errors.push(
-          fieldErrors.invalid(
-            `${inner}.type`,
-            property.type,
-            "must be a scalar type if parent array's x-kubernetes-list-type is map",
-          ),
-        );
-      if (property.default === undefined && !(items.required ?? []).includes(key))
-        errors.push(
-          fieldErrors.required(
-            `${inner}.default`,
-            'this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property',
-          ),
-        );
-    }
+}
+
+/** Checks what can be checked of validation rules without compiling them. */
+function* ruleErrors(schema: Schema, path: string): Iterable<FieldError> {
+  const isBlank = (text: string) => text !== '' && text.trim() === '';
+  const hasLines = (text: string) => /[\n\r]/.test(text.trim());
+  const [blank, lines] = ['must be non-empty if specified', 'must not contain line breaks'];
+  for (const [at, given] of (schema['x-kubernetes-validations'] ?? []).entries()) {
+    const { rule = '', message = '', messageExpression = '', reason, fieldPath = '' } = given;
+    const field = `${path}.x-kubernetes-validations[${at}]`;
+    if (rule.trim() === '') yield required(`${field}.rule`, 'rule is not specified');
+    else if (isBlank(message) || hasLines(message))
+      yield invalid(`${field}.message`, message, isBlank(message) ? blank : lines);
+    else if (hasLines(rule) && message === '')
+      yield required(`${field}.message`, 'message must be specified if rule contains line breaks');
+    if (isBlank(messageExpression))
+      yield required(`${field}.messageExpression`, `messageExpression ${blank}`);
+    if (reason !== undefined && !reasons.includes(reason))
+      yield notSupported(`${field}.reason`, reason, reasons);
+    if (isBlank(fieldPath) || hasLines(fieldPath))
+      yield invalid(`${field}.fieldPath`, fieldPath, isBlank(fieldPath) ? blank : lines);
+    if ('fault' in resolveFieldPath(schema, fieldPath))
+      yield invalid(`${field}.fieldPath`, fieldPath, 'must be a valid path');
   }
-  return errors;
 }

@@ -1,11 +1,11 @@
 import type { FieldError } from '../contract.js';
-import { deepClone, isObject } from '../json/json.js';
+import { deepClone } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
-import { applySchemaDefaults } from './defaulting.js';
-import { usageErrors } from './definition-features.js';
+import { hasUnsupported, usageErrors } from './definition-features.js';
 import { completenessErrors, levelErrors } from './definition-structure.js';
-import { listTypeErrors } from './list-types.js';
-import { additionalOf, isEmbedded, itemsOf, propertiesOf, type Schema } from './model.js';
+import { embeddedErrors } from './embedded.js';
+import { definitionPart } from './go-structs.js';
+import { allSchemas, isEmbedded, itemsOf, propertiesOf, type Schema } from './model.js';
 import { prune } from './prune.js';
 import { schemaValueErrors } from './value.js';
 
@@ -14,50 +14,74 @@ import { schemaValueErrors } from './value.js';
  * and extensions (Kubernetes' documentation, "Specifying a structural schema"). `path` is the
  * schema's position in the definition.
  */
-export function definitionSchemaErrors(schema: Schema, path: string): FieldError[] {
-  const forbidden = [...usageErrors(schema, path, true)];
-  const structural = [...levelErrors(schema, 'root', path), ...completenessErrors(schema, path)].sort(
-    (a, b) => (`${a.field}: ${a.message}` < `${b.field}: ${b.message}` ? -1 : 1),
-  );
-  const errors = [...forbidden, ...structural];
-  // Defaults can be checked only if the schema itself is valid.
-  return errors.length > 0 ? errors : defaultErrors(schema, path, true);
-}
-
-function defaultErrors(schema: Schema, path: string, isRoot: boolean): FieldError[] {
-  const errors: FieldError[] = [];
-  if (schema.default !== undefined) {
-    const field = `${path}.default`;
-    if (isRoot) errors.push(fieldErrors.forbidden(field, 'must not be set at the root'));
-    else errors.push(...oneDefaultErrors(schema, field));
-  }
-  const items = itemsOf(schema);
-  const additional = additionalOf(schema);
-  if (items !== undefined) errors.push(...defaultErrors(items, `${path}.items`, false));
-  if (additional !== undefined)
-    errors.push(...defaultErrors(additional, `${path}.additionalProperties`, false));
-  for (const [name, property] of propertiesOf(schema))
-    if (!isRoot || name !== 'metadata')
-      errors.push(...defaultErrors(property, `${path}.properties[${name}]`, false));
-  return errors;
-}
-
-/**
- * Checks a default after the schema's own defaults were applied to it. It must be valid
- * and contain no unknown fields.
- */
-function oneDefaultErrors(schema: Schema, field: string): FieldError[] {
-  const value = deepClone(schema.default);
-  applySchemaDefaults(schema, value);
-  if (prune(schema, deepClone(value), isEmbedded(schema)).length > 0)
-    return [fieldErrors.invalid(field, schema.default, 'must not have unknown fields')];
-  const found = [
-    ...schemaValueErrors(schema, value),
-    ...(isObject(value) || Array.isArray(value) ? listTypeErrors(schema, value, '') : []),
+export function definitionSchemaErrors(schema: Schema, path: string, hasStatus = false): FieldError[] {
+  const all = allSchemas(schema);
+  const errors = [
+    ...(hasStatus ? statusRootErrors(schema, path) : []),
+    ...(schema.nullable
+      ? [fieldErrors.forbidden(`${path}.nullable`, 'nullable cannot be true at the root')]
+      : []),
+    ...(all.some(hasUnsupported) ? [] : structureErrors(schema, path)),
+    ...usageErrors(schema, { path, isRoot: true }),
   ];
-  return found.map(({ message, reason, field: inner }) => ({
-    reason,
-    field: inner === '<nil>' || inner === '' ? field : `${field}.${inner}`,
-    message: message.replace(':  in body', `: ${field} in body`),
-  }));
+  if (errors.length > 0 || !all.some(({ $schema }) => $schema)) return errors;
+  return [fieldErrors.invalid(path, '', "OpenAPIV3Schema 'schema' is not supported")];
+}
+
+const allowedAtRoot =
+  'Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern ' +
+  'MaxItems MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example ' +
+  'XPreserveUnknownFields XValidations';
+
+/** A status is validated on its own, so the root cannot restrict it with anyOf and the like. */
+function statusRootErrors(schema: Schema, path: string): FieldError[] {
+  const where = 'at the root of the schema if the status subresource is enabled';
+  if (schema.type && schema.type !== 'object')
+    return [
+      fieldErrors.invalid(`${path}.type`, schema.type, `only "object" is allowed as the type ${where}`),
+    ];
+  const fields = Object.entries(definitionPart('schema', { ...schema, properties: undefined }));
+  if (fields.every(([name, value]) => !value || allowedAtRoot.split(' ').includes(name))) return [];
+  return [
+    fieldErrors.invalid(
+      path,
+      definitionPart('schema', schema),
+      `only [${allowedAtRoot}] fields are allowed ${where}`,
+    ),
+  ];
+}
+
+function structureErrors(schema: Schema, path: string): FieldError[] {
+  const errors = [...levelErrors(schema, 'root', path), ...completenessErrors(schema, path)].sort((a, b) =>
+    `${a.field}: ${a.message}` < `${b.field}: ${b.message}` ? -1 : 1,
+  );
+  // Defaults can be checked only if the schema itself is valid.
+  return errors.length > 0 ? errors : defaultErrors(schema, path, false);
+}
+
+/** Kubernetes does not check defaults below additionalProperties, and does not prune those in metadata. */
+function defaultErrors(schema: Schema, path: string, isMetadata: boolean): FieldError[] {
+  const items = itemsOf(schema);
+  return [
+    ...(schema.default === undefined ? [] : oneDefaultErrors(schema, `${path}.default`, isMetadata)),
+    ...(items === undefined ? [] : defaultErrors(items, `${path}.items`, isMetadata)),
+    ...propertiesOf(schema).flatMap(([name, property]) =>
+      defaultErrors(
+        property,
+        `${path}.properties[${name}]`,
+        isMetadata || (isEmbedded(schema) && name === 'metadata'),
+      ),
+    ),
+  ];
+}
+
+/** A default must be valid as it is written, without the defaults of its own fields. */
+function* oneDefaultErrors(schema: Schema, field: string, isMetadata: boolean): Iterable<FieldError> {
+  const value = schema.default;
+  if (!isMetadata && prune(schema, deepClone(value), isEmbedded(schema)).length > 0)
+    yield fieldErrors.invalid(field, value, 'must not have unknown fields');
+  const embedded = embeddedErrors(schema, value, field);
+  if (embedded.length > 0) return yield* embedded;
+  for (const error of schemaValueErrors(schema, value))
+    yield { ...error, field: error.field === '<nil>' ? field : `${field}.${error.field}` };
 }

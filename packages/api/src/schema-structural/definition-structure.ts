@@ -28,8 +28,7 @@ export function levelErrors(schema: Schema, level: Level, path: string): FieldEr
     errors.push(fieldErrors.required(`${path}.items`, 'must be specified'));
   if (items !== undefined) errors.push(...levelErrors(items, 'item', `${path}.items`));
   for (const [name, property] of propertiesOf(schema))
-    if (level !== 'root' || name !== 'metadata')
-      errors.push(...levelErrors(property, 'field', `${path}.properties[${name}]`));
+    errors.push(...levelErrors(property, 'field', `${path}.properties[${name}]`));
   if (schema.additionalProperties !== undefined && level === 'root')
     errors.push(fieldErrors.forbidden(`${path}.additionalProperties`, 'must not be used at the root'));
   if (additional !== undefined)
@@ -97,7 +96,14 @@ function resourceFieldErrors(schema: Schema, level: Level, path: string): FieldE
   if (isResource && metadata.type !== 'object')
     errors.push(fieldErrors.invalid(`${field}.type`, metadata.type ?? '', 'must be object'));
   if (level === 'root') {
-    const { type: _type, description: _text, properties = {}, required: _needed, ...rest } = metadata;
+    const {
+      type: _type,
+      default: _default,
+      example: _example,
+      externalDocs: _docs,
+      properties = {},
+      ...rest
+    } = metadata;
     const others = Object.keys(properties).filter((name) => name !== 'name' && name !== 'generateName');
     if (others.length > 0 || Object.keys(rest).length > 0)
       errors.push(
@@ -113,8 +119,8 @@ function resourceFieldErrors(schema: Schema, level: Level, path: string): FieldE
 /** Checks anyOf, allOf, oneOf and not, which may only restrict values. */
 function valueRuleErrors(schema: Schema, path: string): FieldError[] {
   const errors: FieldError[] = [];
-  const skipAnyOf = isIntOrString(schema) && deepEqual(schema.anyOf, intOrStringAnyOf);
-  const skipAllOf = isIntOrString(schema) && deepEqual(schema.allOf?.[0]?.anyOf, intOrStringAnyOf);
+  const skipAnyOf = deepEqual(schema.anyOf, intOrStringAnyOf);
+  const skipAllOf = deepEqual(schema.allOf?.[0]?.anyOf, intOrStringAnyOf);
   if (!skipAnyOf)
     for (const [at, branch] of (schema.anyOf ?? []).entries())
       errors.push(...nestedErrors(branch, `${path}.anyOf[${at}]`));
@@ -156,7 +162,6 @@ const nestedForbidden: readonly (readonly [keyof Schema, string])[] = [
   ['title', 'must be empty to be structural'],
   ['description', 'must be empty to be structural'],
   ['nullable', 'must be false to be structural'],
-  ['externalDocs', 'must be undefined to be structural'],
   ['x-kubernetes-preserve-unknown-fields', 'must be false to be structural'],
   ['x-kubernetes-embedded-resource', 'must be false to be structural'],
   ['x-kubernetes-int-or-string', 'must be false to be structural'],

@@ -1,272 +1,143 @@
 import type { FieldError } from '../contract.js';
-import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../generated/types.js';
-import { deepEqual } from '../json/json.js';
+import type { CustomResourceDefinition } from '../generated/types.js';
 import { fieldErrors } from '../status-errors.js';
-import { immutableErrors, nameErrors, optionalNameErrors } from '../validate/common.js';
+import { immutableErrors } from '../validate/common.js';
+import { dns1035Label, dnsSubdomain } from '../validate/formats.js';
+import { approvalErrors } from './definition-approval.js';
 import { conversionErrors } from './definition-conversion.js';
-import { definitionSchemaErrors } from './definition-schema.js';
-import { propertyOf, type Schema } from './model.js';
-import { parseFieldPath } from './path.js';
+import { deprecationErrors, partErrors, splitShared, versionSchemas } from './definition-version.js';
+import { kindErrors } from './embedded.js';
+import { isKnownFormat } from './formats.js';
+import { definitionPart } from './go-structs.js';
+import { allSchemas, type Schema } from './model.js';
 
-const selectableFieldsMax = 8;
-const mixedCase = 'may have mixed case, but should otherwise match: ';
+type Spec = CustomResourceDefinition['spec'];
 
-/**
- * Validates a CustomResourceDefinition like apiextensions-apiserver
- * (pkg/apis/apiextensions/validation), except for its CEL rules.
- */
-export function definitionErrors(
-  { metadata, spec, status }: CustomResourceDefinition,
+const scopes = ['Cluster', 'Namespaced'];
+
+/** Validates a definition, with Kubernetes' messages and order. The apiserver compiles its CEL rules. */
+export function* definitionErrors(
+  definition: CustomResourceDefinition,
   old: CustomResourceDefinition | undefined,
-): FieldError[] {
-  const { group = '', names, versions = [], scope } = spec ?? {};
-  const errors: FieldError[] = [];
-  if (metadata.name !== `${names?.plural ?? ''}.${group}`)
-    errors.push(
-      fieldErrors.invalid('metadata.name', metadata.name, 'must be spec.names.plural+"."+spec.group'),
+): Iterable<FieldError> {
+  const { metadata, spec } = definition;
+  const isEstablished = (old?.status?.conditions ?? []).some(
+    ({ type, status }) => type === 'Established' && status === 'True',
+  );
+  if (old === undefined && metadata.name !== '' && metadata.name !== `${spec.names.plural}.${spec.group}`)
+    yield fieldErrors.invalid('metadata.name', metadata.name, 'must be spec.names.plural+"."+spec.group');
+  yield* groupErrors(spec);
+  yield* specErrors(spec);
+  yield* conversionErrors(spec.conversion, isEstablished ? old : undefined);
+  if (isEstablished) {
+    yield* immutableErrors('spec.scope', spec.scope, old?.spec.scope);
+    yield* immutableErrors('spec.names.kind', spec.names.kind, old?.spec.names.kind);
+  }
+  if (old !== undefined) {
+    yield* immutableErrors('spec.group', spec.group, old.spec.group);
+    yield* immutableErrors('spec.names.plural', spec.names.plural, old.spec.names.plural);
+  }
+  yield* storedVersionErrors(definition);
+  yield* approvalErrors(definition);
+  const advice =
+    'cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead';
+  if (spec.preserveUnknownFields) yield fieldErrors.invalid('spec.preserveUnknownFields', true, advice);
+}
+
+/** Warns of each string with a format that is not checked, unless `old` has that format too. */
+export function formatWarnings(spec: Spec | undefined, old: Spec | undefined): string[] {
+  const unknown = (of: Spec | undefined) =>
+    schemasOf(of).flatMap(({ type, format }) =>
+      type === 'string' && format && !isKnownFormat(format) ? format : [],
     );
-  if (group !== '') {
-    const wrong = nameErrors('subdomain', 'spec.group', group);
-    errors.push(...wrong);
-    if (wrong.length === 0 && !group.includes('.'))
-      errors.push(fieldErrors.invalid('spec.group', group, 'should be a domain with at least one dot'));
-  }
-  if ((scope ?? '') === '') errors.push(fieldErrors.required('spec.scope'));
-  if (spec?.preserveUnknownFields === true)
-    errors.push(fieldErrors.invalid('spec.preserveUnknownFields', true, 'must be false'));
-  errors.push(
-    ...versionListErrors(versions),
-    ...nameFieldErrors(spec?.names ?? { kind: '', plural: '' }, 'spec.names'),
-    ...conversionErrors(spec?.conversion, old),
-    ...groupApprovalErrors(group, metadata.annotations),
+  const before = new Set(unknown(old));
+  return unknown(spec).flatMap((format) =>
+    before.has(format) ? [] : `unrecognized format ${JSON.stringify(format)}`,
   );
-  const shared = sameSchemas(versions);
-  for (const [at, version] of versions.entries())
-    if (at === 0 || !shared) errors.push(...versionErrors(version, at, shared));
-  const established = (old?.status?.conditions ?? []).some(
-    ({ type, status: is }) => type === 'Established' && is === 'True',
-  );
-  if (old !== undefined && established) {
-    errors.push(...immutableErrors('spec.scope', scope, old.spec?.scope));
-    errors.push(...immutableErrors('spec.names.kind', names?.kind, old.spec?.names?.kind));
+}
+
+function schemasOf(spec: Spec | undefined): Schema[] {
+  return versionSchemas(spec?.versions ?? []).flatMap(({ schema }) => allSchemas(schema));
+}
+
+function groupErrors({ group }: Spec): FieldError[] {
+  if (!group) return [fieldErrors.required('spec.group')];
+  const why =
+    dnsSubdomain(group).join(',') || (group.includes('.') ? '' : 'should be a domain with at least one dot');
+  return why === '' ? [] : [fieldErrors.invalid('spec.group', group, why)];
+}
+
+function* specErrors(spec: Spec): Iterable<FieldError> {
+  const { scope, names, versions = [] } = spec;
+  if (!scope) yield fieldErrors.required('spec.scope');
+  else if (!scopes.includes(scope)) yield fieldErrors.notSupported('spec.scope', scope, scopes);
+  for (const [at, { schema }] of versions.entries())
+    if (schema?.openAPIV3Schema === undefined)
+      yield fieldErrors.required(`spec.versions[${at}].schema.openAPIV3Schema`);
+  if (spec.preserveUnknownFields && schemasOf(spec).some((schema) => schema.default !== undefined))
+    yield fieldErrors.invalid(
+      'spec.preserveUnknownFields',
+      true,
+      'must be false in order to use defaults in the schema',
+    );
+  const { shared, own } = splitShared(versions);
+  const hasStatus = versions.map(({ subresources }) => subresources?.status !== undefined);
+  for (const [at, version] of own.entries()) {
+    const path = `spec.versions[${at}]`;
+    yield* labelErrors(`${path}.name`, version.name);
+    yield* deprecationErrors(version, path);
+    yield* partErrors(version, path, hasStatus[at] === true);
   }
-  if (old !== undefined) errors.push(...storedVersionErrors(status?.storedVersions ?? [], versions));
-  return errors;
+  const invalid = (why: string) =>
+    fieldErrors.invalid(
+      'spec.versions',
+      own.length === 0 ? null : own.map((version) => definitionPart('version', version)),
+      why,
+    );
+  if (new Set(own.map(({ name }) => name)).size < own.length)
+    yield invalid('must contain unique version names');
+  if (own.filter(({ storage }) => storage).length !== 1)
+    yield invalid('must have exactly one version marked as storage version');
+  if (own[0]?.name) yield* labelErrors('spec.version', own[0].name);
+  for (const name of ['plural', 'singular', 'kind', 'listKind'] as const)
+    if (!names[name]) yield fieldErrors.required(`spec.names.${name}`);
+  yield* namesErrors(names, 'spec.names');
+  yield* partErrors(shared, 'spec', hasStatus.includes(true));
 }
 
-function sameSchemas(versions: readonly CustomResourceDefinitionVersion[]): boolean {
-  const [first] = versions;
-  return versions.every((version) => deepEqual(version.schema, first?.schema));
+function labelErrors(field: string, name: string): FieldError[] {
+  const why = dns1035Label(name).join(',');
+  return why === '' ? [] : [fieldErrors.invalid(field, name, why)];
 }
 
-/**
- * Returns all schemas with their paths for error messages. Like in Kubernetes, versions with
- * equal schemas are reported once.
- */
-export function versionSchemas(
-  versions: readonly CustomResourceDefinitionVersion[],
-): { schema: Schema; path: string }[] {
-  const shared = sameSchemas(versions);
-  return versions.flatMap(({ schema }, at) => {
-    const found = schema?.openAPIV3Schema;
-    if (found === undefined || (shared && at > 0)) return [];
-    return [{ schema: found, path: shared ? sharedPath : `spec.versions[${at}].schema.openAPIV3Schema` }];
-  });
-}
-
-const sharedPath = 'spec.validation.openAPIV3Schema';
-
-function versionListErrors(versions: readonly CustomResourceDefinitionVersion[]): FieldError[] {
-  const errors: FieldError[] = [];
-  const shown = versions.map(({ name }) => name);
-  for (const [at, { name }] of versions.entries())
-    errors.push(...optionalNameErrors('dns1035', `spec.versions[${at}].name`, name));
-  if (new Set(shown).size !== shown.length)
-    errors.push(fieldErrors.invalid('spec.versions', shown, 'must contain unique version names'));
-  if (versions.length > 0 && versions.filter(({ storage }) => storage).length !== 1) {
-    const text = 'must have exactly one version marked as storage version';
-    errors.push(fieldErrors.invalid('spec.versions', shown, text));
-  }
-  for (const [at, { deprecated, deprecationWarning }] of versions.entries())
-    if (deprecationWarning !== undefined && deprecated !== true)
-      errors.push(
-        fieldErrors.invalid(
-          `spec.versions[${at}].deprecationWarning`,
-          deprecationWarning,
-          'can only be set for deprecated versions',
-        ),
-      );
-  return errors;
-}
-
-type Names = NonNullable<CustomResourceDefinition['spec']>['names'];
-
-function nameFieldErrors(names: Names, path: string): FieldError[] {
+export function* namesErrors(names: Partial<Spec['names']>, path: string): Iterable<FieldError> {
   const { plural, singular, kind, listKind, shortNames = [], categories = [] } = names;
-  const errors = [
-    ...optionalNameErrors('dns1035', `${path}.plural`, plural),
-    ...optionalNameErrors('dns1035', `${path}.singular`, singular),
-  ];
-  for (const [field, value = ''] of [
-    ['kind', kind],
-    ['listKind', listKind],
-  ] as const)
-    for (const { message } of optionalNameErrors('dns1035', field, value.toLowerCase())) {
-      const detail = message.slice(message.indexOf(': ', 'Invalid value: '.length) + 2);
-      errors.push(fieldErrors.invalid(`${path}.${field}`, value, `${mixedCase}${detail}`));
-    }
-  for (const [at, short] of shortNames.entries())
-    errors.push(...nameErrors('dns1035', `${path}.shortNames[${at}]`, short));
-  if (kind !== '' && kind === listKind)
-    errors.push(fieldErrors.invalid(`${path}.listKind`, listKind, 'kind and listKind may not be the same'));
-  for (const [at, category] of categories.entries())
-    errors.push(...nameErrors('dns1035', `${path}.categories[${at}]`, category));
-  return errors;
+  if (plural) yield* labelErrors(`${path}.plural`, plural);
+  if (singular) yield* labelErrors(`${path}.singular`, singular);
+  if (kind) yield* kindErrors(`${path}.kind`, kind);
+  if (listKind) yield* kindErrors(`${path}.listKind`, listKind);
+  for (const [at, name] of shortNames.entries()) yield* labelErrors(`${path}.shortNames[${at}]`, name);
+  if (kind && kind === listKind)
+    yield fieldErrors.invalid(`${path}.listKind`, listKind, 'kind and listKind may not be the same');
+  for (const [at, name] of categories.entries()) yield* labelErrors(`${path}.categories[${at}]`, name);
 }
 
-/** Groups of the Kubernetes project need an approval annotation (KEP-1111). */
-function groupApprovalErrors(
-  group: string,
-  annotations: Readonly<Record<string, string>> = {},
-): FieldError[] {
-  const isProtected = ['k8s.io', 'kubernetes.io'].some(
-    (root) => group === root || group.endsWith(`.${root}`),
-  );
-  if (!isProtected) return [];
-  const name = 'api-approved.kubernetes.io';
-  const field = `metadata.annotations[${name}]`;
-  const given = annotations[name] ?? '';
-  if (given === '')
-    return [
-      fieldErrors.required(
-        field,
-        `protected groups must have approval annotation "${name}", see https://github.com/kubernetes/enhancements/pull/1111`,
-      ),
-    ];
-  if (given.startsWith('unapproved') || /^https?:\/\/[^/]+/.test(given)) return [];
-  const text = `protected groups must have approval annotation "${name}" with either a URL or a reason starting with "unapproved", see https://github.com/kubernetes/enhancements/pull/1111`;
-  return [fieldErrors.invalid(field, given, text)];
-}
-
-function versionErrors(version: CustomResourceDefinitionVersion, at: number, shared: boolean): FieldError[] {
-  const schema = version.schema?.openAPIV3Schema;
-  const own = `spec.versions[${at}]`;
-  if (schema === undefined)
-    return [fieldErrors.required(`${own}.schema.openAPIV3Schema`, 'schemas are required')];
-  const schemaPath = shared ? sharedPath : `${own}.schema.openAPIV3Schema`;
-  const place = shared ? 'spec' : own;
-  return [
-    ...definitionSchemaErrors(schema, schemaPath),
-    ...scaleErrors(version, `${place}.subresources.scale`),
-    ...columnErrors(version, `${place}.additionalPrinterColumns`),
-    ...selectableErrors(version, schema, `${place}.selectableFields`),
-  ];
-}
-
-function scaleErrors({ subresources }: CustomResourceDefinitionVersion, path: string): FieldError[] {
-  const scale = subresources?.scale;
-  if (scale === undefined) return [];
-  const errors: FieldError[] = [];
-  const checks = [
-    ['specReplicasPath', scale.specReplicasPath, ['spec']],
-    ['statusReplicasPath', scale.statusReplicasPath, ['status']],
-    ['labelSelectorPath', scale.labelSelectorPath, ['spec', 'status']],
-  ] as const;
-  for (const [name, value, roots] of checks) {
-    const field = `${path}.${name}`;
-    if (value === undefined || value === '') {
-      if (name !== 'labelSelectorPath') errors.push(fieldErrors.required(field));
-      continue;
-    }
-    const parts = parseFieldPath(value);
-    if (parts === undefined)
-      errors.push(
-        fieldErrors.invalid(field, value, 'should be a json path under dot notation without arrays'),
-      );
-    else if (!roots.some((root) => parts[0] === root && parts.length > 1)) {
-      const wanted = roots.map((root) => `.${root}`).join(' or ');
-      errors.push(fieldErrors.invalid(field, value, `should be a json path under ${wanted}`));
-    }
+function* storedVersionErrors({
+  spec: { versions = [] },
+  status,
+}: CustomResourceDefinition): Iterable<FieldError> {
+  const field = 'status.storedVersions';
+  const storage = versions.filter((version) => version.storage).map(({ name }) => name);
+  const stored = status?.storedVersions?.length ? status.storedVersions : storage.slice(0, 1);
+  if (stored.length === 0) yield fieldErrors.invalid(field, null, 'must have at least one stored version');
+  for (const name of storage)
+    if (!stored.includes(name))
+      yield fieldErrors.invalid(field, stored, `must have the storage version ${name}`);
+  for (const [at, name] of stored.entries()) {
+    if (versions.some((version) => version.name === name)) continue;
+    const why =
+      `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until ` +
+      `a storage migration ensures no data remains persisted in ${name} and removes ${name} from ${field}`;
+    yield fieldErrors.invalid(`${field}[${at}]`, name, why);
   }
-  return errors;
-}
-
-const columnFormats = ['int32', 'int64', 'float', 'double', 'byte', 'date', 'date-time', 'password'];
-
-function columnErrors({ additionalPrinterColumns = [] }: CustomResourceDefinitionVersion, path: string) {
-  return additionalPrinterColumns.flatMap(({ name, format, jsonPath }, at) => {
-    const errors: FieldError[] = [];
-    if (name === '') errors.push(fieldErrors.required(`${path}[${at}].name`));
-    if (format !== undefined && format !== '' && !columnFormats.includes(format)) {
-      const text = `must be one of ${columnFormats.join(',')}`;
-      errors.push(fieldErrors.invalid(`${path}[${at}].format`, format, text));
-    }
-    if (jsonPath === '') errors.push(fieldErrors.required(`${path}[${at}].jsonPath`));
-    else if (!/^[.[]/.test(jsonPath))
-      errors.push(
-        fieldErrors.invalid(
-          `${path}[${at}].jsonPath`,
-          jsonPath,
-          'must be a simple json path starting with .',
-        ),
-      );
-    return errors;
-  });
-}
-
-function selectableErrors(
-  { selectableFields = [] }: CustomResourceDefinitionVersion,
-  schema: Schema,
-  path: string,
-): FieldError[] {
-  const errors: FieldError[] = [];
-  const seen = new Set<string>();
-  for (const [at, { jsonPath = '' }] of selectableFields.entries()) {
-    const field = `${path}[${at}].jsonPath`;
-    if (jsonPath === '') {
-      errors.push(fieldErrors.required(field));
-      continue;
-    }
-    const parts = parseFieldPath(jsonPath);
-    const found = parts?.reduce<Schema | undefined>(
-      (inner, name) => (inner === undefined ? undefined : propertyOf(inner, name)),
-      schema,
-    );
-    if (parts === undefined || found === undefined)
-      errors.push(
-        fieldErrors.invalid(field, jsonPath, 'is an invalid path: does not refer to a valid field'),
-      );
-    else if (parts[0] === 'metadata')
-      errors.push(fieldErrors.invalid(field, jsonPath, 'must not point to fields in metadata'));
-    else if (!['string', 'integer', 'boolean'].includes(found.type ?? ''))
-      errors.push(
-        fieldErrors.invalid(
-          field,
-          jsonPath,
-          `must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.`,
-        ),
-      );
-    if (seen.has(jsonPath)) errors.push(fieldErrors.duplicate(field, jsonPath));
-    seen.add(jsonPath);
-  }
-  if (selectableFields.length > selectableFieldsMax)
-    errors.push(fieldErrors.tooMany(path, selectableFields.length, selectableFieldsMax));
-  return errors;
-}
-
-function storedVersionErrors(
-  stored: readonly string[],
-  versions: readonly CustomResourceDefinitionVersion[],
-): FieldError[] {
-  return stored.flatMap((name, at) =>
-    versions.some((version) => version.name === name)
-      ? []
-      : [
-          fieldErrors.invalid(
-            `status.storedVersions[${at}]`,
-            name,
-            `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until a storage migration ensures no data remains persisted in ${name} and removes ${name} from status.storedVersions`,
-          ),
-        ],
-  );
 }

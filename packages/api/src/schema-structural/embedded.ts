@@ -1,27 +1,81 @@
-import type { FieldError } from '../contract.js';
-import { isObject } from '../json/json.js';
+import { ApiError, type FieldError, type ObjectMeta } from '../contract.js';
+import { decodeAs } from '../decode.js';
+import { isObject, type JsonObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
+import { Cursor } from '../validate/cursor.js';
+import { dns1035Label, dnsLabel, pathSegment } from '../validate/formats.js';
+import { checkMetadata } from '../validate/metadata.js';
 import { additionalOf, isEmbedded, itemsOf, propertyOf, type Schema } from './model.js';
 
-/** Embedded objects (x-kubernetes-embedded-resource) must have an apiVersion and a kind. */
+const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
+const typeFields = ['apiVersion', 'kind'];
+
+type Check = (object: JsonObject, path: string) => Iterable<FieldError>;
+
+/** Validates the type and the metadata of embedded objects (x-kubernetes-embedded-resource). */
 export function embeddedErrors(schema: Schema, value: unknown, path: string): FieldError[] {
-  if (Array.isArray(value)) {
-    const items = itemsOf(schema);
-    return items === undefined
-      ? []
-      : value.flatMap((item, at) => embeddedErrors(items, item, `${path}[${at}]`));
-  }
+  const mistyped = mistypedEmbedded(schema, value, path);
+  return mistyped.length > 0 ? mistyped : checkEach(schema, value, path, objectErrors);
+}
+
+/** Finds values of a wrong JSON type in the type and the metadata of embedded objects. */
+export function mistypedEmbedded(schema: Schema, value: unknown, path: string): FieldError[] {
+  return checkEach(schema, value, path, typeErrors);
+}
+
+export function kindErrors(field: string, kind: string): FieldError[] {
+  const why = dns1035Label(kind.toLowerCase()).join(',');
+  return why === ''
+    ? []
+    : [fieldErrors.invalid(field, kind, `may have mixed case, but should otherwise match: ${why}`)];
+}
+
+function checkEach(schema: Schema | undefined, value: unknown, path: string, check: Check): FieldError[] {
+  if (schema === undefined) return [];
+  if (Array.isArray(value))
+    return value.flatMap((item, at) => checkEach(itemsOf(schema), item, `${path}[${at}]`, check));
   if (!isObject(value)) return [];
-  const additional = additionalOf(schema);
   const inner = Object.entries(value).flatMap(([name, item]) => {
-    const property = propertyOf(schema, name) ?? additional;
-    return property === undefined
-      ? []
-      : embeddedErrors(property, item, path === '' ? name : `${path}.${name}`);
+    const property = propertyOf(schema, name);
+    const here = property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`;
+    return checkEach(property ?? additionalOf(schema), item, here, check);
   });
-  if (!isEmbedded(schema)) return inner;
-  const missing = ['apiVersion', 'kind'].filter(
-    (name) => typeof value[name] !== 'string' || value[name] === '',
-  );
-  return [...missing.map((name) => fieldErrors.required(`${path}.${name}`)), ...inner];
+  return isEmbedded(schema) ? [...check(value, path), ...inner] : inner;
+}
+
+function* typeErrors(object: JsonObject, path: string): Iterable<FieldError> {
+  for (const name of typeFields)
+    if (object[name] !== undefined && typeof object[name] !== 'string')
+      yield fieldErrors.invalid(`${path}.${name}`, object[name], 'must be a string');
+  try {
+    metadataOf(object);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    yield fieldErrors.invalid(`${path}.metadata`, object.metadata, error.message.replace(/^: /, ''));
+  }
+}
+
+/** An embedded object needs no name. */
+function metadataOf({ metadata }: JsonObject): ObjectMeta {
+  const { object } = decodeAs(metadataType, metadata ?? {}, '');
+  return { ...object, name: String(object.name || 'unnamed') };
+}
+
+function* objectErrors(object: JsonObject, path: string): Iterable<FieldError> {
+  const { apiVersion, kind } = object;
+  for (const name of typeFields) {
+    if (object[name] === undefined) yield fieldErrors.required(`${path}.${name}`);
+    if (object[name] === '') yield fieldErrors.invalid(`${path}.${name}`, '', 'must not be empty');
+  }
+  if (String(apiVersion).split('/').length > 2)
+    yield fieldErrors.invalid(
+      `${path}.apiVersion`,
+      apiVersion,
+      `unexpected GroupVersion string: ${apiVersion}`,
+    );
+  if (kind) yield* kindErrors(`${path}.kind`, String(kind));
+  const metadata = new Cursor(metadataOf(object), metadataType).reportedAt(`${path}.metadata`);
+  metadata.given('namespace')?.format(dnsLabel);
+  checkMetadata(metadata, pathSegment);
+  yield* metadata.errors;
 }

@@ -1,47 +1,55 @@
-import { isIP, parseCidr } from '../values/ip.js';
+import { getField } from '../json/json.js';
+import { isIP, parseCidr, standardCidr, standardIp } from '../values/ip.js';
 
 /**
  * Formats that Kubernetes checks (go-openapi's strfmt). Other formats are only documentation.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
 const formats: Readonly<Record<string, (text: string) => boolean>> = {
-  'date-time': (text) =>
-    /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(\.\d+)?([Zz]|[+-]\d\d:\d\d)$/.test(text) && isTime(text),
   datetime: (text) =>
-    /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(\.\d+)?([Zz]|[+-]\d\d:\d\d)$/.test(text) && isTime(text),
-  date: (text) => /^\d{4}-\d\d-\d\d$/.test(text) && isTime(`${text}T00:00:00Z`),
-  duration: (text) => isDuration(text),
-  byte: (text) => text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text),
+    isDate(text.slice(0, 10)) &&
+    /^t([01]\d|2[0-3])(:[0-5]\d){2}(.\d+)?(z|[+-]\d\d:\d\d)$/i.test(text.slice(10)),
+  date: isDate,
+  duration: isDuration,
+  password: () => true,
+  byte: (text) => text.length % 4 === 0 && /^[A-Za-z0-9+/]+={0,2}$/.test(text),
   uuid: (text) => uuid('[0-9a-f]').test(text),
   uuid3: (text) => uuid('3').test(text),
   uuid4: (text) => uuid('4', '[89ab]').test(text),
   uuid5: (text) => uuid('5', '[89ab]').test(text),
-  email: (text) => /^[^\s@<>,]+@[^\s@<>,]+$/.test(text),
-  hostname: (text) =>
-    text.length <= 255 &&
-    /^([a-zA-Z0-9]|[a-zA-Z0-9][a-zA-Z0-9-]{0,61}[a-zA-Z0-9])(\.([a-zA-Z0-9]|[a-zA-Z0-9][a-zA-Z0-9-]{0,61}[a-zA-Z0-9]))*$/.test(
-      text,
-    ),
-  ipv4: (text) => isIP(text) === 4,
-  ipv6: (text) => isIP(text) === 6,
-  cidr: (text) => parseCidr(text) !== undefined,
+  email: isEmail,
+  hostname: isHostname,
+  ipv4: (text) => text.includes('.') && isIP(standardIp(text)) !== 0,
+  ipv6: (text) => isIP(text) === 6 && !text.includes('%'),
+  cidr: (text) => parseCidr(standardCidr(text)) !== undefined,
   mac: (text) =>
-    /^([0-9a-fA-F]{2}[:-]){5}[0-9a-fA-F]{2}$/.test(text) ||
-    /^([0-9a-fA-F]{4}\.){2}[0-9a-fA-F]{4}$/.test(text),
-  uri: (text) => isUri(text),
+    [12, 16, 40].includes(text.replace(/[:.-]/g, '').length) &&
+    /^(xx(:xx)+|xx(-xx)+|xxxx(\.xxxx)+)$/.test(text.replaceAll('x', '?').replace(/[\da-f]/gi, 'x')),
+  uri: isUri,
   bsonobjectid: (text) => /^[0-9a-fA-F]{24}$/.test(text),
   hexcolor: (text) => /^#?([0-9a-fA-F]{3}|[0-9a-fA-F]{6})$/.test(text),
-  rgbcolor: (text) => /^rgb\(\s*\d{1,3}\s*,\s*\d{1,3}\s*,\s*\d{1,3}\s*\)$/.test(text),
-  isbn10: (text) => /^(\d[- ]?){9}[\dX]$/.test(text),
-  isbn13: (text) => /^(\d[- ]?){12}\d$/.test(text),
-  isbn: (text) => /^(\d[- ]?){9}[\dX]$/.test(text) || /^(\d[- ]?){12}\d$/.test(text),
-  creditcard: (text) => /^[\d -]{13,23}$/.test(text),
-  ssn: (text) => /^\d{3}[- ]?\d{2}[- ]?\d{4}$/.test(text),
+  rgbcolor: (text) => {
+    const parts = /^rgb\((.*)\)$/s.exec(text)?.[1]?.split(',') ?? [];
+    return (
+      parts.length === 3 && parts.every((part) => /^(0|[1-9]\d*)$/.test(part.trim()) && Number(part) < 256)
+    );
+  },
+  isbn10: isIsbn10,
+  isbn13: isIsbn13,
+  isbn: (text) => isIsbn10(text) || isIsbn13(text),
+  creditcard: isCardNumber,
+  ssn: (text) => /^\d{3}[- ]\d{2}[- ]\d{4}$/.test(text),
 };
 
+/** Dashes in a format's name do not count. */
+const checkOf = (format: string) => getField(formats, format.replaceAll('-', ''));
+
+export function isKnownFormat(format: string): boolean {
+  return checkOf(format) !== undefined;
+}
+
 export function isOfFormat(format: string, text: string): boolean {
-  const check = Object.hasOwn(formats, format) ? formats[format] : undefined;
-  return check === undefined || check(text);
+  return checkOf(format)?.(text) ?? true;
 }
 
 function uuid(version: string, variant = '[0-9a-f]'): RegExp {
@@ -51,22 +59,82 @@ function uuid(version: string, variant = '[0-9a-f]'): RegExp {
   );
 }
 
-function isTime(text: string): boolean {
-  const time = Date.parse(text);
-  if (Number.isNaN(time)) return false;
-  // Checks the day explicitly, because Date.parse rolls February 30 over into March.
-  const [year = 0, month = 1, day = 1] = text.slice(0, 10).split('-').map(Number);
-  return day <= new Date(Date.UTC(year, month, 0)).getUTCDate();
+function isDate(text: string): boolean {
+  // Date rolls February 30 over into March.
+  return /^\d{4}-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true;
 }
 
-/** Durations of Go, and of strfmt with words: `1h30m`, `3 days`. */
+/** A duration of Go, or any text that contains a number with a unit: `1h30m`, `in 3 days`. */
 function isDuration(text: string): boolean {
-  if (/^[-+]?(0|((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+)$/.test(text)) return true;
-  const unit =
-    '(nanoseconds?|nanos?|microseconds?|micros?|millis?|milliseconds?|seconds?|sec|minutes?|min|hours?|hrs?|days?|weeks?|wks?|[dwsmh]|ns|us|ms)';
-  return new RegExp(`^(\\d+\\s*${unit}\\s*)+$`).test(text);
+  return (
+    /^[-+]?(0|((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+)$/.test(text) ||
+    /\d\s*(nano|micro|milli|sec|min|hour|day|week|([nuµm]?s|[mhdw]|hr|wk)(?![a-zµ]))/i.test(text)
+  );
 }
 
+/** An address of RFC 5322, which may have a name: `Ada <ada@example.com>`. */
+function isEmail(text: string): boolean {
+  const address = /^[^<>]*<([^<>]*)>$/.exec(text.trim())?.[1] ?? text.replace(/ \([^()]*\)$/, '').trim();
+  const parts = address
+    .replace(/^"[^"]+"@/, 'a@')
+    .replace(/@\[[\da-f.:]+\]$/i, '@a')
+    .split('@');
+  return (
+    parts.length === 2 &&
+    parts.flatMap((part) => part.split('.')).every((atom) => /^[^\s()<>[\]:;\\,"]+$/.test(atom))
+  );
+}
+
+/** The last of several labels has only letters. A single label may have a dash only in the second place. */
+function isHostname(text: string): boolean {
+  const labels = text.split('.');
+  if (Buffer.byteLength(text) > 255 || labels.some((label) => Buffer.byteLength(label) > 63)) return false;
+  if (/[^\d\p{L}\p{S}.-]/u.test(text)) return false;
+  if (labels.length === 1) return /^[^-]-?[^-]*$/u.test(text);
+  return /\.\p{L}{2,}$/u.test(text) && !labels.some((label) => /^$|^-|-$/.test(label));
+}
+
+/** The target of an HTTP request: an absolute URI or path. */
 function isUri(text: string): boolean {
-  return /^([a-zA-Z][a-zA-Z0-9+.-]*:|\/)\S*$/.test(text);
+  const [target = ''] = text.split('?', 1);
+  const host = /^[^/]+:\/\/([^/]*)/.exec(target)?.[1]?.split('@').at(-1) ?? '';
+  return (
+    /^([a-z][a-z\d+.-]*:|\/|\*$)/i.test(text) &&
+    !/\p{Cc}/u.test(text) &&
+    !/%(?![\da-f]{2})/i.test(target) &&
+    /^(\[.*\]|[^ #:\\^`{|}]*)(:\d*)?$/.test(host)
+  );
+}
+
+/** Adds up the digits. `at` counts from the last one, and an X is ten. */
+function checksum(digits: string, weigh: (digit: number, at: number) => number): number {
+  return [...digits]
+    .reverse()
+    .reduce((sum, digit, at) => sum + weigh(digit === 'X' ? 10 : Number(digit), at), 0);
+}
+
+function isIsbn10(text: string): boolean {
+  const digits = text.replace(/[\s-]/g, '');
+  return /^\d{9}[\dX]$/.test(digits) && checksum(digits, (digit, at) => digit * (at + 1)) % 11 === 0;
+}
+
+function isIsbn13(text: string): boolean {
+  const digits = text.replace(/[\s-]/g, '');
+  return (
+    /^\d{13}$/.test(digits) && checksum(digits, (digit, at) => digit * (at % 2 === 0 ? 1 : 3)) % 10 === 0
+  );
+}
+
+/** The prefixes of known issuers, by the length of their numbers. */
+const cardPrefixes: Readonly<Record<number, RegExp>> = {
+  13: /^4/,
+  14: /^3(0[0-5]|6|8)/,
+  15: /^(34|37|1800|2131)/,
+  16: /^(35|4|5[1-5]|6011|65)/,
+};
+
+function isCardNumber(text: string): boolean {
+  const digits = text.replace(/\D/g, '');
+  const luhn = (digit: number, at: number) => (at % 2 === 0 ? digit : 2 * digit - (digit > 4 ? 9 : 0));
+  return cardPrefixes[digits.length]?.test(digits) === true && checksum(digits, luhn) % 10 === 0;
 }

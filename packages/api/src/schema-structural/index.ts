@@ -1,13 +1,17 @@
 export { defineSchemaTypes } from './apply-types.js';
 export { applySchemaDefaults } from './defaulting.js';
-export { versionSchemas } from './definition.js';
-export { embeddedErrors } from './embedded.js';
+export { approvalCondition } from './definition-approval.js';
+export { versionSchemas } from './definition-version.js';
+export { embeddedErrors, mistypedEmbedded } from './embedded.js';
 export { isOfFormat } from './formats.js';
+export { definitionPart } from './go-structs.js';
 export { listTypeErrors } from './list-types.js';
 export {
   additionalOf,
+  allSchemas,
   isEmbedded,
   isIntOrString,
+  isUnchangedValue,
   itemsOf,
   oldItem,
   preservesUnknown,
@@ -15,6 +19,6 @@ export {
   propertyOf,
   type Schema,
 } from './model.js';
-export { parseFieldPath } from './path.js';
+export { parseFieldPath, resolveFieldPath } from './path.js';
 export { prune } from './prune.js';
 export { jsonTypeOf, schemaValueErrors } from './value.js';

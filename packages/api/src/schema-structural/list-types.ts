@@ -23,13 +23,22 @@ export function listTypeErrors(schema: Schema, value: unknown, path: string): Fi
 function duplicates(schema: Schema, list: readonly unknown[], path: string): FieldError[] {
   const type = schema['x-kubernetes-list-type'];
   if (type !== 'set' && type !== 'map') return [];
-  const seen = new Set<string>();
+  const stray = type === 'map' ? list.findIndex((item) => item !== null && !isObject(item)) : -1;
+  if (stray >= 0)
+    return [
+      fieldErrors.invalid(
+        `${path}[${stray}]`,
+        list[stray],
+        'must be an object for an array of list-type map',
+      ),
+    ];
+  const seen = new Map<string, number>();
   return list.flatMap((item, at) => {
     const key = type === 'map' ? (isObject(item) ? listKeyOf(schema, item) : undefined) : item;
     if (key === undefined) return [];
     const text = equalityText(key);
-    if (seen.has(text)) return [fieldErrors.duplicate(`${path}[${at}]`, key)];
-    seen.add(text);
-    return [];
+    const before = seen.get(text) ?? 0;
+    seen.set(text, before + 1);
+    return before === 1 ? [fieldErrors.duplicate(`${path}[${at}]`, key)] : [];
   });
 }

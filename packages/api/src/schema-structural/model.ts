@@ -1,6 +1,6 @@
 import type { JSONSchemaProps } from '../generated/types.js';
 import { jsonText } from '../json/exact-json.js';
-import { isObject, type JsonObject } from '../json/json.js';
+import { deepEqual, getField, isObject, type JsonObject } from '../json/json.js';
 
 /**
  * The schema of a CustomResourceDefinition. The decoder has checked it, except for the type of fields that
@@ -49,7 +49,7 @@ export function listKeyOf(schema: Schema, item: JsonObject): JsonObject {
   const items = itemsOf(schema);
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   return Object.fromEntries(
-    keys.flatMap((key) => {
+    keys.toSorted().flatMap((key) => {
       const value = item[key] ?? (items === undefined ? undefined : propertyOf(items, key)?.default);
       return value === undefined ? [] : [[key, value]];
     }),
@@ -67,4 +67,47 @@ export function oldItem(schema: Schema, old: unknown, item: unknown): unknown {
 
 function keyText(schema: Schema, item: JsonObject): string {
   return jsonText(Object.entries(listKeyOf(schema, item)));
+}
+
+/** Returns the schemas directly below one, each with its relative path. */
+export function childSchemas(schema: Schema): [string, Schema][] {
+  const found: [string, Schema][] = [];
+  const add = (step: string, inner: Schema | undefined) => inner && found.push([step, inner]);
+  add('additionalProperties', additionalOf(schema));
+  for (const [name, property] of propertiesOf(schema)) add(`properties[${name}]`, property);
+  add('not', schema.not);
+  for (const name of ['allOf', 'oneOf', 'anyOf'] as const)
+    for (const [at, branch] of schema[name]?.entries() ?? []) add(`${name}[${at}]`, branch);
+  add('items', itemsOf(schema));
+  return found;
+}
+
+/** Returns a schema and all schemas below it. */
+export function allSchemas(root: Schema): Schema[] {
+  const found = [root];
+  for (const schema of found) for (const [, inner] of childSchemas(schema)) found.push(inner);
+  return found;
+}
+
+/**
+ * Whether an update leaves a value as it is, so that it may keep its faults (KEP-4008). The order of a map
+ * list does not count. An object with a field that the schema does not describe always counts as changed.
+ */
+export function isUnchangedValue(schema: Schema, value: unknown, old: unknown): boolean {
+  if (isObject(value) && isObject(old))
+    return (
+      Object.keys(value).length === Object.keys(old).length &&
+      Object.entries(value).every(([name, inner]) => {
+        const property = propertyOf(schema, name) ?? additionalOf(schema);
+        return property !== undefined && isUnchangedValue(property, inner, getField(old, name));
+      })
+    );
+  if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(value) || !Array.isArray(old))
+    return deepEqual(value, old);
+  const before = (item: unknown, at: number) =>
+    deepEqual(item, old[at]) ? item : oldItem(schema, old, item);
+  return (
+    value.length === old.length &&
+    value.every((item, at) => isUnchangedValue(itemsOf(schema) ?? {}, item, before(item, at)))
+  );
 }

@@ -1,6 +1,8 @@
+import { additionalOf, propertyOf, type Schema } from './model.js';
+
 /**
  * Parses a path of field names without lists: `.spec.replicas`, `.metadata.labels['a.b']`. Returns undefined
- * if it is invalid. Used for the paths of /scale, selectable fields and the fieldPath of rules.
+ * if it is invalid. Used for the paths of /scale.
  */
 export function parseFieldPath(text: string): string[] | undefined {
   const parts: string[] = [];
@@ -11,4 +13,25 @@ export function parseFieldPath(text: string): string[] | undefined {
     parts.push(match[1] ?? (match[2] ?? '').replace(/\\(.)/g, '$1'));
   }
   return parts.length === 0 ? undefined : parts;
+}
+
+/** Finds the schema of a field, and its path as errors show it: `.a.b['c']` may become `a[b].c`. */
+export function resolveFieldPath(
+  root: Schema,
+  text: string,
+  { allowsBrackets } = { allowsBrackets: true },
+): { readonly schema: Schema; readonly path: string } | { readonly fault: string } {
+  let [schema, path] = [root, ''];
+  const steps = /\.([^.[\]]+)|\['((?:[^'\\]|\\.)*)'\]|[^.[\]]+|./gs;
+  for (const [step, plain, quoted] of text.matchAll(steps)) {
+    if (step.startsWith('[') && !allowsBrackets) return { fault: 'array notation is not allowed' };
+    const name = plain ?? quoted?.replace(/\\(.)/g, '$1');
+    if (name === undefined)
+      return { fault: step === '.' ? 'unexpected end of JSON path' : `expected [ or . but got: ${step}` };
+    const property = propertyOf(schema, name);
+    const inner = property ?? (schema.additionalProperties === true ? {} : additionalOf(schema));
+    if (inner === undefined) return { fault: 'does not refer to a valid field' };
+    [schema, path] = [inner, property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`];
+  }
+  return { schema, path };
 }

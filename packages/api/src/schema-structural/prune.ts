@@ -1,9 +1,10 @@
 import { isObject, type JsonObject } from '../json/json.js';
+import { normalize } from '../normalize/normalize.js';
 import { type FieldType, objectType } from '../schema.js';
 import { additionalOf, isEmbedded, itemsOf, preservesUnknown, propertyOf, type Schema } from './model.js';
 
 const ofEveryResource = new Set(['apiVersion', 'kind', 'metadata']);
-const metadataType: FieldType = { is: 'object', name: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' };
+const metadataType = { is: 'object', name: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' } as const;
 
 /**
  * Removes fields that a schema does not contain, in place, and returns their paths
@@ -15,7 +16,7 @@ const metadataType: FieldType = { is: 'object', name: 'io.k8s.apimachinery.pkg.a
 export function prune(schema: Schema, value: unknown, isResource: boolean): string[] {
   const dropped: string[] = [];
   pruneValue(schema, value, '', isResource, dropped);
-  return dropped;
+  return dropped.sort();
 }
 
 function pruneValue(
@@ -34,10 +35,7 @@ function pruneValue(
   } else if (isObject(value)) pruneObject(schema, value, path, isResource, dropped, keeps);
 }
 
-/**
- * `keeps` preserves unknown fields, also in items and map values, but not below
- * properties that the schema contains.
- */
+/** `keeps` preserves unknown fields, but not below the fields that the schema describes. */
 function pruneObject(
   schema: Schema,
   object: JsonObject,
@@ -46,18 +44,17 @@ function pruneObject(
   dropped: string[],
   keeps: boolean,
 ): void {
-  const additional = additionalOf(schema);
+  const additional = additionalOf(schema) ?? (schema.additionalProperties === undefined ? undefined : {});
   for (const [name, value] of Object.entries(object)) {
     const here = path === '' ? name : `${path}.${name}`;
     if (isResource && ofEveryResource.has(name)) {
       if (name === 'metadata') pruneTyped(metadataType, value, here, dropped);
+      if (name === 'metadata' && path !== '' && isObject(value)) normalize(metadataType.name, value);
       continue;
     }
-    const property = propertyOf(schema, name);
-    const inner = property ?? additional;
-    if (inner !== undefined)
-      pruneValue(inner, value, here, isEmbedded(inner), dropped, property === undefined && keeps);
-    else if (!keeps && schema.additionalProperties === undefined) {
+    const inner = propertyOf(schema, name) ?? additional;
+    if (inner !== undefined) pruneValue(inner, value, here, isEmbedded(inner), dropped);
+    else if (!keeps) {
       delete object[name];
       dropped.push(here);
     }

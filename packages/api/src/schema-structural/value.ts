@@ -1,12 +1,14 @@
 import type { FieldError } from '../contract.js';
+import { goFloat } from '../go/scalars.js';
 import { jsonText } from '../json/exact-json.js';
 import { deepEqual, isObject, type JsonObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { compilePattern } from '../values/regex.js';
-import { isOfFormat } from './formats.js';
+import { isKnownFormat, isOfFormat } from './formats.js';
 import {
   additionalOf,
   isIntOrString,
+  isUnchangedValue,
   itemsOf,
   oldItem,
   preservesUnknown,
@@ -34,7 +36,7 @@ export function schemaValueErrors(schema: Schema, value: unknown, old?: unknown)
 }
 
 function check(schema: Schema, value: unknown, path: string, old: unknown): Result {
-  if (old !== undefined && path !== '' && deepEqual(value, old)) return { errors: [], matches: 1 };
+  if (old !== undefined && isUnchangedValue(schema, value, old)) return { errors: [], matches: 1 };
   const result: Result = { errors: [], matches: 0 };
   checkType(schema, value, path, result);
   if (value !== null) checkAlternatives(schema, value, path, result);
@@ -63,20 +65,22 @@ export function jsonTypeOf(value: unknown): string {
 function checkType(schema: Schema, value: unknown, path: string, { errors }: Result): void {
   const types = typesOf(schema);
   const given = jsonTypeOf(value);
-  if (types.length > 0) {
-    if (value === null && schema.nullable === true) return;
-    const fits = types.includes(given) || (given === 'integer' && types.includes('number'));
-    if (!fits) errors.push(typeInvalid(path, types.join(','), given));
-  }
-  const { format } = schema;
-  if (
-    typeof value === 'string' &&
-    format !== undefined &&
-    types.includes('string') &&
-    !isOfFormat(format, value)
-  )
-    errors.push(typeInvalid(path, format, value));
+  if (types.length === 0 || (value === null && schema.nullable === true)) return;
+  if (types.includes(given) || (given === 'integer' && types.includes('number'))) return;
+  const { format = '' } = schema;
+  const goFormat = isKnownFormat(format) ? goFormats[given] : undefined;
+  errors.push(
+    goFormat === undefined ? typeInvalid(path, types.join(','), given) : typeInvalid(path, format, goFormat),
+  );
 }
+
+/** In a field with a format, the error about a value of these types names formats instead of types. */
+const goFormats: Readonly<Record<string, string>> = {
+  integer: 'int64',
+  number: 'float64',
+  boolean: '',
+  object: '',
+};
 
 function typeInvalid(path: string, wanted: string, given: string): FieldError {
   const quoted = JSON.stringify(given);
@@ -150,26 +154,32 @@ function nearest(tried: readonly Result[]): Result {
 }
 
 function checkString(schema: Schema, text: string, path: string, { errors }: Result): void {
-  const { maxLength, minLength, pattern } = schema;
+  const { maxLength, minLength, pattern, format } = schema;
   const length = maxLength === undefined && minLength === undefined ? 0 : [...text].length;
   if (maxLength !== undefined && length > maxLength) errors.push(fieldErrors.tooLong(shown(path), maxLength));
   else if (minLength !== undefined && length < minLength)
     errors.push(invalid(path, text, `should be at least ${minLength} chars long`));
   else if (pattern !== undefined && pattern !== '' && !compilePattern(pattern).test(text))
     errors.push(invalid(path, text, `should match '${pattern}'`));
+  if (format !== undefined && !isOfFormat(format, text)) errors.push(typeInvalid(path, format, text));
 }
 
 function checkNumber(schema: Schema, value: number | bigint, path: string, { errors }: Result): void {
   const { multipleOf, maximum, minimum, exclusiveMaximum = false, exclusiveMinimum = false } = schema;
+  const shown = (limit: number) => (jsonTypeOf(value) === 'integer' ? limit : goFloat(limit));
   if (multipleOf !== undefined && !isMultiple(Number(value), multipleOf))
-    errors.push(invalid(path, value, `should be a multiple of ${multipleOf}`));
-  if (maximum !== undefined && (exclusiveMaximum ? value >= maximum : value > maximum))
-    errors.push(
-      invalid(path, value, `should be less than ${exclusiveMaximum ? '' : 'or equal to '}${maximum}`),
-    );
+    errors.push(invalid(path, value, `should be a multiple of ${shown(multipleOf)}`));
   if (minimum !== undefined && (exclusiveMinimum ? value <= minimum : value < minimum))
     errors.push(
-      invalid(path, value, `should be greater than ${exclusiveMinimum ? '' : 'or equal to '}${minimum}`),
+      invalid(
+        path,
+        value,
+        `should be greater than ${exclusiveMinimum ? '' : 'or equal to '}${shown(minimum)}`,
+      ),
+    );
+  if (maximum !== undefined && (exclusiveMaximum ? value >= maximum : value > maximum))
+    errors.push(
+      invalid(path, value, `should be less than ${exclusiveMaximum ? '' : 'or equal to '}${shown(maximum)}`),
     );
 }
 
@@ -208,14 +218,10 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
   const { errors } = result;
   const { minProperties, maxProperties, required = [] } = schema;
   const count = Object.keys(object).length;
-  if (minProperties !== undefined && count < minProperties) {
+  if (minProperties !== undefined && count < minProperties)
     errors.push(invalid(path, count, `should have at least ${minProperties} properties`));
-    return;
-  }
-  if (maxProperties !== undefined && count > maxProperties) {
+  if (maxProperties !== undefined && count > maxProperties)
     errors.push(fieldErrors.tooMany(shown(path), count, maxProperties));
-    return;
-  }
   const at = (name: string) => (path === '' ? name : `${path}.${name}`);
   const additional = additionalOf(schema);
   const before = isObject(old) ? old : {};
@@ -223,13 +229,11 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
     for (const name of Object.keys(object))
       if (propertyOf(schema, name) === undefined)
         errors.push(fieldErrors.invalid(shown(path), name, `${at(name)} in body is a forbidden property`));
-  for (const name of required)
-    if (!Object.hasOwn(object, name) && propertyOf(schema, name)?.default === undefined)
-      errors.push(fieldErrors.required(at(name)));
   for (const [name, property] of propertiesOf(schema))
     if (Object.hasOwn(object, name)) add(result, check(property, object[name], at(name), before[name]));
   if (additional !== undefined)
     for (const [name, value] of Object.entries(object))
       if (propertyOf(schema, name) === undefined)
         add(result, check(additional, value, at(name), before[name]));
+  for (const name of required) if (!Object.hasOwn(object, name)) errors.push(fieldErrors.required(at(name)));
 }

@@ -1,6 +1,7 @@
+import { goQuoted } from '../go/scalars.js';
 import { statusErrors } from '../status-errors.js';
 import { labelValue, qualifiedName } from '../validate/formats.js';
-import type { Requirement } from './selectors.js';
+import { int64Of, type Requirement } from './selectors.js';
 
 /** The names in error messages follow k8s.io/apimachinery pkg/labels. */
 type TokenType =
@@ -24,7 +25,7 @@ interface Token {
 }
 
 const endToken: Token = { type: 'end', text: '' };
-const symbols: readonly TokenType[] = ['==', '!=', '=', '!', '<', '>', '(', ')', ','];
+const symbols: readonly TokenType[] = ['in', 'notin', '==', '!=', '=', '!', '<', '>', '(', ')', ','];
 const operators: Readonly<Partial<Record<TokenType, Requirement['operator']>>> = {
   in: 'In',
   notin: 'NotIn',
@@ -116,19 +117,22 @@ class Parser {
   #values(): string[] {
     const open = this.take();
     if (open.type !== '(') throw unreadable(`${found(open)} expected: '('`);
+    const first = this.peek();
+    if (![')', ',', 'identifier'].includes(first.type))
+      throw unreadable(`${found(first)}, expected: ',', ')' or identifier`);
     const values = new Set<string>();
     // Empty texts between commas or next to a parenthesis count as values.
-    let pending = '';
-    for (;;) {
-      const next = this.take();
-      if (next.type === ')') return [...values.add(pending)];
-      if (next.type === ',') {
-        values.add(pending);
-        pending = '';
-      } else if (next.type !== 'identifier')
-        throw unreadable(`${found(next)}, expected: ',', ')' or identifier`);
-      else if (pending !== '') throw unreadable(`${found(next)}, expected: ',' or ')'`);
-      else pending = next.text;
+    for (let commas = 0; ; commas += 1) {
+      const next = this.peek();
+      // Kubernetes reads commas in pairs, and accepts no parenthesis after a pair.
+      const mayClose = commas === 0 || commas % 2 === 1;
+      if (next.type === 'identifier') commas = 0;
+      else if (next.type !== ',' && !(next.type === ')' && mayClose))
+        throw unreadable(`${found(next)}, expected: ',', or identifier`);
+      values.add(next.type === 'identifier' ? this.take().text : '');
+      const after = this.take();
+      if (after.type === ')') return [...values];
+      if (after.type !== ',') throw unreadable(`${found(after)}, expected: ',' or ')'`);
     }
   }
 }
@@ -136,37 +140,26 @@ class Parser {
 function assertKey(key: string): void {
   const why = qualifiedName(key).join('; ');
   if (why === '') return;
-  throw unreadable(`<nil>: Invalid value: ${JSON.stringify(key)}: ${why}`);
+  throw unreadable(`<nil>: Invalid value: ${goQuoted(key)}: ${why}`);
 }
 
 function assertValues(key: string, operator: Requirement['operator'], values: readonly string[]): void {
-  for (const [at, value] of values.entries()) {
-    if (operator === 'Gt' || operator === 'Lt') {
-      if (/^[-+]?\d+$/.test(value)) continue;
-      const why = "for 'Gt', 'Lt' operators, the value must be an integer";
-      throw unreadable(`values[${at}]: Invalid value: ${JSON.stringify(value)}: ${why}`);
-    }
-    const [why] = labelValue(value);
-    if (why === undefined) continue;
-    throw unreadable(`values[${at}][${key}]: Invalid value: ${JSON.stringify(value)}: ${why}`);
-  }
+  const errors = values.toSorted().flatMap((value, at) => {
+    const invalid = `Invalid value: ${goQuoted(value)}`;
+    const why = labelValue(value).join('; ');
+    return [
+      ...((operator === 'Gt' || operator === 'Lt') && int64Of(value) === undefined
+        ? [`values[${at}]: ${invalid}: for 'Gt', 'Lt' operators, the value must be an integer`]
+        : []),
+      ...(why === '' ? [] : [`values[${at}][${key}]: ${invalid}: ${why}`]),
+    ];
+  });
+  if (errors.length > 0) throw unreadable(errors.length === 1 ? errors.join('') : `[${errors.join(', ')}]`);
 }
 
 function tokensOf(text: string): Token[] {
-  const tokens: Token[] = [];
-  let rest = text.trimStart();
-  while (rest !== '') {
-    const token = nextToken(rest);
-    tokens.push(token);
-    rest = rest.slice(token.text.length).trimStart();
-  }
-  return tokens;
-}
-
-function nextToken(text: string): Token {
-  const symbol = symbols.find((candidate) => text.startsWith(candidate));
-  if (symbol !== undefined) return { type: symbol, text: symbol };
-  const [word = ''] = /^[^\s=!(),<>]+/.exec(text) ?? [];
-  const type = word === 'in' || word === 'notin' ? word : 'identifier';
-  return { type, text: word };
+  return (text.match(/[=!]=|[=!(),<>]|[^ \t\r\n=!(),<>]+/g) ?? []).map((word) => ({
+    type: symbols.find((symbol) => symbol === word) ?? 'identifier',
+    text: word,
+  }));
 }

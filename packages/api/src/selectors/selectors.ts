@@ -77,16 +77,19 @@ function matchesOne({ operator, values }: Requirement, value: string | undefined
     case 'DoesNotExist':
       return value === undefined;
     case 'Gt':
-      return isInteger(value) && Number(value) > Number(values[0]);
-    case 'Lt':
-      return isInteger(value) && Number(value) < Number(values[0]);
+    case 'Lt': {
+      const [own, limit] = [int64Of(value), int64Of(values[0])];
+      return own !== undefined && limit !== undefined && (operator === 'Gt' ? own > limit : own < limit);
+    }
     default:
       return operator satisfies never;
   }
 }
 
-function isInteger(value: string | undefined): boolean {
-  return value !== undefined && /^[-+]?\d+$/.test(value);
+export function int64Of(text = ''): bigint | undefined {
+  if (!/^[-+]?0*\d{1,19}$/.test(text)) return undefined;
+  const value = BigInt(text);
+  return BigInt.asIntN(64, value) === value ? value : undefined;
 }
 
 export function matchesSelector(selector: SelectorLike | undefined | null, labels: Labels): boolean {
@@ -105,26 +108,26 @@ export interface FieldRequirement {
  * ApiError 400 if the text is invalid.
  */
 export function parseFieldSelector(text: string): FieldRequirement[] {
-  if (text.trim() === '') return [];
-  return splitTerms(text).map((part) => {
-    const match = /^([^=!]+?)(==|=|!=)(.*)$/s.exec(part);
+  return splitTerms(text).flatMap((part) => {
+    const match = /^(.*?)(!=|==|=)(.*)$/s.exec(part);
     if (match === null)
       throw statusErrors.badRequest(`invalid selector: '${text}'; can't understand '${part}'`);
     const [, field = '', operator, value = ''] = match;
-    return { field: field.trim(), equal: operator !== '!=', value: unescaped(value.trim()) };
+    return field + value === '' ? [] : { field, equal: operator !== '!=', value: unescaped(value) };
   });
 }
 
-/** Splits at commas without a preceding backslash. Empty terms are ignored. */
+/** Splits at commas without a preceding backslash. Spaces belong to the names and values. */
 function splitTerms(text: string): string[] {
-  return (text.match(/(?:\\[\s\S]|[^,\\])+/g) ?? []).filter((term) => term.trim() !== '');
+  return [...(text.match(/(?:\\.?|[^,\\])+/gs) ?? [])].sort();
 }
 
-/** A backslash can escape only commas, equals signs and backslashes. */
+/** Commas, equals signs and backslashes must be escaped, and nothing else can be. */
 function unescaped(value: string): string {
-  return value.replace(/\\([\s\S]?)/g, (whole, character: string) => {
-    if (character !== '' && ',=\\'.includes(character)) return character;
-    throw statusErrors.badRequest(`invalid field selector: invalid escape sequence: ${whole}`);
+  return value.replace(/\\.?|=/gs, (found) => {
+    if (/^\\[,=\\]$/.test(found)) return found.slice(1);
+    const why = found === '=' ? 'unescaped character in value: 61' : `invalid escape sequence: ${found}`;
+    throw statusErrors.badRequest(`invalid field selector: ${why}`);
   });
 }
 
@@ -133,6 +136,7 @@ const everyKind = ['metadata.name', 'metadata.namespace'];
 const selectable: Readonly<Record<string, readonly string[]>> = {
   Pod: [
     'spec.nodeName',
+    'spec.host',
     'spec.restartPolicy',
     'spec.schedulerName',
     'spec.serviceAccountName',
@@ -180,13 +184,18 @@ const selectable: Readonly<Record<string, readonly string[]>> = {
 
 /** Throws ApiError 400 if a selector uses a field that its kind does not support. */
 export function assertSelectable(
-  { group, kind, custom }: Pick<KindInfo, 'group' | 'kind' | 'custom'>,
+  { group, kind, custom, namespaced }: Pick<KindInfo, 'group' | 'kind'> & Partial<KindInfo>,
   requirements: readonly FieldRequirement[],
 ): void {
   const own = custom?.selectableFields ?? selectable[`${group} ${kind}`] ?? selectable[kind] ?? [];
   for (const { field } of requirements) {
-    if (everyKind.includes(field) || own.includes(field)) continue;
-    throw statusErrors.badRequest(unsupportedField(`${group} ${kind}`, field, own.length > 0));
+    // Cluster-scoped kinds with fields of their own do not know the namespace.
+    const isKnown =
+      field === 'metadata.name' || namespaced !== false || (own.length === 0 && custom === undefined);
+    if ((everyKind.includes(field) && isKnown) || own.includes(field)) continue;
+    throw statusErrors.badRequest(
+      unsupportedField(`${group} ${kind}`, field, own.length > 0 || custom !== undefined),
+    );
   }
 }
 
@@ -220,6 +229,7 @@ function valueAt(object: object, path: string): unknown {
 
 /** Selectors whose name differs from that of the field. */
 const aliases: Readonly<Record<string, string>> = {
+  'spec.host': 'spec.nodeName',
   source: 'source.component',
   'status.successful': 'status.succeeded',
   'status.podIPs': 'status.podIP',

@@ -18,6 +18,7 @@ export function validate(
   object: KubeObject,
   old?: KubeObject,
   subresource = '',
+  warn: (text: string) => void = () => undefined,
 ): FieldError[] {
   let errors = builtInErrors(kind, object, old, subresource);
   if (errors.length > 0 && old !== undefined) {
@@ -30,7 +31,7 @@ export function validate(
     errors = errors.filter((error) => !preexisting.has(textOf(error)));
   }
   if (kind.custom === undefined) return errors;
-  const found = kind.custom.validate(object, old);
+  const found = kind.custom.validate(object, old, { subresource, warn });
   return errors.concat(subresource === 'status' ? found.map(relativeToStatus) : found);
 }
 

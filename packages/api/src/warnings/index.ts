@@ -18,9 +18,11 @@ export function warningsFor(
 
 function finalizerWarnings({ metadata }: KubeObject, old: KubeObject | undefined): string[] {
   const known = new Set(old?.metadata.finalizers);
-  const advice =
-    'prefer a domain-qualified finalizer name to avoid accidental conflicts with other finalizer writers';
+  const advice = (name: string) =>
+    `prefer a domain-qualified finalizer name ${name.includes('.') ? 'including a path (/) ' : ''}` +
+    'to avoid accidental conflicts with other finalizer writers';
   return (metadata.finalizers ?? [])
     .filter((name) => !known.has(name) && qualifiedFinalizer(name).length > 0)
-    .map((name) => `metadata.finalizers: "${name}": ${advice}`);
+    .sort()
+    .map((name) => `metadata.finalizers: "${name}": ${advice(name)}`);
 }

@@ -72,17 +72,20 @@ t.test('a definition', async (t) => {
     [
       'has one storage version',
       definition({ versions: [version('v1'), version('v2')] }),
-      ['spec.versions: Invalid value: ["v1","v2"]: must have exactly one version marked as storage version'],
+      [
+        /^spec.versions: .*"Name":"v2".*: must have exactly one version marked as storage version/,
+        'status.storedVersions: Invalid value: null: must have at least one stored version',
+      ],
     ],
     [
       'has no two versions of one name',
       definition({ versions: [version('v1', { storage: true }), version('v1')] }),
-      ['spec.versions: Invalid value: ["v1","v1"]: must contain unique version names'],
+      [/^spec.versions: .*: must contain unique version names/],
     ],
     [
       'has versions with schemas',
       definition({ versions: [{ name: 'v1', served: true, storage: true }] }),
-      ['spec.versions[0].schema.openAPIV3Schema: Required value: schemas are required'],
+      ['spec.versions[0].schema.openAPIV3Schema: Required value'],
     ],
     [
       'has a valid kind name',
@@ -129,7 +132,7 @@ t.test('a definition', async (t) => {
       'has a conversion webhook only with the strategy Webhook',
       definition({ conversion: { strategy: 'None', webhook: { conversionReviewVersions: ['v1'] } } }),
       [
-        'spec.conversion.webhookClientConfig: Forbidden: should not be set when strategy is not set to Webhook',
+        'spec.conversion.conversionReviewVersions: Forbidden: should not be set when strategy is not set to Webhook',
       ],
     ],
     [
@@ -143,11 +146,11 @@ t.test('a definition', async (t) => {
       'has scale paths below spec and status',
       definition(
         {},
-        { subresources: { scale: { specReplicasPath: '.status.r', statusReplicasPath: '.status.r[0]' } } },
+        { subresources: { scale: { specReplicasPath: '.status.r', statusReplicasPath: 'status.r' } } },
       ),
       [
         'spec.subresources.scale.specReplicasPath: Invalid value: ".status.r": should be a json path under .spec',
-        'spec.subresources.scale.statusReplicasPath: Invalid value: ".status.r[0]": should be a json path under dot notation without arrays',
+        'spec.subresources.scale.statusReplicasPath: Invalid value: "status.r": must be a simple json path starting with .',
       ],
     ],
     [
@@ -179,6 +182,7 @@ t.test('an established definition keeps its scope, its kind and its stored versi
   ]);
   const moved = { ...definition({ versions: [version('v2', { storage: true })] }), status: old.status };
   t.match(findings(moved, old), [
+    'must have the storage version v2',
     'status.storedVersions[0]: Invalid value: "v1": missing from spec.versions; v1 was previously',
   ]);
 });
@@ -192,7 +196,13 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     { type: 'array', items: {} },
     [`${spec}.items.type: Required value: must not be empty for specified array items`],
   ],
-  [{ type: 'null' }, [`${spec}.type: Forbidden: type cannot be set to null, use nullable as an alternative`]],
+  [
+    { type: 'null' },
+    [
+      `${spec}.type: Unsupported value: "null": supported values: "array", "boolean", "integer", "number", "object", "string"`,
+      `${spec}.type: Forbidden: type cannot be set to null, use nullable as an alternative`,
+    ],
+  ],
   [{ 'x-kubernetes-preserve-unknown-fields': true }, []],
   [{ 'x-kubernetes-int-or-string': true }, []],
   [{ 'x-kubernetes-int-or-string': true, anyOf: [{ type: 'integer' }, { type: 'string' }] }, []],
@@ -282,13 +292,13 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
       'x-kubernetes-list-map-keys': ['a', 'b'],
     },
     [
-      `${spec}.x-kubernetes-list-map-keys[1]: Invalid value: "b": entries must all be names of item properties`,
+      `${spec}.x-kubernetes-list-map-keys: Invalid value: ["a","b"]: entries must all be names of item properties`,
     ],
   ],
   [
     { type: 'array', items: object({}), 'x-kubernetes-list-type': 'set' },
     [
-      `${spec}.items.x-kubernetes-map-type: Required value: must be atomic as item of a list with x-kubernetes-list-type=set`,
+      `${spec}.items.x-kubernetes-map-type: Invalid value: null: must be atomic as item of a list with x-kubernetes-list-type=set`,
     ],
   ],
   [
@@ -297,7 +307,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
   ],
   [
     { type: 'array', items: text, 'x-kubernetes-list-type': 'bag' },
-    [`${spec}.x-kubernetes-list-type: Unsupported value: "bag": supported values: "atomic", "map", "set"`],
+    [`${spec}.x-kubernetes-list-type: Unsupported value: "bag": supported values: "atomic", "set", "map"`],
   ],
   [
     { type: 'object', 'x-kubernetes-embedded-resource': true },
@@ -309,10 +319,25 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     { type: 'object', 'x-kubernetes-preserve-unknown-fields': false },
     [`${spec}.x-kubernetes-preserve-unknown-fields: Invalid value: false: must be true or undefined`],
   ],
+  [
+    {
+      ...text,
+      'x-kubernetes-validations': [
+        { rule: ' ' },
+        { rule: 'true', message: 'a\nb', reason: 'A', fieldPath: '.a' },
+      ],
+    },
+    [
+      '[0].rule: Required value: rule is not specified',
+      '[1].message: Invalid value: "a\\nb": must not contain line breaks',
+      '[1].reason: Unsupported value: "A": supported values: "FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired"',
+      '[1].fieldPath: Invalid value: ".a": must be a valid path',
+    ].map((error) => `${spec}.x-kubernetes-validations${error}`),
+  ],
   [{ type: 'integer', default: 5, minimum: 1 }, []],
   [
     { type: 'integer', default: 'five' },
-    [`${spec}.default: Invalid value: "string": ${spec}.default in body must be of type integer: "string"`],
+    [`${spec}.default: Invalid value: "string":  in body must be of type integer: "string"`],
   ],
   [
     object({ a: text }, { default: { b: 1 } }),
@@ -339,7 +364,7 @@ t.test('schemas must be structural', async (t) => {
       object({ kind: { type: 'integer' } }),
       [`${root}.properties[kind].type: Invalid value: "integer": must be string`],
     ],
-    [{ ...object({}), default: {} }, [`${root}.default: Forbidden: must not be set at the root`]],
+    [{ ...object({}), nullable: true }, [`${root}.nullable: Forbidden: nullable cannot be true at the root`]],
   ];
   for (const [schema, wanted] of roots)
     t.same(findings(definition({}, { schema: { openAPIV3Schema: schema } })), wanted, JSON.stringify(schema));

@@ -84,7 +84,7 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
   [map(text, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 item']],
   [map(whole), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
   [object({ a: text }, { required: ['a', 'b'] }), {}, ['x.a: Required value', 'x.b: Required value']],
-  [object({ a: { ...text, default: 'd' } }, { required: ['a'] }), {}, []],
+  [object({ a: { ...text, default: 'd' } }, { required: ['a'] }), {}, ['x.a: Required value']],
   [
     object({ a: object({ b: whole }) }),
     { a: { b: 'c' } },
@@ -230,8 +230,8 @@ const prunings: readonly (readonly [
   [
     object({ a: { type: 'object', additionalProperties: true } }),
     { a: { b: { c: 1 } } },
-    { a: { b: { c: 1 } } },
-    [],
+    { a: { b: {} } },
+    ['a.b.c'],
   ],
   [
     object({ a: embedded }),
@@ -243,7 +243,7 @@ const prunings: readonly (readonly [
     object({ a: object({ spec: object({}) }, { 'x-kubernetes-embedded-resource': true }) }),
     { a: { apiVersion: 'v1', kind: 'K', metadata: { labels: { a: 'b' } }, spec: { x: 1 }, other: 1 } },
     { a: { apiVersion: 'v1', kind: 'K', metadata: { labels: { a: 'b' } }, spec: {} } },
-    ['a.spec.x', 'a.other'],
+    ['a.other', 'a.spec.x'],
   ],
   [
     object({}),
@@ -252,7 +252,7 @@ const prunings: readonly (readonly [
     ['spec'],
   ],
   [object({ a: text }), { a: { b: 1 } }, { a: {} }, ['a.b']],
-  [object({ a: text }), { constructor: 1, __proto__x: 2 }, {}, ['constructor', '__proto__x']],
+  [object({ a: text }), { constructor: 1, __proto__x: 2 }, {}, ['__proto__x', 'constructor']],
   [object({ a: intOrString }), { a: 5 }, { a: 5 }, []],
   [
     object({ a: list(object({ b: object({}) }), { 'x-kubernetes-preserve-unknown-fields': true }) }),
@@ -272,11 +272,15 @@ const prunings: readonly (readonly [
     {
       a: {
         kind: 'Any',
-        metadata: { name: 'n', labels: { x: 'y' }, ownerReferences: [{ uid: 'u' }] },
+        metadata: {
+          name: 'n',
+          labels: { x: 'y' },
+          ownerReferences: [{ uid: 'u', apiVersion: '', kind: '', name: '' }],
+        },
         metadatum: 1,
       },
     },
-    ['a.metadata.z', 'a.metadata.ownerReferences[0].z'],
+    ['a.metadata.ownerReferences[0].z', 'a.metadata.z'],
   ],
 ];
 
@@ -376,7 +380,7 @@ t.test('embedded objects must have a kind and an apiVersion', async (t) => {
   const whole = { apiVersion: 'v1', kind: 'Pod' };
   t.same(embeddedErrors(schema, { one: whole, many: [whole] }, ''), []);
   t.same(
-    embeddedErrors(schema, { one: { kind: 'Pod' }, many: [{ apiVersion: 1 }] }, '').map(
+    embeddedErrors(schema, { one: { kind: 'Pod' }, many: [{}] }, '').map(
       ({ field, message }) => `${field}: ${message}`,
     ),
     ['one.apiVersion: Required value', 'many[0].apiVersion: Required value', 'many[0].kind: Required value'],

@@ -408,8 +408,11 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     },
     [
       'metadata.name: Invalid value: "y": must be spec.names.plural+"."+spec.group',
-      'spec.versions[0].schema.openAPIV3Schema: Required value: schemas are required',
-      'spec.versions: Invalid value: ["v1"]: must have exactly one version marked as storage version',
+      'spec.versions[0].schema.openAPIV3Schema: Required value',
+      'status.storedVersions: Invalid value: null: must have at least one stored version',
+      'spec.versions: Invalid value: [{"Name":"v1","Served":true,"Storage":false,"Deprecated":false,"DeprecationWarning":null,' +
+        '"Schema":null,"Subresources":null,"AdditionalPrinterColumns":null,"SelectableFields":null}]: ' +
+        'must have exactly one version marked as storage version',
     ],
   ],
   [

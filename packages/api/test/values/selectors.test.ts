@@ -43,7 +43,7 @@ t.test('an object matches a label selector if it matches all requirements', asyn
     ['example.com/a=1', { 'example.com/a': '1' }, true],
     ['a>5', { a: '6' }, true],
     ['a<5', { a: '6' }, false],
-    ['a>-1', { a: '0' }, true],
+    ['a>9007199254740992', { a: '9007199254740993' }, true],
     ['in in (notin)', { in: 'notin' }, true],
   ];
   for (const [selector, labels, wanted] of rows)
@@ -51,7 +51,7 @@ t.test('an object matches a label selector if it matches all requirements', asyn
 });
 
 t.test('Gt and Lt compare integers only', async (t) => {
-  for (const value of ['', 'x', '0x10', '1.5', '1e3']) t.equal(selects('a>-9', { a: value }), false, value);
+  for (const value of ['', 'x', '0x10', '1.5', '1e3']) t.equal(selects('a<9999', { a: value }), false, value);
 });
 
 t.test('invalid label selectors are refused with the texts of Kubernetes', async (t) => {
@@ -69,7 +69,8 @@ t.test('invalid label selectors are refused with the texts of Kubernetes', async
     ['!=1', "400 found '!=', expected: !, identifier, or 'end of string'"],
     ['a b', requirement("found 'b', expected: in, notin, =, ==, !=, gt, lt")],
     ['a in 1', requirement("found '1' expected: '('")],
-    ['a in (1', requirement("found '', expected: ',', ')' or identifier")],
+    ['a in (1', requirement("found '', expected: ',' or ')'")],
+    ['a in (1,,)', requirement("found ')', expected: ',', or identifier")],
     ['a in (1 2)', requirement("found '2', expected: ',' or ')'")],
     ['a=(', requirement("found '(', expected: identifier")],
     [

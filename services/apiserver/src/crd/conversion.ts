@@ -12,9 +12,11 @@ import {
   labelErrors,
   parseExact,
   prune,
+  removedVersionError,
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import { postReview, type WebhookParts } from '../webhook/post.js';
+import { goType } from './go-type.js';
 
 export type Converter = (objects: readonly KubeObject[], apiVersion: string) => Promise<KubeObject[]>;
 
@@ -53,7 +55,8 @@ export function webhookConverter(
   return async (objects, apiVersion) => {
     const sent = objects.map((object) => {
       const copy = deepClone(object);
-      const schema = schemas.get(copy.apiVersion) ?? {};
+      const schema = schemas.get(copy.apiVersion);
+      if (schema === undefined) throw removedVersionError(copy.apiVersion);
       prune(schema, copy, true);
       applySchemaDefaults(schema, copy);
       return copy;
@@ -174,14 +177,4 @@ function metadataProblem(
     field === 'labels' ? labelErrors(texts, 'metadata.labels') : annotationErrors(texts);
   const [first, ...others] = errors.map((error) => `${error.field}: ${error.message}`);
   return first !== undefined && others.length > 0 ? `[${[first, ...others].join(', ')}]` : first;
-}
-
-/** The name of a JSON value's type in messages of Go programs. */
-function goType(value: unknown): string {
-  if (value === null) return '<nil>';
-  if (Array.isArray(value)) return '[]interface {}';
-  if (typeof value === 'object') return 'map[string]interface {}';
-  if (typeof value === 'bigint') return 'int64';
-  if (typeof value === 'number') return Number.isInteger(value) ? 'int64' : 'float64';
-  return typeof value === 'boolean' ? 'bool' : 'string';
 }

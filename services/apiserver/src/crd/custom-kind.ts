@@ -1,4 +1,5 @@
 import {
+  allSchemas,
   applySchemaDefaults,
   type CustomKind,
   type CustomResourceDefinition,
@@ -8,9 +9,10 @@ import {
   embeddedErrors,
   type FieldError,
   groupVersionOf,
+  isEmbedded,
   type KindInfo,
   listTypeErrors,
-  parseFieldPath,
+  mistypedEmbedded,
   prune,
   type Schema,
   schemaValueErrors,
@@ -20,6 +22,7 @@ import { setCustomColumns } from '../printers/custom-columns.js';
 import { type CompiledRules, compileRules } from './cel/rules.js';
 import { customColumns } from './columns.js';
 import type { Converter } from './conversion.js';
+import { type ScalePaths, scaleErrors, scaleOf } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
 
 /** A version of a definition, ready to be served. */
@@ -31,12 +34,6 @@ export interface ServedVersion {
   readonly scale: ScalePaths | undefined;
   /** Removes the types of this version. The kind must no longer be used. */
   dispose(): void;
-}
-
-export interface ScalePaths {
-  readonly spec: readonly string[];
-  readonly status: readonly string[];
-  readonly selector: readonly string[] | undefined;
 }
 
 /** Runs a step of validation rules, and measures it. */
@@ -121,40 +118,38 @@ export function openApiName(group: string, version: string, kind: string): strin
   return `${group.split('.').reverse().join('.')}.${version}.${kind}`;
 }
 
-function scaleOf({ subresources }: CustomResourceDefinitionVersion): ScalePaths | undefined {
-  const scale = subresources?.scale;
-  if (scale === undefined) return undefined;
-  return {
-    spec: parseFieldPath(scale.specReplicasPath) ?? [],
-    status: parseFieldPath(scale.statusReplicasPath) ?? [],
-    selector: parseFieldPath(scale.labelSelectorPath ?? ''),
-  };
-}
-
 function customKind(
   schema: Schema,
   version: CustomResourceDefinitionVersion,
   storedApiVersion: string,
   timeRules: TimeRules,
 ): CustomKind {
+  const scale = scaleOf(version);
+  const statusSchema = { properties: { status: schema.properties?.status ?? {} } };
+  const embeds = allSchemas(schema).some(isEmbedded);
   let rules: CompiledRules | undefined;
   return {
     storedApiVersion,
     selectableFields: (version.selectableFields ?? []).map(({ jsonPath }) => jsonPath.replace(/^\./, '')),
     prune: (object) => prune(schema, object, true),
+    undecodable: (object) => (embeds ? mistypedEmbedded(schema, object, '') : []),
     applyDefaults: (object, options) => applySchemaDefaults(schema, object, options),
-    validate: (object, old) => {
+    validate: (object, old, { subresource, warn }) => {
+      const isStatus = subresource === 'status';
+      const repeated = listTypeErrors(schema, object, '');
       const errors = [
-        ...schemaValueErrors(schema, object, old),
-        ...embeddedErrors(schema, object, ''),
-        ...listTypeErrors(schema, object, ''),
+        ...schemaValueErrors(isStatus ? statusSchema : schema, object, old),
+        ...(scale === undefined ? [] : scaleErrors(scale, object, isStatus)),
+        ...(isStatus || !embeds ? [] : embeddedErrors(schema, object, '')),
+        // One repeated item in the old object turns this check off for all lists.
+        ...(repeated.length > 0 && listTypeErrors(schema, old, '').length > 0 ? [] : repeated),
       ];
       // Rules are compiled for the first validation, so that listing kinds does not need them.
       rules ??= timeRules('compilation', () => compileRules(schema, ''));
       const { isEmpty, validate } = rules;
       if (isEmpty) return errors;
       if (errors.some(({ reason }) => blocking.includes(reason))) return [...errors, rulesSkippedError];
-      return [...errors, ...timeRules('evaluation', () => validate(object, old))];
+      return [...errors, ...timeRules('evaluation', () => validate(object, old, warn))];
     },
   };
 }

@@ -24,12 +24,15 @@ import { Lookup } from '../storage/lookup.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookParts } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
-import { type ScalePaths, type ServedVersion, serveVersion, type TimeRules } from './custom-kind.js';
+import { type ServedVersion, serveVersion, type TimeRules } from './custom-kind.js';
 import { MadeDocuments } from './made-documents.js';
 import { decideNames, isTrue } from './names.js';
+import type { ScalePaths } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
 
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
+/** Discovery lists only these while a definition is being deleted, although updates still work. */
+const terminatingVerbs = ['delete', 'deletecollection', 'get', 'list', 'watch'];
 const retryMs = 500;
 const deleting = {
   type: 'Terminating',
@@ -129,8 +132,7 @@ export class CustomResources {
 
   /** Rejects new objects while their definition is being deleted. */
   assertCreatable(kind: KindInfo, name: () => string): void {
-    const entry = this.#entries.get(`${kind.resource}.${kind.group}`);
-    if (entry?.definition.metadata.deletionTimestamp === undefined) return;
+    if (!this.#isTerminating(kind)) return;
     const text = 'create not allowed while custom resource definition is terminating';
     throw statusErrors.forbidden(kind, name(), text);
   }
@@ -138,6 +140,15 @@ export class CustomResources {
   /** Built-in and custom groups and versions, in the order of discovery. */
   groupVersions(): readonly GroupVersion[] {
     return this.#groupVersions;
+  }
+
+  /** Like groupVersions(), with the verbs that discovery shows. */
+  discovered(): readonly GroupVersion[] {
+    const isEnding = (kind: KindInfo) => kind.custom !== undefined && this.#isTerminating(kind);
+    const shown = (kind: KindInfo) => (isEnding(kind) ? { ...kind, verbs: terminatingVerbs } : kind);
+    return this.#groupVersions.map((served) =>
+      served.kinds.some(isEnding) ? { ...served, kinds: served.kinds.map(shown) } : served,
+    );
   }
 
   /** OpenAPI documents of custom resources. Those of v3 have names such as `apis/stable.example.com/v1`. */
@@ -152,6 +163,10 @@ export class CustomResources {
 
   #served({ group, version, resource }: KindInfo): ServedVersion | undefined {
     return this.#byResource.get(`${group}/${version}/${resource}`);
+  }
+
+  #isTerminating({ resource, group }: KindInfo): boolean {
+    return this.#entries.get(`${resource}.${group}`)?.definition.metadata.deletionTimestamp !== undefined;
   }
 
   #definitions(): CustomResourceDefinition[] {

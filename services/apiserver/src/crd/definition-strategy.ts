@@ -18,7 +18,11 @@ import { cleanupFinalizer } from './custom-resources.js';
  */
 export const definitionStrategy: Strategy = {
   prepareCreate: (object) => recordStorage(object),
-  prepareUpdate: (object) => recordStorage(object),
+  prepareUpdate: (object, _old, subresource) => {
+    // An empty list gets the storage version as its default.
+    if (subresource === '' || !(object as CustomResourceDefinition).status?.storedVersions?.length)
+      recordStorage(object);
+  },
   validate: (object, old) =>
     // An unchanged spec is not checked again, so accepted rules stay, even if newer checks would reject them.
     deepEqual(object.spec, old?.spec) ? [] : ruleErrors(object as CustomResourceDefinition),
@@ -40,11 +44,12 @@ export const definitionStrategy: Strategy = {
   },
 };
 
-/** Rejects validation rules that do not compile or could take too long. */
+/** Rejects validation rules that do not compile, could take too long, or refuse a default. */
 function ruleErrors({ spec }: CustomResourceDefinition): FieldError[] {
   return versionSchemas(spec?.versions ?? []).flatMap(({ schema, path }) => {
-    const { errors, costErrors } = compileRules(schema, path);
-    return [...errors, ...costErrors];
+    const { errors, costErrors, defaultErrors } = compileRules(schema, path);
+    const found = [...errors, ...costErrors];
+    return found.length > 0 ? found : defaultErrors();
   });
 }
 

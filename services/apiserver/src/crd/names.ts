@@ -1,4 +1,4 @@
-import { type CustomResourceDefinition, isCaBundle, withCondition } from '@kubelab/api';
+import { approvalCondition, type CustomResourceDefinition, isCaBundle, withCondition } from '@kubelab/api';
 
 type Condition = NonNullable<NonNullable<CustomResourceDefinition['status']>['conditions']>[number];
 type Status = NonNullable<CustomResourceDefinition['status']>;
@@ -60,6 +60,8 @@ export function decideNames(
   const changes = isTrue(definition, 'Established')
     ? [named]
     : [named, establishedCondition(definition, last === undefined)];
+  const approval = approvalCondition(definition);
+  if (approval !== undefined) changes.unshift(approval);
   const conditions = changes.reduce(
     (list, change) => withCondition(list, change, nowMs),
     definition.status?.conditions ?? [],

@@ -3,6 +3,8 @@ import {
   apiError,
   decodeIntent,
   decodeObject,
+  deepEqual,
+  goText,
   groupVersionOf,
   isKubeObject,
   isObject,
@@ -17,7 +19,13 @@ import type { Patch } from '../objects/patches.js';
 import type { ApiCall } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';
-import { invalidPatch, patchStrictness, restoringText, wholeStrictness } from './field-validation.js';
+import {
+  applyStrictness,
+  invalidPatch,
+  patchStrictness,
+  restoringText,
+  wholeStrictness,
+} from './field-validation.js';
 import { assertBodyType, contentType, type ParsedBody, parseBody, patchTypes } from './negotiate.js';
 
 /** A request whose body has this kind. */
@@ -78,32 +86,36 @@ export function decodeBody(request: BodyRequest): KubeObject {
   return object;
 }
 
-export function readPatch(request: BodyRequest): Patch {
+/** `parent` is the kind of the object, if the patch is for a subresource with another kind. */
+export function readPatch(request: BodyRequest, parent = request.kind): Patch {
   const { call, kind, scope } = request;
   const type = Object.entries(patchTypes).find(([name]) => name === contentType(call))?.[1];
   // Strategic merge patches exist for built-in kinds only, whose Go types define the merge strategies.
   const supported = Object.keys(patchTypes).filter(
-    (name) => kind.custom === undefined || !name.includes('strategic'),
+    (name) => parent.custom === undefined || !name.includes('strategic'),
   );
-  if (type === undefined && kind.custom === undefined)
+  if (type === undefined && parent.custom === undefined)
     throw apiError('UnsupportedMediaType', '415: Unsupported Media Type', { details: {} });
-  if (type === undefined || (type === 'strategic' && kind.custom !== undefined))
+  if (type === undefined || (type === 'strategic' && parent.custom !== undefined))
     throw statusErrors.unsupportedMediaType(supported);
   const { value, duplicates } = parseOrRefuse(call, (why) =>
     statusErrors.badRequest(`error decoding patch: ${why}`),
   );
   if (type === 'apply') {
-    const hasNulls = kind.custom === undefined && isKubeObject(value) && jsonText(value).includes(':null');
+    const intent = decodeDeclared(kind, value);
+    const isChanged = kind.custom === undefined && isKubeObject(value) && !deepEqual(value, intent);
+    applyStrictness(call, duplicates, scope);
     return {
       type,
-      intent: decodeDeclared(kind, value),
-      sent: hasNulls ? value : undefined,
+      intent,
+      sent: isChanged ? value : undefined,
       force: readBoolean(call.query, 'force'),
     };
   }
   checkPatchShape(type, value);
+  const own = Array.isArray(value) ? operationFindings(value, duplicates) : duplicates;
   const unknownFields = (fields: readonly string[], outcome: unknown) => {
-    const findings = [...duplicates, ...fields.map((field) => `unknown field "${field}"`)];
+    const findings = [...own, ...fields.map((field) => `unknown field "${field}"`)];
     patchStrictness(call, findings, scope, () => (type === 'strategic' ? value : jsonText(outcome)));
   };
   const undecodable = (error: ApiError, outcome: unknown) =>
@@ -118,12 +130,13 @@ export function readPatch(request: BodyRequest): Patch {
  * their owner.
  */
 function decodeDeclared(kind: KindInfo, intent: unknown): KubeObject {
-  const { object, unknownFields } = decodeIntent(kind, intent);
-  const { apiVersion = '', kind: named = '' } = isObject(intent) ? intent : object;
-  if (!apiVersion || !named)
+  const expected = { apiVersion: groupVersionOf(kind), kind: kind.kind };
+  const { apiVersion = '', kind: named = '' } = isObject(intent) ? intent : expected;
+  if (apiVersion !== expected.apiVersion || named !== expected.kind)
     throw statusErrors.badRequest(
-      `invalid object type: ${String(apiVersion).includes('/') ? '' : '/'}${apiVersion}, Kind=${named}`,
+      `invalid object type: ${goText(apiVersion).includes('/') ? '' : '/'}${goText(apiVersion)}, Kind=${goText(named)}`,
     );
+  const { object, unknownFields } = decodeIntent(kind, intent);
   const text = undeclaredText(kind, intent, unknownFields);
   if (text !== undefined) throw untypedIntent(kind, object, text);
   return object;
@@ -131,8 +144,29 @@ function decodeDeclared(kind: KindInfo, intent: unknown): KubeObject {
 
 function checkPatchShape(type: Patch['type'], patch: unknown): void {
   if (type === 'json' ? Array.isArray(patch) : isObject(patch)) return;
-  const given = Array.isArray(patch) ? 'array' : typeof patch;
   const wanted = type === 'json' ? '[]handlers.jsonPatchOp' : 'map[string]interface {}';
-  const text = `json: cannot unmarshal ${given} into Go value of type ${wanted}`;
+  const text = `json: cannot unmarshal ${jsonKindOf(patch)} into Go value of type ${wanted}`;
   throw statusErrors.badRequest(type === 'strategic' ? text : `error decoding patch: ${text}`);
+}
+
+function jsonKindOf(value: unknown): string {
+  return Array.isArray(value) ? 'array' : (typeof value).replace('boolean', 'bool');
+}
+
+/** Returns the repeated and unknown fields in a JSON patch. Throws 400 for a field of a wrong type. */
+function operationFindings(operations: readonly unknown[], duplicates: readonly string[]): string[] {
+  const mistyped = (value: unknown, target: string) =>
+    statusErrors.badRequest(
+      `error decoding patch: json: cannot unmarshal ${jsonKindOf(value)} into Go ${target}`,
+    );
+  const unknown = operations.flatMap((operation, at) => {
+    if (operation === null) return [];
+    if (!isObject(operation)) throw mistyped(operation, 'value of type handlers.jsonPatchOp');
+    return Object.entries(operation).flatMap(([name, value]) => {
+      if (!['op', 'path', 'from', 'value'].includes(name)) return [`unknown field "[${at}].${name}"`];
+      if (name === 'value' || value === null || typeof value === 'string') return [];
+      throw mistyped(value, `struct field jsonPatchOp.${name} of type string`);
+    });
+  });
+  return [...duplicates, ...unknown].map((finding) => `json patch ${finding}`);
 }

@@ -69,6 +69,14 @@ export function patchStrictness(
     throw invalidPatch(`strict decoding error: ${findings.join(', ')}`, badValue());
 }
 
+/** `findings` are the repeated keys in an apply. */
+export function applyStrictness(call: ApiCall, findings: readonly string[], scope: RequestScope): void {
+  if (isRefused(call, findings, scope))
+    throw statusErrors.badRequest(
+      `error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  ${findings.join('\n  ')}`,
+    );
+}
+
 function isRefused(call: ApiCall, findings: readonly string[], scope: RequestScope): boolean {
   const mode = call.query.fieldValidation?.[0] ?? 'Warn';
   if (findings.length === 0 || mode === 'Ignore') return false;

@@ -96,7 +96,7 @@ export function readResourceVersion(query: Query): number | undefined {
   );
 }
 
-function readInteger(query: Query, name: string): number | undefined {
+export function readInteger(query: Query, name: string): number | undefined {
   const text = query[name]?.[0] ?? '';
   if (text === '') return undefined;
   if (/^[-+]?\d+$/.test(text)) return Number(text);

@@ -37,6 +37,11 @@ export function selection(
   const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
   const fields = parseFieldSelector(call.query.fieldSelector?.[0] ?? '');
   assertSelectable(kind, fields);
+  const isNamed = fields.some(
+    ({ field, equal, value }) => field === 'metadata.name' && equal && value === name,
+  );
+  if (name !== '' && fields.length > 0 && !isNamed)
+    throw statusErrors.badRequest("fieldSelector metadata.name doesn't match requested name");
   const filtered = labels.length + fields.length > 0;
   const prefix = namespace === '' ? '' : collectionPrefixText(kind, namespace);
   const suffix = name === '' ? '' : `/${name}`;
@@ -72,7 +77,14 @@ export interface ListRequest {
 
 /** GET of a collection, with Kubernetes' semantics of resourceVersion, limit and continue. */
 export async function list(request: ListRequest): Promise<ApiReply> {
-  const { storage, kind, namespace, call, form, warn } = request;
+  const { storage, kind, call, form } = request;
+  const { objects, metadata } = await listPage(request);
+  return listReply({ call, kind, form, metadata, ...turnsOf(storage) }, objects);
+}
+
+/** Returns the objects that the query selects, and the metadata of their list. */
+export async function listPage(request: ListRequest) {
+  const { kind, namespace, call, warn } = request;
   const { selects, filtered } = selection(kind, namespace, '', call);
   const options = readListOptions(call.query, 'list');
   const { objects, undecodable, revision, rest } = await source(request, options, selects);
@@ -84,7 +96,7 @@ export async function list(request: ListRequest): Promise<ApiReply> {
       : { continue: encodeContinue(kind, namespace, { revision, after: rest.after }) }),
     ...(rest === undefined || filtered ? {} : { remainingItemCount: rest.count }),
   };
-  return listReply({ call, kind, form, metadata, ...turnsOf(storage) }, objects);
+  return { objects, metadata };
 }
 
 /** The clock and pauses for long responses, and the time to which ages in them refer. */

@@ -135,12 +135,10 @@ export interface ParsedBody {
 export function parseBody(call: ApiCall): ParsedBody {
   const type = contentType(call);
   if (call.body.byteLength > bodyBytesMax) throw statusErrors.tooLarge(bodyBytesMax);
-  if (type === yamlType) {
+  if (type === yamlType || type === 'application/apply-patch+yaml') {
     const duplicates: string[] = [];
     return { value: parseYaml(yamlTextOf(call.body), yamlLengthMax, duplicates), duplicates };
   }
-  if (type === 'application/apply-patch+yaml')
-    return { value: parseYaml(yamlTextOf(call.body), yamlLengthMax), duplicates: [] };
   if (type === protobufType) return { value: fromProtobuf(call.body), duplicates: [] };
   if (type !== jsonType && !Object.hasOwn(patchTypes, type))
     throw statusErrors.unsupportedMediaType([...accepted, protobufType]);

@@ -1,5 +1,6 @@
 import {
   builtInOf,
+  decodeAs,
   type FieldError,
   fieldErrors,
   isObject,
@@ -24,14 +25,15 @@ import { objectKeyText } from '../storage/keys.js';
 import { type ReadObject, writtenLine } from '../storage/stored-json.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { decodeBody, readPatch } from './bodies.js';
-import { selection, turnsOf } from './list.js';
+import { listPage, turnsOf } from './list.js';
 import { listReply } from './list-body.js';
-import { readResourceVersion } from './list-options.js';
+import { readInteger, readResourceVersion } from './list-options.js';
 import { type AcceptedForm, includeObjectOf, kindReply, optionalBody, reply } from './negotiate.js';
 import { approvalAspect, finalizeAspect } from './subresources/object-aspects.js';
 import { ephemeralAspect, resizeAspect } from './subresources/pod-aspects.js';
 
 const lineFeed = Buffer.from('\n');
+const deleteOptionsType = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions';
 const parallelDeletions = 64;
 
 export interface ObjectParts {
@@ -51,6 +53,8 @@ export interface ObjectCall extends ObjectParts {
 }
 
 export async function getObject(request: ObjectCall): Promise<ApiReply> {
+  if (readBoolean(request.call.query, 'export'))
+    throw statusErrors.badRequest('the export parameter, deprecated since v1.14, is no longer supported');
   const notOlderThan = readResourceVersion(request.call.query);
   const { kind, namespace, name, apiObjects } = request;
   const found = await (notOlderThan === undefined
@@ -95,7 +99,7 @@ export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, name, apiObjects, call, form } = request;
   const scope = deletionScope(request);
   const { object, gone } = await apiObjects.delete(scope, ref(request), readDeleteOptions(call));
-  if (!gone && olderPolicy(optionalBody(call), call.query) === 'Background')
+  if (!gone && olderPolicy(sentDeleteOptions(call)) === 'Background')
     return objectReply(request, 202, object);
   if (!gone || builtInOf(kind)?.returnsDeleted) return objectReply(request, 200, object);
   const group = kind.group === '' ? {} : { group: kind.group };
@@ -120,10 +124,16 @@ function deletionScope({ scope, call }: ObjectCall): RequestScope {
 export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   const { kind, namespace, apiObjects, call, form } = request;
   const scope = deletionScope(request);
-  const { selects } = selection(kind, namespace, '', call);
-  const cache = await apiObjects.storage.fresh(kind, call.signal);
   const options = readDeleteOptions(call);
-  const chosen = cache.all().filter(selects);
+  const { storage } = apiObjects;
+  const { objects: chosen, metadata } = await listPage({
+    storage,
+    kind,
+    namespace,
+    call,
+    form,
+    warn: scope.warn,
+  });
   const remove = async ({ object }: StoredObject) => {
     const { namespace: inside = '', name } = object.metadata;
     try {
@@ -137,7 +147,6 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   // Like Kubernetes, stop at the first refusal, unless the whole namespace is to go.
   if (isTerminating) await removeInBatches(chosen, remove);
   else for (const stored of chosen) await remove(stored);
-  const metadata = { resourceVersion: String(cache.revision) };
   return listReply({ call, kind, form, metadata, ...turnsOf(apiObjects.storage) }, chosen);
 }
 
@@ -172,22 +181,31 @@ function aspectOf({ subresource }: ObjectCall): Aspect {
 }
 
 function readDeleteOptions(call: ApiCall): DeleteOptions {
-  return deleteOptionsOf(optionalBody(call), call.query);
+  return deleteOptionsOf(sentDeleteOptions(call));
+}
+
+/** The options are those of the body. The query counts only if there is no body. */
+function sentDeleteOptions(call: ApiCall): Record<string, unknown> {
+  if (call.body.byteLength > 0)
+    return decodeAs(deleteOptionsType, optionalBody(call), 'DeleteOptions').object;
+  const { query } = call;
+  return {
+    gracePeriodSeconds: readInteger(query, 'gracePeriodSeconds'),
+    propagationPolicy: query.propagationPolicy?.[0],
+    orphanDependents: query.orphanDependents && readBoolean(query, 'orphanDependents'),
+    preconditions: { uid: query.uid?.[0], resourceVersion: query.resourceVersion?.[0] },
+  };
 }
 
 /** Translates `orphanDependents`, the predecessor of `propagationPolicy`. */
-function olderPolicy(body: Record<string, unknown>, query: ApiCall['query']): string | undefined {
-  const given = body.orphanDependents ?? (query.orphanDependents && readBoolean(query, 'orphanDependents'));
+function olderPolicy({ orphanDependents: given }: Record<string, unknown>): string | undefined {
   if (typeof given !== 'boolean') return undefined;
   return given ? 'Orphan' : 'Background';
 }
 
-/** Reads DeleteOptions from the body, and fields that it lacks from the query. */
-export function deleteOptionsOf(body: Record<string, unknown>, query: ApiCall['query']): DeleteOptions {
-  const grace =
-    body.gracePeriodSeconds ??
-    (query.gracePeriodSeconds === undefined ? undefined : Number(query.gracePeriodSeconds[0]));
-  const [named, older] = [body.propagationPolicy ?? query.propagationPolicy?.[0], olderPolicy(body, query)];
+export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
+  const grace = body.gracePeriodSeconds ?? undefined;
+  const [named, older] = [body.propagationPolicy ?? undefined, olderPolicy(body)];
   const policy = named ?? older;
   if (grace !== undefined && !Number.isInteger(grace))
     throw statusErrors.badRequest('gracePeriodSeconds: must be an integer');

@@ -16,9 +16,10 @@ import type { Attributes } from '../admission/contract.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
+import { asIfStored, isReadAsStored } from '../storage/stored-form.js';
 import type { Aspect } from './aspects.js';
-import { isUnchanged } from './comparison.js';
-import { isGone, planDeletion } from './deletion.js';
+import { isAlreadyEnding, isGone, planDeletion } from './deletion.js';
+import { dropRepeatedOwners } from './identity.js';
 import { withVersions } from './owned-versions.js';
 import { decodePatched, type Patch, patched } from './patches.js';
 import {
@@ -36,12 +37,10 @@ import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
 
 const generateNameTries = 8;
-const conflictTries = 8;
 /**
- * A creation whose reserved address or quota was taken by another request is retried
- * this often, after a random pause.
+ * A write that loses the race for an object, an address or a quota is tried this often, with random pauses.
  */
-const createTries = 64;
+const raceTries = 64;
 const raceWaitMsMax = 20;
 
 /** The body of a request to a subresource. `old` is its state before an update. */
@@ -98,12 +97,12 @@ export class ApiObjects {
         const taken = await this.storage.get(kind, namespace, object.metadata.name);
         // The name is free, so the conflict concerned a reservation, such as an address.
         // The next attempt makes a new one.
-        if (taken === undefined && attempt < createTries) {
-          await scope.world.timers.sleep(scope.world.random.int(Math.min(attempt, raceWaitMsMax)));
+        if (taken === undefined && attempt < raceTries) {
+          await pause(scope, attempt);
           continue;
         }
         if (taken === undefined) throw statusErrors.tooManyRequests(busyText, 1);
-        if (!generated || attempt >= generateNameTries) throw nameTaken(kind, taken);
+        if (!generated || attempt >= generateNameTries) throw nameTaken(kind, object, taken);
       }
     }
   }
@@ -113,11 +112,12 @@ export class ApiObjects {
     return this.#admission.reserved(creationAttributes(scope, kind, object), async (reserved) => {
       if (scope.dryRun) {
         const { namespace = '', name } = object.metadata;
-        if ((await this.storage.get(kind, namespace, name)) === undefined) return object;
-        throw statusErrors.alreadyExists(kind, name);
+        const taken = await this.storage.get(kind, namespace, name);
+        if (taken === undefined) return asIfStored(kind, object);
+        throw nameTaken(kind, object, taken);
       }
       const all = together(companions ?? noCompanions, reserved);
-      return this.storage.create(kind, object, { scope, companions: all });
+      return fitting(scope, object, (fit) => this.storage.create(kind, fit, { scope, companions: all }));
     });
   }
 
@@ -133,7 +133,9 @@ export class ApiObjects {
       const object = await this.#change(scope, ref, aspect, (old) => {
         checkConditional(ref, sent);
         checkPreconditions(ref, old, { uid: sent.metadata.uid, resourceVersion: wanted });
-        return deepClone(sent);
+        const next = deepClone(sent);
+        dropRepeatedOwners(scope, next);
+        return next;
       });
       return { object, created: false };
     } catch (error) {
@@ -152,12 +154,20 @@ export class ApiObjects {
     patch: Patch,
     aspect: Aspect,
   ): Promise<{ object: KubeObject; created: boolean }> {
-    if (patch.type === 'apply') return this.#apply(scope, ref, patch, aspect);
+    for (let attempt = 1; patch.type === 'apply'; attempt += 1) {
+      try {
+        return await this.#apply(scope, ref, patch, aspect);
+      } catch (error) {
+        // Another request has created the object meanwhile, so the next attempt changes it.
+        if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists' || attempt > 2) throw error;
+      }
+    }
     const object = await this.#change(scope, ref, aspect, (old) => {
       const changed = patched(ref.kind, old, patch);
       const { object: next, unknownFields } = decodePatched(ref.kind, changed, patch);
       patch.unknownFields(unknownFields, changed);
       checkNamed(ref, next);
+      checkConditional(ref, next);
       checkPreconditions(ref, old, { resourceVersion: next.metadata.resourceVersion });
       return next;
     });
@@ -172,7 +182,7 @@ export class ApiObjects {
   ): Promise<{ object: KubeObject; created: boolean }> {
     const { kind } = ref;
     const intent = aspect.applied?.(kind, patch.intent) ?? patch.intent;
-    if ((intent.metadata.managedFields ?? []).length > 0)
+    if (intent.metadata.managedFields !== undefined)
       throw statusErrors.badRequest('metadata.managedFields must be nil');
     const context = {
       kind,
@@ -191,7 +201,7 @@ export class ApiObjects {
       scope.authorizeCreate?.();
       // A new Node keeps its status, although the applier does not own it.
       const applied = { ...patch.intent, ...applyIntent(context, undefined, intent) };
-      delete applied.metadata.resourceVersion;
+      if (!scope.dryRun) delete applied.metadata.resourceVersion;
       return {
         object: await this.create(scope, kind, ref.namespace, applied, { tracked: true }),
         created: true,
@@ -215,8 +225,9 @@ export class ApiObjects {
 
   /**
    * Reads, changes, admits, validates and writes an object, and repeats this if another request has changed
-   * it meanwhile. An unchanged object is not written. As in Kubernetes, the first attempt starts from the
-   * watch cache. That saves the store a read, and the write fails if the object has changed.
+   * it meanwhile. An object whose stored form would stay the same is not written.
+   * As in Kubernetes, the first attempt starts from the watch cache. That saves the store a read, and the
+   * write fails if the object has changed.
    */
   async #change(
     scope: RequestScope,
@@ -243,23 +254,27 @@ export class ApiObjects {
         continue;
       }
       const next = attributes.object;
-      const isSame = isUnchanged(next, old);
-      if (isSame && !(await isOutdated())) return old;
+      const isSame = deepEqual(next, old);
+      const isPlain = isReadAsStored(kind);
+      if (isSame && ((isPlain && cached === undefined) || (await this.storage.holds(kind, old)))) return old;
       cached = undefined;
-      if (isSame) continue;
+      if (isSame && isPlain) continue;
       const companions =
         aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, next, scope) : undefined;
       try {
         return await this.#admission.reserved(attributes, async (reserved) => {
-          if (scope.dryRun) return next;
+          if (scope.dryRun) return asIfStored(kind, next);
           const all = together(companions ?? noCompanions, reserved);
           const write: WriteOptions = { scope, companions: all };
           if (isGone(next)) return this.#finishDelete(kind, old, next, write);
-          return this.storage.replace(kind, old, annotateTrace(scope, next), write);
+          return fitting(scope, annotateTrace(scope, next), (fit) =>
+            this.storage.replace(kind, old, fit, write),
+          );
         });
       } catch (error) {
         if (!(error instanceof RacedError)) throw error;
-        if (attempt >= conflictTries) throw statusErrors.modified(kind, ref.name);
+        if (attempt >= raceTries) throw statusErrors.modified(kind, ref.name);
+        if (attempt > 2) await pause(scope, attempt);
       }
     }
   }
@@ -289,6 +304,7 @@ export class ApiObjects {
     for (let attempt = 1; ; attempt += 1) {
       const old = await this.get(ref);
       checkDeletePreconditions(ref, old, options);
+      if (isAlreadyEnding(old, options)) return { object: old, gone: false };
       const operation = 'DELETE';
       await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
       const { next, stays } = planDeletion(scope, strategy, old, options);
@@ -304,7 +320,8 @@ export class ApiObjects {
         };
       } catch (error) {
         if (!(error instanceof RacedError)) throw error;
-        if (attempt >= conflictTries) throw statusErrors.modified(kind, ref.name);
+        if (attempt >= raceTries) throw statusErrors.modified(kind, ref.name);
+        if (attempt > 2) await pause(scope, attempt);
       }
     }
   }
@@ -362,10 +379,36 @@ export class ApiObjects {
   }
 }
 
-function nameTaken(kind: KindInfo, { metadata }: KubeObject): ApiError {
+function pause({ world }: RequestScope, attempt: number): Promise<void> {
+  return world.timers.sleep(world.random.int(Math.min(attempt, raceWaitMsMax)));
+}
+
+/** An object that is too large for the store is written without its managedFields, except by an apply. */
+async function fitting(
+  { fieldManager }: RequestScope,
+  object: KubeObject,
+  write: (object: KubeObject) => Promise<KubeObject>,
+): Promise<KubeObject> {
+  try {
+    return await write(object);
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.reason !== 'RequestEntityTooLarge') throw error;
+    const { managedFields = [], ...metadata } = object.metadata;
+    if (managedFields.some(({ manager, operation }) => manager === fieldManager && operation === 'Apply'))
+      throw error;
+    return write({ ...object, metadata });
+  }
+}
+
+function nameTaken(kind: KindInfo, sent: KubeObject, { metadata }: KubeObject): ApiError {
   const { status } = statusErrors.alreadyExists(kind, metadata.name);
-  const prefix = metadata.deletionTimestamp === undefined ? '' : 'object is being deleted: ';
-  return new ApiError({ ...status, message: `${prefix}${status.message}` });
+  const message = `${metadata.deletionTimestamp === undefined ? '' : 'object is being deleted: '}${status.message}`;
+  if (sent.metadata.generateName === undefined) return new ApiError({ ...status, message });
+  return new ApiError({
+    ...status,
+    message: `${message}, the server was not able to generate a unique name for the object`,
+    details: { ...status.details, retryAfterSeconds: 1 },
+  });
 }
 
 function isSameRevision(object: KubeObject, other: KubeObject): boolean {

@@ -46,3 +46,27 @@ export function isNewGeneration(
   };
   return !deepEqual(desiredState(next), desiredState(old));
 }
+
+/** Kinds whose generation Kubernetes derives from an exact comparison of Go values, with that field. */
+const exactlyCompared = new Map([
+  ['NetworkPolicy', 'spec'],
+  ['MutatingWebhookConfiguration', 'webhooks'],
+  ['ValidatingWebhookConfiguration', 'webhooks'],
+]);
+
+/**
+ * Whether a sent object has an empty list or map that counts as a change. Such values are not stored, so
+ * each write of `ingress: []` gives a NetworkPolicy a new generation.
+ */
+export function differsByEmptiness(kind: KindInfo, sent: KubeObject): boolean {
+  const field = kind.custom === undefined ? exactlyCompared.get(kind.kind) : undefined;
+  return field !== undefined && hasEmpty(field, sent[field]);
+}
+
+function hasEmpty(name: string, value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  const members = Object.entries(value);
+  if (members.length > 0) return members.some(([inner, member]) => hasEmpty(inner, member));
+  // A default replaces an empty `policyTypes`.
+  return Array.isArray(value) ? name !== 'policyTypes' : name === 'matchLabels';
+}

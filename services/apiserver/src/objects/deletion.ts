@@ -5,6 +5,12 @@ import type { Strategy } from './strategy.js';
 
 const policyFinalizers = { Orphan: 'orphan', Foreground: 'foregroundDeletion', Background: undefined };
 
+/** During a grace period, a deletion that does not shorten it has no effect, and skips admission. */
+export function isAlreadyEnding({ metadata }: KubeObject, { gracePeriodSeconds }: DeleteOptions): boolean {
+  const { deletionGracePeriodSeconds: running = 0 } = metadata;
+  return running > 0 && (gracePeriodSeconds ?? running) >= running;
+}
+
 /** Returns the object after a request to delete it, and whether it stays in the store. */
 export function planDeletion(
   scope: RequestScope,
@@ -18,17 +24,20 @@ export function planDeletion(
   // Namespaces and definitions are only marked, and have no grace period.
   if (held)
     Object.assign(metadata, { generation: old.metadata.generation, deletionGracePeriodSeconds: undefined });
-  const finalizers = finalizersFor(metadata.finalizers ?? [], options, strategy);
+  // The garbage collector ignores Events, so nobody would remove the finalizer of a policy.
+  const isEvent = old.kind === 'Event' && ['v1', 'events.k8s.io/v1'].includes(old.apiVersion);
+  const policy = isEvent ? 'Background' : options.propagationPolicy;
+  const finalizers = finalizersFor(metadata.finalizers ?? [], policy, strategy);
   if (finalizers.length > 0) metadata.finalizers = finalizers;
   else delete metadata.finalizers;
   if (old.metadata.deletionTimestamp === undefined) strategy.markDeleted?.(next);
-  return { next, stays: held || graceSeconds > 0 || finalizers.length > 0 };
+  return { next, stays: held || (metadata.deletionGracePeriodSeconds ?? 0) > 0 || finalizers.length > 0 };
 }
 
 /** The request's propagation policy overrides the object's finalizers, and those override the default. */
 function finalizersFor(
   finalizers: readonly string[],
-  { propagationPolicy }: DeleteOptions,
+  propagationPolicy: DeleteOptions['propagationPolicy'],
   { defaultPropagation }: Strategy,
 ): string[] {
   const isPolicy = (finalizer: string) => Object.values(policyFinalizers).includes(finalizer);
@@ -80,7 +89,10 @@ export function finalizerErrors(next: KubeObject, old: KubeObject): FieldError[]
   const before = new Set(old.metadata.finalizers ?? []);
   const added = (next.metadata.finalizers ?? []).filter((finalizer) => !before.has(finalizer));
   if (added.length === 0) return [];
-  const list = added.map((finalizer) => JSON.stringify(finalizer)).join(', ');
+  const list = [...new Set(added)]
+    .sort()
+    .map((finalizer) => JSON.stringify(finalizer))
+    .join(', ');
   const rule = 'no new finalizers can be added if the object is being deleted';
   const text = `${rule}, found new finalizers []string{${list}}`;
   return [fieldErrors.forbidden('metadata.finalizers', text)];

@@ -18,13 +18,17 @@ export function identityErrors({ metadata }: KubeObject, { metadata: old }: Kube
   const names =
     old.deletionTimestamp === undefined
       ? (['uid', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const)
-      : (['uid'] as const);
+      : (['uid', 'deletionGracePeriodSeconds'] as const);
   return names
     .filter((name) => (metadata[name] ?? '') !== '' && metadata[name] !== old[name])
     .map((name) => fieldErrors.invalid(`metadata.${name}`, metadata[name], 'field is immutable'));
 }
 
-export function dropRepeatedOwners(scope: Pick<RequestScope, 'warn'>, { metadata }: KubeObject): void {
+export function dropRepeatedOwners(
+  scope: Pick<RequestScope, 'warn'>,
+  { metadata }: KubeObject,
+  when = '',
+): void {
   const { ownerReferences: owners = [] } = metadata;
   if (owners.length < 2) return;
   const distinct = new Set(new Map(owners.map((owner) => [equalityText(owner), owner])).values());
@@ -32,7 +36,7 @@ export function dropRepeatedOwners(scope: Pick<RequestScope, 'warn'>, { metadata
   metadata.ownerReferences = [...distinct];
   const repeated = owners.filter((owner) => !distinct.has(owner)).map(({ uid }) => uid);
   scope.warn(
-    '.metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, ' +
+    `.metadata.ownerReferences contains duplicate entries${when}; API server dedups owner references in 1.20+, ` +
       `and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${repeated.join(', ')}`,
   );
 }

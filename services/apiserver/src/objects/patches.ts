@@ -22,7 +22,7 @@ export type Patch =
   | {
       readonly type: 'apply';
       readonly intent: KubeObject;
-      /** The applied configuration as it was sent, including its nulls. */
+      /** The applied configuration as it was sent, if decoding has changed it. */
       readonly sent?: KubeObject | undefined;
       readonly force: boolean;
     };
@@ -47,6 +47,8 @@ export function decodePatched(kind: KindInfo, changed: unknown, patch: PlainPatc
   try {
     return decodeObject(kind, changed);
   } catch (error) {
-    throw error instanceof ApiError && isObject(changed) ? patch.undecodable(error, changed) : error;
+    throw error instanceof ApiError && error.reason !== 'Invalid' && isObject(changed)
+      ? patch.undecodable(error, changed)
+      : error;
   }
 }

@@ -3,6 +3,7 @@ import {
   applyLateRules,
   type KindInfo,
   type KubeObject,
+  managedFieldsFault,
   normalizeObject,
   roundResources,
   statusErrors,
@@ -14,7 +15,7 @@ import type { Admission } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { RequestScope } from '../request/scope.js';
 import type { Aspect } from './aspects.js';
-import { isNewGeneration, shareEqual } from './comparison.js';
+import { differsByEmptiness, isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
 import { finalizerErrors } from './deletion.js';
 import {
   assignIdentity,
@@ -56,19 +57,23 @@ export class Preparation {
   ): Promise<KubeObject> {
     clearIdentity(kind, namespace, object);
     dropRepeatedOwners(scope, object);
-    if (kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true) delete object.status;
+    const dropsStatus = kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true;
+    if (dropsStatus && kind.custom === undefined) delete object.status;
     applyDefaults(kind, object, { keepsNulls: tracked });
     normalizeObject(kind, object);
     this.#strategyOf(kind).defaultCreate?.(object);
     if (tracked !== true) trackCreate(scope, kind, object);
     const attributes = creationAttributes(scope, kind, object);
-    await this.#admission.admit(attributes);
+    const initialStatus = kind.custom === undefined ? object.status : undefined;
+    await this.#admit(attributes);
+    if (dropsStatus && initialStatus === undefined) delete object.status;
+    else if (dropsStatus) object.status = initialStatus;
     assignIdentity(scope.world, kind, object);
     roundResources(kind, object);
     applyLateRules(kind, object);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
     normalizeObject(kind, object);
-    throwInvalid(kind, object, await this.#findings(kind, object, undefined));
+    throwInvalid(kind, object, await this.#findings(attributes));
     for (const text of warningsFor(kind, object)) scope.warn(text);
     await this.#admission.validate(attributes);
     return annotateTrace(scope, object);
@@ -86,13 +91,14 @@ export class Preparation {
       readonly attempt: number;
     },
   ): Promise<Attributes> {
-    const next = aspect.merge(kind, old, await options.change(old));
-    const metadataErrors = identityErrors(next, old);
+    const sent = await options.change(old);
+    if (kind.custom !== undefined) applyDefaults(kind, sent, { keepsNulls: options.tracked });
+    const isRespelled = aspect.subresource === '' && differsByEmptiness(kind, sent);
+    let next = aspect.merge(kind, old, sent);
+    let metadataErrors = identityErrors(next, old);
     keepIdentity(kind, next, old);
-    dropRepeatedOwners(scope, next);
-    if (aspect.subresource === '' || kind.custom !== undefined)
-      applyDefaults(kind, next, { keepsNulls: options.tracked });
-    else if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
+    if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
+    else if (aspect.subresource === '' && kind.custom === undefined) applyDefaults(kind, next);
     const { subresource } = aspect;
     normalizeObject(kind, next);
     // Records field owners before admission and strategies run, so the client does not own their changes.
@@ -101,30 +107,51 @@ export class Preparation {
       const context = { kind, manager: scope.fieldManager, subresource, nowMs };
       await withVersionsIfPossible(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
     }
-    const attributes = { scope, operation: 'UPDATE', kind, subresource, object: next, old } as const;
-    await this.#admission.admit(attributes);
+    const request = { scope, operation: 'UPDATE', kind, subresource, old } as const;
+    await this.#admit({ object: next, ...request });
+    // Webhooks may change no more than the client may.
+    next = aspect.merge(kind, old, next);
+    if (metadataErrors.length === 0) metadataErrors = identityErrors(next, old);
+    keepIdentity(kind, next, old);
+    const attributes = { object: next, ...request };
     roundResources(kind, next, old);
     applyLateRules(kind, next, old);
     this.#strategyOf(kind).prepareUpdate?.(next, old, subresource, scope.world.clock.nowMs());
     normalizeObject(kind, next);
     const isTrusted = aspect.byServer === true && kind.custom === undefined;
     // A status that the server itself writes is valid, and the rest of the object was validated before.
-    const findings =
-      isTrusted && subresource === 'status' ? [] : await this.#findings(kind, next, old, subresource);
+    const findings = isTrusted && subresource === 'status' ? [] : await this.#findings(attributes);
     metadataErrors.unshift(...finalizerErrors(next, old));
     // Kubernetes validates an update's metadata twice, so its message lists these errors twice.
     throwInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...findings]);
     if (options.attempt === 1) for (const text of warningsFor(kind, next, old, subresource)) scope.warn(text);
-    await this.#admission.validate(attributes);
     shareEqual(next, old);
-    if (isNewGeneration(kind, subresource, { next, old }))
+    if (isRespelled || isNewGeneration(kind, subresource, { next, old }))
       next.metadata.generation = (old.metadata.generation ?? 0) + 1;
+    if (isUnchanged(next, old)) next.metadata = { ...old.metadata };
+    await this.#admission.validate(attributes);
     return attributes;
   }
 
+  /** Runs mutating admission, and repairs the metadata that it leaves. */
+  async #admit(attributes: Attributes): Promise<void> {
+    const { scope, object } = attributes;
+    const { managedFields } = object.metadata;
+    await this.#admission.admit(attributes);
+    const fault = managedFieldsFault(object.metadata.managedFields ?? []);
+    if (fault !== undefined) {
+      object.metadata.managedFields = managedFields;
+      scope.warn(
+        '.metadata.managedFields was in an invalid state after admission; this could be caused by an ' +
+          `outdated mutating admission controller; please fix your requests: ${fault}`,
+      );
+    }
+    dropRepeatedOwners(scope, object, ' after mutating admission happens');
+  }
+
   /** Returns the errors of an object that is not valid. */
-  #findings(kind: KindInfo, object: KubeObject, old: KubeObject | undefined, subresource = '') {
-    const errors = validate(kind, object, old, subresource);
+  #findings({ scope, kind, object, old, subresource }: Attributes) {
+    const errors = validate(kind, object, old, subresource, scope.warn);
     // Further checks may be expensive, so they run only on objects that are valid so far.
     return errors.length > 0 ? errors : (this.#strategyOf(kind).validate?.(object, old) ?? []);
   }

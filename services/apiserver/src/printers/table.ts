@@ -73,7 +73,7 @@ function rowOf(
     cells: cellsOf(columns, printed, nowMs),
     conditions: columns === podColumns ? podRowConditions(printed) : undefined,
     ...(includeObject === 'None'
-      ? {}
+      ? { object: null }
       : { object: includeObject === 'Object' ? object : partialMetadata(object, version) }),
   };
 }

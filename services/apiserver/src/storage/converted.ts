@@ -1,4 +1,11 @@
-import { groupVersionOf, isKubeObject, type KindInfo, type KubeObject, parseExact } from '@kubelab/api';
+import {
+  deepClone,
+  groupVersionOf,
+  isKubeObject,
+  type KindInfo,
+  type KubeObject,
+  parseExact,
+} from '@kubelab/api';
 import type { KeyValue } from '@kubelab/store';
 import { textOf } from './keys.js';
 
@@ -46,11 +53,15 @@ function objectIn({ value }: KeyValue): KubeObject | undefined {
   }
 }
 
-/** Returns the object in the version in which it is stored. */
+/** Returns the object in the version in which it is stored, without the fields that this version lacks. */
 export async function convertToStored(kind: KindInfo, object: KubeObject): Promise<KubeObject> {
-  const { convert, storedApiVersion } = kind.custom ?? {};
-  if (convert === undefined || storedApiVersion === undefined || object.apiVersion === storedApiVersion)
-    return object;
+  const { convert, storedApiVersion, version } = kind.custom ?? {};
+  if (storedApiVersion === undefined || object.apiVersion === storedApiVersion) return object;
+  if (convert === undefined) {
+    const stored = { ...deepClone(object), apiVersion: storedApiVersion };
+    version?.(storedApiVersion)?.custom?.prune(stored);
+    return stored;
+  }
   const { resourceVersion: _revision, ...metadata } = object.metadata;
   const [converted] = await convert([{ ...object, metadata }], storedApiVersion);
   return converted ?? object;

@@ -1,22 +1,10 @@
 import {
   ApiError,
   apiError,
-  clusterRoleBindingKind,
-  clusterRoleKind,
-  definitionKind,
-  endpointSliceKind,
-  eventKind,
-  findKind,
   groupVersionOf,
   type KindInfo,
   type KubeObject,
   kinds,
-  namespaceKind,
-  nodeKind,
-  podKind,
-  roleBindingKind,
-  roleKind,
-  serviceKind,
   statusErrors,
 } from '@kubelab/api';
 import { type Compare, type Operation, prefixEnd, type Store, StoreError } from '@kubelab/store';
@@ -28,8 +16,10 @@ import { convertToStored, convertValues } from './converted.js';
 import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, textOf } from './keys.js';
 import { Pace } from './pace.js';
 import { rangePage } from './range-page.js';
+import { readByServer } from './read-by-server.js';
 import { RevisionCheck } from './revision-check.js';
 import { StoreFeed } from './store-feed.js';
+import { isReadAsStored, isStoredAs, readBack } from './stored-form.js';
 import {
   isStoredAsServed,
   lineOfValue,
@@ -44,33 +34,6 @@ import { WatchCache } from './watch-cache.js';
 const writeAttemptsMax = 12;
 /** Number of later changes that are searched for a write whose response was lost. */
 const historyStepsMax = 16;
-
-/**
- * Kinds that the server itself reads. It is ready once their caches are loaded. Other caches load
- * afterwards or when first used.
- */
-const readByServer: readonly KindInfo[] = [
-  clusterRoleBindingKind,
-  clusterRoleKind,
-  definitionKind,
-  endpointSliceKind,
-  eventKind,
-  namespaceKind,
-  nodeKind,
-  podKind,
-  roleBindingKind,
-  roleKind,
-  serviceKind,
-  // APIServices decide who answers a request. The Node authorizer needs the others to find the
-  // objects that a node's pods use.
-  ...[
-    { group: '', kind: 'PersistentVolume' },
-    { group: '', kind: 'PersistentVolumeClaim' },
-    { group: 'apiregistration.k8s.io', kind: 'APIService' },
-    { group: 'storage.k8s.io', kind: 'CSIDriver' },
-    { group: 'storage.k8s.io', kind: 'VolumeAttachment' },
-  ].flatMap(({ group, kind }) => findKind({ group, version: 'v1', kind }) ?? []),
-];
 
 /**
  * Conditions and writes in the same transaction as an object, such as allocations.
@@ -282,6 +245,17 @@ export class Storage {
     return kv === undefined ? undefined : decodeStored(kind, kv);
   }
 
+  /**
+   * Whether writing back an object that was read would change nothing. False if it has changed since, and if
+   * its definition has another storage version, other defaults or fewer fields than at its last write.
+   */
+  async holds(kind: KindInfo, object: KubeObject): Promise<boolean> {
+    const key = objectKey(kind, object.metadata.namespace ?? '', object.metadata.name);
+    const [kv] = (await guarded(this.store.range({ key }))).kvs;
+    if (kv?.modRevision !== revisionOf(object)) return false;
+    return isReadAsStored(kind) || isStoredAs(kind, object, kv);
+  }
+
   /** Like get(), for a response: most clients want JSON, which needs no decoding. */
   async read(kind: KindInfo, namespace: string, name: string): Promise<ReadObject | undefined> {
     const key = objectKeyText(kind, namespace, name);
@@ -403,15 +377,12 @@ export class Storage {
       },
     );
     this.#changes.add({ kind, scope: options.scope, revision, timeMs, before, object, value });
-    if (stored === object) {
-      const result = withRevision(object, revision);
-      if (isStoredAsServed(kind)) rememberWritten(result, written, revision);
-      return result;
-    }
-    // As in Kubernetes, the response is the stored object, converted back.
-    const kv = { key, value, createRevision: 0, modRevision: revision, version: 0, lease: 0n };
-    const [converted = kv] = await convertValues(kind, [kv]);
-    return decodeStored(kind, converted);
+    // The response is the stored object as it is read: converted back, and with the default of a status.
+    if (stored !== object || (kind.custom !== undefined && kind.hasStatus && object.status === undefined))
+      return readBack(kind, value, revision);
+    const result = withRevision(object, revision);
+    if (isStoredAsServed(kind)) rememberWritten(result, written, revision);
+    return result;
   }
 
   /**

@@ -229,7 +229,13 @@ export class WatchCache implements FeedListener {
 
   #arrive(event: PendingEvent): void {
     if (this.kind.custom?.convert === undefined) {
-      this.#take(event.type, event.key, event.kv);
+      try {
+        if (this.#failure === undefined) this.#take(event.type, event.key, event.kv);
+      } catch (error) {
+        // The value has a version that this state of the definition lacks.
+        if (!(error instanceof ApiError)) throw error;
+        this.#fail(error);
+      }
       return;
     }
     this.#unconverted.push(event);

@@ -78,9 +78,9 @@ t.test('every kind', async (t) => {
       const put = await call('PUT', path, { body: got.json });
       t.equal(failure(put), '', 'update');
       t.equal(
-        put.at('metadata.resourceVersion'),
-        got.at('metadata.resourceVersion'),
-        'writing the object back changes nothing',
+        put.at('metadata.resourceVersion') === got.at('metadata.resourceVersion'),
+        kind.kind !== 'PersistentVolumeClaim',
+        'writing the object back changes nothing, except in a new claim',
       );
       const patch = { metadata: { labels: { patched: 'yes' } } };
       const patched = await call('PATCH', path, { body: patch, headers: merge });

@@ -388,3 +388,23 @@ t.test('a definition with an invalid caBundle is not served until it is correcte
   t.equal((await call('PATCH', path, { body: { spec: corrected }, headers })).code, 200);
   await eventually('served', async () => (await served()) === 200);
 });
+
+t.test('an object that is written back unchanged survives the removal of its first version', async (t) => {
+  const { server, call } = await begin(t);
+  const patch = (path: string, body: object) => call('PATCH', path, { headers: merge, body });
+  const definition = `${definitions}/crontabs.${group}`;
+  for (const name of ['a', 'forgotten']) await call('POST', beta, { body: cronTab(name, 'x:1') });
+  const touch = async () => (await patch(`${beta}/a`, {})).at('metadata.resourceVersion');
+  const first = await touch();
+  t.equal(await touch(), first, 'an object in the storage version is not written');
+  await patch(definition, { spec: { versions: versions('v1beta1') } });
+  await eventually('written', async () => (await touch()) !== first);
+  t.same(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:1' } });
+
+  await patch(`${definition}/status`, { status: { storedVersions: ['v1beta1'] } });
+  await patch(definition, { spec: { versions: versions('v1beta1').slice(1), conversion: null } });
+  await eventually('removed', async () => (await call('GET', `${v1}/a`)).code === 404);
+  t.match((await call('GET', `${beta}/a`)).json, { metadata: { generation: 1 }, spec: { hostPort: 'x:1' } });
+  for (const path of [`${beta}/forgotten`, beta])
+    t.match(outcome(await call('GET', path)), /^500 .*invalid group\/version/, 'no object is served empty');
+});

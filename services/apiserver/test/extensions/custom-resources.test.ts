@@ -95,7 +95,7 @@ t.test('errors have the texts of Kubernetes, with their paths', async (t) => {
   const cases: readonly (readonly [object, string])[] = [
     [
       { cronSpec: '* * * * *', replicas: '5' },
-      `[spec.replicas: Invalid value: "string": spec.replicas in body must be of type integer: "string", ${notAsked}]`,
+      `[spec.replicas: Invalid value: "string": spec.replicas in body must be of type integer: "string", .spec.replicas: Invalid value: 0: .spec.replicas accessor error: 5 is of the type string, expected int64, ${notAsked}]`,
     ],
     [{}, `[spec.cronSpec: Required value, ${notAsked}]`],
     [
@@ -405,7 +405,7 @@ t.test('a definition whose rules do not compile is refused', async (t) => {
   };
   t.equal(
     outcome(await server.call('POST', definitions, { body: definition(cronTabs, [broken]) })),
-    '422 CustomResourceDefinition.apiextensions.k8s.io "crontabs.stable.example.com" is invalid: spec.validation.openAPIV3Schema.x-kubernetes-validations[0].rule: Invalid value: "self.nothing > 1": compilation failed: ERROR: <input>:1:5: undefined field \'nothing\'\n | self.nothing > 1\n | ....^',
+    '422 CustomResourceDefinition.apiextensions.k8s.io "crontabs.stable.example.com" is invalid: spec.validation.openAPIV3Schema.x-kubernetes-validations[0].rule: Invalid value: {"Rule":"self.nothing \\u003e 1","Message":"","MessageExpression":"","Reason":null,"FieldPath":"","OptionalOldSelf":null}: compilation failed: ERROR: <input>:1:5: undefined field \'nothing\'\n | self.nothing > 1\n | ....^',
   );
 });
 

@@ -17,6 +17,7 @@ import {
   formatDuration,
   formatTimestamp,
   isEqual,
+  joinLists,
   type MapValue,
   noOverload,
   parseDuration,
@@ -69,7 +70,7 @@ const arithmetic: Library = [
     (a: Uint8Array, b: Uint8Array) => new Uint8Array(Buffer.concat([a, b])),
     concatenationCost,
   ),
-  declare('_+_(list<A>, list<A>): list<A>', (a: Value[], b: Value[]) => [...a, ...b], concatenationCost),
+  declare('_+_(list<A>, list<A>): list<A>', joinLists, concatenationCost),
   declare('_+_(timestamp, duration): timestamp', (a: Timestamp, b: Duration) =>
     timestampOf(a.nanos + b.nanos),
   ),
@@ -165,9 +166,7 @@ function fromDouble(value: number): bigint {
 
 function fromText(text: string, type: string, pattern: RegExp): bigint {
   if (pattern.test(text)) return BigInt(text.replace(/^\+/, ''));
-  throw new EvaluationError(
-    `type conversion error from 'string' to '${type}': parsing ${JSON.stringify(text)}: invalid syntax`,
-  );
+  throw new EvaluationError(`type conversion error from 'string' to '${type}'`);
 }
 
 function doubleOf(text: string): number {
@@ -178,9 +177,7 @@ function doubleOf(text: string): number {
     (/^[\d.]+(?:[eE][+-]?\d+)?$/.test(rest) ? Number(rest) : undefined);
   if (value !== undefined && (!Number.isNaN(value) || rest.toLowerCase() === 'nan'))
     return sign === '-' ? -value : value;
-  throw new EvaluationError(
-    `type conversion error from 'string' to 'double': parsing ${JSON.stringify(text)}: invalid syntax`,
-  );
+  throw new EvaluationError("type conversion error from 'string' to 'double'");
 }
 
 const truths: Readonly<Record<string, boolean>> = Object.fromEntries([
@@ -239,10 +236,10 @@ const conversions: Library = [
   declare('bytes(bytes): bytes', same),
   declare('bytes(string): bytes', (text: string) => new Uint8Array(Buffer.from(text)), encodingCost(1, 4)),
   declare('timestamp(timestamp): timestamp', same),
-  declare('timestamp(string): timestamp', parseTimestamp),
+  declare('timestamp(string): timestamp', converting('Timestamp', parseTimestamp)),
   declare('timestamp(int): timestamp', (seconds: bigint) => timestampOf(seconds * second)),
   declare('duration(duration): duration', same),
-  declare('duration(string): duration', parseDuration),
+  declare('duration(string): duration', converting('Duration', parseDuration)),
   declare('duration(int): duration', durationOf),
   declare('dyn(A): dyn', same),
   declare('type(A): type<A>', (value: Value) => new TypeValue(typeNameOf(value))),
@@ -269,3 +266,15 @@ export const standardLibrary: Library = [
   ...texts,
   ...conversions,
 ];
+
+/** CEL names only the types of a conversion that fails. */
+function converting(type: string, parse: (text: string) => Value): (text: string) => Value {
+  return (text) => {
+    try {
+      return parse(text);
+    } catch (error) {
+      if (!(error instanceof EvaluationError) || error.message === 'timestamp overflow') throw error;
+      throw new EvaluationError(`type conversion error from 'string' to 'google.protobuf.${type}'`);
+    }
+  };
+}

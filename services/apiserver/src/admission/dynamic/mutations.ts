@@ -2,7 +2,6 @@ import {
   ApiError,
   atomicFields,
   decodeObject,
-  type FailedOperation,
   groupVersionOf,
   isObject,
   jsonPatch,
@@ -95,60 +94,15 @@ class TestFailed extends Error {
   override readonly name = 'TestFailed';
 }
 
-const operations: ReadonlySet<unknown> = new Set(['add', 'copy', 'move', 'remove', 'replace', 'test']);
-
 function patched(object: KubeObject, result: Value): unknown {
   const given = jsonOf(result);
   const patch = (Array.isArray(given) ? given : []).map((operation) => ({ op: '', path: '', ...operation }));
-  const unknown = patch.find(({ op }) => !operations.has(op));
-  if (unknown !== undefined) throw new ExpressionError(`JSON Patch: Unexpected kind: ${unknown.op}`);
   try {
-    return jsonPatch(object, patch, (failed) => {
-      const why = failureOf(failed);
-      return why === undefined ? new TestFailed() : new ExpressionError(`JSON Patch: ${why}`);
-    });
+    return jsonPatch(object, patch, ({ why, isFailedTest }) =>
+      isFailedTest ? new TestFailed() : new ExpressionError(`JSON Patch: ${why}`),
+    );
   } catch (error) {
     if (error instanceof TestFailed) return object;
     throw error instanceof ApiError ? new ExpressionError(`JSON Patch: ${error.message}`) : error;
   }
-}
-
-/** Describes why an operation cannot be applied. Returns undefined for a test that failed. */
-function failureOf({ op, path, from, document }: FailedOperation): string | undefined {
-  const missing = (text: string) => `${op} operation does not apply: ${text}: missing value`;
-  if (from !== undefined && (op === 'copy' || op === 'move')) {
-    if (!hasParent(document, from)) return missing(`doc is missing from path: ${pointerOf(from)}`);
-    if (!hasParent(document, path)) return missing(`doc is missing destination path: ${pointerOf(path)}`);
-  }
-  const to = pointerOf(path);
-  const isQuoted = op === 'add' || op === 'remove';
-  if (!hasParent(document, path))
-    return missing(
-      op === 'test' ? `is missing path: ${to}` : `doc is missing path: ${isQuoted ? `"${to}"` : to}`,
-    );
-  if (op === 'test') return undefined;
-  if (op === 'replace') return missing(`doc is missing key: ${to}`);
-  const key = (from ?? path).at(-1) ?? '';
-  return Array.isArray(valueAt(document, (from ?? path).slice(0, -1)))
-    ? `error in ${op} for path: '${to}': Unable to access invalid index: ${key}: invalid index referenced`
-    : `error in ${op} for path: '${to}': Unable to remove nonexistent key: ${key}: missing value`;
-}
-
-function valueAt(document: unknown, path: readonly string[]): unknown {
-  return path.reduce<unknown>(
-    (value, key) =>
-      (isObject(value) || Array.isArray(value)) && Object.hasOwn(value, key)
-        ? Reflect.get(value, key)
-        : undefined,
-    document,
-  );
-}
-
-function hasParent(document: unknown, path: readonly string[]): boolean {
-  const parent = valueAt(document, path.slice(0, -1));
-  return path.length > 0 && typeof parent === 'object' && parent !== null;
-}
-
-function pointerOf(path: readonly string[]): string {
-  return path.map((key) => `/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
 }

@@ -1,15 +1,17 @@
 import {
   additionalOf,
-  deepEqual,
+  definitionPart,
   type FieldError,
   fieldErrors,
+  getField,
   isEmbedded,
   isObject,
+  isUnchangedValue,
   itemsOf,
   oldItem,
-  parseFieldPath,
   propertiesOf,
   propertyOf,
+  resolveFieldPath,
   type Schema,
 } from '@kubelab/api';
 import {
@@ -43,7 +45,7 @@ interface CompiledRule {
   readonly program: CelProgram;
   readonly message: CelProgram | undefined;
   readonly usesOldSelf: boolean;
-  /** Relative to the field with the rule. Begins with a dot or bracket. */
+  /** Relative to the field with the rule. */
   readonly fieldPath: string;
 }
 
@@ -62,26 +64,36 @@ export interface CompiledRules {
   readonly errors: readonly FieldError[];
   /** Errors about rules that could take too long. Only new rules are rejected for them. */
   readonly costErrors: readonly FieldError[];
+  /** Evaluates the rules for the schema's defaults. */
+  defaultErrors(): FieldError[];
   readonly isEmpty: boolean;
-  /** Evaluates the rules for an object. `old` is the object that an update replaces. Never throws. */
-  validate(object: unknown, old: unknown): FieldError[];
+  /**
+   * Evaluates the rules for an object. `old` is the object that an update replaces. Violations in unchanged
+   * values go to `warn` (KEP-4008), except those of transition rules. Never throws.
+   */
+  validate(object: unknown, old: unknown, warn?: (text: string) => void): FieldError[];
 }
 
 /** Compiles all x-kubernetes-validations of a schema. `path` is the schema's position in its definition. */
 export function compileRules(schema: Schema, path: string): CompiledRules {
   const compiler = new Compiler(schema);
-  const place = { path, name: 'object', isResource: true, comparable: true, count: 1 };
+  const place = { path, name: 'object', isResource: true, count: 1 };
   const root = compiler.node(schema, place);
   const { errors } = compiler;
   if (compiler.count > rulesMax) errors.push(fieldErrors.tooMany(path, compiler.count, rulesMax));
   return {
     errors,
     costErrors: compiler.costs.finish(path),
-    isEmpty: root === undefined,
-    validate: (object, old) => {
-      if (root === undefined || errors.length > 0) return [];
+    defaultErrors: () => {
       const run = new Run();
-      run.node(root, object, old, '');
+      if (root !== undefined) run.defaults(root, path);
+      return run.errors;
+    },
+    isEmpty: root === undefined,
+    validate: (object, old, warn = () => undefined) => {
+      if (root === undefined || errors.length > 0) return [];
+      const run = new Run(warn);
+      run.node(root, { value: object, old, path: '' });
       return run.errors;
     },
   };
@@ -94,8 +106,8 @@ interface Place {
   /** How often the schema's values can occur in an object. Undefined if there is no limit. */
   readonly count: number | undefined;
   readonly isResource: boolean;
-  /** Whether the value from before an update can be determined. */
-  readonly comparable: boolean;
+  /** The path of the outermost list without keys around the schema. Values in it have no earlier state. */
+  readonly keylessList?: string | undefined;
 }
 
 /** Adds the schemas that have rules, or contain one with rules. Most schemas of a large definition do not. */
@@ -125,9 +137,8 @@ class Compiler {
 
   node(schema: Schema, place: Place): Node | undefined {
     if (!this.#ruled.has(schema)) return undefined;
-    const { path, name: own, comparable } = place;
+    const { path, name: own, keylessList } = place;
     const count = childCount(schema, place.count);
-    const inside = comparable && schema['x-kubernetes-map-type'] !== 'atomic';
     const properties = new Map<string, Node>();
     for (const [name, property] of propertiesOf(schema)) {
       const inner = this.node(property, {
@@ -135,7 +146,7 @@ class Compiler {
         name: propertyName(own, name),
         count,
         isResource: isEmbedded(property),
-        comparable: inside,
+        keylessList,
       });
       if (inner !== undefined) properties.set(name, inner);
     }
@@ -149,7 +160,7 @@ class Compiler {
             name: itemName(own),
             count,
             isResource: isEmbedded(items),
-            comparable: comparable && schema['x-kubernetes-list-type'] === 'map',
+            keylessList: keylessList ?? (schema['x-kubernetes-list-type'] === 'map' ? undefined : path),
           });
     const additionalNode =
       additional === undefined
@@ -159,7 +170,7 @@ class Compiler {
             name: valueName(own),
             count,
             isResource: isEmbedded(additional),
-            comparable: inside,
+            keylessList,
           });
     const validations = schema['x-kubernetes-validations'] ?? [];
     this.count += validations.length;
@@ -193,35 +204,33 @@ class Compiler {
   ): CompiledRule[] {
     const { path, count } = place;
     const before = this.errors.length;
-    if (rule.rule.trim() === '') {
-      this.errors.push(fieldErrors.required(`${path}.rule`, 'rule is not specified'));
-      return [];
-    }
-    const compile = (what: 'rule' | 'messageExpression', text: string) => {
+    const compile = (what: 'rule' | 'messageExpression') => {
       const field = `${path}.${what}`;
-      const program = this.#compile(environment, text, what, field);
+      const program = this.#compile(environment, rule, what, field);
       const cost = program?.estimate().max ?? 0;
-      this.costs.add(what, { field, cost, count, bytesMin: found.bytesMin });
+      this.costs.add(what, { field, cost, count: what === 'rule' ? count : 1, bytesMin: found.bytesMin });
       return program;
     };
-    const program = compile('rule', rule.rule);
-    const message =
-      rule.messageExpression === undefined ? undefined : compile('messageExpression', rule.messageExpression);
-    const usesOldSelf = [program, message].some((compiled) => compiled?.variables.has('oldSelf') === true);
-    if (program !== undefined) this.errors.push(...ruleFieldErrors(schema, rule, place, usesOldSelf));
-    if (program === undefined || this.errors.length > before) return [];
-    return [{ rule, program, message, usesOldSelf, fieldPath: rule.fieldPath ?? '' }];
+    const program = compile('rule');
+    if (program === undefined) return [];
+    const message = rule.messageExpression ? compile('messageExpression') : undefined;
+    const usesOldSelf = program.variables.has('oldSelf');
+    this.errors.push(...oldSelfErrors(rule, place, usesOldSelf));
+    if (this.errors.length > before) return [];
+    const target = resolveFieldPath(schema, rule.fieldPath ?? '');
+    return [{ rule, program, message, usesOldSelf, fieldPath: 'path' in target ? target.path : '' }];
   }
 
   #compile(
     environment: CelEnvironment,
-    text: string,
+    rule: Rule,
     what: 'rule' | 'messageExpression',
     field: string,
   ): CelProgram | undefined {
-    const refuse = (why: string) => void this.errors.push(fieldErrors.invalid(field, text, why));
+    const refuse = (why: string) =>
+      void this.errors.push(fieldErrors.invalid(field, definitionPart('rule', rule), why));
     try {
-      const program = environment.compile(text);
+      const program = environment.compile(rule[what] ?? '');
       const wanted = what === 'rule' ? 'bool' : 'string';
       if (program.type.kind === wanted) return program;
       refuse(
@@ -237,59 +246,23 @@ class Compiler {
   }
 }
 
-const reasons = ['FieldValueInvalid', 'FieldValueForbidden', 'FieldValueRequired', 'FieldValueDuplicate'];
-
-function ruleFieldErrors(
-  schema: Schema,
-  rule: Rule,
-  { path, comparable }: Place,
+function oldSelfErrors(
+  { rule, optionalOldSelf }: Rule,
+  { path, keylessList }: Place,
   usesOldSelf: boolean,
 ): FieldError[] {
-  const errors: FieldError[] = [];
-  const { message, messageExpression, reason, fieldPath, optionalOldSelf } = rule;
-  if (message !== undefined && message.trim() === '' && message !== '')
-    errors.push(fieldErrors.invalid(`${path}.message`, message, 'message must be non-empty if specified'));
-  if (message !== undefined && /\n/.test(message.trim()))
-    errors.push(fieldErrors.invalid(`${path}.message`, message, 'message must not contain line breaks'));
-  if (/\n/.test(rule.rule.trim()) && (message ?? '') === '' && (messageExpression ?? '') === '')
-    errors.push(
-      fieldErrors.required(`${path}.message`, 'message must be specified if rule contains line breaks'),
-    );
-  if (messageExpression !== undefined && messageExpression.trim() === '')
-    errors.push(fieldErrors.required(`${path}.messageExpression`, 'must be non-empty if specified'));
-  if (reason !== undefined && !reasons.includes(reason))
-    errors.push(fieldErrors.notSupported(`${path}.reason`, reason, reasons));
-  if (usesOldSelf && !comparable)
-    errors.push(
-      fieldErrors.invalid(
-        `${path}.rule`,
-        rule.rule,
-        `oldSelf cannot be used on the uncorrelatable portion of the schema within ${path.replace(/\.x-kubernetes-validations\[\d+\]$/, '')}`,
-      ),
-    );
-  if (optionalOldSelf !== undefined && !usesOldSelf)
-    errors.push(
-      fieldErrors.invalid(
-        `${path}.optionalOldSelf`,
-        optionalOldSelf,
-        'may not be set if oldSelf is not used in rule',
-      ),
-    );
-  if (fieldPath !== undefined && fieldPath !== '') {
-    const found = parseFieldPath(fieldPath)?.reduce<Schema | undefined>(
-      (inner, name) => (inner === undefined ? undefined : (propertyOf(inner, name) ?? additionalOf(inner))),
-      schema,
-    );
-    if (found === undefined)
-      errors.push(
-        fieldErrors.invalid(
-          `${path}.fieldPath`,
-          fieldPath,
-          'fieldPath must be a valid path: does not refer to a valid field',
-        ),
-      );
+  if (usesOldSelf && keylessList !== undefined) {
+    const why = `oldSelf cannot be used on the uncorrelatable portion of the schema within ${keylessList}`;
+    return [fieldErrors.invalid(`${path}.rule`, rule, why)];
   }
-  return errors;
+  if (usesOldSelf || optionalOldSelf === undefined) return [];
+  return [
+    fieldErrors.invalid(
+      `${path}.optionalOldSelf`,
+      optionalOldSelf,
+      'may not be set if oldSelf is not used in rule',
+    ),
+  ];
 }
 
 /* ---------------------------------------------------------------- evaluation */
@@ -299,32 +272,76 @@ interface Context {
   readonly oldSelf: Value | undefined;
 }
 
+/** A value of the object, with its state before an update if that can be determined. */
+interface Position {
+  readonly schema: Schema;
+  readonly value: unknown;
+  readonly old: unknown;
+  readonly path: string;
+  readonly parent?: Position;
+}
+
+/** The items of a list without keys have no earlier state. They are unchanged if the whole list is. */
+function isUnchanged({ schema, value, old, parent }: Position): boolean {
+  return old === undefined
+    ? parent !== undefined && isUnchanged(parent)
+    : isUnchangedValue(schema, value, old);
+}
+
 class Run {
   readonly errors: FieldError[] = [];
   readonly #budget: Budget = budgetOf(objectCostMax);
+  readonly #warn: ((text: string) => void) | undefined;
   #stopped = false;
 
-  node(node: Node, value: unknown, old: unknown, path: string): void {
+  /** Without `warn`, violations in unchanged values are errors too. */
+  constructor(warn?: (text: string) => void) {
+    this.#warn = warn;
+  }
+
+  /** A default must pass its rules both as an unchanged and as a new value. `path` is that of the schema. */
+  defaults(node: Node, path: string): void {
+    const value = node.schema.default;
+    const before = this.errors.length;
+    for (const old of [value, undefined])
+      if (this.errors.length === before) this.node(node, { value, old, path: `${path}.default` });
+    if (node.items !== undefined) this.defaults(node.items, `${path}.items`);
+    for (const [name, property] of node.properties) this.defaults(property, `${path}.properties[${name}]`);
+  }
+
+  node(node: Node, position: Omit<Position, 'schema'>): void {
+    const parent = { schema: node.schema, ...position };
+    const { value, old, path } = parent;
     // Rules of nullable fields apply only to non-null values.
     if (value === null || value === undefined || this.#stopped) return;
-    this.#rules(node, value, old ?? undefined, path);
-    const comparable = node.schema['x-kubernetes-map-type'] !== 'atomic';
+    this.#rules(node, parent);
     if (Array.isArray(value) && node.items !== undefined)
       for (const [at, item] of value.entries())
-        this.node(node.items, item, oldItem(node.schema, old, item), `${path}[${at}]`);
+        this.node(node.items, {
+          value: item,
+          old: oldItem(node.schema, old, item),
+          path: `${path}[${at}]`,
+          parent,
+        });
     if (!isObject(value)) return;
-    const before = comparable && isObject(old) ? old : {};
     for (const [name, item] of Object.entries(value)) {
-      const property = node.properties.get(name);
-      if (property !== undefined)
-        this.node(property, item, before[name], path === '' ? name : `${path}.${name}`);
-      else if (node.additional !== undefined && propertyOf(node.schema, name) === undefined)
-        this.node(node.additional, item, before[name], `${path}[${name}]`);
+      const isEntry = propertyOf(node.schema, name) === undefined;
+      const inner = isEntry ? node.additional : node.properties.get(name);
+      if (inner === undefined) continue;
+      const here = isEntry ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`;
+      this.node(inner, {
+        value: item,
+        old: isObject(old) ? getField(old, name) : undefined,
+        path: here,
+        parent,
+      });
     }
   }
 
-  #rules({ rules, type, schema }: Node, value: unknown, old: unknown, path: string): void {
+  #rules({ rules, type, schema }: Node, position: Position): void {
     if (rules.length === 0) return;
+    const { value } = position;
+    const old = position.old ?? undefined;
     const self = fromJson(value, type);
     const oldSelf = old === undefined ? undefined : fromJson(old, type);
     for (const compiled of rules) {
@@ -333,16 +350,13 @@ class Run {
       const optional = rule.optionalOldSelf === true;
       if (usesOldSelf && old === undefined && !optional) continue;
       const context = { self, oldSelf: optional ? new Optional(oldSelf) : oldSelf };
-      const before = this.errors.length;
-      this.#evaluateRule(compiled, context, schema.type ?? '', path);
-      // Violations in unchanged values are ignored (KEP-4008), except those of transition rules.
-      const mayIgnore = this.errors.length > before && !usesOldSelf && !this.#stopped;
-      if (mayIgnore && old !== undefined && deepEqual(value, old)) this.errors.length = before;
+      this.#evaluateRule(compiled, context, schema.type ?? '', position);
     }
   }
 
-  #evaluateRule(compiled: CompiledRule, context: Context, typeName: string, path: string): void {
-    const { rule, program, fieldPath } = compiled;
+  #evaluateRule(compiled: CompiledRule, context: Context, typeName: string, position: Position): void {
+    const { rule, program, fieldPath, usesOldSelf } = compiled;
+    const { path } = position;
     const shown = path === '' ? '<nil>' : path;
     const refuse = (why: string) => void this.errors.push(fieldErrors.invalid(shown, typeName, why));
     const named = (rule.message ?? '').trim() === '' ? rule.rule.trim() : (rule.message ?? '').trim();
@@ -367,8 +381,10 @@ class Run {
     const detail =
       this.#message(compiled, context) ??
       ((rule.message ?? '').trim() === '' ? `failed rule: ${rule.rule.trim()}` : (rule.message ?? '').trim());
-    const place = path === '' && fieldPath.startsWith('.') ? fieldPath.slice(1) : `${path}${fieldPath}`;
-    this.errors.push(errorFor(rule.reason, place === '' ? '<nil>' : place, typeName, detail));
+    const place = [path, fieldPath].filter((part) => part !== '').join('.');
+    const error = errorFor(rule.reason, place === '' ? '<nil>' : place, typeName, detail);
+    if (this.#warn === undefined || usesOldSelf || !isUnchanged(position)) this.errors.push(error);
+    else this.#warn(`${error.field}: ${error.message}`);
   }
 
   /**

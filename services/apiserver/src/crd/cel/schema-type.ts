@@ -72,7 +72,9 @@ export class SchemaTypes {
         const item = items === undefined ? undefined : this.of(items, isEmbedded(items), itemName(name));
         if (item === undefined) return undefined;
         const sizeMax = schema.maxItems ?? Math.floor((requestBytesMax - 2) / (item.bytesMin + 1));
-        return { type: { ...listOf(item.type), sizeMax }, bytesMin: 2 };
+        const listKeys =
+          schema['x-kubernetes-list-type'] === 'set' ? [] : schema['x-kubernetes-list-map-keys'];
+        return { type: { ...listOf(item.type), sizeMax, listKeys }, bytesMin: 2 };
       }
       case 'object':
         return this.#ofObject(schema, isResource, name);

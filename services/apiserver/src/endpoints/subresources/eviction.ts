@@ -49,7 +49,7 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const { body, scope } = reviewed;
   const asked = isObject(body.deleteOptions) ? body.deleteOptions : {};
   const dryRun = scope.dryRun || (Array.isArray(asked.dryRun) && asked.dryRun.includes('All'));
-  const options = deleteOptionsOf(asked, {});
+  const options = deleteOptionsOf(asked);
   const ref = { kind: podKind, namespace, name };
   const pod = (await apiObjects.get(ref)) as Pod;
   const evicting = { ...request, scope: { ...scope, dryRun } };

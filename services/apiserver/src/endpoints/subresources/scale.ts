@@ -15,7 +15,7 @@ import {
   statusErrors,
   trackUpdate,
 } from '@kubelab/api';
-import type { ScalePaths } from '../../crd/custom-kind.js';
+import type { ScalePaths } from '../../crd/scale-paths.js';
 import { decodePatched, patched } from '../../objects/patches.js';
 import { checkNamed, checkPreconditions } from '../../objects/preconditions.js';
 import { scaleColumns } from '../../printers/scale-columns.js';
@@ -24,6 +24,9 @@ import type { ApiReply } from '../../request/contract.js';
 import { decodeBody, readPatch } from '../bodies.js';
 import { includeObjectOf, reply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
+
+/** Stands for a missing field while a patch is applied, because a Scale cannot tell it from 0. */
+const noReplicas = -(2 ** 31);
 
 const builtInPaths: ScalePaths = {
   spec: ['spec', 'replicas'],
@@ -55,7 +58,10 @@ function writeScale(request: ObjectCall, paths: ScalePaths): Promise<KubeObject>
   const change = async (object: KubeObject) => {
     const old = scaleOf(object, paths);
     old.metadata.managedFields = ownersOfScale(object, paths.spec);
+    if (at(object, paths.spec) === undefined) old.spec = { replicas: noReplicas };
     const sent = changedScale(request, old);
+    if (old.spec?.replicas === noReplicas && at(sent, builtInPaths.spec) === noReplicas)
+      throw statusErrors.badRequest(`the spec replicas field ".${paths.spec.join('.')}" cannot be empty`);
     checkNamed(request, sent);
     checkPreconditions(request, object, sent.metadata);
     const owners = ownersFromScale(object, paths.spec, sent);
@@ -63,7 +69,7 @@ function writeScale(request: ObjectCall, paths: ScalePaths): Promise<KubeObject>
     for (const { metadata } of [sent, old]) delete metadata.managedFields;
     const { body } = await apiObjects.review(scope, request, { bodyKind: scaleKind, body: sent, old });
     const replicas = Number(at(body, builtInPaths.spec) ?? 0);
-    if (replicas < 0) throw negativeReplicas(request, paths, replicas);
+    if (replicas < 0 && paths === builtInPaths) throw negativeReplicas(request, replicas);
     put(object, paths.spec, replicas);
     object.metadata.managedFields = owners.length === 0 ? undefined : owners;
   };
@@ -71,7 +77,7 @@ function writeScale(request: ObjectCall, paths: ScalePaths): Promise<KubeObject>
 }
 
 /** Returns the Scale that the request asks for, with its managedFields. */
-function changedScale({ call, scope, world }: ObjectCall, old: Scale): KubeObject {
+function changedScale({ call, scope, world, kind }: ObjectCall, old: Scale): KubeObject {
   const request = { call, scope, kind: scaleKind };
   const context = {
     kind: scaleKind,
@@ -86,7 +92,7 @@ function changedScale({ call, scope, world }: ObjectCall, old: Scale): KubeObjec
     return next;
   };
   if (call.method === 'PUT') return tracked(decodeBody(request));
-  const patch = readPatch(request);
+  const patch = readPatch(request, kind);
   if (patch.type === 'apply') {
     patch.intent.metadata.name ||= old.metadata.name;
     return applyIntent({ ...context, force: patch.force }, old, deepClone(patch.intent));
@@ -97,13 +103,9 @@ function changedScale({ call, scope, world }: ObjectCall, old: Scale): KubeObjec
   return tracked(object);
 }
 
-function negativeReplicas({ kind, name }: ObjectCall, paths: ScalePaths, replicas: number): Error {
-  if (kind.custom === undefined)
-    return statusErrors.invalid(scaleKind, name, [
-      fieldErrors.invalid('spec.replicas', replicas, 'must be greater than or equal to 0'),
-    ]);
-  return statusErrors.invalid(kind, name, [
-    fieldErrors.invalid(`.${paths.spec.join('.')}`, replicas, 'should be a non-negative integer'),
+function negativeReplicas({ name }: ObjectCall, replicas: number): Error {
+  return statusErrors.invalid(scaleKind, name, [
+    fieldErrors.invalid('spec.replicas', replicas, 'must be greater than or equal to 0'),
   ]);
 }
 

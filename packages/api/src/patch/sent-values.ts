@@ -1,8 +1,11 @@
 import type { KubeObject } from '../contract.js';
 import { getField, isObject, type JsonObject } from '../json/json.js';
 
-/** Puts back the nulls that decoding has dropped from an apply, except those in the object's metadata. */
-export function withSentNulls(intent: KubeObject, sent: KubeObject | undefined): JsonObject {
+/**
+ * Puts back what decoding has changed in an apply, except in the object's metadata: nulls, and the spelling
+ * of quantities, times and bytes.
+ */
+export function asSent(intent: KubeObject, sent: KubeObject | undefined): JsonObject {
   return sent === undefined ? intent : { ...restoreFields(intent, sent), metadata: intent.metadata };
 }
 
@@ -16,5 +19,5 @@ function restoreFields(decoded: JsonObject, sent: JsonObject): JsonObject {
 function restore(decoded: unknown, sent: unknown): unknown {
   if (Array.isArray(decoded) && Array.isArray(sent))
     return decoded.map((item, at) => restore(item, sent[at]));
-  return isObject(decoded) && isObject(sent) ? restoreFields(decoded, sent) : decoded;
+  return isObject(decoded) && isObject(sent) ? restoreFields(decoded, sent) : (sent ?? decoded);
 }

@@ -1,0 +1,62 @@
+import { things } from '../scenarios/api/custom.js';
+import { define, free, lines, thing, version } from '../scenarios/registry/parts.js';
+import type { Pick } from './pick.js';
+
+/* Generated patches and selectors, as scripts. No step changes anything, so they need no shrinking. */
+
+const inputCount = 150;
+const times = <T>(count: number, make: () => T) => Array.from({ length: count }, make);
+
+export function patchScript(pick: Pick): string {
+  const key = () =>
+    pick('a', 'b', 'none', 'a~1b', '~', '~0', '', '0', '1', '-', '-1', '-3', '-4', '3', '01', '+1');
+  const path = () =>
+    pick('/spec/d', '/spec/d', '/spec/d', 'x/spec/d', 'spec/d') +
+    pick('', '/list', '/list', '/map', '/list/-1') +
+    pick('', `/${key()}`, `/${key()}`, `/${key()}`);
+  const value = () => pick<unknown>(1, 2, 'a', {}, [], { a: 1 }, [{ a: null }], { a: { b: null } });
+  const operation = () => ({
+    op: pick('add', 'add', 'remove', 'replace', 'move', 'copy', 'test', pick('add', 'Add')),
+    path: path(),
+    from: path(),
+    value: value(),
+  });
+  const patch = () =>
+    pick(true, true, true, false)
+      ? `JSON ${things}/a?dryRun=All ${JSON.stringify(times(pick(1, 1, 2), operation))}`
+      : `MERGE ${things}/a?dryRun=All ${JSON.stringify({ spec: { d: { [pick('a', 'b', 'list', 'map')]: pick(null, value(), value()) } } })}`;
+  return `
+    ${define(version('v1', `d: {${free}}`))}
+    POST ${things} {${thing('a')}, spec: {d: {a: 1, list: [1, 2, {a: 1}], map: {a: 1, a/b: 2, '~': a, b: null}}}}
+    MERGE ${things}/a {metadata: {managedFields: [{}]}}
+    ${lines(times(inputCount, patch))}`;
+}
+
+export function selectorScript(pick: Pick): string {
+  const word = () => pick('a', 'b', '1', '01', '', '', 'in', '-1', 'a b', '99999999999999999999', '\u00a0');
+  const noise = () => pick('', '', '', '', ' ', pick('!', '(', ')', ',', '=', '\\', '\\,', '\t'));
+  const label = () =>
+    pick('a', 'a', 'b', '!a', 'a.io/c', word()) +
+    pick(
+      '',
+      pick('=', '==', '!=', '>', '<', ' = ') + word(),
+      `${pick(' in ', ' notin')}(${times(pick(1, 2, 3, 4), word)}${pick(')', ')', ')', '')}`,
+    );
+  const field = () =>
+    pick('metadata.name', 'metadata.name', 'type', 'a!b', '') +
+    noise() +
+    pick('=', '==', '!=', '!=', '') +
+    word();
+  const query = () => {
+    const [name, term] = pick<[string, () => string]>(
+      ['labelSelector', label],
+      ['labelSelector', label],
+      ['fieldSelector', field],
+    );
+    return `GET v1/secrets?${name}=${encodeURIComponent(times(pick(1, 1, 2), () => term() + noise()).join(','))}`;
+  };
+  return `
+    POST v1/secrets {metadata: {name: a, labels: {a: '1', b: ''}}, type: a}
+    POST v1/secrets {metadata: {name: b, labels: {a: in, b: '2', a.io/c: a}}}
+    ${lines(times(2 * inputCount, query))}`;
+}

@@ -1,0 +1,190 @@
+import type { Scenario } from '../contract.js';
+import { things } from '../scenarios/api/custom.js';
+import { idle } from '../scenarios/api/script.js';
+import {
+  byWebhook,
+  define,
+  definition,
+  lines,
+  redefine,
+  renameAddress,
+  specOf,
+  storeAs,
+  thing,
+  undefine,
+  version,
+} from '../scenarios/registry/parts.js';
+import { head } from '../scenarios/usage/parts.js';
+import { withWebhook } from '../scenarios/usage/webhooks.js';
+import type { Pick } from './pick.js';
+
+/** The parts of a random script. A step is valid in any state, so shrinking can drop any step. */
+export interface ScriptMaker {
+  readonly before?: string;
+  step(): string;
+  readonly after?: string;
+  /** The webhook behind $CLIENT. */
+  readonly respond?: Parameters<typeof withWebhook>[1];
+}
+
+export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readonly string[]): Scenario {
+  const { before = [], after = [], respond = () => ({}) } = maker;
+  const numbered = steps.flatMap((step, at) => [step, `step ${at + 1}`]);
+  return withWebhook(name, respond, lines(['', before, numbered, after].flat()));
+}
+
+/** Changes a definition under two objects: its rules, defaults, storage version and versions. */
+export function definitionScript(pick: Pick): ScriptMaker {
+  const fields = (name: string) =>
+    `${name}: {type: string}, size: {type: integer}, tags: {type: array, items: {type: string}}`;
+  const target = () => `$NS.io/${pick('v1', 'v2')}/things/${pick('a', 'b')}`;
+  const patch = () =>
+    pick(
+      '{}',
+      '{}',
+      `{metadata: {labels: {a: ${pick('a', 'b')}}}}`,
+      `{spec: {size: ${pick('1', '7', 'null')}}}`,
+      `{spec: {tags: [b, ${pick('a', 'b')}]}}`,
+    );
+  const write = () => `MERGE ${target()} ${patch()}`;
+  const property = () =>
+    pick(
+      `size, value: {type: integer, ${pick('', 'maximum: 3', 'default: 2', 'default: 9', 'x-kubernetes-validations: [{rule: self < 3}]')}}`,
+      `tags, value: {type: array, items: {type: string}, ${pick('', 'maxItems: 1', 'x-kubernetes-list-type: set')}}`,
+    );
+  const change = () =>
+    redefine(
+      `{op: ${pick('add', 'add', 'add', 'remove')}, path: ${specOf(pick(0, 1))}/properties/${property()}}`,
+    );
+  const both = (step: (name: string) => string) => lines(['a', 'b'].map(step));
+  const migrate = lines([
+    storeAs('v2'),
+    both((name) => `MERGE $NS.io/v2/things/${name} {}`),
+    `MERGE ${definition}/status quiet {status: {storedVersions: [v2]}}`,
+    redefine('{op: remove, path: /spec/versions/1}, {op: remove, path: /spec/conversion}'),
+  ]);
+  return {
+    respond: renameAddress,
+    before: lines([
+      define(
+        `${version('v2', fields('host'))}, ${version('v1', fields('address'))}`,
+        pick(byWebhook, byWebhook, ''),
+      ),
+      `POST ${things} {${thing('a')}, spec: {address: a, size: 5, tags: [a, a]}}`,
+      `POST ${things} {${thing('b')}, spec: {address: b}}`,
+      // Owners in versions that lack a field differ on purpose (docs/divergence.md).
+      both((name) => `MERGE ${things}/${name} {metadata: {managedFields: [{}]}}`),
+    ]),
+    step: () =>
+      lines([
+        pick(change(), change(), change(), storeAs(pick('v1', 'v2')), pick(write(), migrate)),
+        write(),
+        both((name) => `GET $NS.io/v2/things/${name}`),
+      ]),
+    after: undefine,
+  };
+}
+
+/** Registers, doubles, breaks and removes webhooks. An object's label `answer` selects their response. */
+export function webhookScript(pick: Pick): ScriptMaker {
+  const patching = (operation: object) => ({
+    allowed: true,
+    patchType: 'JSONPatch',
+    patch: btoa(JSON.stringify([operation])),
+  });
+  const hook = (type: string, name: string) =>
+    `{name: ${name}.example.com, clientConfig: $CLIENT, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 30,
+      failurePolicy: ${pick('Fail', 'Ignore')}, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}},
+      rules: [{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [${pick("'*'", "'*'", 'CREATE', 'UPDATE')}]}],
+      ${type === 'Mutating' ? `reinvocationPolicy: ${pick('Never', 'IfNeeded')}` : ''}}`;
+  const configure = () => {
+    // Validating webhooks run side by side, so the first refusal of two would be random.
+    const [type, name] = pick<[string, string]>(
+      ['Mutating', '$NS-a'],
+      ['Mutating', '$NS-b'],
+      ['Validating', '$NS-c'],
+    );
+    const path = `/apis/admissionregistration.k8s.io/v1/${type.toLowerCase()}webhookconfigurations/${name}`;
+    const hooks = (type === 'Mutating' ? pick(['a'], ['a', 'b']) : ['c']).map((own) => hook(type, own));
+    const object = `{${head('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, name)}, webhooks: [${hooks}]}`;
+    return pick(true, true, true, false) ? `APPLY ${path}?fieldManager=a quiet ${object}` : `DELETE ${path}`;
+  };
+  const write = () => {
+    const labels = `labels: {answer: ${pick('allow', 'count', 'count', 'deny', 'misplaced', 'stranger', 'untyped')}}`;
+    return pick(
+      `POST v1/secrets?dryRun=All {metadata: {name: b, ${labels}}}`,
+      `MERGE v1/secrets/a {metadata: {${labels}}}`,
+    );
+  };
+  return {
+    before: 'POST v1/secrets {metadata: {name: a}}',
+    step: () => lines([configure(), 'settle', write(), write(), write()]),
+    respond: ({ object }) => {
+      const { answer = '', calls = '0' } = object?.metadata.labels ?? {};
+      const responses: Record<string, object> = {
+        count: patching({ op: 'add', path: '/metadata/labels/calls', value: String(Number(calls) + 1) }),
+        deny: { allowed: false, status: { code: 409, reason: 'Conflict' } },
+        misplaced: patching({ op: 'remove', path: '/a/b' }),
+        stranger: { allowed: true, uid: 'other' },
+        untyped: { ...patching({}), patchType: undefined },
+      };
+      return responses[answer] ?? { allowed: true, warnings: ['seen'] };
+    },
+    after: 'DELETE v1/secrets/a',
+  };
+}
+
+/** Gives the cluster no, one or several default classes, and tries an object without a class. */
+export function classScript(pick: Pick): ScriptMaker {
+  const step = () => {
+    const [name, isDefault] = [`$NS-${pick('a', 'b', 'c')}`, pick('true', 'true', 'true', 'false')];
+    const [group, kind, fields, resource, spec] = pick(
+      [
+        'storage',
+        'StorageClass',
+        'provisioner: a',
+        'v1/persistentvolumeclaims',
+        'accessModes: [ReadWriteOnce], resources: {requests: {storage: 1}}',
+      ],
+      [
+        'networking',
+        'IngressClass',
+        'spec: {controller: a.io/a}',
+        'networking.k8s.io/v1/ingresses',
+        'defaultBackend: {resource: {kind: A, name: a}}',
+      ],
+      ['scheduling', 'PriorityClass', `value: 1, globalDefault: ${isDefault}`, 'v1/pods', idle],
+    );
+    const path = `/apis/${group}.k8s.io/v1/${kind?.toLowerCase()}es/${name}`;
+    const mark = `${kind?.toLowerCase()}${pick('', '', '', '.beta')}.kubernetes.io/is-default-class: '${isDefault}'`;
+    const object = `{apiVersion: ${group}.k8s.io/v1, kind: ${kind}, metadata: {name: ${name}, annotations: {${mark}}}, ${fields}}`;
+    return lines([
+      pick(true, true, true, false) ? `APPLY ${path}?fieldManager=a ${object}` : `DELETE ${path}`,
+      'settle',
+      `POST ${resource}?dryRun=All {metadata: {name: a}, spec: {${spec}}}`,
+    ]);
+  };
+  return { step };
+}
+
+/** Three managers apply and patch overlapping parts of an object, in several spellings. */
+export function managerScript(pick: Pick): ScriptMaker {
+  const maybe = (field: string) => pick('', `${field}, `);
+  const container = (name: string) =>
+    `{${maybe(`resources: {limits: {cpu: ${pick('0.5', '500m', '1000m', "'1'")}}}`)}${maybe(`args: [${pick('', 'a')}]`)}` +
+    `${maybe(`env: [{name: ${pick('a', 'b')}, value: '${pick('', 'a')}'}]`)}${maybe('ports: [{containerPort: 80}]')}name: ${name}, image: i}`;
+  const step = () => {
+    const spec = `${maybe(`hostPID: ${pick(true, false)}`)}${maybe(`nodeSelector: {${pick('', 'a: a', 'b: b')}}`)}`;
+    const containers = pick(['a'], ['a'], ['b', 'a']).map(container);
+    const body = `{${head('v1', 'PodTemplate', 'a')}, template: {spec: {${spec}containers: [${containers}]}}}`;
+    const [verb, force] = pick(
+      ['APPLY', ''],
+      ['APPLY', ''],
+      ['APPLY', '&force=true'],
+      [pick('STRATEGIC', 'PUT'), ''],
+    );
+    // Entries are sorted by the second of their last change, so each write gets a second of its own.
+    return lines([`${verb} v1/podtemplates/a?fieldManager=${pick('a', 'b', 'c')}${force} ${body}`, 'settle']);
+  };
+  return { step };
+}

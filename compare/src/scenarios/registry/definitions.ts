@@ -1,0 +1,193 @@
+import type { Scenario } from '../../contract.js';
+import { any, definitions, named, things } from '../api/custom.js';
+import { scripted } from '../api/script.js';
+import { define, definition, free, lines, thing, version } from './parts.js';
+
+const each = (text: string, step: (line: string) => string) => lines(text.trim().split(/\n */).map(step));
+const attempt = (spec: string) => `POST ${definitions}?dryRun=All quiet {${named}, ${spec}}}`;
+const v1 = 'name: v1, served: true, storage: true';
+const map = 'type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys';
+const set = 'type: array, x-kubernetes-list-type: set, items';
+const rules = 'x-kubernetes-validations';
+const embedded = `${free}, x-kubernetes-embedded-resource: true`;
+
+const fieldSchemas = `
+  type: text
+  type: 'null'
+  type: array
+  type: array, items: [{type: string}]
+  type: array, items: {}, uniqueItems: true
+  $ref: a
+  id: a, definitions: {a: {}}, patternProperties: {a: {}}, additionalItems: true
+  type: string, $schema: a
+  type: string, pattern: '('
+  type: string, pattern: '(?=a)'
+  type: string, pattern: '[z-a]'
+  type: string, pattern: 'a**'
+  type: string, pattern: '(a)\\1'
+  type: string, format: colour
+  type: string, format: k8s-short-name
+  type: integer, format: colour
+  type: object, properties: {a: {}}, additionalProperties: false
+  x-kubernetes-preserve-unknown-fields: false
+  type: string, x-kubernetes-map-type: a, x-kubernetes-list-type: b, x-kubernetes-list-map-keys: [a]
+  x-kubernetes-int-or-string: true, ${embedded}
+  anyOf: [{type: integer}, {type: string}]
+  type: string, oneOf: [{type: string, default: a, description: a, nullable: true}]
+  ${map}: []
+  ${map}: [a], items: {type: string}
+  ${map}: [b], items: {type: object, nullable: true}
+  ${map}: [a, a], items: {type: object, properties: {a: {type: string, nullable: true}}}
+  ${map}: [a], items: {type: object, required: [a], properties: {a: {type: array, items: {type: string}}}}
+  ${set}: {type: object, nullable: true}
+  ${set}: {${set}: {type: string}}
+  ${set}: {type: string}, default: [a, a]
+  type: integer, default: a
+  type: integer, default: 1, minimum: 2
+  type: string, default: a, enum: [b]
+  type: array, items: {type: integer}, default: [a]
+  type: object, default: {a: 1}
+  type: object, default: {}, required: [a], properties: {a: {type: string, default: a}}
+  type: object, additionalProperties: {type: integer, default: a}
+  ${embedded}, default: {kind: A}
+  ${embedded}, properties: {metadata: {${embedded}}}
+  type: integer, default: 1, ${rules}: [{rule: self > 1}]
+  type: integer, ${rules}: [{rule: ' '}, {rule: 'true', message: ' '}, {rule: 'true', message: "a\\nb"}]
+  type: integer, ${rules}: [{rule: "1 ==\\n1", messageExpression: ' ', reason: A, fieldPath: .a}]
+  type: integer, ${rules}: [{rule: self}, {rule: self > a}, {rule: 'true', messageExpression: self}]
+  type: integer, ${rules}: [{rule: 'true', optionalOldSelf: true}, {rule: self == "a"}]
+  type: object, properties: {a: {type: string}}, ${rules}: [{rule: self.b == 1, message: m}]
+  type: array, items: {type: integer, ${rules}: [{rule: self == oldSelf}]}
+  type: array, items: {type: string}, ${rules}: [{rule: 'self.all(a, self.all(b, a.contains(b)))'}]`;
+
+const rootSchemas = `
+  type: string
+  type: object, nullable: true
+  type: object, anyOf: [{required: [a]}], properties: {a: {type: array, items: {type: string}}}
+  type: object, additionalProperties: true
+  type: object, properties: {metadata: {type: object, description: a}}
+  type: object, properties: {metadata: {type: object, properties: {name: {type: string, default: a}}}}
+  type: object, properties: {metadata: {type: object, properties: {name: {}}}, kind: {type: integer}}`;
+
+const versionParts = `
+  deprecationWarning: a
+  deprecated: true, deprecationWarning: ''
+  deprecated: true, deprecationWarning: "a\\tb"
+  subresources: {scale: {}}
+  subresources: {scale: {specReplicasPath: a, statusReplicasPath: .spec.a, labelSelectorPath: .a}}
+  subresources: {scale: {specReplicasPath: '.spec.a[0]', statusReplicasPath: .status.a}}
+  additionalPrinterColumns: [{}, {name: a, type: a, format: a, jsonPath: a, priority: -1}]
+  selectableFields: [{}, {jsonPath: spec}, {jsonPath: .spec}, {jsonPath: .spec.b}, {jsonPath: '.spec[0]'}]
+  selectableFields: [{jsonPath: .spec.a}, {jsonPath: .spec.a}, {jsonPath: .metadata.name}]`;
+
+const specs = `
+  conversion: {}
+  versions: [{${v1}}]
+  versions: [{name: V1, ${any}}]
+  versions: [{${v1}, ${any}}, {name: v1, ${any}}]
+  versions: [{${v1}, ${any}}, {name: v2, storage: true, subresources: {status: {}}}]
+  versions: [{${v1}, ${any}}, {name: v2, ${any}, additionalPrinterColumns: [{}]}]
+  versions: [{${v1}, ${any}}], preserveUnknownFields: true
+  versions: [{${v1}, ${any}}], conversion: {strategy: A, webhook: {conversionReviewVersions: [v1]}}
+  versions: [{${v1}, ${any}}], conversion: {strategy: Webhook}
+  versions: [{${v1}, ${any}}], conversion: {strategy: Webhook, webhook: {clientConfig: {}, conversionReviewVersions: [a, a]}}`;
+
+/** Texts around the edges of each format, separated by bars. */
+const formats = {
+  'date-time':
+    '2020-02-30T00:00:00Z|2020-01-01t23:59:59,5z|2020-01-01T24:00:00Z|2020-01-01T00:00:00+99:00|2020-01-01',
+  date: '2020-02-29|2021-02-29|2020-1-1|0000-01-01|2020-13-01',
+  duration: '1h30m|in 3 Days|5|0|2 hrs|P1D|1y|-.5s',
+  byte: 'YQ==|YQ|====|a-b_',
+  email: 'a@b|Ada <a@b.c>|a..b@c|"a b"@c|a@b (c)|a@|a b@c|a@b.',
+  hostname: 'a|my-host|a-b|my-host.example|a.b|1.2.3.4|bücher.example|a_b.example|a.example.',
+  ipv4: '1.2.3.4|01.2.3.4|::ffff:1.2.3.4|1.2.3|256.0.0.0',
+  ipv6: '::1|::ffff:1.2.3.4|fe80::1%a|1.2.3.4',
+  cidr: '1.2.3.4/8|01.2.3.4/08|::/129|1.2.3.4',
+  mac: '00:11:22:33:44:55|00:11-22:33:44:55|00-11-22-33-44-55-66-77|0011.2233.4455|001122334455',
+  uri: '/a b|a|a:b|*|http://a b|http://a:b|/%zz|http://[::1]:80/?%|http://a#b',
+  rgbcolor: 'rgb(0, 25,255)|rgb(256,0,0)|rgb(01,0,0)',
+  isbn10: '0-321-75104-3|0321751044|080442957X',
+  isbn13: '978-0321751041|9780321751042',
+  creditcard: '4111 1111 1111 1111|4111111111111112|0000000000000000|3782x82246310005',
+  ssn: '000-00-0000|000000000',
+  'k8s-short-name': 'a|A',
+  'k8s-long-name': 'a.b|A',
+};
+const formatFields = Object.keys(formats).map((name) => `${name}: {type: string, format: ${name}}`);
+const formatValues = Object.entries(formats).flatMap(([name, texts]) =>
+  `|${texts}`.split('|').map((text) => `${name}: '${text}'`),
+);
+
+const values = `
+  date: 1
+  date: true
+  size: -1
+  size: 3000000000
+  size: 1.5
+  size: a
+  big: 2000000
+  big: 0.00001
+  inner: {}
+  inner: {apiVersion: a/b/c, kind: A}
+  inner: {apiVersion: '', kind: A}
+  inner: {apiVersion: v1, kind: a_b}
+  inner: {apiVersion: v1, kind: 1}
+  inner: {apiVersion: v1, kind: A, metadata: {name: a/b, labels: {a: '-'}}}
+  inner: {apiVersion: v1, kind: A, metadata: {labels: {a: 1}}}
+  inner: {apiVersion: v1, kind: A, metadata: {creationTimestamp: null, labels: {}, other: 1}}
+  open: {a: {b: 1}, c: 1}, z: 1, b: 1
+  few: {a: 1, b: x}
+  few: {c: 1}
+  keyed: [{b: 1, a: 1}, {b: 1, a: 1}]
+  keyed: [1]`;
+
+export const definitionScenarios: readonly Scenario[] = [
+  scripted(
+    'definitions-faulty',
+    `
+    ${each(fieldSchemas, (schema) => attempt(`versions: [${version('v1', `a: {${schema}}`)}]`))}
+    ${each(rootSchemas, (root) => attempt(`versions: [{${v1}, subresources: {status: {}}, schema: {openAPIV3Schema: {${root}}}}]`))}
+    ${each(versionParts, (part) => attempt(`versions: [${version('v1', 'a: {type: string}', part)}]`))}
+    ${each(specs, attempt)}
+    POST ${definitions} {metadata: {name: a}}
+    POST ${definitions} {metadata: {name: a}, spec: {group: a, scope: a, names: {plural: A, kind: a_, shortNames: ['']}}}
+    POST ${definitions} quiet {metadata: {name: as.$NS.k8s.io, annotations: {api-approved.kubernetes.io: unapproved}},
+      spec: {group: $NS.k8s.io, scope: Cluster, names: {plural: as, kind: A}, versions: [{${v1}, ${any}}]}}
+    ${define(version('v1', ''))}
+    kubectl get crd as.$NS.k8s.io -o jsonpath={.status.conditions[?(@.status=="False")].message}
+    MERGE ${definition} {spec: {group: a.io, scope: Cluster, names: {plural: as, kind: A}}}
+    MERGE ${definition}?dryRun=All {spec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1],
+      clientConfig: {url: 'https://hook.invalid', caBundle: Cg==}}}}}
+    MERGE ${definition}/status?dryRun=All {status: {storedVersions: [v9]}}
+    MERGE ${definition}/status {status: {acceptedNames: {plural: A}}}`,
+  ),
+  scripted(
+    'definitions-values',
+    `
+    ${define(
+      version(
+        'v1',
+        `${formatFields}, size: {type: integer}, big: {type: number, minimum: 0.00002, maximum: 1000000},
+        inner: {${embedded}}, open: {type: object, additionalProperties: true},
+        keyed: {${map}: [b, a], items: {type: object, required: [a, b], properties: {a: {type: integer}, b: {type: integer}}}},
+        few: {type: object, maxProperties: 1, required: [c], additionalProperties: {type: integer},
+        ${rules}: [{rule: 'false', fieldPath: "['a.b']"}]}`,
+        'subresources: {scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size}}',
+      ),
+    )}
+    ${each(formatValues.join('\n') + values, (value) => `POST ${things}?dryRun=All {spec: {${value}}, ${thing('a')}}`)}
+    POST ${things} {apiVersion: $NS.io/v1, kind: Other, metadata: {name: a}}
+    POST ${things} {apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a, labels: {a: 1}}}
+    POST ${things} {${thing('a')}}
+    MERGE ${things}/a {kind: Other}
+    GET ${things}/a/scale
+    MERGE ${things}/a/scale {metadata: {labels: {a: b}}}
+    MERGE ${things}/a/scale {spec: {replicas: 0}}
+    GET ${things}?fieldSelector=a%3Db
+    GET ${things}/a/status
+    POST /apis/$NS.io/v1/things {${thing('b')}}
+    DELETE /apis/$NS.io/v1/things
+    DELETE ${things}`,
+  ),
+];

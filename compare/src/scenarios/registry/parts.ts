@@ -1,0 +1,48 @@
+import { definitions, named } from '../api/custom.js';
+
+export const definition = `${definitions}/things.$NS.io`;
+export const free = 'type: object, x-kubernetes-preserve-unknown-fields: true';
+export const thing = (name: string, version = 'v1') =>
+  `apiVersion: $NS.io/${version}, kind: Thing, metadata: {name: ${name}}`;
+
+/** A version whose spec has these properties. v1 is the storage version. */
+export const version = (name: string, properties: string, more = '') =>
+  `{name: ${name}, served: true, storage: ${name === 'v1'}, schema: {openAPIV3Schema: {type: object, properties: ` +
+  `{status: {${free}}, spec: {type: object, properties: {${properties}}}}}}, ${more}}`;
+
+/** The JSON pointer to the schema of a version's spec. */
+export const specOf = (at: number) => `/spec/versions/${at}/schema/openAPIV3Schema/properties/spec`;
+
+/** Steps that create the definition of Things, for a script that is indented by four spaces. */
+export const define = (versions: string, more = '') =>
+  `POST ${definitions} quiet {${named}, versions: [${versions}], ${more}}}
+    condition customresourcedefinitions/things.$NS.io Established
+    settle`;
+
+export const redefine = (operations: string) => `JSON ${definition} quiet [${operations}]\n    settle`;
+export const undefine = `DELETE ${definition} quiet\n    gone customresourcedefinitions/things.$NS.io`;
+export const lines = (steps: readonly string[]) => steps.join('\n    ');
+
+/** For a definition with the versions v2 and v1, in this order. */
+export const storeAs = (name: string) =>
+  redefine(
+    `{op: add, path: /spec/versions/0/storage, value: ${name === 'v2'}}, {op: add, path: /spec/versions/1/storage, value: ${name === 'v1'}}`,
+  );
+
+export const byWebhook =
+  'conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: $CLIENT}}';
+
+/** The response of a conversion webhook: `address` in v1 is `host` in v2. */
+export function renameAddress({
+  objects = [],
+  desiredAPIVersion: apiVersion = '',
+}: {
+  objects?: readonly object[];
+  desiredAPIVersion?: string;
+}): object {
+  const renamed = JSON.stringify(objects.map((object) => ({ ...object, apiVersion }))).replace(
+    /"(address|host)":/g,
+    apiVersion.endsWith('v1') ? '"address":' : '"host":',
+  );
+  return { result: { status: 'Success' }, convertedObjects: JSON.parse(renamed) };
+}

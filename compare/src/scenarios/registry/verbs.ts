@@ -1,0 +1,161 @@
+import type { Scenario } from '../../contract.js';
+import { idle, scripted } from '../api/script.js';
+import { head } from '../usage/parts.js';
+import { register, withWebhook } from '../usage/webhooks.js';
+import { lines } from './parts.js';
+
+const owner = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
+const claim = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';
+const container = (more: string) => `template: {spec: {containers: [{name: c, image: i, ${more}}]}}`;
+
+/** Objects that are stored in another form than they are sent in: apiVersion, kind, resource, fields. */
+const respelled = [
+  ...[
+    'resources: {limits: {cpu: 0.5}}',
+    'resources: {limits: {cpu: 1000m}}',
+    'resources: {limits: {cpu: 1}}',
+    'args: [], tty: false',
+    'env: [{name: a, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]',
+  ].map((more) => ['v1', 'PodTemplate', 'podtemplates', container(more)]),
+  ...[
+    'ingress: []',
+    'podSelector: {matchLabels: {}}',
+    'policyTypes: []',
+    'ingress: [{}]',
+    'ingress: [{ports: [{port: 80}]}]',
+    'egress: [{to: []}]',
+  ].map((spec) => ['networking.k8s.io/v1', 'NetworkPolicy', 'networkpolicies', `spec: {${spec}}`]),
+  ...['1Gi}}', '1024Mi}}', '0.5Gi}}', '1Gi}}, selector: {}, volumeName: ""'].map((rest) => [
+    'v1',
+    'PersistentVolumeClaim',
+    'persistentvolumeclaims',
+    `spec: {${claim}: ${rest}}`,
+  ]),
+  ['v1', 'Secret', 'secrets', 'stringData: {a: b}'],
+  ['v1', 'Secret', 'secrets', 'data: {a: YR==}'],
+  ['v1', 'ConfigMap', 'configmaps', 'data: {}'],
+  ['v1', 'LimitRange', 'limitranges', 'spec: {limits: [{type: Pod, max: {cpu: 0.5}}]}'],
+  ['v1', 'ResourceQuota', 'resourcequotas', 'spec: {hard: {pods: 10}}'],
+  ['coordination.k8s.io/v1', 'Lease', 'leases', "spec: {renewTime: '2020-01-01T01:00:00.000000+01:00'}"],
+  [
+    'resource.k8s.io/v1',
+    'ResourceClaim',
+    'resourceclaims',
+    'spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a}}]}}',
+  ],
+];
+const applyAll = (query: string) =>
+  lines([
+    ...respelled.map(
+      ([apiVersion = '', kind = '', resource, fields], at) =>
+        `APPLY ${apiVersion}/${resource}/a${at}?fieldManager=${query} {${head(apiVersion, kind, `a${at}`)}, ${fields}}`,
+    ),
+    'settle',
+  ]);
+
+/** The patches of a webhook, by the label `patch` of the object. */
+const mutations: Readonly<Record<string, object>> = {
+  status: { op: 'add', path: '/status', value: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } } },
+  spec: { op: 'add', path: '/spec/ingressClassName', value: 'other' },
+  name: { op: 'add', path: '/metadata/name', value: 'c' },
+  uid: { op: 'add', path: '/metadata/uid', value: 'a' },
+  generation: { op: 'add', path: '/metadata/generation', value: 9 },
+  namespace: { op: 'add', path: '/metadata/namespace', value: 'default' },
+  managers: { op: 'remove', path: '/metadata/managedFields/0/fieldsType' },
+  owners: { op: 'copy', from: '/metadata/ownerReferences/0', path: '/metadata/ownerReferences/-' },
+};
+const ingresses = 'networking.k8s.io/v1/ingresses';
+const backend = 'spec: {ingressClassName: a, defaultBackend: {resource: {kind: A, name: a}}}';
+
+export const verbScenarios: readonly Scenario[] = [
+  scripted('verbs-applied-again', lines(['', ...['a', 'a', 'b', 'a', 'b&force=true', 'b'].map(applyAll)])),
+  scripted(
+    'verbs-options',
+    `
+    ${lines([...'abcdef'].map((name) => `POST v1/secrets quiet {metadata: {name: ${name}}}`))}
+    POST v1/secrets {metadata: {name: a, generateName: a}}
+    DELETE v1/secrets?limit=1
+    DELETE v1/secrets?limit=a
+    DELETE v1/secrets?continue=a
+    DELETE v1/secrets?resourceVersionMatch=Exact
+    DELETE v1/secrets/b?uid=a
+    DELETE v1/secrets/b?resourceVersion=a&dryRun=All&gracePeriodSeconds=a
+    DELETE v1/secrets/b?propagationPolicy=Orphan {}
+    DELETE v1/secrets/c {ignoreStoreReadErrorWithClusterBreakingPotential: true, dryRun: [All]}
+    MERGE v1/secrets/d {metadata: {ownerReferences: [${owner}, ${owner}], finalizers: [a.io/a]}}
+    PUT v1/secrets/e {metadata: {name: e, ownerReferences: [${owner}, ${owner}]}}
+    MERGE v1/secrets/e {metadata: {managedFields: [{}, {}]}}
+    DELETE v1/secrets/d
+    MERGE v1/secrets/d {metadata: {deletionGracePeriodSeconds: 5}}
+    POST v1/secrets?dryRun=All {metadata: {name: d}}
+    JSON v1/secrets/f [{op: add, path: /data, valeu: {}}]
+    JSON v1/secrets/f [{op: add, path: 1}]
+    JSON v1/secrets/f [1]
+    JSON v1/secrets/f [null]
+    APPLY v1/secrets/f?fieldManager=a raw {${head('v1', 'Secret', 'f')}, type: a, type: Opaque}
+    APPLY v1/secrets/f?fieldManager=a&fieldValidation=Strict raw {${head('v1', 'Secret', 'f')}, type: a, type: Opaque}
+    APPLY v1/secrets/f?fieldManager=a {${head('v1', 'ConfigMap', 'f')}}
+    APPLY v1/secrets/f?fieldManager=a {${head('v2', 'Secret', 'f')}}
+    APPLY v1/pods/none/status?fieldManager=a {${head('v1', 'Pod', 'none')}}
+    ${lines([...'abcdefghijkl'].map((name) => `MERGE v1/secrets/f?fieldManager=m${name} quiet {data: {${name}: ''}}`))}
+    GET v1/secrets/f
+    GET v1/secrets/f?timeout=a
+    GET v1/secrets/f?export=true
+    GET v1/secrets/f?includeObject=a table
+    GET /api/v1/watch/namespaces/$NS/secrets/f?timeoutSeconds=1&fieldSelector=metadata.name%3Dg
+    GET /api/v1/nodes?fieldSelector=metadata.namespace%3Da
+    GET /api/v1/namespaces?fieldSelector=metadata.namespace%3Da
+    GET v1/pods?fieldSelector=spec.host%3Da
+    GET apps/v1/replicasets?fieldSelector=status.replicas%3D1
+    GET apps/v1/statefulsets?fieldSelector=status.successful%3D1
+    POST v1/events quiet {metadata: {name: a}, involvedObject: {namespace: $NS}}
+    DELETE v1/events/a?propagationPolicy=Foreground
+    POST v1/pods quiet {metadata: {name: a}, spec: {nodeName: none, ${idle}}}
+    DELETE v1/pods/a quiet
+    DELETE v1/pods/a?propagationPolicy=Orphan`,
+  ),
+  {
+    ...scripted(
+      'verbs-slips',
+      `
+      DELETE v1/secrets/a {dryRun: All}
+      GET v1/secrets?watch=1&timeoutSeconds=1&resourceVersion=a`,
+    ),
+    divergence: 'slips of kube-apiserver',
+  },
+  {
+    ...scripted(
+      'verbs-dry-deletion',
+      `
+      POST v1/secrets {metadata: {name: a}}
+      DELETE v1/secrets/a?dryRun=All {}`,
+    ),
+    divergence: 'a deletion with a body, and `dryRun` only in its query',
+  },
+  withWebhook(
+    'verbs-after-admission',
+    ({ object }) => {
+      const patch = btoa(JSON.stringify([mutations[object?.metadata.labels?.patch ?? ''] ?? []].flat()));
+      return { allowed: true, patchType: 'JSONPatch', patch };
+    },
+    `
+    POST ${ingresses} {metadata: {name: a, ownerReferences: [${owner}]}, ${backend}}
+    ${register('Mutating', 'operations: [CREATE, UPDATE], resources: [ingresses, ingresses/status]')}
+    ${lines(
+      Object.keys(mutations).flatMap((name) => [
+        `POST ${ingresses}?dryRun=All {metadata: {labels: {patch: ${name}}, name: b, ownerReferences: [${owner}]}, ${backend}}`,
+        `MERGE ${ingresses}/a?dryRun=All {metadata: {labels: {patch: ${name}}}}`,
+        `MERGE ${ingresses}/a/status?dryRun=All {metadata: {labels: {patch: ${name}}}}`,
+      ]),
+    )}`,
+  ),
+  withWebhook(
+    'verbs-reviewed-generation',
+    ({ object }) => ({ allowed: true, warnings: [`generation ${object?.metadata.generation}`] }),
+    `
+    ${register('Validating', 'operations: [CREATE, UPDATE], resources: [ingresses]')}
+    POST ${ingresses} {metadata: {name: a}, ${backend}}
+    MERGE ${ingresses}/a {spec: {ingressClassName: b}}
+    MERGE ${ingresses}/a {}`,
+  ),
+];

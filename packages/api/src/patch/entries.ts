@@ -1,0 +1,107 @@
+import type { KindInfo, KubeObject, ManagedFieldsEntry } from '../contract.js';
+import { isObject } from '../json/json.js';
+import { type Field, type FieldType, objectType } from '../schema.js';
+import { emptySet, type FieldSet, isEmpty, isLeaf, union } from './field-set.js';
+import { isKnownVersion } from './field-versions.js';
+
+/** Maximum of entries with the operation Update. The oldest ones are merged into one for each version. */
+const updateEntriesMax = 10;
+const ancientManager = 'ancient-changes';
+
+/** An entry of managedFields. */
+export interface Entry {
+  readonly manager: string;
+  readonly operation: 'Apply' | 'Update';
+  readonly apiVersion: string;
+  readonly subresource: string;
+  readonly time: string;
+  readonly set: FieldSet;
+}
+
+function isFieldSet(value: unknown): value is FieldSet {
+  return isObject(value);
+}
+
+export function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
+  const entries = (object.metadata.managedFields ?? []).map(
+    (entry): Entry => ({
+      manager: entry.manager ?? '',
+      operation: entry.operation ?? 'Update',
+      apiVersion: entry.apiVersion ?? '',
+      subresource: entry.subresource ?? '',
+      time: entry.time ?? '',
+      set: isFieldSet(entry.fieldsV1)
+        ? inCurrentSchema(kind, entry.apiVersion ?? '', entry.fieldsV1)
+        : emptySet,
+    }),
+  );
+  return entries.filter(({ apiVersion }) => isKnownVersion(kind, apiVersion));
+}
+
+/** If a definition has made a list or map atomic, each owner of a part of it owns the whole. */
+function inCurrentSchema(kind: KindInfo, apiVersion: string, set: FieldSet): FieldSet {
+  const name = kind.custom?.version?.(apiVersion)?.schema;
+  return name === undefined ? set : withoutAtomicParts({ is: 'object', name }, undefined, set);
+}
+
+function withoutAtomicParts(type: FieldType, field: Field | undefined, set: FieldSet): FieldSet {
+  if (type.is === 'scalar' || isEmpty(set)) return set;
+  if (isLeaf(type, field, type.is === 'list' ? [] : {})) return emptySet;
+  let result = set;
+  for (const [element, before] of Object.entries(set)) {
+    const inner = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
+    const innerType = type.is === 'object' ? inner?.type : type.of;
+    const after = innerType === undefined ? before : withoutAtomicParts(innerType, inner, before);
+    if (after !== before) result = { ...result, [element]: after };
+  }
+  return result;
+}
+
+/** Entries are sorted by operation (Apply first), time, name, version and subresource. */
+export function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
+  const rank = (entry: Entry) =>
+    `${entry.operation} ${entry.time} ${entry.manager} ${entry.apiVersion} ${entry.subresource}`;
+  const kept = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.set))).sort((a, b) =>
+    rank(a) < rank(b) ? -1 : 1,
+  );
+  object.metadata.managedFields = kept.map(
+    ({ manager, operation, apiVersion, subresource, time, set }): ManagedFieldsEntry => ({
+      manager,
+      operation,
+      apiVersion,
+      // Kubernetes drops the timestamp when it copies a Scale's managedFields back to the object.
+      ...(time === '' || subresource === 'scale' ? {} : { time }),
+      fieldsType: 'FieldsV1',
+      fieldsV1: set,
+      ...(subresource === '' ? {} : { subresource }),
+    }),
+  );
+  if (kept.length === 0) delete object.metadata.managedFields;
+}
+
+function mergeOldUpdates(entries: readonly Entry[]): Entry[] {
+  if (entries.length <= updateEntriesMax) return [...entries];
+  const updates = entries
+    .filter((entry) => entry.operation === 'Update')
+    .sort((a, b) => (`${a.time} ${a.manager}` < `${b.time} ${b.manager}` ? -1 : 1));
+  const oldest = new Map<string, Entry>();
+  while (oldest.size + updates.length > updateEntriesMax) {
+    const entry = updates.shift();
+    if (entry === undefined) break;
+    const older = oldest.get(entry.apiVersion);
+    const merged = older && { manager: ancientManager, subresource: '', set: union(older.set, entry.set) };
+    oldest.set(entry.apiVersion, { ...entry, ...merged });
+  }
+  return [...entries.filter((entry) => entry.operation !== 'Update'), ...oldest.values(), ...updates];
+}
+
+/** Returns why managedFields cannot be read, or undefined if they can. */
+export function managedFieldsFault(entries: readonly ManagedFieldsEntry[]): string | undefined {
+  for (const [at, { operation, apiVersion, fieldsType }] of entries.entries()) {
+    if (operation !== 'Apply' && operation !== 'Update') return 'operation must be `Apply` or `Update`';
+    if (!apiVersion) return 'apiVersion must not be empty';
+    if (!fieldsType) return `missing fieldsType in managed fields entry ${at}`;
+    if (fieldsType !== 'FieldsV1') return `invalid fieldsType "${fieldsType}" in managed fields entry ${at}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,35 @@
+import type { FieldError } from '../contract.js';
+import type { CustomResourceDefinition } from '../generated/types.js';
+import { fieldErrors } from '../status-errors.js';
+
+const annotation = 'api-approved.kubernetes.io';
+const demand = `protected groups must have approval annotation "${annotation}"`;
+const source = 'see https://github.com/kubernetes/enhancements/pull/1111';
+
+/** Groups of the Kubernetes project need an approval. Definitions of other groups have no such condition. */
+export function approvalCondition({ metadata, spec }: CustomResourceDefinition) {
+  if (!/(^|\.)(k8s|kubernetes)\.io$/.test(spec.group)) return undefined;
+  const given = metadata.annotations?.[annotation] ?? '';
+  const condition = (state: string, message: string) => ({
+    type: 'KubernetesAPIApprovalPolicyConformant',
+    status: state === 'Approved' ? 'True' : 'False',
+    reason: `${state}Annotation`,
+    message,
+  });
+  if (given === '') return condition('Missing', `${demand}, ${source}`);
+  if (given.startsWith('unapproved'))
+    return condition('Unapproved', `not approved: ${JSON.stringify(given)}`);
+  if (/^[a-z][a-z\d+.-]*:\/\/[^/]+/i.test(given)) return condition('Approved', `approved in ${given}`);
+  return condition(
+    'Invalid',
+    `${demand} with either a URL or a reason starting with "unapproved", ${source}`,
+  );
+}
+
+export function approvalErrors(definition: CustomResourceDefinition): FieldError[] {
+  const { reason, message = '' } = approvalCondition(definition) ?? {};
+  const field = `metadata.annotations[${annotation}]`;
+  if (reason === 'MissingAnnotation') return [fieldErrors.required(field, message)];
+  const given = definition.metadata.annotations?.[annotation];
+  return reason === 'InvalidAnnotation' ? [fieldErrors.invalid(field, given, message)] : [];
+}

@@ -1,0 +1,135 @@
+import type { FieldError } from '../contract.js';
+import type { CustomResourceDefinitionVersion as Version } from '../generated/types.js';
+import { deepEqual } from '../json/json.js';
+import { fieldErrors } from '../status-errors.js';
+import { definitionSchemaErrors } from './definition-schema.js';
+import type { Schema } from './model.js';
+import { resolveFieldPath } from './path.js';
+
+const selectableFieldsMax = 8;
+const warningBytesMax = 256;
+const partNames = ['schema', 'subresources', 'additionalPrinterColumns', 'selectableFields'] as const;
+type Parts = Pick<Version, (typeof partNames)[number]>;
+
+/** Kubernetes moves a part that is equal in all versions up to `spec`, and reports its errors there. */
+export function splitShared(versions: readonly Version[]): { shared: Parts; own: Version[] } {
+  const shared: Parts = { ...versions[0] };
+  const own = versions.map((version) => ({ ...version }));
+  for (const name of partNames) {
+    const isShared = versions.every((version) => deepEqual(version[name], shared[name]));
+    for (const parts of isShared ? own : [shared]) delete parts[name];
+  }
+  return { shared, own };
+}
+
+const schemaPath = (path: string) => `${path}.${path === 'spec' ? 'validation' : 'schema'}.openAPIV3Schema`;
+
+/** Returns the schemas with their paths in errors. One that all versions share is returned once. */
+export function versionSchemas(versions: readonly Version[]): { schema: Schema; path: string }[] {
+  const { shared, own } = splitShared(versions);
+  return [shared, ...own].flatMap((parts, at) => {
+    const schema = parts.schema?.openAPIV3Schema;
+    return schema === undefined
+      ? []
+      : { schema, path: schemaPath(at === 0 ? 'spec' : `spec.versions[${at - 1}]`) };
+  });
+}
+
+/** `path` is that of a version, or `spec` for the shared parts. */
+export function partErrors(parts: Parts, path: string, hasStatus: boolean): FieldError[] {
+  const schema = parts.schema?.openAPIV3Schema;
+  return [
+    ...(schema === undefined ? [] : definitionSchemaErrors(schema, schemaPath(path), hasStatus)),
+    ...scaleErrors(parts, `${path}.subresources.scale`),
+    ...columnErrors(parts, `${path}.additionalPrinterColumns`),
+    ...selectableErrors(parts, `${path}.selectableFields`),
+  ];
+}
+
+export function* deprecationErrors(
+  { deprecated, deprecationWarning: text }: Version,
+  path: string,
+): Iterable<FieldError> {
+  if (text === undefined) return;
+  const invalid = (why: string) => fieldErrors.invalid(`${path}.deprecationWarning`, text, why);
+  if (deprecated !== true) return yield invalid('can only be set for deprecated versions');
+  if (Buffer.byteLength(text) > warningBytesMax)
+    yield invalid(`must be <= ${warningBytesMax} characters long`);
+  if (text === '') yield invalid('must not be an empty string');
+  const at = text.search(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u);
+  if (at < 0) return;
+  const index = Buffer.byteLength(text.slice(0, at));
+  yield invalid(
+    `must only contain printable UTF-8 characters; non-printable character found at index ${index}`,
+  );
+}
+
+function simplePathError(field: string, path = ''): FieldError | undefined {
+  if (path === '') return fieldErrors.required(field);
+  return path.startsWith('.')
+    ? undefined
+    : fieldErrors.invalid(field, path, 'must be a simple json path starting with .');
+}
+
+const scaleRoots = [
+  ['specReplicasPath', /^\.spec\./, '.spec'],
+  ['statusReplicasPath', /^\.status\./, '.status'],
+  ['labelSelectorPath', /^$|^\.(spec|status)\./, 'either .spec or .status'],
+] as const;
+
+function scaleErrors({ subresources }: Parts, path: string): FieldError[] {
+  const scale = subresources?.scale;
+  if (scale === undefined) return [];
+  return scaleRoots.flatMap(([name, valid, roots]) => {
+    const [field, value] = [`${path}.${name}`, scale[name] ?? ''];
+    if (valid.test(value)) return [];
+    return (
+      simplePathError(field, value) ??
+      fieldErrors.invalid(field, value, `should be a json path under ${roots}`)
+    );
+  });
+}
+
+const columnTypes = ['boolean', 'date', 'integer', 'number', 'string'];
+const columnFormats = ['byte', 'date', 'date-time', 'double', 'float', 'int32', 'int64', 'password'];
+
+function* columnErrors({ additionalPrinterColumns = [] }: Parts, path: string): Iterable<FieldError> {
+  for (const [at, { name, type, format, jsonPath }] of additionalPrinterColumns.entries()) {
+    const field = `${path}[${at}]`;
+    if (!name) yield fieldErrors.required(`${field}.name`);
+    if (!type) yield fieldErrors.required(`${field}.type`, `must be one of ${columnTypes}`);
+    else if (!columnTypes.includes(type))
+      yield fieldErrors.invalid(`${field}.type`, type, `must be one of ${columnTypes}`);
+    if (format && !columnFormats.includes(format))
+      yield fieldErrors.invalid(`${field}.format`, format, `must be one of ${columnFormats}`);
+    const error = simplePathError(`${field}.JSONPath`, jsonPath);
+    if (error !== undefined) yield error;
+  }
+}
+
+function* selectableErrors({ selectableFields = [], schema }: Parts, path: string): Iterable<FieldError> {
+  if (selectableFields.length === 0) return;
+  const root = schema?.openAPIV3Schema;
+  if (root === undefined) {
+    const when = path.includes('[') ? '`version.schema.openAPIV3Schema` is not' : 'validations.schema is';
+    return yield fieldErrors.invalid(path, '', `may only be set when ${when} included`);
+  }
+  const seen = new Set<string>();
+  for (const [at, { jsonPath = '' }] of selectableFields.entries()) {
+    const field = `${path}[${at}].jsonPath`;
+    const invalid = (why: string) => fieldErrors.invalid(field, jsonPath, why);
+    const found = resolveFieldPath(root, jsonPath, { allowsBrackets: false });
+    if (jsonPath === '') yield fieldErrors.required(field);
+    else if ('fault' in found) yield invalid(`is an invalid path: ${found.fault}`);
+    else {
+      if (/^\.metadata($|\.)/.test(jsonPath)) yield invalid('must not point to fields in metadata');
+      if (!['string', 'integer', 'boolean'].includes(found.schema.type ?? ''))
+        yield invalid(
+          'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.',
+        );
+      if (seen.has(jsonPath)) yield fieldErrors.duplicate(field, jsonPath);
+      seen.add(jsonPath);
+    }
+  }
+  if (seen.size > selectableFieldsMax) yield fieldErrors.tooMany(path, seen.size, selectableFieldsMax);
+}

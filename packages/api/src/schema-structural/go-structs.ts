@@ -1,0 +1,56 @@
+import { isObject, type JsonObject } from '../json/json.js';
+
+/**
+ * The fields of the Go structs that errors about definitions quote. The first character stands for a field's
+ * zero value, and a name after a colon for its struct.
+ */
+const layouts = {
+  version:
+    "'Name !Served !Storage !Deprecated *DeprecationWarning *Schema:validation *Subresources:subresources " +
+    '*AdditionalPrinterColumns:column *SelectableFields:selectable',
+  validation: '*OpenAPIV3Schema:schema',
+  subresources: '*Status *Scale:scale',
+  scale: "'SpecReplicasPath 'StatusReplicasPath *LabelSelectorPath",
+  column: "'Name 'Type 'Format 'Description 0Priority 'JSONPath",
+  selectable: "'JSONPath",
+  rule: "'Rule 'Message 'MessageExpression *Reason 'FieldPath *OptionalOldSelf",
+  schema:
+    "'ID 'Schema *Ref 'Description 'Type !Nullable 'Format 'Title *Default *Maximum !ExclusiveMaximum " +
+    "*Minimum !ExclusiveMinimum *MaxLength *MinLength 'Pattern *MaxItems *MinItems !UniqueItems *MultipleOf " +
+    '*Enum *MaxProperties *MinProperties *Required *Items:schema *AllOf:schema *OneOf:schema *AnyOf:schema ' +
+    '*Not:schema *Properties:schema *AdditionalProperties:schema *PatternProperties *Dependencies ' +
+    '*AdditionalItems *Definitions *ExternalDocs *Example *XPreserveUnknownFields !XEmbeddedResource ' +
+    '!XIntOrString *XListMapKeys *XListType *XMapType *XValidations:rule',
+};
+type Layout = keyof typeof layouts;
+
+const zeros: JsonObject = { "'": '', '!': false, 0: 0, '*': null };
+const isLayout = (name: string): name is Layout => Object.hasOwn(layouts, name);
+
+/** Returns a part of a definition as Kubernetes prints it in an error. */
+export function definitionPart(layout: Layout, part: object): JsonObject {
+  const given = new Map(
+    Object.entries(part).map(([name, value]) => [name.replace(/kubernetes|\W/g, '').toLowerCase(), value]),
+  );
+  return Object.fromEntries(
+    layouts[layout].split(' ').map((field) => {
+      const [name = '', inner = ''] = field.slice(1).split(':');
+      const value: unknown = given.get(name.toLowerCase());
+      if (value === undefined) return [name, zeros[field.charAt(0)]];
+      return [name, isLayout(inner) ? nested(name, inner, value) : value];
+    }),
+  );
+}
+
+function nested(name: string, layout: Layout, value: unknown): unknown {
+  const print = (part: unknown) => (isObject(part) ? definitionPart(layout, part) : null);
+  const list = Array.isArray(value) ? value.map(print) : null;
+  if (name === 'Items') return { Schema: print(value), JSONSchemas: list };
+  if (name === 'AdditionalProperties') return { Allows: value !== false, Schema: print(value) };
+  if (name !== 'Properties' || !isObject(value)) return list ?? print(value);
+  return Object.fromEntries(
+    Object.keys(value)
+      .sort()
+      .map((key) => [key, print(value[key])]),
+  );
+}

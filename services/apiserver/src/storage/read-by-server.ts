@@ -1,0 +1,42 @@
+import {
+  clusterRoleBindingKind,
+  clusterRoleKind,
+  definitionKind,
+  endpointSliceKind,
+  eventKind,
+  findKind,
+  type KindInfo,
+  namespaceKind,
+  nodeKind,
+  podKind,
+  roleBindingKind,
+  roleKind,
+  serviceKind,
+} from '@kubelab/api';
+
+/**
+ * Kinds that the server itself reads. It is ready once their caches are loaded. Other caches load
+ * afterwards or when first used.
+ */
+export const readByServer: readonly KindInfo[] = [
+  clusterRoleBindingKind,
+  clusterRoleKind,
+  definitionKind,
+  endpointSliceKind,
+  eventKind,
+  namespaceKind,
+  nodeKind,
+  podKind,
+  roleBindingKind,
+  roleKind,
+  serviceKind,
+  // APIServices decide who answers a request. The Node authorizer needs the others to find the
+  // objects that a node's pods use.
+  ...[
+    { group: '', kind: 'PersistentVolume' },
+    { group: '', kind: 'PersistentVolumeClaim' },
+    { group: 'apiregistration.k8s.io', kind: 'APIService' },
+    { group: 'storage.k8s.io', kind: 'CSIDriver' },
+    { group: 'storage.k8s.io', kind: 'VolumeAttachment' },
+  ].flatMap(({ group, kind }) => findKind({ group, version: 'v1', kind }) ?? []),
+];

@@ -1,0 +1,42 @@
+import { deepEqual, type KindInfo, type KubeObject, parseExact } from '@kubelab/api';
+import type { KeyValue } from '@kubelab/store';
+import { convertToStored, convertValues } from './converted.js';
+import { bytesOf, textOf } from './keys.js';
+import { isCurrentValue } from './stored-json.js';
+import { decodeStored, encodeStored, storedText } from './stored-object.js';
+
+/*
+ * A custom object is read in another form than it is stored in: converted, pruned and with defaults. These
+ * functions may call a conversion webhook, and reject with its error.
+ */
+
+export function isReadAsStored({ custom, kind }: KindInfo): boolean {
+  return custom === undefined && kind !== 'PersistentVolumeClaim';
+}
+
+/** For other kinds: whether writing `object` would leave the stored value as it is. */
+export async function isStoredAs(
+  kind: KindInfo,
+  object: KubeObject,
+  { value, version }: KeyValue,
+): Promise<boolean> {
+  // Kubernetes stores a new claim without its phase, so the first update is always a write.
+  if (kind.custom === undefined) return version > 1 || !isCurrentValue(value);
+  const text = storedText(kind, await convertToStored(kind, object));
+  return deepEqual(parseExact(text), parseExact(textOf(value)));
+}
+
+/** Returns a stored value as a client reads it. */
+export async function readBack(kind: KindInfo, value: Uint8Array, revision: number): Promise<KubeObject> {
+  const kv = { key: bytesOf(''), value, createRevision: 0, modRevision: revision, version: 0, lease: 0n };
+  const [converted = kv] = await convertValues(kind, [kv]);
+  return decodeStored(kind, converted);
+}
+
+/** The answer to a dry run: the object as a client would read it after the write. */
+export async function asIfStored(kind: KindInfo, object: KubeObject): Promise<KubeObject> {
+  if (kind.custom === undefined) return object;
+  const read = await readBack(kind, encodeStored(kind, await convertToStored(kind, object)), 0);
+  read.metadata.resourceVersion = object.metadata.resourceVersion;
+  return read;
+}

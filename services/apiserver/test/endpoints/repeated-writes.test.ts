@@ -1,0 +1,66 @@
+import t from 'tap';
+import { readyServer } from '../harness.js';
+
+const core = '/api/v1/namespaces/default';
+const headers = { 'content-type': 'application/apply-patch+yaml' };
+
+t.test('writes that repeat or overlap others', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const apply = (fieldManager: string, collection: string, object: object) =>
+    call('PATCH', `${collection}/a`, {
+      headers,
+      query: { fieldManager },
+      body: { apiVersion: 'v1', metadata: { name: 'a' }, ...object },
+    });
+
+  await t.test('managers share an amount only in its stored spelling', async (t) => {
+    const limit = async (manager: string, cpu: unknown) => {
+      const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu } } }];
+      return (
+        await apply(manager, `${core}/podtemplates`, {
+          kind: 'PodTemplate',
+          template: { spec: { containers } },
+        })
+      ).code;
+    };
+    t.strictSame(
+      [await limit('a', 0.5), await limit('a', 0.5), await limit('b', 0.5), await limit('b', '500m')],
+      [201, 200, 409, 200],
+    );
+  });
+
+  await t.test('an empty list gives a NetworkPolicy a new generation each time', async (t) => {
+    const apiVersion = 'networking.k8s.io/v1';
+    const generations = [];
+    for (const spec of [{}, {}, { ingress: [] }, { ingress: [] }]) {
+      const answer = await apply('a', `/apis/${apiVersion}/namespaces/default/networkpolicies`, {
+        apiVersion,
+        kind: 'NetworkPolicy',
+        spec,
+      });
+      generations.push(answer.at('metadata.generation'));
+    }
+    t.strictSame(generations, [1, 1, 2, 3]);
+  });
+
+  await t.test('simultaneous applies of a new object all succeed', async (t) => {
+    const names = [...'abcdefghijklmnop'];
+    await Promise.all(
+      names.map((name) => apply(name, `${core}/configmaps`, { kind: 'ConfigMap', data: { [name]: '' } })),
+    );
+    t.same(
+      (await call('GET', `${core}/configmaps/a`)).at('data'),
+      Object.fromEntries(names.map((name) => [name, ''])),
+    );
+  });
+
+  await t.test('deletions honour a limit and a precondition in the query', async (t) => {
+    const secrets = `${core}/secrets`;
+    for (const name of 'ab') await call('POST', secrets, { body: { metadata: { name } } });
+    await call('DELETE', secrets, { query: { limit: '1' } });
+    t.equal((await call('DELETE', `${secrets}/b`, { query: { uid: 'other' } })).code, 409);
+    t.equal((await call('GET', secrets)).at('items.0.metadata.name'), 'b');
+  });
+});

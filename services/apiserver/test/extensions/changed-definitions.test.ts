@@ -1,0 +1,96 @@
+import t from 'tap';
+import { eventually, readyServer } from '../harness.js';
+import { collection, cronTab, cronTabs, definition, text } from './cron-tabs.js';
+
+const merge = { 'content-type': 'application/merge-patch+json' };
+const apply = { 'content-type': 'application/apply-patch+yaml' };
+const list = { type: 'array', maxItems: 9, items: text };
+
+t.test('a definition changes under stored objects', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const patch = (name: string, body: object) =>
+    call('PATCH', `${collection}/${name}`, { headers: merge, body });
+  const create = (name: string, spec: object) => call('POST', collection, { body: cronTab(name, spec) });
+  const applyAs = (fieldManager: string, path: string, body: object) =>
+    call('PATCH', path, { headers: apply, query: { fieldManager }, body });
+  let changes = 0;
+  /** A further version shows when the change is served. */
+  const define = async (properties: object) => {
+    changes += 1;
+    const schema = {
+      openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },
+    };
+    const marker = `v2alpha${changes}`;
+    const body = definition(
+      cronTabs,
+      ['v1', marker].map((name) => ({ name, served: true, storage: name === 'v1', schema })),
+    );
+    const answer = await applyAs(
+      'a',
+      `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${body.metadata.name}`,
+      body,
+    );
+    if (answer.code < 300)
+      await eventually(
+        'served',
+        async () => (await call('GET', collection.replace('v1', marker))).code === 200,
+      );
+    return answer;
+  };
+
+  await t.test('an empty patch stores new defaults and drops pruned fields', async (t) => {
+    await define({ a: text, b: text });
+    await create('forms', { a: 'old' });
+    await define({ b: { ...text, default: 'new' } });
+    await patch('forms', {});
+    await define({ a: text, b: text });
+    t.strictSame((await call('GET', `${collection}/forms`)).at('spec'), { b: 'new' });
+  });
+
+  await t.test('unchanged values may break new rules', async (t) => {
+    await define({ tags: list });
+    await create('rules', { tags: ['a', 'a'] });
+    const items = { ...text, 'x-kubernetes-validations': [{ rule: "self != 'a'" }] };
+    await define({ tags: { ...list, items, 'x-kubernetes-list-type': 'set' } });
+    t.match(await patch('rules', { metadata: { labels: { a: 'b' } } }), {
+      code: 200,
+      headers: { warning: /tags\[1\].*failed rule/ },
+    });
+    t.equal((await patch('rules', { spec: { tags: ['a'] } })).code, 422);
+    t.equal((await create('new', { tags: ['b', 'b'] })).code, 422);
+  });
+
+  await t.test('rules ignore the order of a set, and add to it without repetition', async (t) => {
+    const rules = [{ rule: 'self == oldSelf' }, { rule: 'size(self + self) == size(self)' }];
+    await define({ tags: { ...list, 'x-kubernetes-list-type': 'set', 'x-kubernetes-validations': rules } });
+    await create('order', { tags: ['a', 'b'] });
+    t.equal((await patch('order', { spec: { tags: ['b', 'a'] } })).code, 200);
+    t.equal((await patch('order', { spec: { tags: ['b', 'c'] } })).code, 422);
+  });
+
+  await t.test('the owner of an entry owns the map once it is atomic', async (t) => {
+    const map = { type: 'object', additionalProperties: text };
+    const set = (name: string) =>
+      applyAs(name, `${collection}/owners`, cronTab('owners', { map: { [name]: '' } }));
+    await define({ map });
+    await set('a');
+    await define({ map: { ...map, 'x-kubernetes-map-type': 'atomic' } });
+    t.equal((await set('b')).code, 409);
+  });
+
+  await t.test('formats, defaults and embedded objects are checked', async (t) => {
+    t.match((await define({ a: { ...text, format: 'colour' } })).headers.warning, 'unrecognized format');
+    const refused = await define({
+      a: { ...text, default: 'a', 'x-kubernetes-validations': [{ rule: "self != 'a'" }] },
+    });
+    t.match(refused.at('message'), /default: .*failed rule/);
+    await define({ a: { type: 'object', 'x-kubernetes-embedded-resource': true, properties: { b: text } } });
+    t.equal((await create('new', { a: { apiVersion: 'v1', kind: 1 } })).code, 400);
+    t.equal(
+      (await create('new', { a: { apiVersion: 'v1', kind: 'A', metadata: { name: 'a/b' } } })).code,
+      422,
+    );
+  });
+});

@@ -1,4 +1,5 @@
 import { parseQuantity } from '@kubelab/api';
+import { durationMs } from '@kubelab/world/duration';
 import { KubectlError } from './contract.js';
 
 /**
@@ -7,15 +8,6 @@ import { KubectlError } from './contract.js';
  * called DURATION, COUNT, NUMBER, SECONDS, LINES or PERCENT are checked at once.
  */
 export type Flag = string;
-
-const unitMs: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-};
 
 /** A command line, parsed by the rules of Go's pflag: flags may come anywhere, and `-it` is `-i -t`. */
 export class Arguments {
@@ -100,11 +92,9 @@ export class Arguments {
   durationMs(name: string): number | undefined {
     const value = this.all(name).at(-1);
     if (value === undefined) return undefined;
-    if (!/^[-+]?(0|((\d+(\.\d*)?|\.\d+)([num]?s|m|h))+)$/.test(value))
-      throw this.#invalid(name, 'a duration such as 30s');
-    const parts = [...value.matchAll(/([\d.]+)([a-z]+)/g)];
-    const sign = value.startsWith('-') ? -1 : 1;
-    return sign * parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (unitMs[unit] ?? 0), 0);
+    const ms = durationMs(value);
+    if (ms === undefined) throw this.#invalid(name, 'a duration such as 30s');
+    return ms;
   }
 
   #invalid(name: string, expected: string): KubectlError {

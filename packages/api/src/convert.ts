@@ -1,7 +1,7 @@
+import { autoscalerFromV1, autoscalerToV1 } from './autoscaler-v1.js';
 import type { ApiError, CustomKind, KindInfo, KubeObject } from './contract.js';
-import { isObject, type JsonObject } from './json/json.js';
+import type { JsonObject } from './json/json.js';
 import { groupVersionOf } from './kinds.js';
-import { cpuMetric } from './rules/conditions.js';
 import { apiError } from './status-errors.js';
 
 /**
@@ -51,127 +51,6 @@ function conversionOf(kind: KindInfo): Conversion {
   return found;
 }
 
-/** Kubernetes' annotations for fields that autoscaling/v1 lacks. */
-const annotationOf = {
-  metrics: 'autoscaling.alpha.kubernetes.io/metrics',
-  behavior: 'autoscaling.alpha.kubernetes.io/behavior',
-  currentMetrics: 'autoscaling.alpha.kubernetes.io/current-metrics',
-  conditions: 'autoscaling.alpha.kubernetes.io/conditions',
-} as const;
-
-const autoscalerV1: Conversion = {
-  fromStored: (object) => {
-    const spec = isObject(object.spec) ? { ...object.spec } : {};
-    const status = isObject(object.status) ? { ...object.status } : {};
-    const annotations: Record<string, string> = { ...object.metadata.annotations };
-    const metrics = Array.isArray(spec.metrics) ? spec.metrics : [];
-    const cpu = metrics.find(isCpuUtilization);
-    const others = metrics.filter((metric) => metric !== cpu);
-    saveInAnnotation(annotations, annotationOf.metrics, others.length === 0 ? undefined : others);
-    saveInAnnotation(annotations, annotationOf.behavior, spec.behavior);
-    const current = Array.isArray(status.currentMetrics) ? status.currentMetrics : [];
-    const currentCpu = current.find(isCpuUtilization);
-    const currentOthers = current.filter((metric) => metric !== currentCpu);
-    saveInAnnotation(
-      annotations,
-      annotationOf.currentMetrics,
-      currentOthers.length === 0 ? undefined : currentOthers,
-    );
-    saveInAnnotation(annotations, annotationOf.conditions, status.conditions);
-    delete spec.metrics;
-    delete spec.behavior;
-    delete status.currentMetrics;
-    delete status.conditions;
-    const target = cpu?.resource.target?.averageUtilization;
-    const now = currentCpu?.resource.current?.averageUtilization;
-    return {
-      ...object,
-      apiVersion: 'autoscaling/v1',
-      metadata: withAnnotations(object, annotations),
-      spec: { ...spec, ...(target === undefined ? {} : { targetCPUUtilizationPercentage: target }) },
-      status: { ...status, ...(now === undefined ? {} : { currentCPUUtilizationPercentage: now }) },
-    };
-  },
-  toStored: (object) => {
-    const { targetCPUUtilizationPercentage: target, ...spec } = isObject(object.spec) ? object.spec : {};
-    const { currentCPUUtilizationPercentage: now, ...status } = isObject(object.status) ? object.status : {};
-    const annotations: Record<string, string> = { ...object.metadata.annotations };
-    const others = takeFromAnnotation(annotations, annotationOf.metrics);
-    const behavior = takeFromAnnotation(annotations, annotationOf.behavior);
-    const currentOthers = takeFromAnnotation(annotations, annotationOf.currentMetrics);
-    const conditions = takeFromAnnotation(annotations, annotationOf.conditions);
-    const currentCpu = { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: now } } };
-    const cpu = typeof target === 'number' ? [cpuMetric(target)] : [];
-    const given = [...cpu, ...(Array.isArray(others) ? others : [])];
-    const metrics = given.length === 0 ? [cpuMetric()] : given;
-    const current = [
-      ...(now === undefined ? [] : [currentCpu]),
-      ...(Array.isArray(currentOthers) ? currentOthers : []),
-    ];
-    return {
-      ...object,
-      apiVersion: 'autoscaling/v2',
-      metadata: withAnnotations(object, annotations),
-      spec: {
-        ...spec,
-        metrics,
-        ...(behavior === undefined ? {} : { behavior }),
-      },
-      status: {
-        ...status,
-        ...(current.length === 0 ? {} : { currentMetrics: current }),
-        ...(conditions === undefined ? {} : { conditions }),
-      },
-    };
-  },
-};
-
-interface CpuMetric {
-  readonly resource: {
-    readonly target?: { readonly averageUtilization?: number };
-    readonly current?: { readonly averageUtilization?: number };
-  };
-}
-
-/** Whether the metric is CPU utilization, the only one that autoscaling/v1 supports. */
-function isCpuUtilization(metric: unknown): metric is CpuMetric {
-  if (!isObject(metric) || metric.type !== 'Resource' || !isObject(metric.resource)) return false;
-  const { name, target, current } = metric.resource;
-  const value = isObject(target) ? target : current;
-  return name === 'cpu' && isObject(value) && typeof value.averageUtilization === 'number';
-}
-
-function saveInAnnotation(annotations: Record<string, string>, key: string, value: unknown): void {
-  if (value === undefined) delete annotations[key];
-  else annotations[key] = JSON.stringify(value);
-}
-
-/**
- * Removes and returns a value from the annotations. A value that is not valid JSON did not come from a
- * conversion, so it stays.
- */
-function takeFromAnnotation(annotations: Record<string, string>, key: string): unknown {
-  const text = annotations[key];
-  if (text === undefined) return undefined;
-  const value = parsed(text);
-  if (value !== undefined) delete annotations[key];
-  return value;
-}
-
-function parsed(text: string): object | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    return undefined; // Not JSON: the annotation stays unchanged.
-  }
-}
-
-function withAnnotations(object: KubeObject, annotations: Record<string, string>): KubeObject['metadata'] {
-  const { annotations: _before, ...metadata } = object.metadata;
-  return Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations };
-}
-
 /** Fields with different names in core/v1 and events.k8s.io/v1. */
 const eventFields = [
   ['involvedObject', 'regarding'],
@@ -196,6 +75,6 @@ const events: Conversion = {
 };
 
 const conversions: Readonly<Record<string, Conversion>> = {
-  'autoscaling/v1 HorizontalPodAutoscaler': autoscalerV1,
+  'autoscaling/v1 HorizontalPodAutoscaler': { fromStored: autoscalerToV1, toStored: autoscalerFromV1 },
   'events.k8s.io/v1 Event': events,
 };

@@ -5,7 +5,8 @@ export { type Decoded, decodeAs, decodeObject } from './decode.js';
 export { applyDefaults, qosClass } from './defaults.js';
 export { fieldDescription, typeDescription } from './descriptions/index.js';
 export type * from './generated/types.js';
-export { goKindOf } from './go/decode-errors.js';
+export { base64Error, goKindOf, jsonTypeOf } from './go/decode-errors.js';
+export { jsonSyntaxError } from './go/json-syntax.js';
 export { jsonText, parseExact } from './json/exact-json.js';
 export { goJson } from './json/go-json.js';
 export * from './json/json.js';
@@ -70,8 +71,9 @@ export {
   withReservation,
 } from './shared/resource-claims.js';
 export * from './shared/streams.js';
-export { apiError, fieldErrors, isStatusReason, statusErrors } from './status-errors.js';
+export { apiError, fieldErrors, statusErrors } from './status-errors.js';
 export { isCaBundle } from './validate/client-config.js';
+export { reviewSelectorErrors } from './validate/cluster/reviews.js';
 export {
   annotationErrors,
   labelErrors,
@@ -108,6 +110,7 @@ export {
   standardIp,
 } from './values/ip.js';
 export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './values/names.js';
+export { type PemBlock, pemBlocks } from './values/pem.js';
 export {
   addQuantities,
   compareQuantities,
@@ -117,6 +120,7 @@ export {
   subtractQuantities,
 } from './values/quantity.js';
 export { compilePattern, programSize } from './values/regex.js';
+export { type CronFields, parseCron, ScheduleError } from './values/schedule.js';
 export { kubernetesVersion } from './version.js';
 export {
   inOwnFolderAnnotation,

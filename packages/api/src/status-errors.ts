@@ -53,10 +53,6 @@ export function apiError(
   });
 }
 
-export function isStatusReason(text: string): text is StatusReason {
-  return text !== '' && Object.hasOwn(codes, text);
-}
-
 function about(resource: Resource, name: string): Details {
   return {
     ...(name === '' ? {} : { name }),

@@ -112,7 +112,7 @@ t.test('JSON and protobuf forms of an object are equivalent, and nothing gets lo
     spec: {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
       maxReplicas: 3,
-      metrics: [cpu, pods],
+      metrics: [pods, cpu],
       behavior: { scaleUp: { stabilizationWindowSeconds: 5 } },
     },
     status: { desiredReplicas: 1, conditions: [{ type: 'AbleToScale', status: 'True' }] },
@@ -122,7 +122,9 @@ t.test('JSON and protobuf forms of an object are equivalent, and nothing gets lo
     apiVersion: 'autoscaling/v1',
     spec: { targetCPUUtilizationPercentage: 70, maxReplicas: 3 },
   });
-  t.same(JSON.parse(seen.metadata.annotations?.['autoscaling.alpha.kubernetes.io/metrics'] ?? ''), [pods]);
+  t.same(JSON.parse(seen.metadata.annotations?.['autoscaling.alpha.kubernetes.io/metrics'] ?? ''), [
+    { type: 'Pods', pods: { metricName: 'rps', targetAverageValue: '5' } },
+  ]);
   t.same(toStored(v1, seen), stored);
   const given = accepted(v1, {
     metadata: { name: 'x' },
@@ -133,7 +135,7 @@ t.test('JSON and protobuf forms of an object are equivalent, and nothing gets lo
     ...given,
     metadata: { ...given.metadata, annotations: { 'autoscaling.alpha.kubernetes.io/metrics': '{' } },
   };
-  t.same(toStored(v1, spoiled).metadata.annotations, { 'autoscaling.alpha.kubernetes.io/metrics': '{' });
+  t.same(toStored(v1, spoiled), toStored(v1, given));
 
   const core = form('', 'v1', 'Event');
   const own = form('events.k8s.io', 'v1', 'Event');

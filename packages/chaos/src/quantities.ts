@@ -1,14 +1,4 @@
-/** Parses `1500ms`, `30s`, `5m`, `1h` and `1m30s` into milliseconds. Returns undefined for other text. */
-export function parseDuration(text: string): number | undefined {
-  const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-  if (!/^[+-]?(\d+(\.\d+)?(ms|s|m|h))+$/.test(text)) return undefined;
-  const sign = text.startsWith('-') ? -1 : 1;
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)];
-  return (
-    sign *
-    parts.reduce((sum, [, number, unit]) => sum + Number(number) * (units[unit ?? ''] ?? Number.NaN), 0)
-  );
-}
+export { durationMs as parseDuration } from '@kubelab/world/duration';
 
 /** Formats a measured time for people: `891 ms`, `1.4 s`, `1m15s`. */
 export function humanDuration(ms: number): string {

@@ -1,6 +1,7 @@
 import {
   ApiError,
   isKubeObject,
+  isObject,
   jsonText,
   type KindInfo,
   type KubeObject,
@@ -214,7 +215,7 @@ export class KindClient<T extends KubeObject> {
   }
 
   #event(line: string, trace: Traceparent | undefined): TracedEvent<T> {
-    const value: unknown = JSON.parse(line);
+    const value = parseAnswer(line);
     if (!isEvent<T>(value)) throw statusErrors.internal('a watch event was not understood');
     if (value.type === 'ERROR') throw statusOf(value.object);
     if (value.type === 'BOOKMARK') return { trace, ...value };
@@ -316,7 +317,16 @@ async function send(transport: ApiTransport, request: ApiRequest): Promise<unkno
   const response = await transport.request(request);
   const text = decoder.decode(response.body);
   if (response.code >= 400) throw toApiError(response, text);
-  return JSON.parse(text);
+  return parseAnswer(text);
+}
+
+/** The server behind an aggregated API may send anything. */
+function parseAnswer(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw statusErrors.internal('the answer is not JSON');
+  }
 }
 
 function asScale(value: unknown): Scale {
@@ -361,12 +371,8 @@ function isStatus(value: unknown): value is Status {
 }
 
 function isEvent<T extends KubeObject>(value: unknown): value is WatchEvent<T> {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    typeof Reflect.get(value, 'type') === 'string' &&
-    typeof Reflect.get(value, 'object') === 'object'
-  );
+  if (!isObject(value) || typeof value.type !== 'string' || !isObject(value.object)) return false;
+  return value.type === 'ERROR' || isObject(value.object.metadata);
 }
 
 export function isNotFound(error: unknown): boolean {

@@ -21,7 +21,7 @@ const dayMs = 86_400_000;
  * Certificates are valid from one hour in the past, so that a peer whose clock is slow does not
  * reject a new one as "not yet valid".
  */
-export const backdateMs = 3_600_000;
+const backdateMs = 3_600_000;
 
 /** A certificate and its private key as PEM text, as stored on disk. */
 export interface AuthorityPem {

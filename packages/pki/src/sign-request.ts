@@ -11,7 +11,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
-import { type AuthorityPem, backdateMs, importKey, serialText } from './authority.js';
+import { type AuthorityPem, importKey, serialText } from './authority.js';
 import { type SubjectNames, subjectNames } from './subject.js';
 
 /** The contents of a PKCS #10 certificate request. */
@@ -88,6 +88,10 @@ const extendedUsages: Readonly<Record<string, string>> = {
   'server auth': ExtendedKeyUsage.serverAuth,
 };
 
+/** As in Kubernetes, a certificate is valid from five minutes ago. Only a short one gets that time on top. */
+const backdateMs = 300_000;
+const shortLifeMs = 8 * 3_600_000;
+
 /**
  * Issues a certificate with the subject, names and key of a request. It expires no later than the authority.
  */
@@ -108,7 +112,8 @@ export async function signRequest(
   const names = namesOf(request);
   const flags = options.usages.reduce((sum, usage) => sum | (keyUsages[usage] ?? 0), 0);
   const extended = options.usages.flatMap((usage) => extendedUsages[usage] ?? []);
-  const endMs = Math.min(options.nowMs + options.durationMs, issuer.notAfter.getTime());
+  const fromMs = options.durationMs < shortLifeMs ? options.nowMs : options.nowMs - backdateMs;
+  const endMs = Math.min(fromMs + options.durationMs, issuer.notAfter.getTime());
   const certificate = await X509CertificateGenerator.create({
     subject: request.subjectName,
     issuer: issuer.subjectName,
@@ -116,7 +121,7 @@ export async function signRequest(
     signingKey: await importKey(authority.keyPem),
     signingAlgorithm: { name: 'ECDSA', hash: 'SHA-256' },
     serialNumber: serialText(options.serialNumber),
-    notBefore: new Date(options.nowMs - Math.min(backdateMs, options.durationMs)),
+    notBefore: new Date(options.nowMs - backdateMs),
     notAfter: new Date(endMs),
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),

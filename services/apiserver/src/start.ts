@@ -15,7 +15,7 @@ import { ownTokenConfig, type TokenConfig, Tokens } from './auth/tokens/index.js
 import { AvailabilityMeter } from './availability/meter.js';
 import { slowRequests } from './availability/slow-requests.js';
 import { CustomResources } from './crd/custom-resources.js';
-import { type ClusterDialer, clusterDialer, webhookCaller } from './endpoints/cluster-dialer.js';
+import { type ClusterDialer, clusterDialer, openTarget } from './endpoints/cluster-dialer.js';
 import { GateMetrics } from './endpoints/monitoring/gate-metrics.js';
 import { healthChecks } from './endpoints/monitoring/health.js';
 import { ApiMetrics, lookedUpMetrics, meteredStore } from './endpoints/monitoring/metrics.js';
@@ -42,6 +42,7 @@ import { openStore, type StoreConfig } from './store-config.js';
 import { strategies } from './strategies.js';
 import { serveHttps } from './transport/https.adapter.js';
 import { wireService } from './transport/wire.js';
+import { WebhookConnections } from './webhook/webhook-caller.adapter.js';
 
 export interface ApiserverConfig extends ComponentConfig {
   /** Address for HTTPS, which kubectl and other clients use. */
@@ -159,7 +160,8 @@ function objectParts(
   parts: { storage: Storage; authorizer: Authorizer; services: ServiceAllocator; gates: GateMetrics },
 ) {
   const { storage, authorizer, services, gates } = parts;
-  const { defaultTolerationSeconds, callWebhook = webhookCaller((address) => dial(address)) } = config;
+  const webhooks = new WebhookConnections((address) => dial(address).then(openTarget));
+  const { defaultTolerationSeconds, callWebhook = webhooks.call } = config;
   const { log } = config.telemetry;
   const options: AdmissionOptions = {
     authorizer,
@@ -182,7 +184,7 @@ function objectParts(
     apiObjects,
     unrouted,
   });
-  return { apiObjects, custom, checks, dial };
+  return { apiObjects, custom, checks, dial, webhooks };
 }
 
 /** `boundAddress` returns the address of HTTPS. It is advertised if the configured port is 0. */
@@ -282,6 +284,7 @@ export async function serveApiserver(
     for (const part of [faults, ...background]) part.stop();
     await bootstrap.stop();
     await Promise.all([https.close(), wire.close()]);
+    objects.webhooks.close();
     storage.stop();
     await store.close();
   };

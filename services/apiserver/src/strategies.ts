@@ -1,4 +1,5 @@
 import { type KindInfo, namespaceKind } from '@kubelab/api';
+import { flowSchemaKind, priorityLevelKind } from './admission/kinds.js';
 import { apiServiceStrategy } from './aggregation/api-service-strategy.js';
 import { definitionStrategy } from './crd/definition-strategy.js';
 import { certificateStrategy } from './objects/strategies/certificate.js';
@@ -16,10 +17,12 @@ import {
   serviceAccountStrategy,
   storageClassStrategy,
 } from './objects/strategies/fields.js';
+import { fixedSpecStrategy, priorityClassStrategy } from './objects/strategies/fixed-objects.js';
 import { jobStrategy } from './objects/strategies/job.js';
 import { namespaceStrategy } from './objects/strategies/namespace.js';
 import { nodeStrategy } from './objects/strategies/node.js';
 import { podStrategy } from './objects/strategies/pod.js';
+import { secretStrategy } from './objects/strategies/secret.js';
 import type { ServiceAllocator } from './objects/strategies/service.js';
 import { defaultIpModes } from './objects/strategies/service-type.js';
 import { volumeStrategy } from './objects/strategies/volume.js';
@@ -52,6 +55,12 @@ export function strategies(parts: {
     'resource.k8s.io/DeviceClass': deviceClassStrategy,
     'resource.k8s.io/ResourceClaim': resourceClaimStrategy(findNamespace),
     'resource.k8s.io/ResourceClaimTemplate': claimTemplateStrategy(findNamespace),
+    '/Secret': secretStrategy,
+    'flowcontrol.apiserver.k8s.io/FlowSchema': fixedSpecStrategy(flowSchemaKind, ['exempt', 'catch-all']),
+    'flowcontrol.apiserver.k8s.io/PriorityLevelConfiguration': fixedSpecStrategy(priorityLevelKind, [
+      'catch-all',
+    ]),
+    'scheduling.k8s.io/PriorityClass': priorityClassStrategy,
     'storage.k8s.io/CSIDriver': csiDriverStrategy,
     'storage.k8s.io/StorageClass': storageClassStrategy,
     '/Service': {

@@ -1,4 +1,11 @@
+import { createAuthority } from '@kubelab/pki';
 import { commonName, requestFor } from './auth/certificate-requests.js';
+
+const { certPem } = await createAuthority('sample', {
+  nowMs: Date.UTC(2026, 0),
+  days: 1,
+  serialNumber: Uint8Array.of(1),
+});
 
 /** A typical object of a kind, optionally with a status and the cells of its table row in kubectl. */
 export interface Sample {
@@ -210,7 +217,7 @@ export const samples: Readonly<Record<string, Sample>> = {
       usages: ['client auth'],
       expirationSeconds: 3600,
     },
-    status: { certificate: btoa('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n') },
+    status: { certificate: btoa(certPem) },
     cells: ['sample', /./, 'example.com/signer', 'kubernetes-admin', '60m', 'Pending,Issued'],
   },
   Lease: { headers: 'Name Holder Age', spec: { holderIdentity: 'me' }, cells: ['sample', 'me'] },

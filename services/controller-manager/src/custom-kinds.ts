@@ -4,6 +4,7 @@ import {
   definitionKind,
   type KindInfo,
 } from '@kubelab/api';
+import { aggregatedKinds, type KindHandlers } from './aggregated-kinds.js';
 import type { ControllerContext } from './controller.js';
 
 const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
@@ -44,23 +45,23 @@ export function customKinds(context: ControllerContext): KindInfo[] {
     .flatMap((definition) => customKind(definition) ?? []);
 }
 
-/** Finds the kind of an owner or dependent, whatever version its reference names. */
+/** Finds the custom or aggregated kind of an owner or dependent, whatever version its reference names. */
 export function findCustomKind(
   context: ControllerContext,
   group: string,
   kind: string,
 ): KindInfo | undefined {
-  return customKinds(context).find((info) => info.group === group && info.kind === kind);
+  return [...customKinds(context), ...aggregatedKinds(context).kinds].find(
+    (info) => info.group === group && info.kind === kind,
+  );
 }
 
 /**
- * Reports custom kinds that appear and disappear. If the served version of a definition changes, its
- * kind disappears and appears again.
+ * Reports custom and aggregated kinds that appear and disappear. If the served version of a definition
+ * changes, its kind disappears and appears again.
  */
-export function followCustomKinds(
-  context: ControllerContext,
-  handlers: { came(kind: KindInfo): void; went(kind: KindInfo): void },
-): void {
+export function followCustomKinds(context: ControllerContext, handlers: KindHandlers): void {
+  aggregatedKinds(context).follow(handlers);
   const known = new Map<string, KindInfo>();
   const leave = (name: string) => {
     const kind = known.get(name);

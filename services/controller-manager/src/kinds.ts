@@ -15,3 +15,4 @@ export const certificateRequestKind = knownKind('certificates.k8s.io', 'v1', 'Ce
 export const attributesClassKind = knownKind('storage.k8s.io', 'v1', 'VolumeAttributesClass');
 export const resourceClaimKind = knownKind('resource.k8s.io', 'v1', 'ResourceClaim');
 export const claimTemplateKind = knownKind('resource.k8s.io', 'v1', 'ResourceClaimTemplate');
+export const apiServiceKind = knownKind('apiregistration.k8s.io', 'v1', 'APIService');

@@ -65,6 +65,7 @@ t.test(
     const signedMs = Date.parse(certificate.validTo) - 3_600_000;
     const createdMs = Date.parse(metadata.creationTimestamp ?? '');
     t.ok(createdMs <= signedMs && signedMs <= cluster.world.clock.nowMs(), 'an hour, as asked');
+    t.equal(signedMs - Date.parse(certificate.validFrom), 300_000, 'backdated by five minutes');
     await cluster.create(
       certificateRequestKind,
       request('person', await pemFor('ann', 'dev'), 'kube-apiserver-client'),

@@ -162,3 +162,23 @@ t.test("a daemon's tolerations replace equal ones of the template, and keep the 
     t.strictSame([tolerations.slice(0, 4), tolerations.length], [[forever, ...others], count]);
   }
 });
+
+t.test(
+  'a node with two pods counts as its older one, and within a second as the first by name',
+  async (t) => {
+    for (const [created, numberReady] of [
+      [-99, 2],
+      [-100, 1],
+    ] as const) {
+      const fresh = daemon('a-new', 'Running', { creationTimestamp: second(created) });
+      const scene = sceneOf(
+        { updateStrategy: { rollingUpdate: surge } },
+        daemon('a-old'),
+        fresh,
+        daemon('b-old'),
+      );
+      await scene.run();
+      t.match(scene.status, { numberReady, numberUnavailable: 2 - numberReady });
+    }
+  },
+);

@@ -227,3 +227,25 @@ t.test('a set that cannot be created is reported, and an empty one causes no Eve
   t.strictSame(await scene.run(10), ['POST replicasets']);
   t.match(scene.events.join('\n'), /^ReplicaSetCreateError: .*quota$/);
 });
+
+t.test('an annotation rolls a Deployment back', async (t) => {
+  const first = newSet(deployment({ replicas: 0, template: templateOf('old') }), []);
+  const latest = newSet(deployment({ replicas: 0 }), [first]);
+  for (const [revision, image, event] of [
+    ['0', 'old', 'to revision 1'],
+    ['2', 'new', 'the same template'],
+    ['3', 'new', 'Unable to find'],
+  ] as const) {
+    const annotations = { 'deprecated.deployment.rollback.to': revision };
+    const scene = new Scene(
+      deploymentController,
+      deployment({ replicas: 0 }, {}, { annotations }),
+      first,
+      latest,
+    );
+    t.strictSame(await scene.run(), ['PUT deployments/web']);
+    t.match(scene.written('deployments/web'), { spec: { template: templateOf(image) } });
+    t.strictSame(scene.written('deployments/web')?.metadata.annotations, {});
+    t.match(scene.events, [event]);
+  }
+});

@@ -12,6 +12,7 @@ import {
   nodeKind,
   type ReplicaSet,
   replicaSetKind,
+  serviceKind,
   statusErrors,
 } from '@kubelab/api';
 import { renewNodeLease } from '@kubelab/client';
@@ -300,6 +301,19 @@ t.test('a custom kind that is removed meanwhile does not hold its namespace', as
   await cluster.delete(namespaceKind, 'team');
   await cluster.until('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
   t.same([lists, cluster.errors], [3, []]);
+});
+
+t.test("the system's namespaces and Service return after their deletion", async (t) => {
+  const cluster = await TestCluster.start(t, { controllers: ['namespace'] });
+  for (const [kind, name] of [
+    [serviceKind, 'kubernetes'],
+    [namespaceKind, 'kube-node-lease'],
+  ] as const) {
+    const { uid } = (await cluster.get(kind, name)).metadata;
+    await cluster.delete(kind, name);
+    await cluster.advance(6_000);
+    t.not((await cluster.get(kind, name)).metadata.uid, uid);
+  }
 });
 
 t.test('--controllers: all, some, all but some; unknown names are refused', async (t) => {

@@ -25,6 +25,8 @@ export class Scene {
   readonly steps: Step[] = [];
   /** Writes that begin with a key, such as `POST pods`, fail with its error. */
   readonly refusals = new Map<string, ApiError>();
+  /** Answers to reads and deletions by path, for APIs that are not built in. */
+  readonly answers = new Map<string, object>();
   readonly #simulation = createSimulation({ seed: 1, startMs });
   readonly #world = this.#simulation.world('controller-manager');
   readonly #api = new MemoryApi();
@@ -80,14 +82,21 @@ export class Scene {
     return this.#api.events.map(({ reason, message }) => `${reason}: ${message}`);
   }
 
+  async #read(request: ApiRequest) {
+    const answer = this.answers.get(request.path);
+    return answer === undefined
+      ? this.#api.request(request)
+      : { code: 200, headers: {}, body: Buffer.from(JSON.stringify(answer)) };
+  }
+
   async #answer(request: ApiRequest) {
     const { method, path } = request;
-    if (method === 'GET') return this.#api.request(request);
+    if (method === 'GET') return this.#read(request);
     const target = `${method} ${path.replace(/^.*?\/v1\/(namespaces\/[^/]+\/)?/, '')}`;
     const body: KubeObject = JSON.parse(new TextDecoder().decode(request.body));
     this.#writes.push({ target, body });
     for (const [start, error] of this.refusals) if (target.startsWith(start)) throw error;
-    if (method === 'PATCH' || method === 'DELETE') return this.#api.request({ method: 'GET', path });
+    if (method === 'PATCH' || method === 'DELETE') return this.#read({ method: 'GET', path });
     const stored = { ...body, metadata: { ...body.metadata, resourceVersion: '1000' } };
     return { code: 200, headers: {}, body: Buffer.from(JSON.stringify(stored)) };
   }

@@ -1,10 +1,11 @@
 import { FlagError, runComponent } from '@kubelab/component';
 import type { Address, World } from '@kubelab/world';
+import { periodMs } from '@kubelab/world/duration';
 import { startGuardedMember } from './backup/guarded-start.js';
 import type { Backend } from './mvcc/backend.js';
 import { initialClusterTokenDefault } from './server/bootstrap/new-cluster.js';
 import { serverDefaults } from './server/bootstrap/open-state.js';
-import { readAutoCompaction, readDuration } from './server/requests/auto-compaction.js';
+import { readAutoCompaction } from './server/requests/auto-compaction.js';
 
 void runComponent({
   component: 'etcd-raft',
@@ -138,7 +139,7 @@ function oneAddress(flag: string, addresses: readonly Address[]): Address | unde
 }
 
 function duration(flag: string, text: string): number {
-  const ms = readDuration(text);
+  const ms = periodMs(text);
   if (ms === undefined || ms <= 0) throw new Error(`--${flag} is a time such as 10s or 10m, not '${text}'`);
   return ms;
 }

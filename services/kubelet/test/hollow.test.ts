@@ -2,13 +2,14 @@ import type { Node, Pod } from '@kubelab/api';
 import { Client, EventRecorder } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation, type Simulation, type World } from '@kubelab/world';
+import { periodMs } from '@kubelab/world/duration';
 import t from 'tap';
 import { boundedTransport } from '../src/hollow/bounded-transport.js';
 import { HollowNodes, hollowNodeSpecs } from '../src/hollow/hollow-nodes.js';
 import { HollowPods } from '../src/hollow/hollow-pods.js';
 import { podRulesConfigMap } from '../src/hollow/rule-source.js';
 import { Backoff } from '../src/pod/containers/backoff.js';
-import { lifeOf, parseDuration } from '../src/runtime/hollow/life.js';
+import { lifeOf } from '../src/runtime/hollow/life.js';
 import { TimingWheel } from '../src/runtime/hollow/timing-wheel.js';
 import { PodApi } from './pod-api.js';
 
@@ -96,8 +97,8 @@ const readyOf = (pod: Pod | undefined) =>
 
 t.test('durations, and the behaviour of hollow pods from annotations', async (t) => {
   const durations = { '250ms': 250, '1m30s': 90_000, '1.5s': 1_500, '0': 0, '1h': 3_600_000 };
-  for (const [text, ms] of Object.entries(durations)) t.equal(parseDuration(text), ms, text);
-  for (const text of ['', '5', 's', '5s x', '-1s']) t.equal(parseDuration(text), undefined, text);
+  for (const [text, ms] of Object.entries(durations)) t.equal(periodMs(text), ms, text);
+  for (const text of ['', '5', 's', '5s x', '-1s']) t.equal(periodMs(text), undefined, text);
   const forever = { runMs: Number.POSITIVE_INFINITY, exitCode: 0, readyMs: 0, stopMs: 0 };
   t.match(lifeOf({}, 'main', 0), forever);
   const annotations = {

@@ -21,6 +21,12 @@ export function compileDeviceSelector(source: string): CelProgram {
   return new CelEnvironment({ variables: { device: structOf(typeName, new Map(fields)) } }).compile(source);
 }
 
+/** The sizes of a device's fields are not declared. An estimate that depends on them is huge, and ignored. */
+export function isTooComplex(selector: CelProgram): boolean {
+  const { max } = selector.estimate();
+  return max > costMax && max < Number.MAX_SAFE_INTEGER;
+}
+
 /** Throws EvaluationError or BudgetError. */
 export function selectsDevice(selector: CelProgram, driver: string, device: Device): boolean {
   const entries = Object.entries<Value>({

@@ -3,7 +3,7 @@
  */
 
 export type { Attributes, Decision, ResourceAttributes } from '../shared/authorization.js';
-export { compileDeviceSelector, selectsDevice } from './devices.js';
+export { compileDeviceSelector, isTooComplex, selectsDevice } from './devices.js';
 export {
   type Budget,
   budgetOf,

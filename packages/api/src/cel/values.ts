@@ -1,3 +1,4 @@
+import { durationNanos } from '@kubelab/world/duration';
 import { jsonText } from '../json/exact-json.js';
 import { getField, isObject } from '../json/json.js';
 import { type Type, types } from './types.js';
@@ -348,33 +349,14 @@ export function lengthOf(text: string): number {
 }
 
 const second = 1_000_000_000n;
-const unitNanos: Readonly<Record<string, bigint>> = {
-  h: 3600n * second,
-  m: 60n * second,
-  s: second,
-  ms: 1_000_000n,
-  us: 1_000n,
-  '\u00b5s': 1_000n,
-  '\u03bcs': 1_000n,
-  ns: 1n,
-};
 /** Go's durations have 64 bits. */
 const durationNanosMax = 2n ** 63n - 1n;
 
 /** Parses Go's notation, such as `1h30m` or `-1.5s`. */
 export function parseDuration(text: string): Duration {
-  const invalid = () => new EvaluationError(`time: invalid duration ${JSON.stringify(text)}`);
-  const [, sign = '', rest = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
-  if (rest === '0') return new Duration(0n);
-  if (!/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(rest)) throw invalid();
-  let nanos = 0n;
-  for (const [, whole = '', fraction = '', unit = ''] of rest.matchAll(/(\d*)\.?(\d*)([^\d.]+)/g)) {
-    const size = unitNanos[unit] ?? 0n;
-    const digits = fraction.slice(0, 18);
-    nanos += BigInt(whole === '' ? 0 : whole) * size;
-    if (digits !== '') nanos += (BigInt(digits) * size) / 10n ** BigInt(digits.length);
-  }
-  return durationOf(sign === '-' ? -nanos : nanos);
+  const nanos = durationNanos(text);
+  if (typeof nanos === 'string') throw new EvaluationError(nanos);
+  return new Duration(nanos);
 }
 
 const longUnits: readonly (readonly [pattern: RegExp, nanos: bigint])[] = [

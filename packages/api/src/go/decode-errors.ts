@@ -72,7 +72,8 @@ export function base64Error(text: string): string {
 const quantityForm = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';
 
 export function quantityError(text: string): string {
-  return /^(?=.)[+-]?\d*(\.\d*)?([eEinumkKMGTP]+[-+]?\d*)?$/.test(text)
+  if (/^[+-]?\.?([PE]i|[eE]-\d+)$/.test(text)) return 'unable to parse numeric part of quantity';
+  return /^(?=.)[+-]?\d*(\.\d*)?(([eEinumkKMGTP]+[-+]?|[-+])\d*)?$/.test(text)
     ? "unable to parse quantity's suffix"
     : `quantities must match the regular expression '${quantityForm}'`;
 }

@@ -1,7 +1,7 @@
 import type { KindInfo, KubeObject } from '../contract.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
 import { type FieldType, objectType } from '../schema.js';
-import { roundUpToMilli } from '../values/quantity.js';
+import { roundUp } from '../values/quantity.js';
 
 const roundingGroups = ['', 'apps', 'batch'];
 
@@ -27,7 +27,7 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
   const found = fineAmounts(type, object.spec === old?.spec ? { ...object, spec: undefined } : object, []);
   if (found.length === 0) return;
   const stored = new Set(fineAmounts(type, old, []).map(({ text }) => text));
-  for (const { list, name, text } of found) if (!stored.has(text)) setField(list, name, roundUpToMilli(text));
+  for (const { list, name, text } of found) if (!stored.has(text)) setField(list, name, roundUp(text, '1m'));
 }
 
 /** Adds to `found`, and returns it. */
@@ -42,7 +42,7 @@ function fineAmounts(type: FieldType | undefined, value: unknown, found: FineAmo
         fineAmounts(fields.get(name)?.type, value[name], found);
   } else if (type?.is === 'map' && type.of.is === 'scalar' && type.of.scalar === 'quantity') {
     for (const [name, text] of Object.entries(value))
-      if (typeof text === 'string' && roundUpToMilli(text) !== text) found.push({ list: value, name, text });
+      if (typeof text === 'string' && roundUp(text, '1m') !== text) found.push({ list: value, name, text });
   }
   return found;
 }

@@ -1,3 +1,4 @@
+import { durationMs } from '@kubelab/world/duration';
 import { getField } from '../json/json.js';
 import { isIP, parseCidr, standardCidr, standardIp } from '../values/ip.js';
 
@@ -67,7 +68,7 @@ function isDate(text: string): boolean {
 /** A duration of Go, or any text that contains a number with a unit: `1h30m`, `in 3 days`. */
 function isDuration(text: string): boolean {
   return (
-    /^[-+]?(0|((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+)$/.test(text) ||
+    durationMs(text) !== undefined ||
     /\d\s*(nano|micro|milli|sec|min|hour|day|week|([nuµm]?s|[mhdw]|hr|wk)(?![a-zµ]))/i.test(text)
   );
 }

@@ -1,4 +1,5 @@
 import type { KindInfo, KubeObject } from '../contract.js';
+import { qosClass } from '../defaults.js';
 import type {
   Container,
   PersistentVolumeClaim,
@@ -12,7 +13,7 @@ import type {
 } from '../generated/types.js';
 import { getField } from '../json/json.js';
 import { qualifiedResource } from '../kinds.js';
-import { addQuantities, compareQuantities, subtractQuantities } from '../values/quantity.js';
+import { addQuantities, compareQuantities, roundUp, subtractQuantities } from '../values/quantity.js';
 import { attributesClassesOf } from '../volumes/pod-claims.js';
 
 /**
@@ -49,7 +50,8 @@ const isResourceClaim = (kind: KindInfo) => qualifiedResource(kind) === 'resourc
 
 /** Whether a resource of a quota applies to a kind. */
 export function countedBy(resource: string, kind: KindInfo): boolean {
-  if (resource === countName(kind)) return true;
+  // Quotas ignore Events.
+  if (resource === countName(kind)) return !/^count\/events(\.events\.k8s\.io)?$/.test(resource);
   if (kind.group !== '') return isResourceClaim(kind) && resource.endsWith(deviceClassSuffix);
   switch (kind.resource) {
     case 'pods':
@@ -68,8 +70,8 @@ export function countedBy(resource: string, kind: KindInfo): boolean {
 }
 
 function isPodResource(resource: string): boolean {
-  if (['pods', 'cpu', 'memory', 'ephemeral-storage'].includes(resource)) return true;
-  if (resource.startsWith('hugepages-') || resource.startsWith('limits.')) return true;
+  if (/^(limits\.)?(cpu|memory|ephemeral-storage)$/.test(resource)) return true;
+  if (resource === 'pods' || resource.startsWith('hugepages-')) return true;
   return resource.startsWith('requests.') && resource !== 'requests.storage';
 }
 
@@ -121,7 +123,8 @@ function podUsage({ metadata, spec, status }: Pod, nowMs: number): Resources {
     const plain = ['cpu', 'memory', 'ephemeral-storage'].includes(name) || name.startsWith('hugepages-');
     if (plain) used[name] = value;
   }
-  for (const [name, value] of Object.entries(podResources(spec, 'limits'))) used[`limits.${name}`] = value;
+  for (const [name, value] of Object.entries(podResources(spec, 'limits')))
+    if (isPodResource(`limits.${name}`)) used[`limits.${name}`] = value;
   return used;
 }
 
@@ -137,10 +140,12 @@ function hasPodLevelResources({ resources }: PodSpec): boolean {
 /** Returns the resources that a pod needs. Amounts in `spec.resources` replace those of the containers. */
 export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
   const own = Object.entries(spec.resources?.[which] ?? {}).filter(([name]) => isPodLevelResource(name));
-  return addResources(
-    { ...containerResources(spec, which), ...Object.fromEntries(own) },
-    spec.overhead ?? {},
+  const amounts = { ...containerResources(spec, which), ...Object.fromEntries(own) };
+  // A resource without a limit stays unlimited.
+  const overhead = Object.entries(spec.overhead ?? {}).filter(
+    ([name]) => which === 'requests' || Object.hasOwn(amounts, name),
   );
+  return addResources(amounts, Object.fromEntries(overhead));
 }
 
 /**
@@ -190,7 +195,7 @@ function claimUsage({ metadata, spec, status }: PersistentVolumeClaim): Resource
   const asked = spec?.resources?.requests?.storage ?? '0';
   const given = status?.allocatedResources?.storage ?? '0';
   // While a claim is being reduced, it still counts with its allocated size (KEP-1790).
-  const storage = compareQuantities(given, asked) > 0 ? given : asked;
+  const storage = roundUp(compareQuantities(given, asked) > 0 ? given : asked, '1');
   const named = metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName;
   const plain = { persistentvolumeclaims: '1', 'requests.storage': storage };
   if ((named ?? '') === '') return plain;
@@ -241,9 +246,9 @@ function podInScope(scope: ScopedResourceSelectorRequirement, spec: PodSpec): bo
     case 'NotTerminating':
       return (spec.activeDeadlineSeconds ?? -1) < 0;
     case 'BestEffort':
-      return isBestEffort(spec);
+      return qosClass(spec) === 'BestEffort';
     case 'NotBestEffort':
-      return !isBestEffort(spec);
+      return qosClass(spec) !== 'BestEffort';
     case 'CrossNamespacePodAffinity':
       return reachesOtherNamespaces(spec);
     case 'PriorityClass':
@@ -251,14 +256,6 @@ function podInScope(scope: ScopedResourceSelectorRequirement, spec: PodSpec): bo
     default:
       return false;
   }
-}
-
-function isBestEffort(spec: PodSpec): boolean {
-  return [spec, ...spec.containers, ...(spec.initContainers ?? [])].every(({ resources }) =>
-    [resources?.limits, resources?.requests].every(
-      (list) => list?.cpu === undefined && list?.memory === undefined,
-    ),
-  );
 }
 
 function reachesOtherNamespaces({ affinity }: PodSpec): boolean {

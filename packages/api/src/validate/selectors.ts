@@ -22,7 +22,7 @@ export function checkSelector(selector: Cursor<LabelSelector>): boolean {
   });
 }
 
-function checkOperator(requirement: Cursor<LabelSelectorRequirement>): void {
+export function checkOperator(requirement: Cursor<LabelSelectorRequirement>): void {
   const { operator } = requirement.fields;
   if (operator === 'In' || operator === 'NotIn')
     requirement.need('values', "must be specified when `operator` is 'In' or 'NotIn'");

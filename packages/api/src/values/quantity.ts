@@ -6,11 +6,11 @@ export interface Quantity {
   readonly text: string;
 }
 
-const form = /^([+-]?)(\d+\.?\d*|\.\d+)(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)|[eE]([+-]?\d{1,2}))?$/;
+const form = /^([+-]?)(\d*(?:\.\d*)?)(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)|[eE]([+-]?0*\d{1,2}))?$/;
 /** Longer texts are rejected. */
 const textLengthMax = 64;
 const nano = 1_000_000_000n;
-/** Larger amounts are reduced to 2^63 - 1 units. */
+/** Larger amounts with a binary suffix are reduced to 2^63 - 1 units. */
 const nanosMax = (2n ** 63n - 1n) * nano;
 const decimal: Readonly<Record<string, number>> = {
   n: -9,
@@ -46,6 +46,9 @@ function parseUncached(input: string): Quantity | undefined {
   if (match === null) return undefined;
   const [, sign, digits = '0', suffix = '', exponent] = match;
   const [whole = '0', fraction = ''] = digits.split('.');
+  // `Mi` alone is zero, as from a template without a value. Kubernetes refuses that only for extreme units.
+  if (whole + fraction === '' && (input === '' || /^[PE]i$/.test(suffix) || Number(exponent) < -9))
+    return undefined;
   const unscaled = BigInt(`${whole === '' ? '0' : whole}${fraction}`);
   const isBinary = binary.includes(suffix);
   const power = (exponent === undefined ? (decimal[suffix] ?? 0) : Number(exponent)) - fraction.length + 9;
@@ -54,7 +57,7 @@ function parseUncached(input: string): Quantity | undefined {
   // Like in Kubernetes, amounts are rounded up to a billionth.
   const divisor = power < 0 ? 10n ** BigInt(-power) : 1n;
   const exact = power >= 0 ? scaled * 10n ** BigInt(power) : (scaled + divisor - 1n) / divisor;
-  const magnitude = exact > nanosMax ? nanosMax : exact;
+  const magnitude = isBinary && exact > nanosMax ? nanosMax : exact;
   const nanos = sign === '-' ? -magnitude : magnitude;
   if (isBinary) return binaryQuantity(nanos);
   return { nanos, text: exponent === undefined ? decimalText(nanos) : exponentText(nanos) };
@@ -131,11 +134,11 @@ function combined(a: string, b: string, sign: bigint): string {
   return form.endsWith('i') ? binaryQuantity(nanos).text : decimalText(nanos);
 }
 
-/** Rounds away from zero to whole thousandths: `100u` -> `1m`. */
-export function roundUpToMilli(text: string): string {
-  const milli = 1_000_000n;
+/** Rounds away from zero to a multiple of the unit: `100u` -> `1m`. */
+export function roundUp(text: string, unit: '1m' | '1'): string {
+  const step = unit === '1' ? nano : 1_000_000n;
   const nanos = parseQuantity(text)?.nanos ?? 0n;
-  if (nanos % milli === 0n) return text;
-  const rounded = (nanos / milli + (nanos < 0n ? -1n : 1n)) * milli;
+  if (nanos % step === 0n) return text;
+  const rounded = (nanos / step + (nanos < 0n ? -1n : 1n)) * step;
   return text.includes('e') ? exponentText(rounded) : decimalText(rounded);
 }

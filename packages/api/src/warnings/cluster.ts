@@ -1,5 +1,5 @@
 import type { Node, RuntimeClass, Secret, ServiceAccount } from '../generated/types.js';
-import { pemTypes } from '../validate/cluster/certificates.js';
+import { pemBlocks } from '../values/pem.js';
 import type { Warner } from './contract.js';
 import { cidrWarnings } from './network.js';
 import { labelWarnings } from './node-labels.js';
@@ -25,12 +25,31 @@ export const serviceAccountWarner: Warner<ServiceAccount> = {
 export const secretWarner: Warner<Secret> = {
   *warnings({ fields: { type, data } }) {
     if (type !== 'kubernetes.io/tls') return;
-    if (pemTypes(data?.['tls.crt'] ?? '').length === 0)
-      yield 'tls: failed to find any PEM data in certificate input';
-    else if (pemTypes(data?.['tls.key'] ?? '').length === 0)
-      yield 'tls: failed to find any PEM data in key input';
+    const typesIn = (key: string) => pemBlocks(data?.[key] ?? '').map((block) => block.type);
+    const fault = missingCertificate(typesIn('tls.crt')) ?? missingKey(typesIn('tls.key'));
+    if (fault !== undefined) yield `tls: ${fault}`;
   },
 };
+
+const isKey = (type: string) => type.endsWith('PRIVATE KEY');
+const skipped = (types: readonly string[]) =>
+  `after skipping PEM blocks of the following types: [${types.join(' ')}]`;
+
+function missingCertificate(types: readonly string[]): string | undefined {
+  if (types.includes('CERTIFICATE')) return undefined;
+  if (types.length === 0) return 'failed to find any PEM data in certificate input';
+  return types.length === 1 && types.some(isKey)
+    ? 'failed to find certificate PEM data in certificate input, but did find a private key; PEM inputs may have been switched'
+    : `failed to find "CERTIFICATE" PEM block in certificate input ${skipped(types)}`;
+}
+
+function missingKey(types: readonly string[]): string | undefined {
+  if (types.some(isKey)) return undefined;
+  if (types.length === 0) return 'failed to find any PEM data in key input';
+  return types.join() === 'CERTIFICATE'
+    ? 'found a certificate rather than a key in the PEM for the private key'
+    : `failed to find PEM block with type ending in "PRIVATE KEY" in key input ${skipped(types)}`;
+}
 
 export const runtimeClassWarner: Warner<RuntimeClass> = {
   warnings(object) {

@@ -22,7 +22,9 @@ const definition = {
   names: { plural: 'xs', kind: 'X' },
   versions: [version],
 };
-const csr = Buffer.from('-----BEGIN CERTIFICATE REQUEST-----\nAA==\n').toString('base64');
+const csr = Buffer.from(
+  '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n',
+).toString('base64');
 const volume = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
 const path = (more: object) => ({
   rules: [

@@ -90,8 +90,7 @@ export type Admitted = void | 'again';
 
 export interface AdmissionOptions {
   readonly authorizer: Authorizer;
-  /** Calls webhooks. The default uses HTTPS. */
-  readonly callWebhook?: WebhookCaller | undefined;
+  readonly callWebhook: WebhookCaller;
   /** Finds kinds of custom resources, which policies may use as parameters. */
   readonly customKind?: (group: string, version: string, kind: string) => KindInfo | undefined;
   /** Everything that is served, to find the versions of a resource. */

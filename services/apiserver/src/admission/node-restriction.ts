@@ -1,5 +1,6 @@
 import {
   type ApiError,
+  type CertificateSigningRequest,
   deepEqual,
   type KindInfo,
   type KubeObject,
@@ -112,6 +113,8 @@ function restrictPod(node: string, graph: NodeGraph, write: NodeWrite, refuse: R
     return;
   }
   const old = (write.old ?? write.object) as Pod;
+  if (write.subresource === '')
+    throw refuse(`unexpected operation "UPDATE", node "${node}" can only create and delete mirror pods`);
   if (write.subresource !== undefined && write.subresource !== 'status')
     throw refuse(
       `unexpected pod subresource "${write.subresource}", only 'status' and 'eviction' are allowed`,
@@ -148,15 +151,54 @@ function restrictMirrorPod(node: string, graph: NodeGraph, pod: Pod, refuse: Ref
   const uid = graph.node(node)?.metadata.uid;
   if (uid === undefined) throw statusErrors.notFound(nodeKind, node);
   if (owner.uid !== uid) throw refuse(`node ${node} UID mismatch: expected ${owner.uid} got ${uid}`);
+  const referenced = firstReference(pod);
+  if (referenced !== undefined)
+    throw refuse(`node "${node}" can not create pods that reference ${referenced}`);
+}
+
+/** Names a resource to which the pod refers. */
+function firstReference(pod: Pod): string | undefined {
   const named = namedBy(pod).map((reference) => reference.split('/')[0]);
-  const texts = [
-    ['serviceaccounts', 'a service account'],
-    ['secrets', 'secrets'],
-    ['configmaps', 'configmaps'],
-    ['persistentvolumeclaims', 'persistentvolumeclaims'],
-  ] as const;
-  for (const [vertex, what] of texts)
-    if (named.includes(vertex)) throw refuse(`node "${node}" can not create pods that reference ${what}`);
+  const ofVolumes = (pod.spec?.volumes ?? []).map(
+    ({ csi, glusterfs, persistentVolumeClaim, ephemeral }) =>
+      (csi && 'csidrivers (via CSI volumes)') ??
+      (glusterfs && 'endpoints (via glusterFS volumes)') ??
+      (persistentVolumeClaim && 'persistentvolumeclaims') ??
+      (ephemeral && 'persistentvolumeclaims (via ephemeral volumes)'),
+  );
+  return (
+    ['serviceaccounts', 'secrets', 'configmaps', 'resourceclaims'].find((resource) =>
+      named.includes(resource),
+    ) ?? ofVolumes.find(Boolean)
+  );
+}
+
+/** Runs before the eviction is charged to a disruption budget. */
+export function assertEvictsOwnPod(user: UserInfo, { metadata, spec }: Pod): void {
+  const node = nodeNameOf(user);
+  if (node !== undefined && node !== spec?.nodeName)
+    throw statusErrors.forbidden(
+      podKind,
+      metadata.name,
+      `node ${node} can only evict pods with spec.nodeName set to itself`,
+    );
+}
+
+const kubeletSigners = ['kubernetes.io/kubelet-serving', 'kubernetes.io/kube-apiserver-client-kubelet'];
+
+/** A kubelet may request the certificates of kubelets only for itself. */
+export async function assertOwnRequest(user: UserInfo, kind: KindInfo, object: KubeObject): Promise<void> {
+  const { signerName, request } = (object as CertificateSigningRequest).spec;
+  if (nodeNameOf(user) === undefined || !kubeletSigners.includes(signerName)) return;
+  // Imported on demand, because few clusters get such requests.
+  const { readRequest } = await import('@kubelab/pki');
+  const requested = await readRequest(Buffer.from(request, 'base64').toString());
+  if (requested?.commonName !== user.name)
+    throw statusErrors.forbidden(
+      kind,
+      object.metadata.name,
+      `can only create a node CSR with CN=${user.name}`,
+    );
 }
 
 function restrictOwnNode(node: string, write: NodeWrite, refuse: Refuse): void {

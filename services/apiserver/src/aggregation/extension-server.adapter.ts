@@ -1,6 +1,5 @@
-import { Agent, type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
+import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
-import type { Duplex } from 'node:stream';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import type { WireStream } from '@kubelab/wire';
 import type { TlsMaterial, World } from '@kubelab/world';
@@ -9,11 +8,10 @@ import type { Method } from '../request/request-info.js';
 import { headOf } from '../streaming/http-proxy.adapter.js';
 import { pour } from '../streaming/pour.js';
 import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
+import { DialingAgent } from '../webhook/dialing-agent.adapter.js';
+import { certificateFault, networkFault } from '../webhook/go-errors.adapter.js';
 
 const connectTimeoutMs = 10_000;
-/** Idle connections that are kept for later requests, and for how long. */
-const idleConnectionsMax = 8;
-const idleMs = 60_000;
 
 /** A reachable endpoint of the server's Service. */
 export interface DialedEndpoint {
@@ -61,7 +59,7 @@ export interface ExtensionAnswer {
 /** A client of the HTTPS server behind one APIService. It reuses connections. */
 export class ExtensionServer {
   readonly #options: ExtensionServerOptions;
-  readonly #agent: Agent;
+  readonly #agent: DialingAgent;
 
   constructor(options: ExtensionServerOptions) {
     this.#options = options;
@@ -87,7 +85,8 @@ export class ExtensionServer {
         // The server may have closed an idle connection just as it was reused.
         const { reusedSocket } = attempt.request;
         const isRepeatable = request.method === 'GET' || request.method === 'HEAD';
-        if (!reusedSocket || !isRepeatable || request.signal.aborted) throw error;
+        if (!reusedSocket || !isRepeatable || request.signal.aborted)
+          throw new Error(networkFault(error), { cause: error });
       }
     }
   }
@@ -131,8 +130,9 @@ export class ExtensionServer {
         servername: serverName,
         cert: frontProxy.certPem,
         key: frontProxy.keyPem,
-        rejectUnauthorized: !insecureSkipTlsVerify,
-        ...(caPem === undefined ? {} : { ca: caPem }),
+        // The certificate is checked below, before anything is sent.
+        rejectUnauthorized: false,
+        ...(caPem === undefined ? {} : { ca: caPem, allowPartialTrustChain: true }),
       });
       const failed = (error: Error) => {
         timer.cancel();
@@ -150,7 +150,11 @@ export class ExtensionServer {
       });
       secure.once('secureConnect', () => {
         timer.cancel();
-        resolve(secure);
+        const fault = insecureSkipTlsVerify
+          ? undefined
+          : certificateFault(secure, { name: serverName, caPem });
+        if (fault === undefined) resolve(secure);
+        else failed(new Error(fault));
       });
     });
   }
@@ -168,26 +172,5 @@ async function* chunksOf(message: IncomingMessage): ExtensionAnswer['body'] {
     for await (const bytes of message) yield { bytes, trace: undefined };
   } finally {
     message.destroy();
-  }
-}
-
-class DialingAgent extends Agent {
-  readonly #dial: () => Promise<Duplex>;
-
-  constructor(dial: () => Promise<Duplex>) {
-    super({ keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleMs });
-    this.#dial = dial;
-  }
-
-  override createConnection(
-    _options: object,
-    created?: (error: Error | null, stream: Duplex) => void,
-  ): undefined {
-    if (created === undefined) return;
-    this.#dial().then(
-      (socket) => created(null, socket),
-      // Without a connection there is no second argument, contrary to the callback's type.
-      (error: unknown) => Reflect.apply(created, undefined, [error]),
-    );
   }
 }

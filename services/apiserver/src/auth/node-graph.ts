@@ -137,7 +137,8 @@ export function namedBy({ metadata, spec }: Pod): string[] {
   for (const secret of spec.imagePullSecrets ?? []) add('secrets', secret.name);
   for (const container of [
     ...(spec.initContainers ?? []),
-    ...spec.containers,
+    // A pod that is not validated yet may lack `containers`.
+    ...(spec.containers ?? []),
     ...(spec.ephemeralContainers ?? []),
   ]) {
     for (const { valueFrom } of container.env ?? []) {

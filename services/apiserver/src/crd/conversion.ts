@@ -10,11 +10,11 @@ import {
   jsonText,
   type KubeObject,
   labelErrors,
-  parseExact,
   prune,
   removedVersionError,
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
+import { decodeReview } from '../webhook/decode.js';
 import { postReview, type WebhookParts } from '../webhook/post.js';
 import { goType } from './go-type.js';
 
@@ -50,7 +50,7 @@ export function webhookConverter(
     const review = { kind: 'ConversionReview', apiVersion: `${reviewGroup}/${reviewVersion}`, request };
     const body = jsonText(review);
     const text = await postReview(parts, clientConfig, { timeoutSeconds, body });
-    return convertedObjects(text, reviewVersion === 'v1' ? uid : undefined);
+    return convertedObjects(text, { uid, version: reviewVersion ?? 'v1' });
   };
   return async (objects, apiVersion) => {
     const sent = objects.map((object) => {
@@ -99,15 +99,15 @@ function inParts(objects: readonly KubeObject[]): KubeObject[][] {
 }
 
 /** Returns the objects in the response to the review `uid`. Only v1 has to repeat its uid and version. */
-function convertedObjects(text: string, uid: string | undefined): unknown[] {
-  const body = parseExact(text);
-  const { apiVersion = '', kind = '', response } = isObject(body) ? body : {};
-  if (uid !== undefined && (apiVersion !== `${reviewGroup}/v1` || kind !== 'ConversionReview'))
-    throw new Error(
-      `expected webhook response of ${reviewGroup}/v1, Kind=ConversionReview, got ${String(apiVersion)}, Kind=${String(kind)}`,
-    );
+function convertedObjects(text: string, { uid, version }: { uid: string; version: string }): unknown[] {
+  const { typeFault, response } = decodeReview(text, {
+    group: reviewGroup,
+    version,
+    kind: 'ConversionReview',
+  });
+  if (typeFault !== undefined) throw new Error(typeFault);
   if (!isObject(response)) throw new Error('no response provided');
-  if (uid !== undefined && response.uid !== uid)
+  if (version === 'v1' && response.uid !== uid)
     throw new Error(`expected response.uid="${uid}", got "${String(response.uid ?? '')}"`);
   const { status = '', message = '' } = isObject(response.result) ? response.result : {};
   if (status !== 'Success')

@@ -7,8 +7,6 @@ import {
   groupVersions,
   jsonText,
   type KindInfo,
-  type Service,
-  serviceKind,
   statusErrors,
   withCondition,
 } from '@kubelab/api';
@@ -88,7 +86,7 @@ export class CustomResources {
     this.#apiObjects = apiObjects;
     this.#log = log;
     const lookup = new Lookup(apiObjects.storage);
-    this.#webhook = { callWebhook, findService: (...args) => lookup.get<Service>(serviceKind, ...args) };
+    this.#webhook = { callWebhook, lookup };
     this.#synced = new Promise((resolve) => {
       this.#markSynced = resolve;
     });

@@ -1,12 +1,11 @@
-import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
-import { addressOf, postTo } from '../webhook/webhook-caller.adapter.js';
-import type { WebhookCaller } from '../webhook/webhook-caller.js';
 import { type Cidr, containsIp, type Pod, parseIp, podKind, type Service, serviceKind } from '@kubelab/api';
 import { newTraceparent } from '@kubelab/telemetry';
 import type { WireContext } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
-import { serviceTarget, type Target, throughKubelet } from './subresources/proxy.js';
 import type { ApiObjects } from '../objects/api-objects.js';
+import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
+import { type OpenConnection, openDirectly } from '../webhook/webhook-caller.adapter.js';
+import { serviceTarget, type Target, throughKubelet } from './subresources/proxy.js';
 
 /** Returns the way to an address. Rejects if the address belongs to the cluster, and nothing has it. */
 export type ClusterDialer = (address: Address) => Promise<Target>;
@@ -56,17 +55,8 @@ export function clusterDialer({ context, tls, apiObjects, unrouted }: ClusterDia
   };
 }
 
-/** Like callWebhook, on the way that `dial` chooses. */
-export function webhookCaller(dial: ClusterDialer): WebhookCaller {
-  return async (target, body) => {
-    const { host, port, stream, done } = await dial(addressOf(target));
-    const socket = stream && new WireDuplex(stream);
-    try {
-      return await postTo(target, body, { host, port, ...(socket && { ...addressOf(target), socket }) });
-    } finally {
-      socket?.destroy();
-      done();
-    }
-  };
+/** Opens a connection on the way that a ClusterDialer has chosen. */
+export async function openTarget({ host, port, stream, done }: Target): ReturnType<OpenConnection> {
+  const socket = stream === undefined ? await openDirectly({ host, port }) : new WireDuplex(stream);
+  return socket.once('close', done);
 }
-

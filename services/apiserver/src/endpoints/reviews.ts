@@ -5,6 +5,7 @@ import {
   isObject,
   type KindInfo,
   normalizeObject,
+  reviewSelectorErrors,
   statusErrors,
   timestamp,
   trackUpdate,
@@ -16,6 +17,7 @@ import type { Tokens } from '../auth/tokens/index.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { UserInfo } from '../request/scope.js';
 import { type AcceptedForm, parseBody, reply } from './negotiate.js';
+import { reviewSelectors } from './review-selectors.js';
 import { managerOf } from './write-options.js';
 
 interface ReviewParts {
@@ -47,7 +49,11 @@ export async function review(
   const metadata =
     kind.kind === 'SelfSubjectReview'
       ? { creationTimestamp: timestamp(nowMs) }
-      : { managedFields: object.metadata.managedFields };
+      : {
+          ...object.metadata,
+          name: object.metadata.name || undefined,
+          namespace: namespaceOf(call) || undefined,
+        };
   return reply(call, 201, { ...object, metadata, status }, form);
 }
 
@@ -65,12 +71,7 @@ const answers: Readonly<
     return accessOf(authorizer, subjectOf(spec), spec);
   },
   LocalSubjectAccessReview: ({ authorizer }, call, spec) => {
-    const [, inside = ''] = /\/namespaces\/([^/]+)\//.exec(call.path) ?? [];
-    assertValid([
-      ...attributeErrors(spec),
-      ...subjectErrors(spec),
-      ...localErrors(spec, decodeURIComponent(inside)),
-    ]);
+    assertValid([...attributeErrors(spec), ...subjectErrors(spec), ...localErrors(spec, namespaceOf(call))]);
     return accessOf(authorizer, subjectOf(spec), spec);
   },
   SelfSubjectRulesReview: ({ authorizer }, { user }, spec) => {
@@ -125,9 +126,13 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
 
 function accessOf(authorizer: Authorizer, user: UserInfo, spec: Spec): object {
   const { allowed, reason } = authorizer.authorize(user, attributesOf(spec));
+  const { evaluationError } = reviewSelectors(
+    isObject(spec.resourceAttributes) ? spec.resourceAttributes : {},
+  );
   return {
     allowed,
     ...(reason === '' ? {} : { reason }),
+    ...(evaluationError === '' ? {} : { evaluationError }),
   };
 }
 
@@ -148,11 +153,12 @@ function attributeErrors(spec: Spec): FieldError[] {
     return [
       fieldErrors.invalid(
         'spec.nonResourceAttributes',
-        'nonResourceAttributes',
+        shownPath(spec),
         'cannot be specified in combination with resourceAttributes',
       ),
     ];
-  if (isObject(resource) || isObject(path)) return [];
+  if (isObject(resource)) return reviewSelectorErrors(resource);
+  if (isObject(path)) return [];
   return [
     fieldErrors.invalid(
       'spec.resourceAttributes',
@@ -172,7 +178,13 @@ function subjectErrors(spec: Spec): FieldError[] {
 function localErrors(spec: Spec, namespace: string): FieldError[] {
   const resource = isObject(spec.resourceAttributes) ? spec.resourceAttributes : undefined;
   if (resource === undefined)
-    return [fieldErrors.invalid('spec.nonResourceAttributes', null, 'disallowed on this kind of request')];
+    return [
+      fieldErrors.invalid(
+        'spec.nonResourceAttributes',
+        shownPath(spec),
+        'disallowed on this kind of request',
+      ),
+    ];
   const asked = textIn(resource, 'namespace');
   const field = 'spec.resourceAttributes.namespace';
   return asked === namespace ? [] : [fieldErrors.invalid(field, asked, 'must match metadata.namespace')];
@@ -189,21 +201,17 @@ function attributesOf(spec: Spec): Attributes {
     subresource: textIn(resource, 'subresource'),
     namespace: textIn(resource, 'namespace'),
     name: textIn(resource, 'name'),
-    fieldSelector: fieldRequirements(resource.fieldSelector),
+    fieldSelector: reviewSelectors(resource).fieldSelector,
   };
 }
 
-/** Returns the `In` and `NotIn` requirements that have exactly one value. Others are ignored. */
-function fieldRequirements(selector: unknown) {
-  const requirements =
-    isObject(selector) && Array.isArray(selector.requirements) ? selector.requirements : [];
-  return requirements.filter(isObject).flatMap(({ key, operator, values }) => {
-    const [value, ...more] = Array.isArray(values) ? values : [];
-    const isOne = typeof key === 'string' && typeof value === 'string' && more.length === 0;
-    return isOne && (operator === 'In' || operator === 'NotIn')
-      ? [{ field: key, equal: operator === 'In', value }]
-      : [];
-  });
+/** Returns the nonResourceAttributes as Go prints them. */
+function shownPath({ nonResourceAttributes: given }: Spec): object | null {
+  return isObject(given) ? { Path: textIn(given, 'path'), Verb: textIn(given, 'verb') } : null;
+}
+
+function namespaceOf({ path }: ApiCall): string {
+  return decodeURIComponent(/\/namespaces\/([^/]+)\//.exec(path)?.[1] ?? '');
 }
 
 function textIn(from: Spec, field: string): string {

@@ -299,6 +299,8 @@ export class ApiObjects {
   ): Promise<{ object: KubeObject; gone: boolean }> {
     const { kind } = ref;
     const strategy = this.#strategyOf(kind);
+    // As in Kubernetes, the deletion of a collection does not ask.
+    if (scope.request?.verb !== 'deletecollection') strategy.checkDelete?.(ref.name);
     if (options.propagationPolicy === undefined && strategy.defaultPropagationWarning !== undefined)
       scope.warn(strategy.defaultPropagationWarning);
     for (let attempt = 1; ; attempt += 1) {

@@ -22,6 +22,7 @@ import {
   bootstrapNamespaceRoles,
   bootstrapRoles,
 } from '../auth/bootstrap.js';
+import { objectKeyText } from '../storage/keys.js';
 import { claimStoreFormat } from '../storage/store-format.js';
 import { UndecodableError } from '../storage/stored-object.js';
 import type { ApiObjects } from './api-objects.js';
@@ -33,11 +34,16 @@ import {
   flowControlObjects,
   objectsForPods,
   readyStatus,
+  type Wanted,
 } from './bootstrap-objects.js';
 import { Compactor } from './compactor.js';
 import { Instances } from './instances.js';
 import { SystemObjects } from './system-objects.js';
 
+const namespaces: Wanted = systemNamespaces.map((name) => [
+  namespaceKind,
+  { apiVersion: 'v1', kind: 'Namespace', metadata: { name } },
+]);
 const heartbeatMs = 5_000;
 const eventTtlMs = 3_600_000;
 const pruneEveryMs = 60_000;
@@ -103,7 +109,7 @@ export class Bootstrap {
 
   start(): void {
     void this.#initialize();
-    this.#every(heartbeatMs, () => this.#instances.heartbeat());
+    this.#every(heartbeatMs, () => this.#instances.heartbeat().then(() => this.#restore()));
     this.#every(pruneEveryMs, () => this.#pruneEvents());
     const { world, apiObjects, compactionIntervalMs } = this.#parts;
     if (compactionIntervalMs > 0) {
@@ -185,8 +191,7 @@ export class Bootstrap {
     const [first = ''] = systemNamespaces;
     if (extraObjects === 'all' && (await this.#objects.find(namespaceKind, '', first)) === undefined)
       await this.#objects.createMissing(defaultStorageClass);
-    for (const name of systemNamespaces)
-      await this.#objects.ensure(namespaceKind, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
+    for (const [kind, namespace] of namespaces) await this.#objects.ensure(kind, namespace);
     const roles = [
       [clusterRoleKind, bootstrapRoles],
       [roleKind, bootstrapNamespaceRoles],
@@ -203,7 +208,13 @@ export class Bootstrap {
       ...admissionObjects,
       ...(extraObjects === 'all' ? objectsForPods : []),
     ]);
-    await this.#objects.ensure(serviceKind, {
+    await this.#objects.ensure(serviceKind, this.#service());
+    const { storage } = this.#parts.apiObjects;
+    for (const kind of [namespaceKind, ...roles.map(([kind]) => kind)]) await storage.fresh(kind);
+  }
+
+  #service(): KubeObject {
+    return {
       apiVersion: 'v1',
       kind: 'Service',
       metadata: {
@@ -217,9 +228,25 @@ export class Bootstrap {
         clusterIP: this.#parts.serviceAddress,
         ports: [{ name: 'https', port: 443, protocol: 'TCP', targetPort: this.#parts.advertise.port }],
       },
-    });
-    const { storage } = this.#parts.apiObjects;
-    for (const kind of [namespaceKind, ...roles.map(([kind]) => kind)]) await storage.fresh(kind);
+    };
+  }
+
+  /** Creates the system's objects again after a user has deleted them, as with `kubectl delete svc --all`. */
+  async #restore(): Promise<void> {
+    const { apiObjects, serviceCidrs } = this.#parts;
+    const isMissing = ([
+      kind,
+      {
+        metadata: { namespace = '', name },
+      },
+    ]: Wanted[number]) => {
+      const cache = apiObjects.storage.cache(kind);
+      return cache.loaded && cache.get(objectKeyText(kind, namespace, name)) === undefined;
+    };
+    if ([...flowControlObjects, ...defaultServiceCidr(serviceCidrs)].some(isMissing))
+      await this.#createRest();
+    const wanted: Wanted = [...namespaces, ...admissionObjects, [serviceKind, this.#service()]];
+    await this.#objects.createMissing(wanted.filter(isMissing));
   }
 
   /** Creates objects for which a new cluster does not wait. */

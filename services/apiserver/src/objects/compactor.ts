@@ -1,7 +1,7 @@
 import { FlagError } from '@kubelab/component';
 import { StoreError } from '@kubelab/store';
 import type { World } from '@kubelab/world';
-import { parseDuration } from '../request/request-timeout.js';
+import { periodMs } from '@kubelab/world/duration';
 import { bytesOf, internalPrefix } from '../storage/keys.js';
 import type { Storage } from '../storage/storage.js';
 
@@ -96,7 +96,7 @@ export class Compactor {
 
 /** Parses a duration such as `5m0s`, like kube-apiserver's flag. 0 disables compaction. */
 export function readCompactionInterval(text: string): number {
-  const intervalMs = parseDuration(text);
-  if (typeof intervalMs === 'number' && intervalMs >= 0) return intervalMs;
+  const intervalMs = periodMs(text);
+  if (intervalMs !== undefined) return intervalMs;
   throw new FlagError(`--etcd-compaction-interval must be a duration like 5m0s, not '${text}'`);
 }

@@ -1,4 +1,12 @@
-import { apiError, builtInOf, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
+import {
+  apiError,
+  builtInOf,
+  definitionKind,
+  type KindInfo,
+  type KubeObject,
+  namespaceKind,
+  statusErrors,
+} from '@kubelab/api';
 import type { DeleteOptions } from '../request/delete-options.js';
 import { revisionOf } from '../storage/storage.js';
 
@@ -82,11 +90,17 @@ export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, option
   const { uid, resourceVersion } = options.preconditions ?? {};
   const { uid: ownUid = '', resourceVersion: own = '' } = old.metadata;
   const because = (what: string, wanted: string, record: string, may: string) =>
-    statusErrors.conflict(
-      { group: ref.kind.group, resource: ref.kind.kind },
-      ref.name,
-      `the ${what} in the precondition (${wanted}) does not match the ${what} in record (${record}). The object might have been ${may}`,
-    );
+    ref.kind === namespaceKind || ref.kind === definitionKind
+      ? statusErrors.conflict(
+          ref.kind,
+          ref.name,
+          `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${record}`,
+        )
+      : statusErrors.conflict(
+          { group: ref.kind.group, resource: ref.kind.kind },
+          ref.name,
+          `the ${what} in the precondition (${wanted}) does not match the ${what} in record (${record}). The object might have been ${may}`,
+        );
   if (uid !== undefined && uid !== ownUid) throw because('UID', uid, ownUid, 'deleted and then recreated');
   if (resourceVersion !== undefined && resourceVersion !== own)
     throw because('ResourceVersion', resourceVersion, own, 'modified');

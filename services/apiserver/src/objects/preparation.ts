@@ -74,9 +74,14 @@ export class Preparation {
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
     normalizeObject(kind, object);
     throwInvalid(kind, object, await this.#findings(attributes));
-    for (const text of warningsFor(kind, object)) scope.warn(text);
+    this.#warn(attributes);
     await this.#admission.validate(attributes);
     return annotateTrace(scope, object);
+  }
+
+  #warn({ scope, kind, object, old, subresource }: Attributes): void {
+    for (const text of warningsFor(kind, object, old, subresource)) scope.warn(text);
+    for (const text of this.#strategyOf(kind).warnings?.(object) ?? []) scope.warn(text);
   }
 
   /** Returns the changed object that will replace `old`, after admission and validation. */
@@ -124,7 +129,7 @@ export class Preparation {
     metadataErrors.unshift(...finalizerErrors(next, old));
     // Kubernetes validates an update's metadata twice, so its message lists these errors twice.
     throwInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...findings]);
-    if (options.attempt === 1) for (const text of warningsFor(kind, next, old, subresource)) scope.warn(text);
+    if (options.attempt === 1) this.#warn(attributes);
     shareEqual(next, old);
     if (isRespelled || isNewGeneration(kind, subresource, { next, old }))
       next.metadata.generation = (old.metadata.generation ?? 0) + 1;

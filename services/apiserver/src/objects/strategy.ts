@@ -22,6 +22,10 @@ export interface Strategy {
   /** Checks rules that the validation in packages/api does not cover. `old` is undefined for a creation. */
   validate?(object: KubeObject, old: KubeObject | undefined): FieldError[] | Promise<FieldError[]>;
   prepareUpdate?(object: KubeObject, old: KubeObject, subresource: string, nowMs: number): void;
+  /** Returns warnings about a valid object, beyond those of packages/api. */
+  warnings?(object: KubeObject): string[];
+  /** Throws if the object must not be deleted. */
+  checkDelete?(name: string): void;
   /** Decides how an object is deleted. If absent, it is deleted at once. */
   decideDelete?(object: KubeObject, requestedGraceSeconds: number | undefined): DeleteDecision;
   /** Propagation policy for deletions that name none. The default is Background. */

@@ -1,5 +1,5 @@
-import type { Service } from '@kubelab/api';
-import { callWebhook } from './webhook-caller.adapter.js';
+import { endpointSliceKind, isCaBundle, type Service, serviceKind } from '@kubelab/api';
+import type { Lookup } from '../storage/lookup.js';
 import type { WebhookCaller, WebhookReply, WebhookTarget } from './webhook-caller.js';
 
 /**
@@ -19,9 +19,17 @@ export interface ClientConfig {
 }
 
 export interface WebhookParts {
-  /** Calls webhooks. The default uses HTTPS. */
-  readonly callWebhook?: WebhookCaller | undefined;
-  readonly findService: (namespace: string, name: string) => Promise<Service | undefined>;
+  readonly callWebhook: WebhookCaller;
+  readonly lookup: Lookup;
+}
+
+const redirectsMax = 10;
+
+/** Returns why no client can be made. Manifests often have a placeholder until a CA is injected. */
+export function bundleFault({ caBundle }: ClientConfig): string | undefined {
+  return caBundle && !isCaBundle(caBundle)
+    ? 'unable to load root certificates: unable to parse bytes as PEM block'
+    : undefined;
 }
 
 /**
@@ -29,61 +37,87 @@ export interface WebhookParts {
  * message if there is no good response.
  */
 export async function postReview(
-  { callWebhook: call = callWebhook, findService }: WebhookParts,
-  config: ClientConfig,
+  { callWebhook, lookup }: WebhookParts,
+  { url: given = '', service, caBundle }: ClientConfig,
   { timeoutSeconds, body }: { readonly timeoutSeconds: number; readonly body: string },
 ): Promise<string> {
-  const target = await targetOf(config, timeoutSeconds, findService);
-  const reply = await call(target, body).catch((error: unknown) => {
-    throw new Error(`Post "${target.url}": ${error instanceof Error ? error.message : String(error)}`);
-  });
-  if (reply.code < 200 || reply.code > 299) throw new Error(failureOf(reply));
-  return reply.text;
+  const { namespace, name, path = '', port = 443 } = service ?? {};
+  const address = service === undefined ? given : `https://${name}.${namespace}.svc:${port}${path}`;
+  const url = `${address}${address.includes('/', 'https://'.length) ? '' : '/'}?timeout=${timeoutSeconds}s`;
+  const failed = (error: Error) => Promise.reject(new Error(`Post "${url}": ${error.message}`));
+  const target: WebhookTarget = {
+    url,
+    caPem: caBundle ? Buffer.from(caBundle, 'base64').toString() : undefined,
+    timeoutMs: timeoutSeconds * 1000,
+    connectTo: undefined,
+    ...(service && (await resolve(lookup, service).catch(failed))),
+  };
+  let reply = await callWebhook(target, body).catch(failed);
+  for (let count = 1, next = redirectOf(reply, url); next !== undefined; count += 1) {
+    if (count === redirectsMax) throw new Error(`Post "${reply.location}": stopped after ${count} redirects`);
+    reply = await callWebhook({ ...target, url: next }, body).catch(failed);
+    next = redirectOf(reply, next);
+  }
+  const { code, text, contentType = 'application/json' } = reply;
+  if (code < 200 || code > 206) throw new Error(failureOf(reply));
+  if (text === '')
+    throw new Error(`0-length response with status code: ${code} and content type: ${contentType}`);
+  return text;
 }
 
-async function targetOf(
-  { url, service, caBundle }: ClientConfig,
-  timeoutSeconds: number,
-  findService: WebhookParts['findService'],
-): Promise<WebhookTarget> {
-  const caPem = caBundle === undefined ? undefined : Buffer.from(caBundle, 'base64').toString('utf8');
-  const rest = { caPem, timeoutMs: timeoutSeconds * 1000 };
-  const timed = (text: string) => `${text}${text.includes('?') ? '&' : '?'}timeout=${timeoutSeconds}s`;
-  if (service === undefined) return { ...rest, url: timed(url ?? ''), connectTo: undefined };
-  const { namespace, name, path = '', port = 443 } = service;
-  const address = timed(`https://${name}.${namespace}.svc:${port}/${path.replace(/^\//, '')}`);
-  const failure = (why: string) => new Error(`Post "${address}": ${why}`);
-  const found = await findService(namespace, name);
-  if (found === undefined) throw failure(`service "${name}" not found`);
-  const { clusterIP = '', externalName, type } = found.spec ?? {};
-  const host = type === 'ExternalName' ? externalName : clusterIP;
-  if (host === undefined || host === '' || host === 'None')
-    throw failure(`service "${name}" has no cluster address`);
-  if (!(found.spec?.ports ?? []).some((servicePort) => servicePort.port === port))
-    throw failure(`no service port ${port} found for service "${name}"`);
-  return {
-    ...rest,
-    url: address,
-    connectTo: { host, port },
-  };
+/** Frameworks redirect to add or remove a final slash. A review is never sent on to another server. */
+function redirectOf({ code, location }: WebhookReply, from: string): string | undefined {
+  if ((code !== 307 && code !== 308) || !location || !URL.canParse(location, from)) return undefined;
+  const { origin, href } = new URL(location, from);
+  return origin === new URL(from).origin ? href : undefined;
+}
+
+async function resolve(
+  lookup: Lookup,
+  { namespace, name, port = 443 }: NonNullable<ClientConfig['service']>,
+): Promise<Pick<WebhookTarget, 'connectTo' | 'endpointsVersion'>> {
+  const found = await lookup.get<Service>(serviceKind, namespace, name);
+  if (found === undefined) throw new Error(`service "${name}" not found`);
+  const { clusterIP = 'None', externalName = '', type, ports = [] } = found.spec ?? {};
+  if (type === 'ExternalName') return { connectTo: { host: externalName, port } };
+  if (clusterIP === 'None') throw new Error('cannot route to service with ClusterIP "None"');
+  if (!ports.some((servicePort) => servicePort.port === port))
+    throw new Error(`no service port ${port} found for service "${name}"`);
+  const versions = (await lookup.all(endpointSliceKind, namespace))
+    .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name)
+    .map(({ metadata }) => metadata.resourceVersion);
+  return { connectTo: { host: clusterIP, port }, endpointsVersion: versions.join() };
 }
 
 /** The messages of client-go for error responses. */
 const failures: Readonly<Record<number, string>> = {
   400: 'the server rejected our request for an unknown reason',
   401: 'the server has asked for the client to provide credentials',
-  403: 'the server does not allow access to the requested resource',
   404: 'the server could not find the requested resource',
   405: 'the server does not allow this method on the requested resource',
+  409: 'the server reported a conflict',
+  422: 'the server rejected our request due to an error in our request',
   429: 'the server has received too many requests and has asked us to try again later',
   503: 'the server is currently unable to handle the request',
+  504: 'the server was unable to return a response in the time allotted, but may still be processing the request',
 };
 
-function failureOf({ code, text }: WebhookReply): string {
-  const known = failures[code];
+function failureOf({ code, text, contentType = 'text/plain' }: WebhookReply): string {
+  const known = statusMessage(text) ?? failures[code];
   if (known !== undefined) return known;
-  const detail = text.trim().slice(0, 2048) || 'unknown';
+  const detail = contentType.startsWith('text/') ? text.slice(0, 2048).trim() : 'unknown';
+  if ([403, 406, 415].includes(code)) return detail;
   return code >= 500
     ? `an error on the server (${JSON.stringify(detail)}) has prevented the request from succeeding`
     : `the server responded with the status code ${code} but did not return more information`;
+}
+
+/** Returns the message if the text is the Status of a failure. */
+function statusMessage(text: string): string | undefined {
+  try {
+    const { kind, status, message = '' } = JSON.parse(text);
+    return kind === 'Status' && status === 'Failure' ? String(message) : undefined;
+  } catch {
+    return undefined; // Not a JSON object, such as an error page.
+  }
 }

@@ -1,68 +1,175 @@
-import { request } from 'node:https';
+import { request } from 'node:http';
+import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { connect, type TLSSocket } from 'node:tls';
+import { isIP } from '@kubelab/api';
 import type { Address } from '@kubelab/world';
+import { DialingAgent } from './dialing-agent.adapter.js';
+import { certificateFault, networkFault } from './go-errors.adapter.js';
 import type { WebhookCaller, WebhookReply, WebhookTarget } from './webhook-caller.js';
 
 /** Maximum size of a response. */
 const answerBytesMax = 8 * 1024 * 1024;
+/** Beyond this number, the oldest pool is closed. */
+const poolsMax = 200;
+/** A busy connection is replaced after this time, because a host name may lead to another address. */
+const poolAgeMaxMs = 60_000;
+/** The longest timeout of a webhook. */
+const connectTimeoutMs = 30_000;
 
-/**
- * Calls webhooks by HTTPS and follows no redirects. The certificate must match the URL's host, even
- * if `connectTo` is another one.
- */
-export const callWebhook: WebhookCaller = (target, body) => postTo(target, body, addressOf(target));
+/** Opens a connection without TLS. */
+export type OpenConnection = (address: Address) => Promise<Duplex>;
 
-export function addressOf({ url, connectTo }: WebhookTarget): Address {
-  const { hostname, port } = new URL(url);
-  return connectTo ?? { host: hostname.replace(/^\[|\]$/g, ''), port: port === '' ? 443 : Number(port) };
+/** The socket does not keep the process alive. The timer of a call does. */
+export const openDirectly: OpenConnection = async ({ host, port }) =>
+  connectTcp({ host, port, noDelay: true }).unref();
+
+interface Pool {
+  readonly agent: DialingAgent;
+  readonly target: WebhookTarget;
+  readonly origin: string;
+  readonly untilMs: number;
 }
 
-/** With a `socket`, TLS uses that instead of a connection to the address. */
-export function postTo(
-  { url, caPem, timeoutMs }: WebhookTarget,
+/** The server closed a connection just as it was reused. */
+class StaleConnectionError extends Error {}
+
+/**
+ * Calls webhooks by HTTPS. Calls share connections if their server, endpoints and authorities are the
+ * same.
+ */
+export class WebhookConnections {
+  readonly #pools = new Set<Pool>();
+  readonly #open: OpenConnection;
+
+  constructor(open = openDirectly) {
+    this.#open = open;
+  }
+
+  readonly call: WebhookCaller = async (target, body) => {
+    const url = new URL(target.url);
+    const endMs = performance.now() + target.timeoutMs;
+    for (let attempt = 1; ; attempt += 1) {
+      const pool = this.#poolFor(url, target);
+      try {
+        return await post(pool.agent, url, body, endMs - performance.now());
+      } catch (error) {
+        // The other connections probably lead to the same dead server.
+        this.#retire(pool);
+        if (attempt > 1 || !(error instanceof StaleConnectionError)) throw error;
+      }
+    }
+  };
+
+  close(): void {
+    for (const pool of this.#pools) this.#retire(pool);
+  }
+
+  #poolFor(url: URL, target: WebhookTarget): Pool {
+    const nowMs = performance.now();
+    const origin = `${url.host} ${target.connectTo?.host} ${target.connectTo?.port} ${target.endpointsVersion}`;
+    for (const pool of this.#pools)
+      if (pool.untilMs < nowMs || this.#pools.size > poolsMax) this.#retire(pool);
+      else if (pool.origin === origin && pool.target.caPem === target.caPem) return pool;
+    const pool = {
+      agent: new DialingAgent(() => dial(this.#open, url, target)),
+      target,
+      origin,
+      untilMs: nowMs + poolAgeMaxMs,
+    };
+    this.#pools.add(pool);
+    return pool;
+  }
+
+  #retire(pool: Pool): void {
+    this.#pools.delete(pool);
+    pool.agent.retire();
+  }
+}
+
+/** The certificate must match the URL's host, even if `connectTo` is another one. */
+async function dial(
+  open: OpenConnection,
+  { hostname, port }: URL,
+  { connectTo, caPem }: WebhookTarget,
+): Promise<TLSSocket> {
+  const name = hostname.replace(/^\[|\]$/g, '');
+  const plain = await open(connectTo ?? { host: name, port: Number(port || 443) });
+  return new Promise((resolve, reject) => {
+    const socket = connect({
+      socket: plain,
+      host: name,
+      ...(isIP(name) ? {} : { servername: name }),
+      // As in Go, any certificate of the bundle is a trust anchor, even the webhook's own.
+      ...(caPem === undefined ? {} : { ca: caPem, allowPartialTrustChain: true }),
+      // The certificate is checked below, before anything is sent.
+      rejectUnauthorized: false,
+    });
+    const timer = setTimeout(
+      () => socket.destroy(new Error('net/http: TLS handshake timeout')),
+      connectTimeoutMs,
+    ).unref();
+    plain.on('error', (error) => socket.destroy(error));
+    socket.on('error', reject).once('close', () => {
+      clearTimeout(timer);
+      plain.destroy();
+    });
+    socket.once('secureConnect', () => {
+      clearTimeout(timer);
+      const fault = certificateFault(socket, { name, caPem });
+      if (fault === undefined) resolve(socket);
+      else socket.destroy(new Error(fault));
+    });
+  });
+}
+
+function post(
+  agent: DialingAgent,
+  { host, pathname, search }: URL,
   body: string,
-  way: Address & { readonly socket?: Duplex },
+  timeoutMs: number,
 ): Promise<WebhookReply> {
-  const { hostname, pathname, search, host } = new URL(url);
-  const bytes = Buffer.from(body);
-  const isIp = /^[\d.]+$/.test(hostname) || hostname.startsWith('[');
-  return new Promise<WebhookReply>((resolve, reject) => {
-    const signal = AbortSignal.timeout(timeoutMs);
-    const late = () => new Error('context deadline exceeded');
-    const call = request(
-      {
-        method: 'POST',
-        ...way,
-        // Collapse repeated slashes as Kubernetes does: Go's servers would answer them with a redirect.
-        path: `${pathname.replace(/\/+/g, '/')}${search}`,
-        headers: {
-          'content-type': 'application/json',
-          accept: 'application/json, */*',
-          'content-length': bytes.length,
-          host,
-        },
-        ...(isIp ? {} : { servername: hostname }),
-        // As in Go, any certificate of the bundle is a trust anchor, even the webhook's own.
-        ...(caPem === undefined ? {} : { ca: caPem, allowPartialTrustChain: true }),
-        agent: false,
-        signal,
-      },
-      (answer) => {
-        const pieces: Buffer[] = [];
-        let length = 0;
-        answer.on('data', (piece: Buffer) => {
-          length += piece.length;
-          if (length > answerBytesMax)
-            call.destroy(new Error(`an answer of more than ${answerBytesMax} bytes`));
-          else pieces.push(piece);
-        });
-        answer.on('error', (error) => reject(signal.aborted ? late() : error));
-        answer.on('end', () =>
-          resolve({ code: answer.statusCode ?? 0, text: Buffer.concat(pieces).toString('utf8') }),
-        );
-      },
+  return new Promise((resolve, reject) => {
+    const call = request({
+      method: 'POST',
+      // Collapse repeated slashes as Kubernetes does: Go's servers would answer them with a redirect.
+      path: `${pathname.replace(/\/+/g, '/')}${search}`,
+      headers: { 'content-type': 'application/json', accept: 'application/json, */*', host },
+      agent,
+    });
+    const fail = (error: Error) => {
+      clearTimeout(timer);
+      reject(error);
+      call.destroy();
+    };
+    const timer = setTimeout(
+      () => fail(new Error('context deadline exceeded')),
+      Math.max(0, Math.ceil(timeoutMs)),
     );
-    call.on('error', (error) => reject(signal.aborted ? late() : error));
-    call.end(bytes);
+    call.on('error', (error) => {
+      const text = networkFault(error);
+      fail(call.reusedSocket ? new StaleConnectionError(text) : new Error(text));
+    });
+    call.on('response', (answer) => {
+      const pieces: Buffer[] = [];
+      let length = 0;
+      answer.on('data', (piece: Buffer) => {
+        length += piece.length;
+        if (length > answerBytesMax) fail(new Error(`an answer of more than ${answerBytesMax} bytes`));
+        else pieces.push(piece);
+      });
+      answer.on('error', () => fail(new Error('unexpected EOF')));
+      answer.on('end', () => {
+        clearTimeout(timer);
+        const { 'content-type': contentType, location } = answer.headers;
+        resolve({
+          code: answer.statusCode ?? 0,
+          text: Buffer.concat(pieces).toString(),
+          contentType,
+          location,
+        });
+      });
+    });
+    call.end(body);
   });
 }

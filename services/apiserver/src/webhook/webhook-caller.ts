@@ -4,6 +4,8 @@ export interface WebhookTarget {
   readonly url: string;
   /** The address to connect to instead of the URL's host: the ClusterIP of a Service. */
   readonly connectTo: { readonly host: string; readonly port: number } | undefined;
+  /** Changes with the endpoints of the Service. A connection from before may lead to a pod that has left. */
+  readonly endpointsVersion?: string;
   /** PEM of the accepted certificate authorities. If undefined, those of the machine are used. */
   readonly caPem: string | undefined;
   readonly timeoutMs: number;
@@ -12,6 +14,8 @@ export interface WebhookTarget {
 export interface WebhookReply {
   readonly code: number;
   readonly text: string;
+  readonly contentType?: string | undefined;
+  readonly location?: string | undefined;
 }
 
 /** Sends JSON by POST. Rejects with a descriptive Error, at the latest after the target's timeout. */

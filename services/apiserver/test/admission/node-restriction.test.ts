@@ -81,7 +81,10 @@ t.test('a kubelet may write its own objects only', async (t) => {
       await message(call('DELETE', `${pods}/p`, two)),
       'pods "p" is forbidden: node "node-2" can only delete pods with spec.nodeName set to itself',
     );
-    t.equal((await call('POST', `${pods}/p/eviction`, { ...two, body: {} })).code, 403);
+    t.equal(
+      (await call('POST', `${pods}/p/eviction`, { ...two, body: { metadata: { name: 'p' } } })).code,
+      403,
+    );
     t.equal(
       (await call('DELETE', `${pods}/p`, { ...asNode1, query: { gracePeriodSeconds: '0' } })).code,
       200,

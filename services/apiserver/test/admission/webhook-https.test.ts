@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { ensurePki } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { callWebhook } from '../../src/webhook/webhook-caller.adapter.js';
+import { WebhookConnections } from '../../src/webhook/webhook-caller.adapter.js';
 import { eventually, readyServer } from '../harness.js';
 
 /** Calls a real HTTPS server, whose certificate is from its own authority. */
@@ -57,11 +57,28 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     timeoutMs: 5_000,
     ...more,
   });
-  t.same(await callWebhook(target('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
+  const connections = new WebhookConnections();
+  t.teardown(() => connections.close());
+  const callWebhook = connections.call;
+  let opened = 0;
+  server.on('connection', () => (opened += 1));
+  t.match(await callWebhook(target('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
   t.same(seen, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
+  for (const path of ['/a', '/b']) await callWebhook(target(path), '{}');
+  t.equal(opened, 1, 'the connection is reused');
+  await callWebhook(target('/', { endpointsVersion: '2' }), '{}');
+  t.equal(opened, 2, 'but not after the endpoints have changed');
+  server.closeAllConnections();
+  t.match(
+    await callWebhook(target('/'), '{}'),
+    { code: 200 },
+    'a connection that was just closed is replaced',
+  );
   await callWebhook(target('//check', { caPem: read(directory, 'hook.crt') }), '{}');
   t.equal(seen.at(-1)?.path, '/check', 'as in envtest: two slashes, and the server certificate as CA');
-  const untrusted = { message: /certificate/ };
+  const untrusted = {
+    message: /^tls: failed to verify certificate: x509: certificate signed by unknown authority/,
+  };
   await t.rejects(
     callWebhook(target('/', { caPem: read(other, 'hook.crt') }), '{}'),
     untrusted,
@@ -76,7 +93,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   await t.rejects(callWebhook(target('/', { caPem: undefined }), '{}'), untrusted, 'not in the system CAs');
   await t.rejects(
     callWebhook(target('/', { url: 'https://else.default.svc:443/' }), '{}'),
-    { message: /else\.default\.svc/ },
+    { message: 'x509: certificate is valid for hook.default.svc, not else.default.svc' },
     'the certificate is for another host name',
   );
   await t.rejects(callWebhook(target('/slow', { timeoutMs: 200 }), '{}'), {
@@ -84,7 +101,9 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   });
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
-  await t.rejects(callWebhook(target('/'), '{}'), { message: /ECONNREFUSED/ });
+  await t.rejects(callWebhook(target('/'), '{}'), {
+    message: `dial tcp 127.0.0.1:${port}: connect: connection refused`,
+  });
 });
 
 t.test('webhooks in a separate process', async (t) => {

@@ -172,7 +172,7 @@ t.test('bodies of subresources that are not stored', async (t) => {
   t.equal((await call('GET', `${deployments}/web`)).at('spec.replicas'), 4);
   t.match((await call('GET', `${pods}/other`)).json, { metadata: { annotations }, spec: { nodeName: 'n1' } });
   hooks.answers.set('/sees', () => ({ allowed: false, status: { message: 'no' } }));
-  const refused = await call('POST', `${pods}/other/eviction`, { body: {} });
+  const refused = await call('POST', `${pods}/other/eviction`, { body: { metadata: { name: 'other' } } });
   t.equal(failed(refused), '400 admission webhook "sees.example.com" denied the request: no');
 });
 

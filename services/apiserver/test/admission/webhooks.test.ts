@@ -53,6 +53,46 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
   });
 });
 
+t.test("a broken answer is described in Kubernetes' words", async (t) => {
+  const { server, hooks } = await withHooks();
+  await configure(server, mutating, [hook('a')]);
+  const cases = [
+    ['', '0-length response with status code: 200'],
+    ["{'a': 1}", "invalid character '\\'' looking for beginning of object key string"],
+    ['{"a": [1, True]}', "invalid character 'T' looking for beginning of value"],
+    [
+      '{"response": {"allowed": "true"}}',
+      'string into Go struct field AdmissionResponse.response.allowed of type bool',
+    ],
+    [{ ...patchOf([]), patch: '[{}]' }, 'illegal base64 data at input byte 0'],
+    [{ ...patchOf([]), patch: btoa('no') }, "invalid character 'o' in literal null (expecting 'u')"],
+    [{ allowed: true, patch: btoa('[]') }, 'returned response.patch but not response.patchType'],
+    [
+      patchOf([{ op: 'add', path: '/a/b', value: 1 }]),
+      'add operation does not apply: doc is missing path: "/a/b"',
+    ],
+  ] as const;
+  const create = () => server.call('POST', maps, { body: { metadata: { name: 'broken' } } });
+  for (const [answer, text] of cases) {
+    hooks.answers.set('/a', () => answer);
+    t.match(failed(await create()), text);
+  }
+  hooks.answers.set('/a', () => ({ allowed: false, status: { reason: 'Own' } }));
+  t.equal((await create()).at('reason'), 'Own');
+});
+
+t.test('a webhook is matched after the earlier ones have run, and may speak v1beta1', async (t) => {
+  const { server, hooks } = await withHooks();
+  const later = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
+  await configure(server, mutating, [hook('a'), hook('b', later)]);
+  hooks.answers.set('/a', () => patchOf([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
+  hooks.answers.set('/b', () =>
+    JSON.stringify({ response: patchOf([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
+  );
+  const made = await server.call('POST', maps, { body: { metadata: { name: 'chained' } } });
+  t.equal(made.at('metadata.name'), 'renamed', failed(made));
+});
+
 t.test('webhooks are selected by rules, selectors and matchConditions', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
@@ -127,8 +167,8 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
       () => new Error('dial tcp: connection refused'),
       /failed to call webhook: Post "https:\/\/hooks.example.com\/strict\?timeout=10s": dial tcp: connection refused$/,
     ],
-    ['no JSON', () => 'oops', /JSON/],
-    ['no review', () => '{}', /expected webhook response of admission.k8s.io\/v1, Kind=AdmissionReview/],
+    ['no JSON', () => 'oops', /json parse error/],
+    ['no review', () => '{}', /webhook response was absent/],
     [
       'a response with the wrong uid',
       () =>
@@ -189,7 +229,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
   t.equal(made.code, 201, failed(made));
   t.same(hooks.paths(), ['/first', '/second', '/first'], 'the first webhook is called again');
   t.match(hooks.calls[1]?.request, { object: { metadata: { labels: { first: 'yes' } } } });
-  t.equal(made.at('metadata.name'), 'web', 'the name cannot change');
+  t.not(made.at('metadata.name'), 'web', 'a new object can be renamed');
   t.match(made.at('spec.containers.1'), {
     name: 'sidecar',
     imagePullPolicy: 'IfNotPresent',
@@ -215,13 +255,13 @@ t.test('a webhook with a Service is called by the name of the Service, at its ad
     body: { metadata: { name: 'hook' }, spec },
   });
   const service = { namespace: 'default', name: 'hook', path: '/check' };
-  const caBundle = Buffer.from('PEM').toString('base64');
+  const caBundle = btoa(server.caPem);
   await configure(server, validating, [hook('x', { clientConfig: { service, caBundle } })]);
   t.equal((await call('POST', maps, { body: { metadata: { name: 'served' } } })).code, 201);
   t.match(hooks.calls[0]?.target, {
     url: 'https://hook.default.svc:443/check?timeout=10s',
     connectTo: { host: made.at('spec.clusterIP'), port: 443 },
-    caPem: 'PEM',
+    caPem: server.caPem,
   });
   await call('DELETE', '/api/v1/namespaces/default/services/hook');
   await eventually('the missing Service is reported', async () =>

@@ -169,7 +169,7 @@ t.test('the API surface', async (t) => {
     t.match(made.at('spec'), { username: 'jane', groups: ['system:masters'], extra: { a: ['b'] } });
     const approved = { type: 'Approved', status: 'True', reason: 'Test' };
     const conditions = [approved, { type: 'Other', status: 'True' }];
-    const certificate = btoa('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
+    const certificate = btoa(server.caPem);
     const status = { conditions, certificate };
     const body = { ...Object(made.json), spec: { ...spec, username: 'root' }, status };
     const put = await call('PUT', `${path}/c/approval`, { body });

@@ -1,6 +1,7 @@
 import {
   deepEqual,
   findKind,
+  groupVersionOf,
   type KindInfo,
   type KubeObject,
   kinds,
@@ -23,9 +24,9 @@ interface Node {
 
 /**
  * The state of an owner that an object refers to: it exists, it is waiting for the deletion of its
- * dependents, or it does not exist.
+ * dependents, it does not exist, or it cannot be looked up.
  */
-type OwnerState = 'solid' | 'waiting' | 'absent';
+type OwnerState = 'solid' | 'waiting' | 'absent' | 'unknown';
 
 const finalizersOf = ({ metadata }: KubeObject): readonly string[] => metadata.finalizers ?? [];
 const ownersOf = ({ metadata }: KubeObject): readonly OwnerReference[] => metadata.ownerReferences ?? [];
@@ -45,7 +46,10 @@ export const garbageCollector: Controller = {
     const graph = new Graph(context, queue);
     for (const kind of collected) graph.follow(kind);
     followCustomKinds(context, {
-      came: (kind) => graph.follow(kind),
+      came: (kind) => {
+        graph.follow(kind);
+        graph.revisitDependentsOf(kind);
+      },
       went: (kind) => {
         context.release(kind);
         graph.forget(kind);
@@ -67,6 +71,8 @@ class Graph {
   readonly #queue: WorkQueue;
   readonly #nodes = new Map<string, Node>();
   readonly #dependents = new Map<string, Set<string>>();
+  /** The kinds of deleted objects that still have dependents. A kind may go together with its objects. */
+  readonly #deleted = new Map<string, KindInfo>();
 
   constructor(context: ControllerContext, queue: WorkQueue) {
     this.#context = context;
@@ -81,6 +87,16 @@ class Graph {
     return [...(this.#dependents.get(uid) ?? [])].flatMap(
       (dependentUid) => this.#nodes.get(dependentUid) ?? [],
     );
+  }
+
+  kindOfDeleted(uid: string): KindInfo | undefined {
+    return this.#deleted.get(uid);
+  }
+
+  /** Owners of a new kind could not be looked up before. */
+  revisitDependentsOf({ kind }: KindInfo): void {
+    for (const [uid, { object }] of this.#nodes)
+      if (ownersOf(object).some((owner) => owner.kind === kind)) this.#queue.add(uid);
   }
 
   follow(kind: KindInfo): void {
@@ -102,6 +118,7 @@ class Graph {
         const uid = object.metadata.uid ?? '';
         this.#nodes.delete(uid);
         this.#unlink(object, trace);
+        if (this.#dependents.has(uid)) this.#deleted.set(uid, kind);
         for (const dependent of this.#dependents.get(uid) ?? []) queue.add(dependent, trace);
       },
     });
@@ -112,7 +129,10 @@ class Graph {
     for (const owner of ownersOf(object)) {
       const siblings = this.#dependents.get(owner.uid);
       siblings?.delete(object.metadata.uid ?? '');
-      if (siblings?.size === 0) this.#dependents.delete(owner.uid);
+      if (siblings?.size === 0) {
+        this.#dependents.delete(owner.uid);
+        this.#deleted.delete(owner.uid);
+      }
       this.#queue.add(owner.uid, trace);
     }
   }
@@ -122,6 +142,7 @@ class Graph {
     for (const [uid, node] of this.#nodes) {
       if (node.kind !== kind) continue;
       this.#nodes.delete(uid);
+      this.#unlink(node.object, undefined);
       for (const dependent of this.#dependents.get(uid) ?? []) this.#queue.add(dependent);
     }
   }
@@ -165,7 +186,7 @@ async function collect(
   const states = new Map<string, OwnerState>();
   for (const owner of owners) states.set(owner.uid, await stateOf(context, graph, node, owner, call));
   const has = (state: OwnerState) => [...states.values()].includes(state);
-  if (owners.length === 0) return;
+  if (owners.length === 0 || has('unknown')) return;
   if (has('solid')) {
     const useless = [...states].flatMap(([uid, state]) => (state === 'solid' ? [] : [uid]));
     if (useless.length > 0) await dropOwners(context, node, useless, call);
@@ -197,9 +218,11 @@ async function stateOf(
 ): Promise<OwnerState> {
   const known = graph.node(owner.uid);
   const ownerKind = known?.kind.kind === owner.kind ? known.kind : kindOf(context, owner);
-  // Keep the object if its owner cannot be looked up: the owner's kind is unknown or, below, the owner is
-  // namespaced but the object is not.
-  if (ownerKind === undefined) return 'solid';
+  if (ownerKind === undefined) {
+    const removed = graph.kindOfDeleted(owner.uid);
+    const isSame = removed?.kind === owner.kind && groupVersionOf(removed) === owner.apiVersion;
+    return isSame && (kind.namespaced || !removed.namespaced) ? 'absent' : 'unknown';
+  }
   const { namespace = '' } = object.metadata;
   if (ownerKind.namespaced && known !== undefined && known.object.metadata.namespace !== namespace) {
     const reference = `[${owner.apiVersion}/${owner.kind}, namespace: ${namespace}, name: ${owner.name}, uid: ${owner.uid}]`;
@@ -211,7 +234,7 @@ async function stateOf(
     );
     if (kind.namespaced) return 'absent';
   }
-  if (ownerKind.namespaced && !kind.namespaced) return 'solid';
+  if (ownerKind.namespaced && !kind.namespaced) return 'unknown';
   // Ask the apiserver before anything is deleted, because the watch may be behind.
   const target = ownerKind.namespaced ? namespace : undefined;
   const found =
@@ -225,7 +248,9 @@ async function stateOf(
 function kindOf(context: ControllerContext, { apiVersion, kind }: OwnerReference): KindInfo | undefined {
   const [first = '', second] = apiVersion.split('/');
   const group = second === undefined ? '' : first;
-  return findKind({ group, version: second ?? first, kind }) ?? findCustomKind(context, group, kind);
+  // Kubernetes also knows each kind by its name in small letters.
+  const name = kinds.find((known) => known.kind.toLowerCase() === kind)?.kind ?? kind;
+  return findKind({ group, version: second ?? first, kind: name }) ?? findCustomKind(context, group, kind);
 }
 
 /** Deletes the object only if it is unchanged, because it may have got another owner in the meantime. */

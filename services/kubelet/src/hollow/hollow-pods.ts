@@ -2,10 +2,11 @@ import { type Pod, podKind } from '@kubelab/api';
 import { type Client, type EventRecorder, Informer, keyOf, runWorkers, WorkQueue } from '@kubelab/client';
 import type { Logger, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
+import { periodMs } from '@kubelab/world/duration';
 import type { Backoff } from '../pod/containers/backoff.js';
 import { PodManager } from '../pod/manager.js';
 import type { Allocatable } from '../pod/sources/env.js';
-import { hollowSetting, parseDuration } from '../runtime/hollow/life.js';
+import { hollowSetting } from '../runtime/hollow/life.js';
 import { HollowRuntime } from '../runtime/hollow/runtime.js';
 import type { TimingWheel, WheelEntry } from '../runtime/hollow/timing-wheel.js';
 import type { UsageReport } from '../stats/snapshot.js';
@@ -168,7 +169,7 @@ export class HollowPods {
       return 0;
     }
     const text = hollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
-    const delayMs = parseDuration(text) ?? this.#options.startDelayMs;
+    const delayMs = periodMs(text) ?? this.#options.startDelayMs;
     const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime;
     const sinceMs = Date.parse(scheduled ?? pod.metadata.creationTimestamp ?? '');
     return Number.isNaN(sinceMs) ? 0 : sinceMs + delayMs - this.#options.world.clock.nowMs();

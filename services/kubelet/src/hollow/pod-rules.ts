@@ -2,6 +2,7 @@
  * Pod rules give the settings of runtime/hollow/life.ts to pods that a test cannot annotate
  * (docs/simulated-nodes.md). A rule's field `readyDelay` stands for the annotation `ready-delay`, and so on.
  */
+
 import {
   type Container,
   isObject,
@@ -13,7 +14,8 @@ import {
   yamlNodes,
 } from '@kubelab/api';
 import { UserFileError } from '@kubelab/world';
-import { type Annotations, hollowDomain, hollowSetting, parseDuration } from '../runtime/hollow/life.js';
+import { periodMs } from '@kubelab/world/duration';
+import { type Annotations, hollowDomain, hollowSetting } from '../runtime/hollow/life.js';
 
 /** The limit for one list of rules. */
 const rulesMax = 200;
@@ -42,7 +44,7 @@ interface FieldType {
 const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'number';
 const duration: FieldType = {
   wanted: 'a time such as 500ms, 5s or 1m30s',
-  accepts: (value) => isScalar(value) && parseDuration(String(value)) !== undefined,
+  accepts: (value) => isScalar(value) && periodMs(String(value)) !== undefined,
 };
 const quantity: FieldType = {
   wanted: 'a quantity such as 250m or 64Mi',

@@ -1,5 +1,5 @@
 import type { CertificateSigningRequest } from '../../generated/types.js';
-import { isCaBundle } from '../client-config.js';
+import { pemBlocks } from '../../values/pem.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, type Format, pathSegment } from '../formats.js';
@@ -13,7 +13,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   strictFinalizers: true,
   check(request) {
     const spec = request.at('spec');
-    if (pemTypes(spec.at('request').text)[0] !== 'CERTIFICATE REQUEST')
+    if (pemBlocks(spec.at('request').text)[0]?.type !== 'CERTIFICATE REQUEST')
       spec.at('request').invalid('PEM block type must be CERTIFICATE REQUEST');
     const [usages, seen] = [spec.need('usages')?.items() ?? [], new Set()];
     for (const usage of usages) usage.oneOf();
@@ -26,8 +26,8 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   status(request, old) {
     const certificate = request.at('status').at('certificate');
     checkDecisions(request, old);
-    if (certificate.text !== '' && !isCaBundle(certificate.text))
-      certificate.invalid('must contain at least one CERTIFICATE PEM block', '<certificate data>');
+    const fault = certificate.text && chainFault(certificate.text);
+    if (fault) certificate.invalid(fault, '<certificate data>');
     const conditions = request.at('status').at('conditions');
     for (const type of decisions) {
       const [now, before] = [ofType(request.value, type), ofType(old, type)];
@@ -40,10 +40,13 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   subresource: checkDecisions,
 };
 
-/** Returns the types of the PEM blocks in base64-encoded data. */
-export function pemTypes(encoded: string): string[] {
-  const text = Buffer.from(encoded, 'base64').toString('latin1');
-  return [...text.matchAll(/^-----BEGIN ([A-Z\d ]+)-----\s*$/gm)].map(([, type = '']) => type);
+function chainFault(encoded: string): string | undefined {
+  const blocks = pemBlocks(encoded);
+  for (const { type, hasHeaders } of blocks) {
+    if (type !== 'CERTIFICATE') return `only CERTIFICATE PEM blocks are allowed, found "${type}"`;
+    if (hasHeaders) return 'no PEM block headers are permitted';
+  }
+  return blocks.length === 0 ? 'must contain at least one CERTIFICATE PEM block' : undefined;
 }
 
 function ofType(request: CertificateSigningRequest | undefined, wanted: string) {

@@ -1,5 +1,6 @@
 import type { ConfigMap, Secret } from '../../generated/types.js';
 import { jsonTypeOf } from '../../go/decode-errors.js';
+import { jsonSyntaxError } from '../../go/json-syntax.js';
 import { deepEqual, getField, isObject } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
@@ -81,7 +82,6 @@ function jsonObjectError(text: string): string | undefined {
     if (value === null || isObject(value)) return undefined;
     return `json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type map[string]interface {}`;
   } catch {
-    if (/^[^-{["\d]/.test(text)) return `invalid character '${text[0]}' looking for beginning of value`;
-    return text.endsWith('}') ? 'invalid character in JSON input' : 'unexpected end of JSON input';
+    return jsonSyntaxError(text);
   }
 }

@@ -123,6 +123,7 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
     spec.each(list).map((container, at) => ({
       resources: container.at('resources'),
       before: old.spec?.[list]?.[at]?.resources ?? {},
+      keepsPolicy: deepEqual(container.fields.resizePolicy, old.spec?.[list]?.[at]?.resizePolicy),
       ends: list === 'initContainers' && container.fields.restartPolicy !== 'Always',
       list,
     })),
@@ -137,10 +138,10 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
     { ...requests, ...resizable },
     claims,
   ];
-  for (const { resources, before, ends, list } of pairs) {
+  for (const { resources, before, ends, keepsPolicy, list } of pairs) {
     if (ends && !deepEqual(resources.fields, before))
       spec.forbidden('resources for non-sidecar init containers are immutable');
-    else if (!deepEqual(fixed(resources.fields), fixed(before)))
+    else if (!keepsPolicy || !deepEqual(fixed(resources.fields), fixed(before)))
       spec.forbidden(
         `only cpu and memory resources ${list === 'containers' ? '' : 'for sidecar containers '}are mutable`,
       );

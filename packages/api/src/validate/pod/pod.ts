@@ -44,11 +44,28 @@ export const podValidator: Validator<Pod> = {
       spec.given('nodeName')?.format(dnsSubdomain);
       return;
     }
+    // Skipped when validate() checks the old pod against itself, or it would excuse this error as an old one.
+    const obstacle = pod.value === old ? undefined : obstacleOf(old, name);
+    if (obstacle !== undefined) return void spec.reportedAt('[]').forbidden(obstacle);
     checkOwnSpec(pod);
     if (name === 'resize') checkResize(spec, old);
     else checkEphemeralChanges(spec.at('ephemeralContainers'), old);
   },
 };
+
+/** Returns why the pod does not support the subresource. */
+function obstacleOf(
+  { metadata, spec }: Pod,
+  subresource: 'resize' | 'ephemeralcontainers',
+): string | undefined {
+  const isStatic = metadata.annotations?.[mirrorKey] !== undefined;
+  if (subresource !== 'resize')
+    return isStatic ? 'static pods do not support ephemeral containers' : undefined;
+  if (spec?.resources?.requests || spec?.resources?.limits)
+    return 'pods with pod-level resources cannot be resized';
+  if (isStatic) return 'static pods cannot be resized';
+  return spec?.os?.name === 'windows' ? 'windows pods cannot be resized' : undefined;
+}
 
 /** Checks the spec of an actual pod, which has stricter rules than a pod template. */
 function checkOwnSpec(pod: Cursor<Pod>): void {

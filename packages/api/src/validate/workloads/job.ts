@@ -2,6 +2,8 @@ import type { ObjectMeta } from '../../contract.js';
 import type { CronJob, Job, JobSpec, PodTemplateSpec } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import { matchesSelector } from '../../selectors/selectors.js';
+import { parseCron, ScheduleError } from '../../values/schedule.js';
+import { timeZoneError } from '../../values/time-zone.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel } from '../formats.js';
@@ -12,8 +14,6 @@ import { checkSelector } from '../selectors.js';
 import { checkFailurePolicy, checkSuccessPolicy } from './job-policies.js';
 import { checkJobStatus } from './job-status.js';
 import { checkSelected } from './parts.js';
-import { scheduleError } from './schedule.js';
-import { timeZoneError } from './time-zone.js';
 
 const indexedParallelismMax = 100_000;
 /** The status lists the failed indexes, so Jobs with more completions have further limits (KEP-3850). */
@@ -170,9 +170,14 @@ export const cronJobValidator: Validator<CronJob> = {
 };
 
 function cronSchedule(text: string): string[] {
-  const error = scheduleError(text.replace(/^(CRON_)?TZ=\S* +/, ''));
-  return [
-    ...(error === undefined ? [] : [error]),
-    ...(text.includes('TZ') ? ['cannot use TZ or CRON_TZ in schedule, use timeZone field instead'] : []),
-  ];
+  const errors = text.includes('TZ')
+    ? ['cannot use TZ or CRON_TZ in schedule, use timeZone field instead']
+    : [];
+  try {
+    parseCron(text);
+    return errors;
+  } catch (error) {
+    if (!(error instanceof ScheduleError)) throw error;
+    return [error.message, ...errors];
+  }
 }

@@ -17,11 +17,11 @@ import { selectedKind, selectingOf } from './match.js';
 import { requestOf } from './review.js';
 
 /** The common fields of validating and mutating policies. */
-interface Policy extends KubeObject {
+export interface Policy extends KubeObject {
   readonly spec?: { readonly matchConstraints?: MatchResources; readonly paramKind?: ParamKind };
 }
 
-interface Binding extends KubeObject {
+export interface Binding extends KubeObject {
   readonly spec?: {
     readonly policyName?: string;
     readonly matchResources?: MatchResources;
@@ -93,6 +93,14 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     };
   }
 
+  /** Returns why none of the policy's bindings can be evaluated. */
+  defectOf({ spec }: P): string | undefined {
+    const { paramKind } = spec ?? {};
+    return paramKind && parameterKind(this.#parts, paramKind) === undefined
+      ? unknownKindText(paramKind)
+      : undefined;
+  }
+
   /**
    * Returns the parameters for which the policy is evaluated, or the reason why they cannot be determined.
    */
@@ -103,10 +111,10 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     const { paramKind } = policy.spec ?? {};
     const { paramRef } = binding.spec ?? {};
     if (paramKind === undefined || paramRef === undefined) return [null];
-    const { apiVersion = '', kind: name = '' } = paramKind;
-    const kind = this.#kindOf(apiVersion, name);
-    if (kind === undefined)
-      return `failed to find resource referenced by paramKind: '${apiVersion}, Kind=${name}'`;
+    const kind = parameterKind(this.#parts, paramKind);
+    if (kind === undefined) return unknownKindText(paramKind);
+    if (!kind.namespaced && paramRef.namespace)
+      return 'paramRef.namespace must not be provided for a cluster-scoped `paramKind`';
     const namespace = kind.namespaced ? (paramRef.namespace ?? object.metadata.namespace ?? '') : '';
     if (kind.namespaced && namespace === '')
       return 'cannot use namespaced paramRef in policy binding that matches cluster-scoped resources';
@@ -128,12 +136,18 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     const all = await this.#lookup.all(kind, kind.namespaced ? namespace : undefined);
     return all.filter(({ metadata }) => matchesSelector(selector, metadata.labels ?? {}));
   }
+}
 
-  #kindOf(apiVersion: string, kind: string): KindInfo | undefined {
-    const parts = apiVersion.split('/');
-    const [group = '', version = ''] = parts.length === 1 ? ['', apiVersion] : parts;
-    return findKind({ group, version, kind }) ?? this.#parts.customKind?.(group, version, kind);
-  }
+export function parameterKind(
+  { customKind }: PluginParts,
+  { apiVersion = '', kind = '' }: ParamKind,
+): KindInfo | undefined {
+  const [version = '', group = ''] = apiVersion.split('/').reverse();
+  return findKind({ group, version, kind }) ?? customKind?.(group, version, kind);
+}
+
+function unknownKindText({ apiVersion = '', kind = '' }: ParamKind): string {
+  return `failed to find resource referenced by paramKind: '${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kind}'`;
 }
 
 function byName<T extends KubeObject>(objects: readonly T[]): T[] {

@@ -12,6 +12,7 @@ import { admissionPolicyBindingKind, admissionPolicyKind } from '../kinds.js';
 import { type Bound, BoundPolicies } from './bound-policies.js';
 import { checkExpressions } from './check.js';
 import { ExpressionError, errorOfOne, type Names } from './expressions.js';
+import { checkParameterRights } from './parameter-rights.js';
 import {
   evaluateNamed,
   meetsConditions,
@@ -35,12 +36,15 @@ interface Denial {
   readonly message: string;
   /** The position of the failed validation. */
   readonly expressionIndex?: number;
+  /** A fault of the configuration denies the request, whatever the binding's actions are. */
+  readonly isFault?: true;
 }
 
 /** Receives the value of one of a policy's auditAnnotations. */
 type Publish = (key: string, value: string) => void;
 
 const failureAnnotation = 'validation.policy.admission.k8s.io/validation_failure';
+const messageLengthMax = 5 * 1024;
 const annotationLengthMax = 10 * 1024;
 
 /** ValidatingAdmissionPolicy (KEP-3488). Each binding evaluates its policy once per parameter object. */
@@ -52,8 +56,9 @@ export function validatingPolicies(parts: PluginParts): AdmissionPlugin {
     seesRequests: true,
     validate: async (attributes) => {
       if (attributes.kind.group === admissionPolicyKind.group) {
-        if (attributes.operation !== 'DELETE') checkExpressions(attributes);
-        return;
+        if (attributes.operation === 'DELETE') return;
+        checkExpressions(attributes);
+        return checkParameterRights(parts, attributes);
       }
       await policies.validate(attributes);
     },
@@ -77,8 +82,13 @@ class Policies {
     let denied: ApiError | undefined;
     for (const bound of await this.#bound.select(attributes)) {
       const { policy, binding } = bound;
+      const defect = this.#bound.defectOf(policy);
+      if (defect !== undefined) {
+        const text = `ValidatingAdmissionPolicy '${policy.metadata.name}' denied request: failed to configure policy: ${defect}`;
+        if (policy.spec?.failurePolicy !== 'Ignore') denied ??= refusal(attributes, 'Invalid', text);
+        continue;
+      }
       const named = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
-      const { validationActions = [] } = binding.spec ?? {};
       const names = { policy: policy.metadata.name, binding: binding.metadata.name };
       const publish: Publish = (name, value) => {
         const key = `${names.policy}/${name}`;
@@ -87,7 +97,8 @@ class Policies {
       const startedMs = clock.monotonicMs();
       const denials = await this.#denials(attributes, bound, publish);
       const seconds = (clock.monotonicMs() - startedMs) / 1000;
-      for (const { reason, message, expressionIndex = 0 } of denials) {
+      for (const { reason, message, expressionIndex = 0, isFault } of denials) {
+        const validationActions = isFault ? ['Deny'] : (binding.spec?.validationActions ?? []);
         const labels = {
           policy: names.policy,
           policy_binding: names.binding,
@@ -119,7 +130,7 @@ class Policies {
     const params = await this.#bound.params(attributes, bound);
     if (typeof params === 'string') {
       const message = `failed to configure binding: ${params}`;
-      return policy.spec?.failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message }];
+      return policy.spec?.failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message, isFault: true }];
     }
     const { object, oldObject } = await objectsOf(attributes, as);
     const values = {
@@ -162,7 +173,7 @@ export function evaluatePolicy(
         if (typeof value === 'string' && value.trim() !== '')
           publish?.(key, value.trim().slice(0, annotationLengthMax));
       } catch (error) {
-        denials.push(...failed(errorOfOne(error)));
+        for (const failure of failed(errorOfOne(error))) denials.push({ isFault: true, ...failure });
       }
     }
     return denials;
@@ -195,7 +206,8 @@ function evaluateMessage(expression: string | undefined, values: Names, budget: 
   if (expression === undefined || expression === '') return undefined;
   try {
     const text = policyExpressions.evaluate(expression, values, budget);
-    return typeof text === 'string' && text.trim() !== '' && !text.includes('\n') ? text.trim() : undefined;
+    const line = typeof text === 'string' ? text.trim() : '';
+    return line === '' || line.includes('\n') || line.length > messageLengthMax ? undefined : line;
   } catch (error) {
     errorOfOne(error);
     return undefined;
@@ -203,8 +215,9 @@ function evaluateMessage(expression: string | undefined, values: Names, budget: 
 }
 
 /** Like in Kubernetes, this is a Forbidden error with another reason and code. */
-function refusal({ kind, object }: ReviewedAttributes, reason: Reason, message: string): ApiError {
-  const { status } = statusErrors.forbidden(kind, object.metadata.name, message, [{ message }]);
+function refusal({ scope, kind, object }: ReviewedAttributes, reason: Reason, message: string): ApiError {
+  const name = scope.request?.verb === 'deletecollection' ? 'Unknown' : object.metadata.name;
+  const { status } = statusErrors.forbidden(kind, name, message, [{ message }]);
   return apiError(reason, status.message ?? message, {
     ...(status.details === undefined ? {} : { details: status.details }),
     code: codes[reason],

@@ -1,16 +1,27 @@
-import { applyDefaults, type KindInfo, type KubeObject } from '@kubelab/api';
+import { applyDefaults, fieldErrors, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 
 /** Fields that neither webhooks nor policies can change. */
-const identity = ['name', 'namespace', 'uid', 'creationTimestamp', 'resourceVersion'] as const;
+const identity = ['namespace', 'creationTimestamp', 'resourceVersion'] as const;
 
 /**
- * Replaces the content of an object in place by that of `next`, with defaults. The object keeps its identity.
+ * Replaces the content of an object in place by that of `next`, with defaults. Only a new object can be
+ * renamed.
  */
 export function replaceContent(kind: KindInfo, object: KubeObject, next: KubeObject): void {
   const { metadata } = object;
+  const { name, namespace } = next.metadata;
+  if (kind.namespaced && namespace && namespace !== metadata.namespace)
+    throw statusErrors.badRequest(
+      'the namespace of the provided object does not match the namespace sent on the request',
+    );
+  if (metadata.resourceVersion !== undefined && name !== metadata.name) {
+    const error = fieldErrors.invalid('metadata.name', name, 'field is immutable');
+    // Kubernetes validates an update's metadata twice.
+    throw statusErrors.invalid(kind, name, [error, error]);
+  }
   applyDefaults(kind, next);
-  // A mutation may set the name of a new object that has none.
-  for (const key of identity.filter((field) => field !== 'name' || metadata.name !== ''))
+  if (metadata.uid !== undefined) next.metadata.uid ||= metadata.uid;
+  for (const key of identity)
     if (metadata[key] === undefined) Reflect.deleteProperty(next.metadata, key);
     else Reflect.set(next.metadata, key, metadata[key]);
   for (const key of Object.keys(object)) Reflect.deleteProperty(object, key);

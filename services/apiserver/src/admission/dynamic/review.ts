@@ -1,21 +1,12 @@
-import {
-  groupVersionOf,
-  isKubeObject,
-  isObject,
-  jsonText,
-  type KindInfo,
-  type KubeObject,
-  parseExact,
-  type Status,
-} from '@kubelab/api';
+import { groupVersionOf, isKubeObject, jsonText, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { ReviewedAttributes } from '../contract.js';
 import { convertObject } from './equivalents.js';
 
 /**
- * AdmissionReview of admission.k8s.io/v1
+ * The group of AdmissionReview
  * (https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/).
  */
-const apiVersion = 'admission.k8s.io/v1';
+export const reviewGroup = 'admission.k8s.io';
 const optionKinds = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions' } as const;
 
 /**
@@ -95,7 +86,11 @@ export async function objectsOf(
   };
 }
 
-export async function reviewOf(attributes: ReviewedAttributes, as: KindInfo, uid: string): Promise<string> {
+export async function reviewOf(
+  attributes: ReviewedAttributes,
+  as: KindInfo,
+  { uid, version }: { readonly uid: string; readonly version: string },
+): Promise<string> {
   const { object, oldObject } = await objectsOf(attributes, as);
   const isNamed =
     attributes.object.metadata.name !== '' && attributes.scope.request?.verb !== 'deletecollection';
@@ -106,64 +101,11 @@ export async function reviewOf(attributes: ReviewedAttributes, as: KindInfo, uid
     object: withoutEmptyName(object),
     oldObject,
   };
-  return jsonText({ kind: 'AdmissionReview', apiVersion, request });
+  return jsonText({ kind: 'AdmissionReview', apiVersion: `${reviewGroup}/${version}`, request });
 }
 
 /** Omits an empty name. It occurs because mutating webhooks run before a name is generated. */
 function withoutEmptyName(object: object | null): object | null {
   if (!isKubeObject(object) || object.metadata.name !== '') return object;
   return { ...object, metadata: { ...object.metadata, name: undefined } };
-}
-
-export interface ReviewAnswer {
-  readonly allowed: boolean;
-  readonly status: {
-    readonly code?: number;
-    readonly message?: string;
-    readonly reason?: string;
-    readonly details?: Status['details'];
-  };
-  readonly warnings: readonly string[];
-  readonly auditAnnotations: Readonly<Record<string, unknown>>;
-  /** JSON patch (RFC 6902). Undefined if nothing changes. */
-  readonly patch: unknown;
-}
-
-/** Parses the response to the review `uid`. Throws an Error with the reason if it is invalid. */
-export function parseAnswer(text: string, uid: string): ReviewAnswer {
-  const body: unknown = JSON.parse(text);
-  const fieldOf = (value: unknown, key: string): unknown => (isObject(value) ? value[key] : undefined);
-  const received = `${String(fieldOf(body, 'apiVersion') ?? '')}, Kind=${String(fieldOf(body, 'kind') ?? '')}`;
-  if (received !== `${apiVersion}, Kind=AdmissionReview`)
-    throw new Error(`expected webhook response of ${apiVersion}, Kind=AdmissionReview, got ${received}`);
-  const response = fieldOf(body, 'response');
-  if (!isObject(response)) throw new Error('webhook response was absent');
-  if (response.uid !== uid)
-    throw new Error(`expected response.uid="${uid}", got "${String(response.uid ?? '')}"`);
-  const status = fieldOf(response, 'status');
-  const { code, message, reason, details } = isObject(status) ? status : {};
-  const warnings = Array.isArray(response.warnings) ? response.warnings.map(String) : [];
-  return {
-    allowed: response.allowed === true,
-    status: {
-      ...(typeof code === 'number' ? { code } : {}),
-      ...(typeof message === 'string' ? { message } : {}),
-      ...(typeof reason === 'string' ? { reason } : {}),
-      ...(isObject(details) ? { details } : {}),
-    },
-    warnings,
-    auditAnnotations: isObject(response.auditAnnotations) ? response.auditAnnotations : {},
-    patch: patchOf(response),
-  };
-}
-
-function patchOf({ patch, patchType }: Record<string, unknown>): unknown {
-  if (patch === undefined || patch === null || patch === '') {
-    if (patchType !== undefined)
-      throw new Error('webhook returned response.patchType but not response.patch');
-    return undefined;
-  }
-  if (patchType !== 'JSONPatch')
-    throw new Error(`webhook returned invalid response.patchType of "${String(patchType ?? '')}"`);
-  return parseExact(Buffer.from(String(patch), 'base64').toString('utf8'));
 }

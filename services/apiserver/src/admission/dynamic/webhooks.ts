@@ -1,8 +1,6 @@
 import {
-  ApiError,
   decodeObject,
   deepClone,
-  isStatusReason,
   jsonPatch,
   jsonText,
   type KindInfo,
@@ -10,8 +8,6 @@ import {
   type MutatingWebhook,
   type MutatingWebhookConfiguration,
   namespaceKind,
-  type Service,
-  serviceKind,
   statusErrors,
   type ValidatingWebhook,
   type ValidatingWebhookConfiguration,
@@ -19,16 +15,18 @@ import {
 import { fromJson } from '@kubelab/api/cel';
 import type { Authorizer } from '../../auth/authorize.js';
 import { Lookup } from '../../storage/lookup.js';
-import { postReview, type WebhookParts } from '../../webhook/post.js';
+import { decodeReview } from '../../webhook/decode.js';
+import { bundleFault, postReview, type WebhookParts } from '../../webhook/post.js';
 import type { AdmissionObserver, AdmissionPlugin, PluginParts, ReviewedAttributes } from '../contract.js';
 import { mutatingWebhookKind, validatingWebhookKind } from '../kinds.js';
 import { shownName } from '../shown-name.js';
+import { type ReviewAnswer, refusal, verifyAnswer } from './answer.js';
 import { convertObject, Equivalents } from './equivalents.js';
 import { authorizerValues, ExpressionError, Expressions } from './expressions.js';
 import { selectedKind } from './match.js';
 import { meetsConditions } from './policy-expressions.js';
 import { replaceContent } from './replace-content.js';
-import { objectsOf, parseAnswer, type ReviewAnswer, requestOf, reviewOf } from './review.js';
+import { objectsOf, requestOf, reviewGroup, reviewOf } from './review.js';
 
 type Webhook = ValidatingWebhook | MutatingWebhook;
 type Configuration = KubeObject & { readonly webhooks?: readonly Webhook[] };
@@ -58,23 +56,22 @@ class Webhooks {
   constructor(parts: PluginParts, kind: KindInfo) {
     this.#lookup = new Lookup(parts.storage);
     this.#authorizer = parts.authorizer;
-    this.#caller = {
-      callWebhook: parts.callWebhook,
-      findService: (...args) => this.#lookup.get<Service>(serviceKind, ...args),
-    };
+    this.#caller = { callWebhook: parts.callWebhook, lookup: this.#lookup };
     this.#kind = kind;
     this.#observer = parts.observer;
     this.#equivalents = new Equivalents(parts.groupVersions);
   }
 
-  /** Returns the webhooks that match a request, sorted by the names of their configurations. */
-  async concerned(attributes: ReviewedAttributes): Promise<Concerned[]> {
+  /**
+   * Yields the webhooks that match a request, by the names of their configurations. Each is matched against
+   * the object as the earlier ones have left it.
+   */
+  async *concerned(attributes: ReviewedAttributes): AsyncGenerator<Concerned> {
     // Configurations of webhooks and policies are exempt, so that broken ones can be repaired.
-    if (attributes.kind.group === mutatingWebhookKind.group) return [];
+    if (attributes.kind.group === mutatingWebhookKind.group) return;
     const all = await this.#lookup.all<Configuration>(this.#kind);
-    if (all.length === 0) return [];
     const sorted = [...all].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-    const found: Concerned[] = [];
+    let matched = 0;
     const round = Number('again' in attributes && attributes.again === true);
     const hooks = sorted.flatMap(({ webhooks = [], metadata }) =>
       webhooks.map((hook) => ({ hook, configuration: metadata.name })),
@@ -82,16 +79,11 @@ class Webhooks {
     for (const [position, { hook, configuration }] of hooks.entries()) {
       const as = await this.#matchedKind(attributes, hook);
       // Kubernetes numbers all mutating webhooks, but only those validating ones that it calls.
-      const index = this.#kind === mutatingWebhookKind ? position : found.length;
-      if (as !== undefined)
-        found.push({
-          hook,
-          as,
-          configuration,
-          auditKey: `webhook.admission.k8s.io/round_${round}_index_${index}`,
-        });
+      const index = this.#kind === mutatingWebhookKind ? position : matched;
+      if (as === undefined) continue;
+      matched += 1;
+      yield { hook, as, configuration, auditKey: `webhook.admission.k8s.io/round_${round}_index_${index}` };
     }
-    return found;
   }
 
   async #matchedKind(attributes: ReviewedAttributes, hook: Webhook): Promise<KindInfo | undefined> {
@@ -135,9 +127,9 @@ class Webhooks {
       scope.annotate?.(`failed-open.${type}.${auditKey}`, hook.name);
       return undefined;
     }
-    for (const [key, value] of Object.entries(answer.auditAnnotations))
+    for (const [key, value] of Object.entries(answer.auditAnnotations ?? {}))
       if (typeof value === 'string') scope.annotate?.(`${hook.name}/${key}`, value);
-    for (const text of answer.warnings) scope.warn(text);
+    for (const text of answer.warnings ?? []) scope.warn(text);
     if (!answer.allowed) throw refusal(hook.name, answer.status);
     return answer;
   }
@@ -168,13 +160,17 @@ class Webhooks {
     const uid = attributes.scope.world.random.uuid();
     try {
       const { clientConfig, timeoutSeconds = timeoutSecondsDefault } = hook;
-      const body = await reviewOf(attributes, as, uid);
-      const text = await postReview(this.#caller, clientConfig, { timeoutSeconds, body }).catch(
-        (error: unknown) => {
+      const fault = bundleFault(clientConfig);
+      if (fault !== undefined) throw new Error(`could not get REST client: ${fault}`);
+      const version =
+        hook.admissionReviewVersions.find((known) => known === 'v1' || known === 'v1beta1') ?? 'v1';
+      const body = await reviewOf(attributes, as, { uid, version });
+      const review = await postReview(this.#caller, clientConfig, { timeoutSeconds, body })
+        .then((text) => decodeReview(text, { group: reviewGroup, version, kind: 'AdmissionReview' }))
+        .catch((error: unknown) => {
           throw new Error(`failed to call webhook: ${messageOf(error)}`);
-        },
-      );
-      return parseAnswer(text, uid);
+        });
+      return verifyAnswer(review, { uid, version, isMutating: this.#kind === mutatingWebhookKind });
     } catch (error) {
       // All errors are handled alike: the webhook gave no valid response.
       if (hook.failurePolicy === 'Ignore') return undefined;
@@ -187,29 +183,12 @@ function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Translates a rejection like Kubernetes. Codes below 400 are raised, because they would mean success. */
-function refusal(
-  name: string,
-  { code = 0, message = '', reason = '', details }: ReviewAnswer['status'],
-): ApiError {
-  const why = message !== '' ? `: ${message}` : reason !== '' ? `: ${reason}` : ' without explanation';
-  return new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message: `admission webhook "${name}" denied the request${why}`,
-    ...(isStatusReason(reason) ? { reason } : {}),
-    ...(details === undefined ? {} : { details }),
-    code: Math.max(400, code),
-  });
-}
-
 /** Calls all webhooks in parallel. Of several rejections, the one of the first webhook is reported. */
 export function validatingWebhooks(parts: PluginParts): AdmissionPlugin {
   const hooks = new Webhooks(parts, validatingWebhookKind);
   const askAll = async (attributes: ReviewedAttributes) => {
-    const concerned = await hooks.concerned(attributes);
+    const concerned: Concerned[] = [];
+    for await (const hook of hooks.concerned(attributes)) concerned.push(hook);
     if (concerned.length === 0) return;
     const outcomes = await Promise.allSettled(concerned.map((hook) => hooks.ask(attributes, hook)));
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
@@ -235,7 +214,13 @@ export function mutatingWebhooks(parts: PluginParts): AdmissionPlugin {
   const hooks = new Webhooks(parts, mutatingWebhookKind);
   const seenOf = new WeakMap<KubeObject, Seen>();
   const askEach = async (attributes: ReviewedAttributes) => {
-    for (const hook of await hooks.concerned(attributes)) await hooks.ask(attributes, hook);
+    for await (const concerned of hooks.concerned(attributes)) {
+      const answer = await hooks.ask(attributes, concerned);
+      if (answer?.patch !== undefined && attributes.operation === 'DELETE')
+        throw statusErrors.internal(
+          `admission webhook "${concerned.hook.name}" attempted to modify the object, which is not supported for this operation`,
+        );
+    }
   };
   return {
     name: 'MutatingAdmissionWebhook',
@@ -247,14 +232,13 @@ export function mutatingWebhooks(parts: PluginParts): AdmissionPlugin {
       const seen: Seen = new Map();
       seenOf.set(object, seen);
       let changed = false;
-      for (const concerned of await hooks.concerned(attributes)) {
+      for await (const concerned of hooks.concerned(attributes)) {
         const { hook, as } = concerned;
         const known = before.get(hook);
         if (again === true && (known === undefined || known === jsonText(object))) continue;
         const patch = (await hooks.ask(attributes, concerned))?.patch;
         const mutated =
-          patch !== undefined &&
-          (await patchInPlace(bodyKind ?? kind, bodyKind ?? as, object, { patch, name: hook.name }));
+          patch !== undefined && (await patchInPlace(bodyKind ?? kind, bodyKind ?? as, object, patch));
         changed ||= mutated;
         annotateMutation(attributes, concerned, { mutated, patch });
         if ('reinvocationPolicy' in hook && hook.reinvocationPolicy === 'IfNeeded')
@@ -283,21 +267,21 @@ function annotateMutation(
 
 /**
  * Returns whether the patch changed the object. It applies to the version `as`. Unknown fields are dropped.
- * Name, namespace and uid are kept.
  */
 async function patchInPlace(
   kind: KindInfo,
   as: KindInfo,
   object: KubeObject,
-  { patch, name }: { readonly patch: unknown; readonly name: string },
+  patch: unknown,
 ): Promise<boolean> {
   const before = jsonText(object);
   let next: KubeObject;
   try {
     const shown = await convertObject(deepClone(object), kind, as);
-    next = await convertObject(decodeObject(as, jsonPatch(shown, patch)).object, as, kind);
+    const patched = jsonPatch(shown, patch, ({ why }) => new Error(why));
+    next = await convertObject(decodeObject(as, patched).object, as, kind);
   } catch (error) {
-    throw statusErrors.internal(`admission webhook "${name}" returned an invalid patch: ${messageOf(error)}`);
+    throw statusErrors.internal(messageOf(error).replace(/^.*? cannot be handled[^:]*: /, ''));
   }
   replaceContent(kind, object, next);
   return jsonText(object) !== before;

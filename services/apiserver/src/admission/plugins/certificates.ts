@@ -43,7 +43,7 @@ export function certificateApproval(parts: PluginParts): AdmissionPlugin {
   };
 }
 
-/** To issue a certificate or report a failure, a user needs the verb `sign` for the signer. */
+/** To issue a certificate or change conditions, a user needs the verb `sign` for the signer. */
 export function certificateSigning(parts: PluginParts): AdmissionPlugin {
   return {
     name: 'CertificateSigning',
@@ -52,13 +52,7 @@ export function certificateSigning(parts: PluginParts): AdmissionPlugin {
     validate: (attributes) => {
       const { subresource, object, old } = attributes;
       if (subresource !== 'status') return;
-      const certificate = (request: KubeObject | undefined) =>
-        (request as CertificateSigningRequest | undefined)?.status?.certificate;
-      const failed = (request: KubeObject | undefined) =>
-        ((request as CertificateSigningRequest | undefined)?.status?.conditions ?? []).filter(
-          ({ type }) => type === 'Failed',
-        );
-      const same = certificate(object) === certificate(old) && deepEqual(failed(object), failed(old));
+      const same = deepEqual(object.status ?? {}, old?.status ?? {});
       if (!same && !actsFor(parts, attributes, 'sign')) throw refused(attributes, 'sign');
     },
   };

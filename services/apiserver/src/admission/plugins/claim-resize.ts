@@ -21,7 +21,8 @@ export function persistentVolumeClaimResize({ storage }: PluginParts): Admission
       const refuse = (why: string) => statusErrors.forbidden(kind, metadata.name, why);
       if ((old as PersistentVolumeClaim).status?.phase !== 'Bound')
         throw refuse('Only bound persistent volume claims can be expanded');
-      const name = spec?.storageClassName ?? '';
+      const name =
+        metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
       const found = name === '' ? undefined : await lookup.get<StorageClass>(storageClassKind, '', name);
       if (found?.allowVolumeExpansion === true) return;
       throw refuse(

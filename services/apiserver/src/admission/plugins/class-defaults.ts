@@ -1,17 +1,21 @@
-import { type Ingress, type KubeObject, type PersistentVolumeClaim, statusErrors } from '@kubelab/api';
+import type { Ingress, KubeObject, PersistentVolumeClaim } from '@kubelab/api';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
 import { ingressClassKind, ingressKind, persistentVolumeClaimKind, storageClassKind } from '../kinds.js';
-import { shownName } from '../shown-name.js';
 
 const betaClassAnnotation = 'volume.beta.kubernetes.io/storage-class';
 const ingressAnnotation = 'kubernetes.io/ingress.class';
 
-function marked(object: KubeObject, annotations: readonly string[]): boolean {
-  return annotations.some((annotation) => object.metadata.annotations?.[annotation] === 'true');
+/** Returns the newest class that one of the annotations marks. Within a second, the first name wins. */
+function defaultOf(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {
+  const createdMs = ({ metadata }: KubeObject) => Date.parse(metadata.creationTimestamp ?? '');
+  return classes
+    .filter(({ metadata }) => annotations.some((annotation) => metadata.annotations?.[annotation] === 'true'))
+    .sort((a, b) => createdMs(b) - createdMs(a) || (a.metadata.name < b.metadata.name ? -1 : 1))[0]?.metadata
+    .name;
 }
 
-/** Claims without a class get the default class. If there are several, the newest one is used. */
+/** Claims without a class get the default class. */
 export function defaultStorageClass({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
   const markers = [
@@ -27,41 +31,28 @@ export function defaultStorageClass({ storage }: PluginParts): AdmissionPlugin {
       const { metadata, spec } = object as PersistentVolumeClaim;
       if (spec === undefined || spec.storageClassName !== undefined) return;
       if (metadata.annotations?.[betaClassAnnotation] !== undefined) return;
-      const classes = (await lookup.all(storageClassKind)).filter((storageClass) =>
-        marked(storageClass, markers),
-      );
-      const time = (storageClass: KubeObject) => Date.parse(storageClass.metadata.creationTimestamp ?? '');
-      const [newest] = [...classes].sort(
-        (a, b) => time(b) - time(a) || (a.metadata.name < b.metadata.name ? -1 : 1),
-      );
-      if (newest !== undefined) spec.storageClassName = newest.metadata.name;
+      const name = defaultOf(await lookup.all(storageClassKind), markers);
+      if (name !== undefined) spec.storageClassName = name;
     },
   };
 }
 
-/** Ingresses without a class get the default class. Several default classes are an error. */
+/** Ingresses without a class get the default class. */
 export function defaultIngressClass({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
   return {
     name: 'DefaultIngressClass',
     kinds: [ingressKind],
     operations: ['CREATE'],
-    admit: async ({ kind, object, subresource }) => {
+    admit: async ({ object, subresource }) => {
       if (subresource !== '') return;
       const { metadata, spec } = object as Ingress;
       if (spec === undefined || spec.ingressClassName !== undefined) return;
       if (metadata.annotations?.[ingressAnnotation] !== undefined) return;
-      const classes = (await lookup.all(ingressClassKind)).filter((ingressClass) =>
-        marked(ingressClass, ['ingressclass.kubernetes.io/is-default-class']),
-      );
-      const [only] = classes;
-      if (classes.length > 1)
-        throw statusErrors.forbidden(
-          kind,
-          shownName(metadata),
-          `${classes.length} default IngressClasses were found, only 1 allowed`,
-        );
-      if (only !== undefined) spec.ingressClassName = only.metadata.name;
+      const name = defaultOf(await lookup.all(ingressClassKind), [
+        'ingressclass.kubernetes.io/is-default-class',
+      ]);
+      if (name !== undefined) spec.ingressClassName = name;
     },
   };
 }

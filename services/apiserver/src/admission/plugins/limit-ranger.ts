@@ -1,7 +1,7 @@
 import {
-  addResources,
   type Container,
   compareQuantities,
+  containerResources,
   type LimitRange,
   type LimitRangeItem,
   type PersistentVolumeClaim,
@@ -32,19 +32,21 @@ export function limitRanger({ storage }: PluginParts): AdmissionPlugin {
     operations: ['CREATE', 'UPDATE'],
     admit: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;
-      if (kind !== podKind || operation !== 'CREATE' || subresource !== '') return;
+      if (kind !== podKind || (operation !== 'CREATE' && subresource !== 'resize')) return;
       for (const range of await rangesOf(attributes)) fillIn(object as Pod, range.spec?.limits ?? []);
     },
     validate: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;
       const isPod = kind === podKind && (subresource === 'resize' || operation === 'CREATE');
       const isClaim = kind === persistentVolumeClaimKind && subresource === '';
-      if (!isPod && !isClaim) return;
+      // A deleted claim must be able to lose its finalizers.
+      if ((!isPod && !isClaim) || object.metadata.deletionTimestamp !== undefined) return;
       for (const range of await rangesOf(attributes)) {
         const limits = range.spec?.limits ?? [];
-        const wrong = isPod
+        const found = isPod
           ? podFindings(object as Pod, limits)
           : claimFindings(object as PersistentVolumeClaim, limits);
+        const wrong = [...new Set(found)];
         if (wrong.length === 0) continue;
         const why = wrong.length === 1 ? (wrong[0] ?? '') : `[${wrong.join(', ')}]`;
         throw statusErrors.forbidden(kind, object.metadata.name, why);
@@ -108,19 +110,12 @@ function podFindings({ spec }: Pod, items: readonly LimitRangeItem[]): string[] 
   });
 }
 
-/** The pod's own amounts, or else the sum of its containers, or an init container that needs more. */
+/** The pod's own amounts, or else those of its containers. The overhead does not count. */
 function podAmounts(spec: PodSpec): Amounts {
-  const total = (list: 'requests' | 'limits') => {
-    const sum = spec.containers.reduce<Resources>(
-      (all, container) => addResources(all, container.resources?.[list] ?? {}),
-      {},
-    );
-    const most: Record<string, string> = { ...sum };
-    for (const { resources } of spec.initContainers ?? [])
-      for (const [name, value] of Object.entries(resources?.[list] ?? {}))
-        if (compareQuantities(value, most[name] ?? '0') > 0) most[name] = value;
-    return { ...most, ...spec.resources?.[list] };
-  };
+  const total = (list: 'requests' | 'limits') => ({
+    ...containerResources(spec, list),
+    ...spec.resources?.[list],
+  });
   return { requests: total('requests'), limits: total('limits') };
 }
 
@@ -147,14 +142,17 @@ function findings(item: LimitRangeItem, { requests, limits }: Amounts): string[]
     }),
     ...sorted(maxLimitRequestRatio).flatMap(([name, most]) => {
       const rule = `${name} max limit to request ratio per ${type} is ${most}`;
-      const [request, limit] = [quantityValue(requests[name]), quantityValue(limits[name])];
+      const [request, limit] = [millis(requests[name]), millis(limits[name])];
       if (request === 0) return [`${rule}, but no request is specified or request is 0`];
       if (limit === 0) return [`${rule}, but no limit is specified or limit is 0`];
       const ratio = limit / request;
-      return ratio > quantityValue(most) ? [`${rule}, but provided ratio is ${ratio.toFixed(6)}`] : [];
+      return ratio * 1_000 > millis(most) ? [`${rule}, but provided ratio is ${ratio.toFixed(6)}`] : [];
     }),
   ];
 }
+
+/** Whole numbers keep a ratio exact: 0.27 / 0.09 is more than 3. */
+const millis = (quantity: string | undefined) => Math.round(quantityValue(quantity) * 1_000);
 
 /** Checks claims, which have requests but no limits. */
 function claimFindings({ spec }: PersistentVolumeClaim, items: readonly LimitRangeItem[]): string[] {

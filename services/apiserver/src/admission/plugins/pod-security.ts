@@ -16,8 +16,8 @@ import type { Violation } from '../pod-security/checks.js';
 import {
   described,
   evaluate,
-  isStricter,
   labelErrors,
+  mayRefuseMore,
   type Policy,
   policyOf,
   prefix,
@@ -114,16 +114,13 @@ function at(object: KubeObject, path: readonly string[]): unknown {
  * Updates are checked only if they change relevant fields, so that pods from before a
  * stricter level can still be updated.
  */
-function isSignificant({ operation, object, old, subresource }: Attributes): boolean {
-  if (subresource === 'ephemeralcontainers') return true;
-  if (subresource !== '') return false;
-  if (operation === 'CREATE') return true;
-  const [next, before] = [object as Pod, old as Pod];
+function isSignificant({ object, old, subresource }: Attributes): boolean {
+  if (subresource !== '' && subresource !== 'ephemeralcontainers') return false;
   const images = ({ spec }: Pod) =>
-    [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(({ name, image }) => [name, image]);
-  const profiles = ({ metadata }: Pod) =>
-    Object.entries(metadata.annotations ?? {}).filter(([key]) => /apparmor|seccomp/.test(key));
-  return !deepEqual(images(next), images(before)) || !deepEqual(profiles(next), profiles(before));
+    [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].map((list = []) =>
+      list.map(({ image }) => image),
+    );
+  return old === undefined || !deepEqual(images(object), images(old));
 }
 
 async function validateNamespaceLabels(
@@ -137,8 +134,13 @@ async function validateNamespaceLabels(
   if (errors.length > 0 && (operation === 'CREATE' || !deepEqual(errors, labelErrors(before))))
     throw statusErrors.invalid(kind, name, errors);
   const policy = policyOf(labels, 'enforce');
-  if (operation === 'CREATE' || !isStricter(policy, policyOf(before, 'enforce'))) return;
-  const pods = (await lookup.all<Pod>(podKind, name)).slice(0, existingPodsMax);
+  if (operation === 'CREATE' || !mayRefuseMore(policy, policyOf(before, 'enforce'))) return;
+  const all = await lookup.all<Pod>(podKind, name);
+  const pods = all.slice(0, existingPodsMax);
+  if (pods.length < all.length)
+    scope.warn(
+      `new PodSecurity enforce level only checked against the first ${pods.length} of ${all.length} existing pods`,
+    );
   const wrong = new Map<string, string[]>();
   for (const pod of pods) {
     if (pod.spec === undefined) continue;

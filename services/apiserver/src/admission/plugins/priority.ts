@@ -55,12 +55,13 @@ export function priority({ storage }: PluginParts): AdmissionPlugin {
       spec.priority = value;
       spec.preemptionPolicy = policy;
     },
-    validate: async ({ kind, object }) => {
+    validate: async ({ operation, kind, object }) => {
       if (kind !== priorityClassKind || object.globalDefault !== true) return;
       const classes = await lookup.all<PriorityClass>(priorityClassKind);
       const other = classes.find(
         (priorityClass) =>
-          priorityClass.globalDefault === true && priorityClass.metadata.name !== object.metadata.name,
+          priorityClass.globalDefault === true &&
+          (operation === 'CREATE' || priorityClass.metadata.name !== object.metadata.name),
       );
       if (other === undefined) return;
       const why = `PriorityClass ${other.metadata.name} is already marked as default. Only one default can exist`;

@@ -40,7 +40,7 @@ const chargedOnUpdate = (kind: KindInfo) =>
 export function resourceQuota({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
   const quotasFor = async ({ kind, object, old, operation, subresource }: Attributes) => {
-    if (!kind.namespaced || kind.group === 'events.k8s.io' || kind.resource === 'events') return [];
+    if (!kind.namespaced) return [];
     const resized = kind === podKind && subresource === 'resize';
     const movesScope = () =>
       old !== undefined && !deepEqual(changingScopes(kind, old), changingScopes(kind, object));
@@ -64,7 +64,7 @@ export function resourceQuota({ storage }: PluginParts): AdmissionPlugin {
         const { namespace = '', name } = metadata;
         // Read from the store: with an outdated quota from the cache, the transaction would fail.
         const found = await storage.get(resourceQuotaKind, namespace, name);
-        if (found === undefined || found.metadata.deletionTimestamp !== undefined) continue;
+        if (found === undefined) continue;
         const quota = found as ResourceQuota;
         const used = charge(quota, attributes);
         if (used === undefined) continue;

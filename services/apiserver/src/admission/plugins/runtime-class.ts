@@ -1,4 +1,15 @@
-import { deepEqual, getField, type Pod, podKind, type RuntimeClass, statusErrors } from '@kubelab/api';
+import {
+  compareQuantities,
+  deepEqual,
+  equalityText,
+  getField,
+  type Pod,
+  podKind,
+  type Resources,
+  type RuntimeClass,
+  statusErrors,
+  type Toleration,
+} from '@kubelab/api';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
 import { runtimeClassKind } from '../kinds.js';
@@ -7,6 +18,22 @@ import { shownName } from '../shown-name.js';
 /** Copies the overhead, node selector and tolerations of the RuntimeClass into the pod (KEP-688, KEP-894). */
 export function runtimeClass({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
+  const classOf = async ({ metadata, spec }: Pod) => {
+    const name = spec?.runtimeClassName;
+    if (!name) return undefined;
+    const found = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
+    if (found !== undefined) return found;
+    throw statusErrors.forbidden(
+      podKind,
+      shownName(metadata),
+      `pod rejected: RuntimeClass "${name}" not found`,
+    );
+  };
+  const requireOverhead = async (pod: Pod) => {
+    if ((await classOf(pod))?.overhead !== undefined) return;
+    const why = 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead';
+    throw statusErrors.forbidden(podKind, pod.metadata.name, why);
+  };
   return {
     name: 'RuntimeClass',
     kinds: [podKind],
@@ -16,19 +43,16 @@ export function runtimeClass({ storage }: PluginParts): AdmissionPlugin {
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
       const refuse = (why: string) => statusErrors.forbidden(kind, shownName(metadata), why);
-      const name = spec.runtimeClassName ?? '';
-      if (name === '') {
-        if (spec.overhead !== undefined)
-          throw refuse('pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead');
-        return;
-      }
-      const found = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
-      if (found === undefined) throw refuse(`pod rejected: RuntimeClass "${name}" not found`);
+      const found = await classOf(object);
+      if (found === undefined) return;
       const overhead = found.overhead?.podFixed;
-      if (spec.overhead !== undefined && !deepEqual(spec.overhead, overhead))
-        throw refuse('pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead');
-      if (overhead !== undefined) spec.overhead = { ...overhead };
-      const { nodeSelector = {}, tolerations = [] } = found.scheduling ?? {};
+      if (overhead !== undefined) {
+        if (!isSame(spec.overhead ?? overhead, overhead))
+          throw refuse("pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
+        spec.overhead = { ...overhead };
+      }
+      if (found.scheduling === undefined) return;
+      const { nodeSelector = {}, tolerations = [] } = found.scheduling;
       for (const [key, value] of Object.entries(nodeSelector)) {
         const own = getField(spec.nodeSelector, key);
         if (own !== undefined && own !== value)
@@ -37,9 +61,37 @@ export function runtimeClass({ storage }: PluginParts): AdmissionPlugin {
           );
       }
       if (Object.keys(nodeSelector).length > 0) spec.nodeSelector = { ...spec.nodeSelector, ...nodeSelector };
-      const before = spec.tolerations ?? [];
-      const added = tolerations.filter((toleration) => !before.some((own) => deepEqual(own, toleration)));
-      if (added.length > 0) spec.tolerations = [...before, ...added];
+      spec.tolerations = withoutCovered([...(spec.tolerations ?? []), ...structuredClone(tolerations)]);
     },
+    validate: ({ object }) =>
+      (object as Pod).spec?.overhead === undefined ? undefined : requireOverhead(object),
   };
+}
+
+function isSame(a: Resources, b: Resources): boolean {
+  return (
+    deepEqual(Object.keys(a).sort(), Object.keys(b).sort()) &&
+    Object.entries(a).every(([name, amount]) => compareQuantities(amount, b[name] ?? '') === 0)
+  );
+}
+
+/** A longer list keeps its needless entries, because the search takes quadratic time. */
+const comparedMax = 500;
+
+/** Leaves out repeated tolerations, and those that a wider one covers. */
+function withoutCovered(all: readonly Toleration[]): Toleration[] {
+  const distinct = [...new Map(all.map((toleration) => [equalityText(toleration), toleration])).values()];
+  if (distinct.length > comparedMax) return distinct;
+  const kept = new Set(distinct);
+  for (const toleration of distinct)
+    if ([...kept].some((other) => other !== toleration && covers(other, toleration))) kept.delete(toleration);
+  return [...kept];
+}
+
+function covers(wide: Toleration, narrow: Toleration): boolean {
+  const secondsOf = ({ tolerationSeconds = Number.POSITIVE_INFINITY }: Toleration) => tolerationSeconds;
+  if (wide.effect && wide.effect !== narrow.effect) return false;
+  if (secondsOf(wide) < secondsOf(narrow)) return false;
+  if (wide.operator === 'Exists') return !wide.key || wide.key === narrow.key;
+  return wide.key === narrow.key && narrow.operator === 'Equal' && wide.value === narrow.value;
 }

@@ -1,5 +1,6 @@
 import {
-  type LocalObjectReference,
+  apiError,
+  type Container,
   nameDetails,
   type Pod,
   type PodSpec,
@@ -9,6 +10,7 @@ import {
   statusErrors,
 } from '@kubelab/api';
 import type { Timers } from '@kubelab/world';
+import { namedBy } from '../../auth/node-graph.js';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
 import { shownName } from '../shown-name.js';
@@ -30,96 +32,97 @@ const enforceAnnotation = 'kubernetes.io/enforce-mountable-secrets';
  */
 export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
-  const find = async (timers: Timers, namespace: string, name: string) => {
+  const accountOf = async (timers: Timers, pod: Pod) => {
+    const [namespace = '', name = ''] = [pod.metadata.namespace, pod.spec?.serviceAccountName];
     for (let attempt = 1; ; attempt += 1) {
       const found = await lookup.get<ServiceAccount>(serviceAccountKind, namespace, name);
-      if (found !== undefined || name !== defaultAccount || attempt >= defaultAccountTries) return found;
+      if (found !== undefined) return found;
+      if (name !== defaultAccount || attempt >= defaultAccountTries) break;
       await timers.sleep(defaultAccountWaitMs);
     }
+    const faults = nameDetails('path', name).join(' ');
+    const cause =
+      faults === '' ? `serviceaccount "${name}" not found` : `invalid resource name "${name}": [${faults}]`;
+    throw refusal(pod, `error looking up service account ${namespace}/${name}: ${cause}`);
+  };
+  const checkEphemeral = async (timers: Timers, pod: Pod) => {
+    if (!pod.spec?.serviceAccountName) return;
+    const account = await accountOf(timers, pod);
+    const [why] = limitsSecrets(account)
+      ? unlistedInEnvironment('ephemeral container', pod.spec.ephemeralContainers, account)
+      : [];
+    // Kubernetes gives this refusal the code 500.
+    if (why !== undefined) throw apiError('', why);
   };
   return {
     name: 'ServiceAccount',
     kinds: [podKind],
-    operations: ['CREATE'],
-    admit: async ({ scope, kind, object, subresource }) => {
-      if (subresource !== '') return;
+    operations: ['CREATE', 'UPDATE'],
+    admit: async ({ scope, operation, object }) => {
       const { metadata, spec } = object as Pod;
-      if (spec === undefined) return;
-      const { namespace = '' } = metadata;
-      const name = shownName(metadata);
-      if (metadata.annotations?.[mirrorAnnotation] !== undefined) {
-        if ((spec.serviceAccountName ?? '') !== '')
-          throw statusErrors.forbidden(kind, name, 'a mirror pod may not reference service accounts');
-        if (usesSecrets(spec))
-          throw statusErrors.forbidden(kind, name, 'a mirror pod may not reference secrets');
-        return;
-      }
-      if ((spec.serviceAccountName ?? '') === '') spec.serviceAccountName = defaultAccount;
-      const wanted = spec.serviceAccountName ?? defaultAccount;
-      spec.serviceAccount = wanted;
-      const account = await find(scope.world.timers, namespace, wanted);
-      if (account === undefined) {
-        const faults = nameDetails('path', wanted).join(' ');
-        const cause =
-          faults === ''
-            ? `serviceaccount "${wanted}" not found`
-            : `invalid resource name "${wanted}": [${faults}]`;
-        const why = `error looking up service account ${namespace}/${wanted}: ${cause}`;
-        throw statusErrors.forbidden(kind, name, why);
-      }
-      if (account.metadata.annotations?.[enforceAnnotation] === 'true') {
-        const why = unmountable(spec, account);
-        if (why !== undefined) throw statusErrors.forbidden(kind, name, why);
-      }
+      if (operation !== 'CREATE' || spec === undefined) return;
+      if (metadata.annotations?.[mirrorAnnotation] !== undefined) return checkMirror(object, spec);
+      spec.serviceAccountName ||= defaultAccount;
+      spec.serviceAccount = spec.serviceAccountName;
+      const account = await accountOf(scope.world.timers, object);
+      const [why] = limitsSecrets(account) ? unlistedSecrets(spec, account) : [];
+      if (why !== undefined) throw refusal(object, why);
       if ((spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0)
         spec.imagePullSecrets = account.imagePullSecrets?.map((secret) => ({ ...secret }));
       mountToken(spec, account, scope.world.random);
     },
+    validate: ({ scope, object, subresource }) =>
+      subresource === 'ephemeralcontainers' ? checkEphemeral(scope.world.timers, object) : undefined,
   };
 }
 
-function usesSecrets({
-  imagePullSecrets = [],
-  volumes = [],
-  containers = [],
-  initContainers = [],
-}: PodSpec): boolean {
-  return (
-    imagePullSecrets.length > 0 ||
-    volumes.some(({ secret, projected }) => secret || projected?.sources?.some((source) => source.secret)) ||
-    [...initContainers, ...containers].some(
-      ({ env, envFrom }) =>
-        env?.some(({ valueFrom }) => valueFrom?.secretKeyRef) || envFrom?.some(({ secretRef }) => secretRef),
-    )
-  );
+const refusal = ({ metadata }: Pod, why: string) => statusErrors.forbidden(podKind, shownName(metadata), why);
+
+function checkMirror(pod: Pod, { serviceAccountName, volumes = [] }: PodSpec): void {
+  if (serviceAccountName) throw refusal(pod, 'a mirror pod may not reference service accounts');
+  if (namedBy(pod).some((reference) => reference.startsWith('secrets/')))
+    throw refusal(pod, 'a mirror pod may not reference secrets');
+  if (volumes.some(({ projected }) => projected?.sources?.some((source) => source.serviceAccountToken)))
+    throw refusal(pod, 'a mirror pod may not use ServiceAccountToken volume projections');
 }
 
-/** Describes the first secret that the pod uses and the account does not list. */
-function unmountable(spec: PodSpec, account: ServiceAccount): string | undefined {
-  const names = new Set((account.secrets ?? []).map((secret) => secret.name));
-  const pulls = new Set((account.imagePullSecrets ?? []).map((secret: LocalObjectReference) => secret.name));
-  const wanted = `is not referenced by ServiceAccount ${account.metadata.name}`;
-  for (const { name, secret } of spec.volumes ?? []) {
-    const used = secret?.secretName ?? '';
-    if (secret !== undefined && !names.has(used))
-      return `volume with secret.secretName="${used}" is not allowed because service account ${account.metadata.name} does not reference that secret: volume ${name}`;
+function limitsSecrets({ metadata }: ServiceAccount): boolean {
+  return ['true', 'True', 'TRUE', 't', 'T', '1'].includes(metadata.annotations?.[enforceAnnotation] ?? '');
+}
+
+const notAllowed = ({ metadata }: ServiceAccount, what = 'secret') =>
+  `is not allowed because service account ${metadata.name} does not reference that ${what}`;
+
+/** Describes the secrets that the pod uses and the account does not list. */
+function* unlistedSecrets(spec: PodSpec, account: ServiceAccount): Iterable<string> {
+  const names = new Set(account.secrets?.map(({ name }) => name));
+  for (const { secret } of spec.volumes ?? [])
+    if (secret && !names.has(secret.secretName))
+      yield `volume with secret.secretName="${secret.secretName ?? ''}" ${notAllowed(account)}`;
+  yield* unlistedInEnvironment('init container', spec.initContainers, account);
+  yield* unlistedInEnvironment('container', spec.containers, account);
+  const pulls = new Set(account.imagePullSecrets?.map(({ name }) => name));
+  for (const [at, { name = '' }] of (spec.imagePullSecrets ?? []).entries())
+    if (!pulls.has(name))
+      yield `imagePullSecrets[${at}].name="${name}" ${notAllowed(account, 'imagePullSecret')}`;
+}
+
+function* unlistedInEnvironment(
+  what: string,
+  containers: readonly Container[] | undefined,
+  account: ServiceAccount,
+): Iterable<string> {
+  const names = new Set(account.secrets?.map(({ name }) => name));
+  for (const { name, env = [], envFrom = [] } of containers ?? []) {
+    const uses = [
+      ...env.map((variable) => ({
+        place: `envVar ${variable.name}`,
+        secret: variable.valueFrom?.secretKeyRef,
+      })),
+      ...envFrom.map(({ secretRef }) => ({ place: 'envFrom', secret: secretRef })),
+    ];
+    for (const { place, secret } of uses)
+      if (secret && !names.has(secret.name))
+        yield `${what} ${name} with ${place} referencing secret.secretName="${secret.name ?? ''}" ${notAllowed(account)}`;
   }
-  // The pod is not validated yet, so `containers` may be missing.
-  const { containers = [], initContainers = [] } = spec;
-  for (const container of [...initContainers, ...containers]) {
-    for (const { name, valueFrom } of container.env ?? []) {
-      const used = valueFrom?.secretKeyRef?.name;
-      if (used !== undefined && !names.has(used))
-        return `container ${container.name} with envVar ${name} referencing secret.secretName="${used}" is not allowed because service account ${account.metadata.name} does not reference that secret`;
-    }
-    for (const { secretRef } of container.envFrom ?? []) {
-      const used = secretRef?.name;
-      if (used !== undefined && !names.has(used))
-        return `container ${container.name} with envFrom referencing secret.secretName="${used}" is not allowed because service account ${account.metadata.name} does not reference that secret`;
-    }
-  }
-  const pull = (spec.imagePullSecrets ?? []).find(({ name }) => !pulls.has(name));
-  return pull === undefined
-    ? undefined
-    : `imagePullSecret "${pull.name ?? ''}" is not allowed because it ${wanted}`;
 }

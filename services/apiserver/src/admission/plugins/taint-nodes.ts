@@ -13,7 +13,7 @@ export const taintNodesByCondition: AdmissionPlugin = {
   admit: ({ object }) => {
     const spec = isObject(object.spec) ? object.spec : {};
     const taints = Array.isArray(spec.taints) ? spec.taints : [];
-    if (!taints.some((taint) => isObject(taint) && taint.key === key))
+    if (!taints.some((taint) => isObject(taint) && taint.key === key && taint.effect === 'NoSchedule'))
       taints.push({ key, effect: 'NoSchedule' });
     object.spec = { ...spec, taints };
   },

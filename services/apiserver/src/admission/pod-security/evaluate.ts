@@ -47,7 +47,7 @@ export function policyOf(labels: Labels, mode: Mode): Policy {
 
 function minorOf(version: string): number | undefined {
   if (version === 'latest') return latestMinor;
-  const match = /^v1\.(0|[1-9]\d{0,3})$/.exec(version);
+  const match = /^v1\.(0|[1-9]\d{0,17})$/.exec(version);
   return match === null ? undefined : Number(match[1]);
 }
 
@@ -101,7 +101,7 @@ export function described(verb: string, { level, version }: Policy, found: reado
 const order = ['privileged', 'baseline', 'restricted'];
 
 /** Whether the new policy may reject pods that the old one allowed. */
-export function isStricter(next: Policy, old: Policy): boolean {
+export function mayRefuseMore(next: Policy, old: Policy): boolean {
   const [a, b] = [order.indexOf(next.level), order.indexOf(old.level)];
-  return a > b || (a === b && a > 0 && next.version !== old.version);
+  return a > b || (a > 0 && next.version !== old.version);
 }

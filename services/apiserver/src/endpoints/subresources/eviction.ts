@@ -4,7 +4,9 @@ import {
   decodeAs,
   evictionKind,
   evictionSchema,
+  fieldErrors,
   isObject,
+  type JsonObject,
   matchesSelector,
   type Pod,
   type PodDisruptionBudget,
@@ -14,6 +16,7 @@ import {
   withCondition,
 } from '@kubelab/api';
 import { disruptionBudgetKind } from '../../admission/kinds.js';
+import { assertEvictsOwnPod } from '../../admission/node-restriction.js';
 import { checkDeletePreconditions, type ObjectRef } from '../../objects/preconditions.js';
 import type { ApiReply } from '../../request/contract.js';
 import type { DeleteOptions } from '../../request/delete-options.js';
@@ -40,18 +43,19 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
     'Eviction in version "v1" cannot be handled as a Eviction',
   );
   const named = isObject(eviction.metadata) ? eviction.metadata.name : undefined;
-  if (typeof named === 'string' && named !== '' && named !== name)
-    throw statusErrors.badRequest('name in URL does not match name in Eviction object');
+  if (named !== name) throw statusErrors.badRequest('name in URL does not match name in Eviction object');
   const reviewed = await apiObjects.review(request.scope, request, {
     bodyKind: evictionKind,
     body: eviction,
   });
   const { body, scope } = reviewed;
   const asked = isObject(body.deleteOptions) ? body.deleteOptions : {};
+  checkOptions(request, asked);
   const dryRun = scope.dryRun || (Array.isArray(asked.dryRun) && asked.dryRun.includes('All'));
   const options = deleteOptionsOf(asked);
   const ref = { kind: podKind, namespace, name };
   const pod = (await apiObjects.get(ref)) as Pod;
+  assertEvictsOwnPod(scope.user, pod);
   const evicting = { ...request, scope: { ...scope, dryRun } };
   const unchargedBudget = await takeFromBudget(evicting, pod);
   const { resourceVersion } = pod.metadata;
@@ -74,6 +78,25 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   }
   const success = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
   return reply(request.call, 201, success, request.form);
+}
+
+function checkOptions({ name, scope }: ObjectCall, options: JsonObject): void {
+  const unsafe = 'ignoreStoreReadErrorWithClusterBreakingPotential';
+  if (options[unsafe] === true)
+    throw statusErrors.invalid(evictionKind, name, [
+      fieldErrors.invalid(
+        `deleteOptions.${unsafe}`,
+        true,
+        'can not be set for pod eviction, try after removing the option',
+      ),
+    ]);
+  const { dryRun } = options;
+  if (!Array.isArray(dryRun) || dryRun.every((value) => value === 'All')) return;
+  throw scope.dryRun
+    ? apiError('', `Non-matching dry-run options in request and content: [All] and [${dryRun.join(' ')}]`)
+    : statusErrors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', [
+        fieldErrors.notSupported('dryRun', dryRun, ['All']),
+      ]);
 }
 
 /**

@@ -1,4 +1,14 @@
-import { applyDefaults, type Container, deepClone, type Pod, type PodSpec, podKind } from '@kubelab/api';
+import {
+  applyDefaults,
+  type Container,
+  deepClone,
+  type FieldError,
+  fieldErrors,
+  type Pod,
+  type PodSpec,
+  podKind,
+  statusErrors,
+} from '@kubelab/api';
 import type { Aspect } from '../../objects/aspects.js';
 
 /**
@@ -30,6 +40,8 @@ export const resizeAspect: Aspect = {
     const before = (old as Pod).spec;
     const wanted = (sent as Pod).spec;
     if (before === undefined || wanted === undefined) return old;
+    const errors = orderErrors(before, wanted);
+    if (errors.length > 0) throw statusErrors.invalid(podKind, old.metadata.name, errors);
     const next = deepClone(old) as Pod;
     const spec: PodSpec = { ...before, containers: resized(before.containers, wanted.containers) };
     if (before.initContainers !== undefined)
@@ -40,6 +52,24 @@ export const resizeAspect: Aspect = {
     return next;
   },
 };
+
+function orderErrors(before: PodSpec, wanted: PodSpec): FieldError[] {
+  return (['containers', 'initContainers'] as const).flatMap((list) => {
+    const [old = [], sent = []] = [before[list], wanted[list]];
+    if (old.length !== sent.length)
+      return [fieldErrors.forbidden(`spec.${list}`, `${list} may not be added or removed on resize`)];
+    return old.flatMap(({ name }, at) =>
+      name === sent[at]?.name
+        ? []
+        : [
+            fieldErrors.forbidden(
+              `spec.${list}[${at}].name`,
+              `${list} may not be renamed or reordered on resize`,
+            ),
+          ],
+    );
+  });
+}
 
 function resized(before: readonly Container[], wanted: readonly Container[]): Container[] {
   return before.map((container) => {

@@ -70,7 +70,10 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
   const node = typeof target.name === 'string' ? target.name : '';
   if ((target.kind || 'Node') !== 'Node') {
     const { message } = fieldErrors.notSupported('', target.kind, ['Node', '<empty>']);
-    throw apiError('', `target.kind: ${message}`);
+    throw apiError(
+      '',
+      node === '' ? `[target.kind: ${message}, target.name: Required value]` : `target.kind: ${message}`,
+    );
   }
   if (node === '') throw apiError('', 'target.name: Required value');
   // Treats a request to the resource `bindings`, which has no subresource, like one to pods/binding.

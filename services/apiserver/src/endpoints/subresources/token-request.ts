@@ -61,10 +61,10 @@ export async function createToken(
   const metadata = isObject(object.metadata) ? object.metadata : {};
   checkMetadata(metadata, { namespace, name });
   const { body } = await apiObjects.review(scope, request, { bodyKind: tokenRequestKind, body: object });
+  const account = await accountOf(request, body.metadata.uid);
   const spec = readSpec(body.spec, tokens.config.audiences);
   const { bound: wanted, asked } = spec;
   assertTokenForOwnPod(authorizer, scope.user, { kind, namespace, name, bound: wanted, audiences: asked });
-  const account = await apiObjects.get({ kind, namespace, name });
   const bound = await boundObjects(request, spec.bound);
   const nowSeconds = Math.floor(world.clock.nowMs() / 1000);
   const isExtended =
@@ -106,6 +106,13 @@ export async function createToken(
     },
   };
   return reply(call, 201, answer, form);
+}
+
+async function accountOf({ apiObjects, kind, namespace, name }: ObjectCall, uid = ''): Promise<KubeObject> {
+  const account = await apiObjects.get({ kind, namespace, name });
+  if (uid === '' || uid === account.metadata.uid) return account;
+  const why = `the UID in the token request (${uid}) does not match the UID of the service account (${account.metadata.uid})`;
+  throw statusErrors.conflict({ group, resource: 'TokenRequest' }, name, why);
 }
 
 function checkMetadata(

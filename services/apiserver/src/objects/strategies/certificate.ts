@@ -1,5 +1,14 @@
-import { fieldErrors, isObject, type KubeObject, timestamp } from '@kubelab/api';
+import {
+  type CertificateSigningRequest,
+  type FieldError,
+  fieldErrors,
+  isObject,
+  type KubeObject,
+  pemBlocks,
+  timestamp,
+} from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
+import { keyPairFault } from './key-pair.js';
 
 /** The signer relies on the requester's identity, so the server writes it, and the spec is immutable. */
 export const certificateStrategy: Strategy = {
@@ -14,8 +23,10 @@ export const certificateStrategy: Strategy = {
       ...(extra === undefined ? {} : { extra }),
     };
   },
-  validate: async ({ spec }, old) => {
-    if (old !== undefined || !isObject(spec)) return [];
+  validate: async (object, old) => {
+    if (old !== undefined) return issuedErrors(object, old);
+    const { spec } = object;
+    if (!isObject(spec)) return [];
     // Imported on demand, because few clusters get such requests.
     const { requestDefect } = await import('@kubelab/pki');
     const defect = await requestDefect(Buffer.from(String(spec.request), 'base64').toString());
@@ -23,6 +34,7 @@ export const certificateStrategy: Strategy = {
   },
   prepareUpdate: (object, old, subresource, nowMs) => {
     object.spec = old.spec;
+    if (subresource === 'status') keepDecisions(object, old);
     for (const condition of subresource === '' ? [] : conditionsOf(object)) {
       const before = conditionsOf(old).find(
         ({ type, status }) => type === condition.type && status === condition.status,
@@ -35,4 +47,23 @@ export const certificateStrategy: Strategy = {
 
 function conditionsOf({ status }: KubeObject) {
   return isObject(status) && Array.isArray(status.conditions) ? status.conditions.filter(isObject) : [];
+}
+
+type Request = Partial<CertificateSigningRequest>;
+
+function issuedErrors({ status }: Request, old: Request): FieldError[] {
+  if (status?.certificate === old.status?.certificate) return [];
+  const fault = pemBlocks(status?.certificate ?? '')
+    .map((block) => keyPairFault(block))
+    .find(Boolean);
+  return fault === undefined ? [] : [fieldErrors.invalid('status.certificate', '<certificate data>', fault)];
+}
+
+/** Only the subresource `approval` changes a decision. */
+function keepDecisions({ status }: Request, old: Request): void {
+  if (status?.conditions === undefined) return;
+  const decisions = old.status?.conditions?.filter(({ type }) => type === 'Approved' || type === 'Denied');
+  status.conditions = status.conditions.map((sent) => ({
+    ...(decisions?.find(({ type }) => type === sent.type) ?? sent),
+  }));
 }

@@ -9,7 +9,7 @@ import {
   type ResourceClaimTemplate,
   type ResourceResourceClaim,
 } from '@kubelab/api';
-import { CompileError, compileDeviceSelector, formatType } from '@kubelab/api/cel';
+import { CompileError, compileDeviceSelector, formatType, isTooComplex } from '@kubelab/api/cel';
 import type { Strategy } from '../strategy.js';
 
 const adminLabel = 'resource.kubernetes.io/admin-access';
@@ -80,22 +80,21 @@ async function adminErrors(
 }
 
 function selectorErrors(selectors: readonly DeviceSelector[] | undefined, field: string): FieldError[] {
-  return (selectors ?? []).flatMap(({ cel: { expression = '' } = {} }, at) => {
-    const error = expressionError(expression);
-    return error === undefined
-      ? []
-      : [fieldErrors.invalid(`${field}.selectors[${at}].cel.expression`, expression, error)];
-  });
+  return (selectors ?? []).flatMap(({ cel: { expression = '' } = {} }, at) =>
+    expressionErrors(expression, `${field}.selectors[${at}].cel.expression`),
+  );
 }
 
-function expressionError(expression: string): string | undefined {
+function expressionErrors(expression: string, field: string): FieldError[] {
+  const invalid = (why: string) => [fieldErrors.invalid(field, expression, why)];
   try {
-    const type = formatType(compileDeviceSelector(expression).type);
-    return type === 'bool' || type === 'dyn'
-      ? undefined
-      : `must evaluate to bool or the unknown type, not ${type}`;
+    const selector = compileDeviceSelector(expression);
+    const type = formatType(selector.type);
+    if (type !== 'bool' && type !== 'dyn')
+      return invalid(`must evaluate to bool or the unknown type, not ${type}`);
+    return isTooComplex(selector) ? [fieldErrors.forbidden(field, 'too complex, exceeds cost limit')] : [];
   } catch (error) {
-    if (error instanceof CompileError) return `compilation failed: ${error.message}`;
+    if (error instanceof CompileError) return invalid(`compilation failed: ${error.message}`);
     throw error;
   }
 }

@@ -42,6 +42,11 @@ export const podStrategy: Strategy = {
     if (old.status?.qosClass !== undefined) status.qosClass ??= old.status.qosClass;
     if (old.status?.observedGeneration !== undefined)
       status.observedGeneration ??= old.status.observedGeneration;
+    const observed = new Map(
+      old.status?.conditions?.map(({ type, observedGeneration }) => [type, observedGeneration]),
+    );
+    for (const condition of status.conditions ?? [])
+      if (observed.get(condition.type)) condition.observedGeneration ??= observed.get(condition.type);
   },
   decideDelete: (object, requested) => {
     const { spec, status } = object as Pod;

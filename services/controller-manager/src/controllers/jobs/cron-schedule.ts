@@ -1,3 +1,5 @@
+import { type CronFields, parseCron, ScheduleError } from '@kubelab/api';
+
 /**
  * The schedule of a CronJob: five fields in a time zone, or a fixed interval. Times
  * are milliseconds since the epoch.
@@ -9,101 +11,20 @@ export interface Schedule {
   next(afterMs: number): number | undefined;
 }
 
-export class ScheduleError extends Error {
-  override readonly name = 'ScheduleError';
-}
-
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
 const horizonMs = 5 * 366 * dayMs;
-const months = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
-const weekdays = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
-const macros: Readonly<Record<string, string>> = {
-  '@yearly': '0 0 1 1 *',
-  '@annually': '0 0 1 1 *',
-  '@monthly': '0 0 1 * *',
-  '@weekly': '0 0 * * 0',
-  '@daily': '0 0 * * *',
-  '@midnight': '0 0 * * *',
-  '@hourly': '0 * * * *',
-};
-
-interface Field {
-  readonly values: ReadonlySet<number>;
-  /** True for `*` or `?`. If one of the two day fields is a wildcard, only the other one applies. */
-  readonly isAny: boolean;
-}
 
 /** Throws ScheduleError for an invalid schedule or an unknown time zone. */
 export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
-  const every = /^@every\s+(.+)$/.exec(text.trim());
-  if (every !== null) return everySchedule(parseDuration(every[1] ?? ''));
-  const line = macros[text.trim().toLowerCase()] ?? text.trim();
-  const parts = line.split(/\s+/);
-  if (parts.length !== 5)
-    throw new ScheduleError(`expected exactly 5 fields, found ${parts.length}: [${text}]`);
-  const [minute = '', hour = '', day = '', month = '', weekday = ''] = parts;
-  const weekdayField = parseField(weekday, 0, 7, weekdays);
-  const fields = {
-    minute: parseField(minute, 0, 59),
-    hour: parseField(hour, 0, 23),
-    day: parseField(day, 1, 31),
-    month: parseField(month, 1, 12, months, 1),
-    // Sunday is 0 and 7.
-    weekday: { ...weekdayField, values: new Set([...weekdayField.values].map((value) => value % 7)) },
-  };
-  const zone = zoneOf(timeZone);
+  const cron = parseCron(text);
+  if ('everyMs' in cron) return { next: (afterMs) => Math.floor(afterMs / 1_000) * 1_000 + cron.everyMs };
+  const { fields } = cron;
+  const zone = zoneOf(cron.timeZone ?? timeZone);
+  // The field `,` is valid and has no values. The search would visit each minute of five years.
+  if (fields.minute.values.size === 0 || fields.hour.values.size === 0) return { next: () => undefined };
   return { next: (afterMs) => nextTime(fields, zone, afterMs) };
-}
-
-function parseField(text: string, min: number, max: number, names: readonly string[] = [], base = 0): Field {
-  const values = new Set<number>();
-  let isAny = false;
-  const numberOf = (word: string): number => {
-    const named = names.indexOf(word.toLowerCase());
-    const value = named >= 0 ? named + base : /^\d+$/.test(word) ? Number(word) : Number.NaN;
-    if (!(value >= min && value <= max))
-      throw new ScheduleError(`failed to parse int from ${word}: it is not in ${min}-${max}`);
-    return value;
-  };
-  for (const part of text.split(',')) {
-    const [range = '', stepText, more] = part.split('/');
-    const step = stepText === undefined ? 1 : Number(stepText);
-    if (!Number.isInteger(step) || step < 1 || more !== undefined)
-      throw new ScheduleError(`step of range should be a positive number: ${part}`);
-    let first = min;
-    let last = max;
-    if (range === '*' || range === '?') isAny ||= step === 1;
-    else {
-      const [from = '', to, third] = range.split('-');
-      if (third !== undefined) throw new ScheduleError(`too many hyphens: ${part}`);
-      first = numberOf(from);
-      last = to !== undefined ? numberOf(to) : stepText === undefined ? first : max;
-    }
-    if (first > last)
-      throw new ScheduleError(`beginning of range (${first}) beyond end of range (${last}): ${part}`);
-    for (let value = first; value <= last; value += step) values.add(value);
-  }
-  return { values, isAny };
-}
-
-function parseDuration(text: string): number {
-  const units: Readonly<Record<string, number>> = { h: hourMs, m: minuteMs, s: 1_000, ms: 1 };
-  let ms = 0;
-  let rest = text;
-  while (rest !== '') {
-    const match = /^(\d+(?:\.\d+)?)(ms|h|m|s)/.exec(rest);
-    if (match === null) throw new ScheduleError(`failed to parse duration ${text}`);
-    ms += Number(match[1]) * (units[match[2] ?? ''] ?? 0);
-    rest = rest.slice(match[0].length);
-  }
-  if (ms <= 0) throw new ScheduleError(`failed to parse duration ${text}`);
-  return Math.max(1_000, Math.floor(ms / 1_000) * 1_000);
-}
-
-function everySchedule(periodMs: number): Schedule {
-  return { next: (afterMs) => Math.floor(afterMs / 1_000) * 1_000 + periodMs };
 }
 
 interface Wall {
@@ -150,13 +71,11 @@ function zoneOf(timeZone: string): Zone {
   };
 }
 
-type Fields = Readonly<Record<'minute' | 'hour' | 'day' | 'month' | 'weekday', Field>>;
-
 /**
  * Advances by days, hours and minutes of the wall clock to the next match. Hours that the time zone skips in
  * spring have no runs. Hours that occur twice in autumn have runs both times.
  */
-function nextTime(fields: Fields, zone: Zone, afterMs: number): number | undefined {
+function nextTime(fields: CronFields, zone: Zone, afterMs: number): number | undefined {
   let ms = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
   while (ms - afterMs < horizonMs) {
     const wall = zone(ms);
@@ -170,7 +89,7 @@ function nextTime(fields: Fields, zone: Zone, afterMs: number): number | undefin
 }
 
 /** If both day fields are restricted, it is enough that one matches (crontab(5)). */
-function isDay({ day, weekday }: Fields, wall: Wall): boolean {
+function isDay({ day, weekday }: CronFields, wall: Wall): boolean {
   const [byDay, byWeekday] = [day.values.has(wall.day), weekday.values.has(wall.weekday)];
   return day.isAny || weekday.isAny ? byDay && byWeekday : byDay || byWeekday;
 }

@@ -5,6 +5,7 @@ import {
   deepEqual,
   type Job,
   type ObjectReference,
+  ScheduleError,
   timestamp,
 } from '@kubelab/api';
 import { type CallContext, isNotFound, keyOf, type WorkQueue } from '@kubelab/client';
@@ -12,7 +13,7 @@ import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { cronJobKind, jobKind } from '../../kinds.js';
 import { controllerOf, controllerReference, isOwnedBy } from '../../owners.js';
-import { parseSchedule, type Schedule, ScheduleError } from './cron-schedule.js';
+import { parseSchedule, type Schedule } from './cron-schedule.js';
 import { finishedType } from './job-conditions.js';
 
 const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';

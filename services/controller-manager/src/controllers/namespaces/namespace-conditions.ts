@@ -9,6 +9,8 @@ export interface NamespaceContent {
   readonly finalizers: Map<string, number>;
   /** Errors of kinds that could not be listed or deleted. */
   readonly failures: Error[];
+  /** The `GROUP/VERSION` of each API whose kinds are unknown. */
+  readonly undiscovered?: readonly string[];
 }
 
 /** Kubernetes 1.34 does not count remaining pods. It reports a failure once they are overdue. */
@@ -39,12 +41,21 @@ const whenWell: readonly (readonly [type: string, reason: string, message: strin
 /** Explains why a namespace still exists, as shown by `kubectl describe namespace`. Pure. */
 export function namespaceConditions(
   known: Conditions | undefined,
-  { kinds, finalizers, failures }: NamespaceContent,
+  { kinds, finalizers, failures, undiscovered = [] }: NamespaceContent,
   nowMs: number,
 ): Conditions {
   const troubles = new Map<string, readonly [reason: string, message: string]>();
+  if (undiscovered.length > 0) {
+    const all = undiscovered.map((api) => `${api}: stale GroupVersion discovery: ${api}`).join(', ');
+    const why = `unable to retrieve the complete list of server APIs: ${all}`;
+    const message = `Discovery failed for some groups, ${undiscovered.length} failing: ${why}`;
+    troubles.set('NamespaceDeletionDiscoveryFailure', ['DiscoveryFailed', message]);
+  }
   if (failures.length > 0) {
-    const all = failures.map(({ message }) => message).join(', ');
+    const all = failures
+      .map(({ message }) => message)
+      .sort()
+      .join(', ');
     const message = `Failed to delete all resource types, ${failures.length} remaining: ${all}`;
     troubles.set('NamespaceDeletionContentFailure', ['ContentDeletionFailed', message]);
   }

@@ -3,17 +3,20 @@ import {
   deepEqual,
   definitionKind,
   type KindInfo,
+  type KubeObject,
   kinds,
   type Namespace,
   namespaceKind,
   type Pod,
   podKind,
 } from '@kubelab/api';
-import { type CallContext, isNotFound } from '@kubelab/client';
+import { type CallContext, isNotFound, type KindClient } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
+import { discoverAggregated } from '../../aggregated-kinds.js';
 import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { customKinds } from '../../custom-kinds.js';
+import { apiServiceKind } from '../../kinds.js';
 import { type NamespaceContent, namespaceConditions, whilePodsRemain } from './namespace-conditions.js';
 
 const againMinMs = 500;
@@ -32,6 +35,7 @@ export const namespaceController: Controller = {
   workers: 10,
   start: (context, queue) => {
     context.informer(definitionKind);
+    context.informer(apiServiceKind);
     context.informer<Namespace>(namespaceKind).handle({
       // React only to the beginning of the deletion, because the controller's own status writes must not
       // trigger an immediate reconciliation.
@@ -55,18 +59,28 @@ async function reconcile(
   const namespace = context.informer<Namespace>(namespaceKind).get(name);
   if (namespace?.metadata.deletionTimestamp === undefined) return undefined;
   if (!namespace.spec?.finalizers?.length) return undefined;
+  const aggregated = await discoverAggregated(context, call);
+  const others = [...kinds, ...customKinds(context), ...aggregated.kinds].filter(
+    (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
+  );
   const left: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
   // A create that was admitted before the deletion may arrive late, so the last round must find nothing.
-  let deleted = await deleteContent(context, name, left, call);
-  while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, left, call);
+  let deleted = await deleteContent(context, name, others, left, call);
+  while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, others, left, call);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   const reported = left.kinds.has('pods.')
     ? whilePodsRemain(name, hasOverduePods(context, name, left, waitedMs))
     : left;
-  const current = await writeConditions(context, namespace, reported, call);
+  const current = await writeConditions(
+    context,
+    namespace,
+    { ...reported, undiscovered: aggregated.failed },
+    call,
+  );
   const [failure] = left.failures;
   if (failure !== undefined) throw failure;
-  if (!isEmpty(left)) {
+  // An unavailable API may have objects in the namespace.
+  if (!isEmpty(left) || aggregated.failed.length > 0) {
     // Back off, so that namespaces that are stuck do not starve the others of workers.
     return { requeueAfterMs: Math.min(againMaxMs, Math.max(againMinMs, waitedMs / 10)) };
   }
@@ -95,13 +109,13 @@ function hasOverduePods(
 async function deleteContent(
   context: ControllerContext,
   namespace: string,
+  others: readonly KindInfo[],
   left: NamespaceContent,
   call: CallContext,
 ): Promise<number> {
   // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
   let deleted = await deleteKind(context, namespace, podKind, left, call);
-  if (!isEmpty(left)) return deleted;
-  const others = [...kinds, ...customKinds(context)].filter((kind) => kind.namespaced && kind !== podKind);
+  if (left.kinds.size > 0) return deleted;
   for (const kind of others) deleted += await deleteKind(context, namespace, kind, left, call);
   return deleted;
 }
@@ -117,9 +131,13 @@ async function deleteKind(
   const client = context.client.for(kind);
   const count = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1);
   try {
+    if (!kind.verbs.includes('list')) {
+      await deleteAll(client, namespace, [], call);
+      return 0;
+    }
     const { items } = await client.list({ namespace }, call);
     const live = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    if (live.length > 0) await client.deleteCollection(namespace, call);
+    if (live.length > 0) await deleteAll(client, namespace, live, call);
     const remaining = live.length === 0 ? items : (await client.list({ namespace }, call)).items;
     for (const { metadata } of remaining) {
       count(left.kinds, `${kind.resource}.${kind.group}`);
@@ -131,6 +149,18 @@ async function deleteKind(
     if (!isNotFound(error) || !(await isRemoved(context, kind, call))) left.failures.push(error);
     return 0;
   }
+}
+
+/** Some aggregated APIs delete objects only one by one. */
+async function deleteAll(
+  client: KindClient<KubeObject>,
+  namespace: string,
+  objects: readonly KubeObject[],
+  call: CallContext,
+): Promise<void> {
+  if (client.kind.verbs.includes('deletecollection')) return client.deleteCollection(namespace, call);
+  for (const { metadata } of objects)
+    await unlessGone(client.delete(metadata, { propagationPolicy: 'Background' }, call));
 }
 
 /** Whether a custom kind no longer exists. Its lists may also fail with 404 while its definition changes. */

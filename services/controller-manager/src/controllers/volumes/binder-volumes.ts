@@ -27,6 +27,7 @@ export async function reconcileVolume(
   }
   const claim = await claimOf(context, volume, call);
   if (claim === undefined) return reclaim(context, volume, call);
+  if (!claim.spec?.volumeName) warnOfOtherMode(context, volume, claim);
   // The claim's reconciliation completes a binding.
   if (!claim.spec?.volumeName || claim.spec.volumeName === volume.metadata.name) return;
   // The claim has got another volume in the meantime.
@@ -34,6 +35,22 @@ export async function reconcileVolume(
   if (isProvisioned && volume.spec.persistentVolumeReclaimPolicy === 'Delete')
     return reclaim(context, volume, call);
   await context.client.for<PersistentVolume>(persistentVolumeKind).update(unbound(volume), call);
+}
+
+function warnOfOtherMode(
+  { events }: ControllerContext,
+  volume: PersistentVolume,
+  claim: PersistentVolumeClaim,
+): void {
+  if ((volume.spec?.volumeMode ?? 'Filesystem') === (claim.spec?.volumeMode ?? 'Filesystem')) return;
+  const mismatch = (what: string) =>
+    ({
+      type: 'Warning',
+      reason: 'VolumeMismatch',
+      message: `Cannot bind PersistentVolume ${what} due to incompatible volumeMode.`,
+    }) as const;
+  events.record(volume, mismatch(`to requested PersistentVolumeClaim "${claim.metadata.name}"`));
+  events.record(claim, mismatch(`"${volume.metadata.name}" to requested PersistentVolumeClaim`));
 }
 
 /** Returns the volume as it is afterwards. */

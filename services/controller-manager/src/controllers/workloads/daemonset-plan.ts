@@ -191,10 +191,14 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: Daemons
   };
 }
 
-/** Counts each node by its oldest pod. */
+/**
+ * Counts each node by its oldest bound pod. As in Kubernetes, the name decides between pods of the same
+ * second, so a surge right after the start may count the new pod.
+ */
 export function countDaemons({ nodes, isUpdated, isAvailable }: Daemons): DaemonSetStatus {
   const desired = nodes.filter(({ shouldRun }) => shouldRun);
-  const oldest = desired.flatMap(({ pods }) => pods[0] ?? []);
+  const order = (a: Pod, b: Pod) => Number(!a.spec?.nodeName) - Number(!b.spec?.nodeName) || byAge(a, b);
+  const oldest = desired.flatMap(({ pods }) => pods.toSorted(order)[0] ?? []);
   const numberAvailable = oldest.filter(isAvailable).length;
   return {
     desiredNumberScheduled: desired.length,

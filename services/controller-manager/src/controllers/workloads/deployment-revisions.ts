@@ -14,6 +14,7 @@ import { nextSize } from './deployment-rollout.js';
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision';
 const historyAnnotation = 'deployment.kubernetes.io/revision-history';
+export const rollbackAnnotation = 'deprecated.deployment.rollback.to';
 const hashLabel = 'pod-template-hash';
 /** A longer list of a set's previous revisions loses its oldest entries. */
 const historyLengthMax = 2_000;
@@ -23,6 +24,7 @@ const notCopied = new Set([
   historyAnnotation,
   desiredAnnotation,
   maxAnnotation,
+  rollbackAnnotation,
   'kubectl.kubernetes.io/last-applied-configuration',
 ]);
 
@@ -42,7 +44,7 @@ function withLabels(template: PodTemplateSpec | undefined, labels: Record<string
 }
 
 /** Returns the revision, an int64. A set without a valid one has revision 0. */
-function revisionOf(set: ReplicaSet): bigint {
+export function revisionOf(set: ReplicaSet): bigint {
   const text = set.metadata.annotations?.[revisionAnnotation] ?? '';
   const revision = /^[+-]?\d{1,19}$/.test(text) ? BigInt(text.replace('+', '')) : 0n;
   return BigInt.asIntN(64, revision) === revision ? revision : 0n;
@@ -112,5 +114,19 @@ export function newSet(deployment: Deployment, old: readonly ReplicaSet[]): Repl
       selector: { ...spec?.selector, matchLabels: { ...spec?.selector.matchLabels, [hashLabel]: hash } },
       template: withLabels(spec?.template, labels),
     },
+  };
+}
+
+/** Returns the Deployment with the template and the annotations that it had when the set was current. */
+export function revertedTo(deployment: Deployment, set: ReplicaSet): Deployment {
+  const { metadata, spec } = deployment;
+  const annotations = Object.fromEntries([
+    ...Object.entries(metadata.annotations ?? {}).filter(([key]) => notCopied.has(key)),
+    ...Object.entries(set.metadata.annotations ?? {}).filter(([key]) => !notCopied.has(key)),
+  ]);
+  return {
+    ...deployment,
+    metadata: { ...metadata, annotations },
+    spec: spec && { ...spec, template: withoutHash(set.spec?.template) },
   };
 }

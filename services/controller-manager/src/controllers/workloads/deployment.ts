@@ -14,6 +14,7 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf, isOwnedBy } from '../../owners.js';
 import { hasEnded } from '../../pods.js';
 import { currentSetOf, revisedMetadata } from './deployment-revisions.js';
+import { planRollback } from './deployment-rollback.js';
 import { isScaling, planRollout, scaleProportionally } from './deployment-rollout.js';
 import { cleanUp, createSet, scale, syncCurrentSet } from './deployment-sets.js';
 import {
@@ -67,6 +68,12 @@ async function reconcile(
   const mayRoll =
     stored.metadata.deletionTimestamp === undefined &&
     (await followReplicas(context, deployment, sets, call));
+  const rollback = mayRoll ? planRollback(stored, sets) : undefined;
+  if (rollback !== undefined) {
+    await context.client.for<Deployment>(deploymentKind).update(rollback.next, call);
+    context.events.record(stored, rollback.event);
+    return undefined;
+  }
   const next = mayRoll
     ? await roll(context, deployment, sets, call)
     : {

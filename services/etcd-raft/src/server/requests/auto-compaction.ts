@@ -1,5 +1,6 @@
 import { StoreError } from '@kubelab/store';
 import type { Timer } from '@kubelab/world';
+import { periodMs } from '@kubelab/world/duration';
 import { forwardInternal, type ServerParts } from './parts.js';
 
 /** Like etcd's --auto-compaction-mode and --auto-compaction-retention. */
@@ -84,19 +85,8 @@ export function readAutoCompaction(mode: string, retention: string): AutoCompact
       throw new Error(`--auto-compaction-retention is a number of revisions, not '${retention}'`);
     return { mode, retention: Number(retention) };
   }
-  const retentionMs = /^\d+$/.test(retention) ? Number(retention) * periodMaxMs : readDuration(retention);
+  const retentionMs = /^\d+$/.test(retention) ? Number(retention) * periodMaxMs : periodMs(retention);
   if (retentionMs === undefined)
     throw new Error(`--auto-compaction-retention is a time such as 1h or 30m, not '${retention}'`);
   return retentionMs === 0 ? { mode: 'off' } : { mode, retentionMs };
-}
-
-const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-
-/** Parses a duration in Go's format, such as `1h30m` or `500ms`. */
-export function readDuration(text: string): number | undefined {
-  if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text)) return undefined;
-  const parts = text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g);
-  let sumMs = 0;
-  for (const [, number, unit] of parts) sumMs += Number(number) * (unitsMs[unit ?? ''] ?? 0);
-  return sumMs;
 }

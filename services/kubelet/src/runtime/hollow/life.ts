@@ -1,4 +1,5 @@
 import { quantityValue } from '@kubelab/api';
+import { periodMs } from '@kubelab/world/duration';
 
 /**
  * Settings for the life of a hollow container. They are annotations of the pod: `hollow.kubelab.dev/KEY`, or
@@ -37,17 +38,6 @@ export const hollowDomain = 'hollow.kubelab.dev';
 /** hollowPod() lists the images of the containers with `image-pull-fails` here, separated by spaces. */
 export const missingImagesAnnotation = `${hollowDomain}/missing-images`;
 
-const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-
-/** Parses a Go duration into milliseconds. Returns undefined for other text. */
-export function parseDuration(text: string): number | undefined {
-  if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text)) return text === '0' ? 0 : undefined;
-  let totalMs = 0;
-  for (const [, amount, unit = ''] of text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g))
-    totalMs += Number(amount) * (units[unit] ?? 0);
-  return totalMs;
-}
-
 export function hollowSetting(annotations: Annotations, key: string, container?: string): string | undefined {
   const own = container === undefined ? undefined : annotations[`${container}.${hollowDomain}/${key}`];
   return own ?? annotations[`${hollowDomain}/${key}`];
@@ -55,13 +45,13 @@ export function hollowSetting(annotations: Annotations, key: string, container?:
 
 export function readyMsOf(annotations: Annotations, container: string): number {
   if (hollowSetting(annotations, 'ready', container) === 'false') return Number.POSITIVE_INFINITY;
-  return parseDuration(hollowSetting(annotations, 'ready-delay', container) ?? '') ?? 0;
+  return periodMs(hollowSetting(annotations, 'ready-delay', container) ?? '') ?? 0;
 }
 
 /** Returns the settings of one run of a container. Invalid annotations are ignored. */
 export function lifeOf(annotations: Annotations, container: string, attempt: number): HollowLife {
   const setting = (key: string) => hollowSetting(annotations, key, container);
-  const duration = (key: string) => parseDuration(setting(key) ?? '');
+  const duration = (key: string) => periodMs(setting(key) ?? '');
   const count = (key: string) => {
     const text = setting(key);
     return text !== undefined && /^\d{1,6}$/.test(text) ? Number(text) : undefined;

@@ -1,0 +1,191 @@
+import { ApiError, type KubeObject } from './contract.js';
+import { decodeAs } from './decode.js';
+import type { HorizontalPodAutoscalerBehavior, HPAScalingRules } from './generated/types.js';
+import { isObject, type JsonObject } from './json/json.js';
+import { cpuMetric } from './rules/conditions.js';
+
+/*
+ * autoscaling/v1 has only CPU utilization. Annotations hold the rest, in the shapes of Kubernetes' old
+ * types.
+ */
+
+const prefix = 'autoscaling.alpha.kubernetes.io/';
+
+/** The field that holds the numbers of a metric in the spec, and of one in the status. */
+type Side = 'target' | 'current';
+
+/** A field's name in v1 and its path in v2. `*` stands for the side. */
+const paths = {
+  target: 'describedObject',
+  metricName: 'metric.name',
+  selector: 'metric.selector',
+  metricSelector: 'metric.selector',
+  name: 'name',
+  container: 'container',
+  '*Value': '*.value',
+  averageValue: '*.averageValue',
+  '*AverageValue': '*.averageValue',
+  '*AverageUtilization': '*.averageUtilization',
+};
+
+const sources = Object.entries<readonly (keyof typeof paths)[]>({
+  object: ['target', 'metricName', '*Value', 'selector', 'averageValue'],
+  pods: ['metricName', '*AverageValue', 'selector'],
+  resource: ['name', '*AverageUtilization', '*AverageValue'],
+  containerResource: ['name', '*AverageUtilization', '*AverageValue', 'container'],
+  external: ['metricName', 'metricSelector', '*Value', '*AverageValue'],
+});
+
+const fieldsOf = (value: unknown): JsonObject => (isObject(value) ? value : {});
+const listOf = (value: unknown): JsonObject[] => (Array.isArray(value) ? value.filter(isObject) : []);
+const valueAt = (root: unknown, path: string) =>
+  path.split('.').reduce((value, key) => fieldsOf(value)[key], root);
+
+function metricToV1(metric: JsonObject, side: Side): JsonObject {
+  const old: JsonObject = { type: metric.type };
+  for (const [source, names] of sources.filter(([name]) => name in metric)) {
+    const required =
+      side === 'current' || source === 'object' ? names.find((name) => name.endsWith('Value')) : undefined;
+    old[source] = Object.fromEntries(
+      names.map((name) => {
+        const value =
+          valueAt(metric[source], paths[name].replace('*', side)) ?? (name === required ? '0' : undefined);
+        return [
+          name.replace('*', side),
+          name === 'target' ? { kind: '', name: '', ...fieldsOf(value) } : value,
+        ];
+      }),
+    );
+  }
+  return old;
+}
+
+function metricFromV1(old: JsonObject, side: Side): JsonObject {
+  const metric: JsonObject = { type: old.type };
+  for (const [source, names] of sources.filter(([name]) => isObject(old[name]))) {
+    const given = fieldsOf(old[source]);
+    // Earlier kubelab releases wrote the shape of v2.
+    if ('metric' in given || ('name' in given && side in given)) return old;
+    const fields: JsonObject = {};
+    for (const name of names) {
+      const value = given[name.replace('*', side)];
+      const [outer = '', inner] = paths[name].replace('*', side).split('.');
+      if (value !== undefined)
+        fields[outer] = inner === undefined ? value : { ...fieldsOf(fields[outer]), [inner]: value };
+    }
+    if (side === 'target') fields.target = withType(fieldsOf(fields.target));
+    metric[source] = fields;
+  }
+  return metric;
+}
+
+function withType(target: JsonObject): JsonObject {
+  if ('averageUtilization' in target) return { type: 'Utilization', ...target };
+  const { value, ...average } = target;
+  if ('averageValue' in target) return { type: 'AverageValue', ...(value === '0' ? average : target) };
+  return { type: 'Value', ...target };
+}
+
+function behaviorToV1({ scaleUp, scaleDown }: HorizontalPodAutoscalerBehavior): object {
+  const shown = (rules: HPAScalingRules | undefined) =>
+    rules === undefined
+      ? null
+      : {
+          StabilizationWindowSeconds: rules.stabilizationWindowSeconds ?? null,
+          SelectPolicy: rules.selectPolicy ?? null,
+          Policies:
+            rules.policies?.map(({ type, value, periodSeconds }) => ({
+              Type: type,
+              Value: value,
+              PeriodSeconds: periodSeconds,
+            })) ?? null,
+          Tolerance: rules.tolerance ?? null,
+        };
+  return { ScaleUp: shown(scaleUp), ScaleDown: shown(scaleDown) };
+}
+
+function cpuUtilization(metric: JsonObject, side: Side): unknown {
+  return valueAt(metric, 'resource.name') === 'cpu'
+    ? valueAt(metric, `resource.${side}.averageUtilization`)
+    : undefined;
+}
+
+export function autoscalerToV1(object: KubeObject): KubeObject {
+  const { metrics, behavior, ...spec } = fieldsOf(object.spec);
+  const { currentMetrics, conditions, ...status } = fieldsOf(object.status);
+  const cpu = listOf(metrics).find((metric) => cpuUtilization(metric, 'target') !== undefined);
+  const currentCpu = listOf(currentMetrics).find((metric) => cpuUtilization(metric, 'current') !== undefined);
+  if (cpu) spec.targetCPUUtilizationPercentage = cpuUtilization(cpu, 'target');
+  if (currentCpu) status.currentCPUUtilizationPercentage = cpuUtilization(currentCpu, 'current');
+  const metadata = withAnnotations(object, {
+    metrics: listOf(metrics)
+      .filter((metric) => metric !== cpu)
+      .map((metric) => metricToV1(metric, 'target')),
+    behavior: isObject(behavior) ? behaviorToV1(behavior) : [],
+    'current-metrics': listOf(currentMetrics).map((metric) => metricToV1(metric, 'current')),
+    conditions: listOf(conditions).map((condition) => ({
+      type: '',
+      status: '',
+      lastTransitionTime: null,
+      ...condition,
+    })),
+  });
+  return { ...object, apiVersion: 'autoscaling/v1', metadata, spec, status };
+}
+
+export function autoscalerFromV1(object: KubeObject): KubeObject {
+  const { targetCPUUtilizationPercentage: target, ...spec } = fieldsOf(object.spec);
+  const { currentCPUUtilizationPercentage: now, ...status } = fieldsOf(object.status);
+  const textOf = (name: string) => object.metadata.annotations?.[prefix + name] ?? 'null';
+  const metricsOf = (name: string, side: Side) =>
+    listOf(JSON.parse(textOf(name))).map((old) => metricFromV1(old, side));
+  const metrics = decoded('MetricSpec', () => metricsOf('metrics', 'target'));
+  if (typeof target === 'number' || metrics.length === 0)
+    metrics.push(cpuMetric(typeof target === 'number' ? target : undefined));
+  const [behavior] = decoded('HorizontalPodAutoscalerBehavior', () =>
+    listOf([
+      JSON.parse(
+        textOf('behavior').replace(/"\w+"\s*:/g, (key) => key.slice(0, 2).toLowerCase() + key.slice(2)),
+      ),
+    ]),
+  );
+  const current = decoded('MetricStatus', () => metricsOf('current-metrics', 'current'));
+  if (current.length === 0 && now !== undefined)
+    current.push({ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: now } } });
+  const conditions = decoded('HorizontalPodAutoscalerCondition', () =>
+    listOf(JSON.parse(textOf('conditions'))),
+  );
+  if (behavior !== undefined) spec.behavior = behavior;
+  if (current.length > 0) status.currentMetrics = current;
+  if (conditions.length > 0) status.conditions = conditions;
+  const metadata = withAnnotations(object, {
+    metrics: [],
+    behavior: [],
+    'current-metrics': [],
+    conditions: [],
+  });
+  return { ...object, apiVersion: 'autoscaling/v2', metadata, spec: { ...spec, metrics }, status };
+}
+
+/** As in Kubernetes, a malformed annotation counts as empty. */
+function decoded(type: string, read: () => JsonObject[]): object[] {
+  try {
+    return read().map((value) => decodeAs(`io.k8s.api.autoscaling.v2.${type}`, value, type).object);
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof ApiError) return [];
+    throw error;
+  }
+}
+
+/** An empty list removes its annotation. */
+function withAnnotations(
+  object: KubeObject,
+  values: Readonly<Record<string, object>>,
+): KubeObject['metadata'] {
+  const { annotations: before, ...metadata } = object.metadata;
+  const annotations = { ...before };
+  for (const [name, value] of Object.entries(values))
+    if (Array.isArray(value) && value.length === 0) delete annotations[prefix + name];
+    else annotations[prefix + name] = JSON.stringify(value);
+  return Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations };
+}

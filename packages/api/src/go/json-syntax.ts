@@ -1,0 +1,89 @@
+/** The token that comes next. A list or an object may also end in place of its first entry. */
+type Expected = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma';
+
+/** The end of a token, or the position and the description of its fault. */
+type Scanned = readonly [at: number, context?: string];
+
+/** Returns the message with which Go refuses a text that is not JSON. It quotes one character at most. */
+export function jsonSyntaxError(text: string): string {
+  const [at, context] = firstFault(text);
+  if (at >= text.length) return 'unexpected end of JSON input';
+  const character = text.charAt(at);
+  const shown = character === '"' ? character : JSON.stringify(character).slice(1, -1).replace("'", "\\'");
+  return `invalid character '${shown}' ${context}`;
+}
+
+function firstFault(text: string): Scanned {
+  const closers: string[] = [];
+  let expected: Expected = 'value';
+  for (let at = 0; at < text.length; at += 1) {
+    const [character, closer] = [text.charAt(at), closers.at(-1)];
+    if (' \t\r\n'.includes(character)) continue;
+    if (character === closer && (expected === 'comma' || expected.startsWith('first'))) {
+      closers.pop();
+      expected = 'comma';
+      continue;
+    }
+    const context = misplaced(character, expected, closer);
+    if (context !== undefined) return [at, context];
+    const [end, fault] = scanToken(text, at);
+    if (fault !== undefined) return [end, fault];
+    if ('[{'.includes(character)) closers.push(character === '[' ? ']' : '}');
+    expected = following(character, expected, closer);
+    at = end - 1;
+  }
+  return [text.length];
+}
+
+function misplaced(character: string, expected: Expected, closer: string | undefined): string | undefined {
+  if (expected.endsWith('value'))
+    return /[-\d"[{tfn]/.test(character) ? undefined : 'looking for beginning of value';
+  if (expected.endsWith('key'))
+    return character === '"' ? undefined : 'looking for beginning of object key string';
+  if (expected === 'colon') return character === ':' ? undefined : 'after object key';
+  if (closer === undefined) return 'after top-level value';
+  if (character === ',') return undefined;
+  return closer === ']' ? 'after array element' : 'after object key:value pair';
+}
+
+function following(character: string, expected: Expected, closer: string | undefined): Expected {
+  if (character === '[') return 'first value';
+  if (character === '{') return 'first key';
+  if (character === ',') return closer === '}' ? 'key' : 'value';
+  if (character === ':') return 'value';
+  return expected.endsWith('key') ? 'colon' : 'comma';
+}
+
+function scanToken(text: string, at: number): Scanned {
+  const character = text.charAt(at);
+  if (character === '"') return scanString(text, at + 1);
+  const literal = ['true', 'false', 'null'].find((word) => word.startsWith(character));
+  if (literal !== undefined) {
+    const wrong = [...literal].findIndex((letter, offset) => text[at + offset] !== letter);
+    return wrong < 0
+      ? [at + literal.length]
+      : [at + wrong, `in literal ${literal} (expecting '${literal[wrong]}')`];
+  }
+  if ('[{,:'.includes(character)) return [at + 1];
+  const [number = '-'] = /^-?(0|[1-9]\d*)(\.(?!\d)|(\.\d+)?([eE][+-]?\d*)?)/.exec(text.slice(at)) ?? [];
+  const end = at + number.length;
+  if (/\d$/.test(number)) return [end];
+  if (number === '-') return [end, 'in numeric literal'];
+  return [
+    end,
+    number.endsWith('.') ? 'after decimal point in numeric literal' : 'in exponent of numeric literal',
+  ];
+}
+
+function scanString(text: string, from: number): Scanned {
+  for (let at = from; ; at += 1) {
+    const character = text.charAt(at);
+    if (character === '"') return [at + 1];
+    if (character < ' ') return [at, 'in string literal'];
+    if (character !== '\\') continue;
+    at += 1;
+    if (!/["\\/bfnrtu]/.test(text.charAt(at))) return [at, 'in string escape code'];
+    const wrong = text[at] === 'u' ? text.slice(at + 1, at + 5).search(/[^\da-f]/i) : -1;
+    if (wrong >= 0) return [at + 1 + wrong, 'in \\u hexadecimal character escape'];
+  }
+}

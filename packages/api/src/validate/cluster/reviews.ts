@@ -1,0 +1,35 @@
+import type { FieldError } from '../../contract.js';
+import type { ResourceAttributes } from '../../generated/types.js';
+import { Cursor } from '../cursor.js';
+import { labelValue, qualifiedName } from '../formats.js';
+import { checkOperator } from '../selectors.js';
+
+const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
+
+/**
+ * Checks the selectors of an access review. Unknown operators pass, because a later version may have them.
+ */
+export function reviewSelectorErrors(attributes: ResourceAttributes): FieldError[] {
+  const root = new Cursor(attributes, 'io.k8s.api.authorization.v1.ResourceAttributes').reportedAt(
+    'spec.resourceAttributes',
+  );
+  for (const name of ['fieldSelector', 'labelSelector'] as const) {
+    const selector = root.given(name);
+    if (selector === undefined) continue;
+    if (selector.fields.requirements)
+      selector.given('rawSelector')?.invalid('may not specified at the same time as requirements');
+    else if (!selector.fields.rawSelector)
+      selector.need(
+        'requirements',
+        `when ${selector.path} is specified, requirements or rawSelector is required`,
+      );
+    for (const requirement of selector.each('requirements')) {
+      if (name === 'fieldSelector') requirement.need('key', 'must be specified');
+      if (operators.includes(requirement.at('operator').text)) checkOperator(requirement);
+      if (name === 'fieldSelector') continue;
+      requirement.at('key').format(qualifiedName);
+      for (const value of requirement.each('values')) value.format(labelValue);
+    }
+  }
+  return root.errors;
+}

@@ -1,0 +1,24 @@
+export interface PemBlock {
+  /** Such as `CERTIFICATE`. */
+  readonly type: string;
+  readonly hasHeaders: boolean;
+  /** The block without its headers. */
+  readonly text: string;
+}
+
+/** Returns the blocks in base64-encoded data. Like Go, it skips other text and malformed blocks. */
+export function pemBlocks(encoded: string): PemBlock[] {
+  const parts = Buffer.from(encoded, 'base64')
+    .toString('latin1')
+    .split(/^(?=-----BEGIN )/m);
+  return parts.flatMap((part) => {
+    const [first = '', ...lines] = part.split('\n').map((line) => line.trimEnd());
+    const [, type] = /^-----BEGIN (.*)-----$/.exec(first) ?? [];
+    const end = lines.indexOf(`-----END ${type}-----`);
+    if (type === undefined || end < 0) return [];
+    const start = lines.findIndex((line) => !line.includes(':'));
+    const content = lines.slice(start, end).join('').replace(/[ \t]/g, '');
+    if (content.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(content)) return [];
+    return [{ type, hasHeaders: start > 0, text: `${first}\n${content}\n${lines[end]}\n` }];
+  });
+}

@@ -1,0 +1,51 @@
+const unitNanos = new Map([
+  ['ns', 1],
+  ['us', 1e3],
+  ['\u00b5s', 1e3],
+  ['\u03bcs', 1e3],
+  ['ms', 1e6],
+  ['s', 1e9],
+  ['m', 60e9],
+  ['h', 3_600e9],
+]);
+/** Durations are signed integers of 64 bits, so only a negative one reaches this magnitude. */
+const nanosMax = 2n ** 63n;
+
+/** Parses a duration in Go's notation, such as `1h30m` or `-1.5s`. Returns Go's message for other text. */
+export function durationNanos(text: string): bigint | string {
+  const invalid = () => `time: invalid duration ${quote(text)}`;
+  const unsigned = text.replace(/^[+-]/, '');
+  if (unsigned === '0') return 0n;
+  if (unsigned === '') return invalid();
+  let nanos = 0n;
+  for (const [, digits = '', fraction = '', unit = ''] of unsigned.matchAll(/(?!$)(\d*)\.?(\d*)([^\d.]*)/g)) {
+    const whole = BigInt(digits.replace(/^0+/, '').slice(0, 20));
+    if (digits + fraction === '' || whole > nanosMax) return invalid();
+    const size = unitNanos.get(unit);
+    if (unit === '') return `time: missing unit in duration ${quote(text)}`;
+    if (size === undefined) return `time: unknown unit ${quote(unit)} in duration ${quote(text)}`;
+    const decimals = fraction.slice(0, 18);
+    nanos += whole * BigInt(size) + (BigInt(decimals) * BigInt(size)) / 10n ** BigInt(decimals.length);
+    if (nanos > nanosMax) return invalid();
+  }
+  if (text.startsWith('-')) return -nanos;
+  return nanos < nanosMax ? nanos : invalid();
+}
+
+/** Parses a duration in Go's notation, which may be negative. Returns undefined for other text. */
+export function durationMs(text: string): number | undefined {
+  const nanos = durationNanos(text);
+  return typeof nanos === 'string' ? undefined : Number(nanos) / 1e6;
+}
+
+/** Like durationMs, but also returns undefined for a negative duration. */
+export function periodMs(text: string): number | undefined {
+  return text.startsWith('-') ? undefined : durationMs(text);
+}
+
+/** Go's package time prints control characters and those beyond ASCII as bytes. */
+function quote(text: string): string {
+  const asBytes = (run: string) =>
+    Array.from(new TextEncoder().encode(run), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
+  return `"${text.replace(/["\\]/g, '\\$&').replace(/[^ -\x7f]+/g, asBytes)}"`;
+}

@@ -1,0 +1,84 @@
+import { ApiError, isObject, jsonSyntaxError, jsonTypeOf, parseExact, type Status } from '@kubelab/api';
+import type { DecodedReview } from '../../webhook/decode.js';
+
+/** An AdmissionResponse, as decodeReview returns it. */
+interface Response {
+  readonly uid?: string;
+  readonly allowed?: boolean;
+  readonly status?: Partial<Status>;
+  readonly warnings?: readonly string[];
+  readonly auditAnnotations?: Readonly<Record<string, unknown>>;
+  readonly patch?: string;
+  readonly patchType?: string;
+}
+
+export interface ReviewAnswer extends Omit<Response, 'patch'> {
+  readonly allowed: boolean;
+  /** The operations of a JSON patch. Undefined if there are none. */
+  readonly patch: readonly unknown[] | undefined;
+}
+
+interface Question {
+  readonly uid: string;
+  readonly version: string;
+  readonly isMutating: boolean;
+}
+
+/** Throws an Error with the reason if the answer is invalid. The version v1beta1 has hardly any rules. */
+export function verifyAnswer(review: DecodedReview, question: Question): ReviewAnswer {
+  const invalid = (why: string) => new Error(`received invalid webhook response: ${why}`);
+  if (review.response === undefined) throw invalid('webhook response was absent');
+  const response: Response = review.response;
+  const { uid = '', allowed = false, patchType } = response;
+  const isStrict = question.version === 'v1';
+  if (isStrict && uid !== question.uid)
+    throw invalid(`expected response.uid="${question.uid}", got "${uid}"`);
+  const fault = isStrict ? (review.typeFault ?? patchFault(response, question)) : undefined;
+  if (fault !== undefined) throw invalid(fault);
+  const patch = allowed && question.isMutating && response.patch ? decodePatch(response.patch) : undefined;
+  if (isStrict && patch && patchType !== 'JSONPatch')
+    throw new Error(`unsupported patch type "${patchType}"`);
+  return { ...response, allowed, patch };
+}
+
+function patchFault({ patch, patchType }: Response, { isMutating }: Question): string | undefined {
+  if (!patch && patchType === undefined) return undefined;
+  if (!isMutating) return `validating webhook may not return response.${patch ? 'patch' : 'patchType'}`;
+  if (patchType === undefined) return 'webhook returned response.patch but not response.patchType';
+  if (!patch) return 'webhook returned response.patchType but not response.patch';
+  return patchType === '' ? 'webhook returned invalid response.patchType of ""' : undefined;
+}
+
+function decodePatch(text: string): unknown[] | undefined {
+  const undecodable = (why: string) => new Error(`received undecodable patch in webhook response: ${why}`);
+  const mistyped = (value: unknown, type: string) =>
+    undecodable(`json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type jsonpatch.${type}`);
+  let patch: unknown;
+  try {
+    patch = parseExact(text) ?? [];
+  } catch {
+    throw undecodable(jsonSyntaxError(text));
+  }
+  if (!Array.isArray(patch)) throw mistyped(patch, 'Patch');
+  for (const operation of patch) if (!isObject(operation ?? {})) throw mistyped(operation, 'Operation');
+  return patch.length === 0 ? undefined : patch;
+}
+
+/** Passes the webhook's Status on. Codes below 400 are raised, because they would mean success. */
+export function refusal(
+  name: string,
+  { status, code = 0, message, reason, details }: Partial<Status> = {},
+): ApiError {
+  const why = message || reason;
+  return new ApiError({
+    kind: 'Status',
+    apiVersion: 'v1',
+    metadata: {},
+    status: status && status !== 'Success' ? status : 'Failure',
+    message: `admission webhook "${name}" denied the request${why ? `: ${why}` : ' without explanation'}`,
+    ...(reason ? { reason } : {}),
+    ...(details === undefined ? {} : { details }),
+    // HTTP/2 has no higher codes.
+    code: code > 599 ? 500 : Math.max(400, code),
+  });
+}

@@ -1,0 +1,50 @@
+import {
+  ApiError,
+  type FieldRequirement,
+  parseFieldSelector,
+  parseLabelSelector,
+  type ResourceAttributes,
+} from '@kubelab/api';
+
+interface ReviewSelectors {
+  readonly fieldSelector: FieldRequirement[];
+  /** Names the selectors that were not understood. Ignoring them only widens the question. */
+  readonly evaluationError: string;
+}
+
+/** Reads the valid selectors of an access review. No authorizer looks at labels. */
+export function reviewSelectors({
+  fieldSelector: fields = {},
+  labelSelector: labels = {},
+}: ResourceAttributes): ReviewSelectors {
+  const ofFields =
+    fields.requirements?.map(({ key, operator, values: [value, ...more] = [] }) =>
+      ['In', 'NotIn'].includes(operator) && value !== undefined && more.length === 0
+        ? { field: key, equal: operator === 'In', value }
+        : undefined,
+    ) ?? parsed(parseFieldSelector, fields.rawSelector);
+  const ofLabels =
+    labels.requirements?.map(({ operator }) =>
+      ['In', 'NotIn', 'Exists', 'DoesNotExist'].find((known) => known === operator),
+    ) ?? parsed(parseLabelSelector, labels.rawSelector);
+  const errors = Object.entries<readonly unknown[]>({ fieldSelector: ofFields, labelSelector: ofLabels })
+    .filter(([, requirements]) => requirements.includes(undefined))
+    .map(
+      ([name, requirements]) =>
+        `spec.resourceAttributes.${name} ${requirements.some(Boolean) ? 'partially ' : ''}ignored due to parse error`,
+    );
+  return {
+    fieldSelector: ofFields.flatMap((requirement) => requirement ?? []),
+    evaluationError: errors.join('; '),
+  };
+}
+
+/** A malformed text counts as one requirement that is not understood. */
+function parsed<T>(parse: (text: string) => T[], text = ''): (T | undefined)[] {
+  try {
+    return parse(text);
+  } catch (error) {
+    if (error instanceof ApiError) return [undefined];
+    throw error;
+  }
+}

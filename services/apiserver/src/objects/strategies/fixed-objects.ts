@@ -1,0 +1,31 @@
+import { deepEqual, fieldErrors, type KindInfo, statusErrors } from '@kubelab/api';
+import { priorityClassKind } from '../../admission/kinds.js';
+import { admissionObjects, flowControlObjects } from '../bootstrap-objects.js';
+import type { Strategy } from '../strategy.js';
+
+/* Strategies that protect objects without which a cluster does not work. */
+
+export const priorityClassStrategy: Strategy = {
+  checkDelete: (name) => {
+    if (admissionObjects.some(([, { metadata }]) => metadata.name === name))
+      throw statusErrors.forbidden(
+        priorityClassKind,
+        name,
+        'this is a system priority class and cannot be deleted',
+      );
+  },
+};
+
+/** An object that an earlier release let users change may keep its spec. */
+export function fixedSpecStrategy(kind: KindInfo, names: readonly string[]): Strategy {
+  return {
+    validate: ({ metadata: { name }, spec }, old) => {
+      if (!names.includes(name) || deepEqual(spec, old?.spec)) return [];
+      const [, fixed] =
+        flowControlObjects.find(([own, { metadata }]) => own === kind && metadata.name === name) ?? [];
+      return deepEqual(spec, fixed?.spec)
+        ? []
+        : [fieldErrors.invalid('spec', spec, `spec of '${name}' must equal the fixed value`)];
+    },
+  };
+}

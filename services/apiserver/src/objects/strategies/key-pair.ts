@@ -1,0 +1,22 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import type { PemBlock } from '@kubelab/api';
+
+/**
+ * Returns Go's message if the certificate is malformed, or if the key is malformed or belongs to another
+ * one.
+ */
+export function keyPairFault(certificate: PemBlock, key?: PemBlock): string | undefined {
+  let leaf: X509Certificate | undefined;
+  try {
+    leaf = new X509Certificate(certificate.text);
+    if (key === undefined) return undefined;
+    const own = createPrivateKey(key.text);
+    if (own.asymmetricKeyType !== leaf.publicKey.asymmetricKeyType)
+      return 'tls: private key type does not match public key type';
+    return leaf.checkPrivateKey(own) ? undefined : 'tls: private key does not match public key';
+  } catch (error) {
+    // OpenSSL's errors have a code. A browser tab has no OpenSSL, so nothing is checked there.
+    if (!(error instanceof Error && 'code' in error)) return undefined;
+    return leaf === undefined ? 'x509: malformed certificate' : 'tls: failed to parse private key';
+  }
+}

@@ -1,0 +1,139 @@
+import {
+  base64Error,
+  isObject,
+  type JsonObject,
+  jsonSyntaxError,
+  jsonTypeOf,
+  parseExact,
+} from '@kubelab/api';
+
+/** The fields of a webhook's answer with their Go types, by struct. `V` stands for the review's version. */
+const structs: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'V.AdmissionReview': { response: 'V.AdmissionResponse' },
+  'V.AdmissionResponse': {
+    uid: 'types.UID',
+    allowed: 'bool',
+    status: 'v1.Status',
+    patch: '[]uint8',
+    patchType: 'V.PatchType',
+    auditAnnotations: 'map[string]string',
+    warnings: '[]string',
+  },
+  'V.ConversionReview': { response: 'V.ConversionResponse' },
+  'V.ConversionResponse': {
+    uid: 'types.UID',
+    convertedObjects: '[]runtime.RawExtension',
+    result: 'v1.Status',
+  },
+  'v1.Status': {
+    status: 'string',
+    message: 'string',
+    reason: 'v1.StatusReason',
+    details: 'v1.StatusDetails',
+    code: 'int32',
+  },
+  'v1.StatusDetails': {
+    name: 'string',
+    group: 'string',
+    kind: 'string',
+    uid: 'types.UID',
+    causes: '[]v1.StatusCause',
+    retryAfterSeconds: 'int32',
+  },
+  'v1.StatusCause': { reason: 'v1.CauseType', message: 'string', field: 'string' },
+};
+
+const typeMeta =
+  'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }';
+
+export interface ReviewType {
+  readonly group: string;
+  readonly version: string;
+  readonly kind: 'AdmissionReview' | 'ConversionReview';
+}
+
+export interface DecodedReview {
+  /** Set if the answer lacks its apiVersion or kind, which only v1beta1 may leave out. */
+  readonly typeFault: string | undefined;
+  /** Has only known fields, with the right types and without nulls. */
+  readonly response: JsonObject | undefined;
+}
+
+/** Throws an Error with client-go's message if the text is not a review of this type. */
+export function decodeReview(text: string, { group, version, kind }: ReviewType): DecodedReview {
+  const body = parseBody(text);
+  const apiVersion = `${group}/${version}`;
+  const [sentVersion, sentKind] = [String(body.apiVersion || apiVersion), body.kind || kind];
+  const isReview = sentKind === kind && [`${group}/v1`, `${group}/v1beta1`].includes(sentVersion);
+  if (!isReview && sentKind !== 'Status')
+    throw new Error(
+      `no kind "${sentKind}" is registered for version "${sentVersion}" in scheme "pkg/util/webhook/client.go:71"`,
+    );
+  if (!isReview || sentVersion !== apiVersion)
+    throw new Error(
+      `converting (${sentVersion.split('/').at(-1)}.${sentKind}) to (${version}.${kind}): unknown conversion`,
+    );
+  const { response } = decodeStruct(body, `V.${kind}`, { version, struct: '', path: '' });
+  const isTyped = version !== 'v1' || (body.apiVersion && body.kind);
+  return {
+    typeFault: isTyped
+      ? undefined
+      : `expected webhook response of ${apiVersion}, Kind=${kind}, got ${body.apiVersion || '/'}, Kind=${body.kind ?? ''}`,
+    response: isObject(response) ? response : undefined,
+  };
+}
+
+function parseBody(text: string): JsonObject {
+  const unread = (why: string) => new Error(`couldn't get version/kind; json parse error: ${why}`);
+  let body: unknown;
+  try {
+    body = parseExact(text) ?? {};
+  } catch {
+    if (text.trimStart().startsWith('{')) throw unread(jsonSyntaxError(text));
+    body = text; // Kubernetes tries YAML, in which most texts are a string.
+  }
+  if (isObject(body)) return body;
+  throw unread(`json: cannot unmarshal ${jsonTypeOf(body)} into Go value of type ${typeMeta}`);
+}
+
+interface Place {
+  readonly version: string;
+  readonly struct: string;
+  readonly path: string;
+}
+
+function decodeStruct(value: JsonObject, type: string, { version, path }: Place): JsonObject {
+  const struct = type.slice(type.indexOf('.') + 1);
+  const decoded: JsonObject = {};
+  for (const [name, fieldType] of Object.entries(structs[type] ?? {}))
+    if (value[name] !== undefined && value[name] !== null)
+      decoded[name] = decode(value[name], fieldType, { version, struct, path: `${path}.${name}` });
+  return decoded;
+}
+
+/** Bytes become their text. */
+function decode(value: unknown, type: string, place: Place): unknown {
+  if (type === 'runtime.RawExtension') return value;
+  if (type === '[]uint8' && typeof value === 'string') return fromBase64(value);
+  if (jsonTypeOf(value) !== jsonTypeFor(type) || (typeof value === 'number' && !Number.isInteger(value))) {
+    const field = `${place.struct}${place.path} of type ${type.replace(/^V/, place.version)}`;
+    throw new Error(`json: cannot unmarshal ${jsonTypeOf(value)} into Go struct field ${field}`);
+  }
+  if (isObject(value)) return type in structs ? decodeStruct(value, type, place) : value;
+  if (!Array.isArray(value)) return value;
+  const items = value.filter((item) => item !== null).map((item) => decode(item, type.slice(2), place));
+  return type === '[]uint8' ? Buffer.from(items.map(Number)).toString() : items;
+}
+
+function jsonTypeFor(type: string): string {
+  if (type.startsWith('[]')) return 'array';
+  if (type.startsWith('map') || type in structs) return 'object';
+  if (type === 'int32' || type === 'uint8') return 'number';
+  return type === 'bool' ? type : 'string';
+}
+
+function fromBase64(text: string): string {
+  const joined = text.replace(/[\r\n]/g, '');
+  if (joined.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(joined)) throw new Error(base64Error(text));
+  return Buffer.from(joined, 'base64').toString();
+}

@@ -1,0 +1,110 @@
+import { X509Certificate } from 'node:crypto';
+import { checkServerIdentity, type TLSSocket } from 'node:tls';
+import { isIP, isObject, timestamp } from '@kubelab/api';
+
+/* Failed connections in the words of Go, because people search for Kubernetes' messages. */
+
+const dialFaults = new Map([
+  ['ECONNREFUSED', 'connection refused'],
+  ['EHOSTUNREACH', 'no route to host'],
+  ['ENETUNREACH', 'network is unreachable'],
+  ['ETIMEDOUT', 'connection timed out'],
+  ['EPERM', 'operation not permitted'],
+]);
+
+const otherFaults = new Map([
+  ['ECONNRESET', 'EOF'],
+  ['EPIPE', 'write: broken pipe'],
+  ['ERR_SSL_WRONG_VERSION_NUMBER', 'http: server gave HTTP response to HTTPS client'],
+  ['ERR_SSL_PACKET_LENGTH_TOO_LONG', 'http: server gave HTTP response to HTTPS client'],
+  ['HPE_INVALID_CONSTANT', 'net/http: HTTP/1.x transport connection broken: malformed HTTP response'],
+]);
+
+export function networkFault(error: unknown): string {
+  if (error instanceof AggregateError) return networkFault(error.errors[0]);
+  if (!isObject(error)) return String(error);
+  const { name, message, syscall, address, port, hostname } = error;
+  const code = String(error.code);
+  if (name === 'TimeoutError') return 'context deadline exceeded';
+  if (syscall === 'getaddrinfo')
+    return `dial tcp: lookup ${hostname}: ${code === 'ENOTFOUND' ? 'no such host' : 'server misbehaving'}`;
+  if (syscall === 'connect') {
+    const host = String(address).includes(':') ? `[${address}]` : address;
+    return `dial tcp ${host}:${port}: connect: ${dialFaults.get(code) ?? code}`;
+  }
+  if (syscall === 'read' && code === 'ECONNRESET') return 'read: connection reset by peer';
+  const [, alert] = /^ERR_SSL_.*_ALERT_(.*)/.exec(code) ?? [];
+  if (alert !== undefined) return `remote error: tls: ${alert.toLowerCase().replaceAll('_', ' ')}`;
+  return otherFaults.get(code) ?? String(message);
+}
+
+interface Expected {
+  /** A host name or an address. */
+  readonly name: string;
+  readonly caPem: string | undefined;
+}
+
+/**
+ * Returns undefined only if the server can be trusted. The socket needs `rejectUnauthorized: false`, because
+ * Node.js otherwise drops the certificate that the message describes.
+ */
+export function certificateFault(socket: TLSSocket, { name, caPem }: Expected): string | undefined {
+  const { raw } = socket.getPeerCertificate();
+  if (raw === undefined) return 'tls: received empty certificates message';
+  const leaf = new X509Certificate(raw);
+  const fault =
+    timeFault(leaf) ??
+    nameFault(leaf, name) ??
+    (socket.authorized ? undefined : chainFault(String(socket.authorizationError), leaf, caPem));
+  return fault && `tls: failed to verify certificate: x509: ${fault}`;
+}
+
+function timeFault({ validFrom, validTo }: X509Certificate): string | undefined {
+  const [nowMs, fromMs, toMs] = [Date.now(), Date.parse(validFrom), Date.parse(validTo)];
+  if (nowMs >= fromMs && nowMs <= toMs) return undefined;
+  const bound = nowMs < fromMs ? `before ${timestamp(fromMs)}` : `after ${timestamp(toMs)}`;
+  return `certificate has expired or is not yet valid: current time ${timestamp(nowMs)} is ${bound}`;
+}
+
+function nameFault(leaf: X509Certificate, name: string): string | undefined {
+  const prefix = isIP(name) ? 'IP Address:' : 'DNS:';
+  const names = (leaf.subjectAltName ?? '')
+    .split(', ')
+    .filter((entry) => entry.startsWith(prefix))
+    .map((entry) => entry.slice(prefix.length));
+  const fits = checkServerIdentity(name, leaf.toLegacyObject()) === undefined;
+  if (names.length > 0) return fits ? undefined : `certificate is valid for ${names.join(', ')}, not ${name}`;
+  if (fits) return 'certificate relies on legacy Common Name field, use SANs instead';
+  return isIP(name)
+    ? `cannot validate certificate for ${name} because it doesn't contain any IP SANs`
+    : `certificate is not valid for any names, but wanted to match ${name}`;
+}
+
+/** `code` is OpenSSL's. An authority with the issuer's name and another key was probably generated again. */
+function chainFault(code: string, leaf: X509Certificate, caPem = ''): string {
+  if (code === 'INVALID_PURPOSE') return 'certificate specifies an incompatible key usage';
+  if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID')
+    return 'certificate has expired or is not yet valid';
+  const unknown = 'certificate signed by unknown authority';
+  const namesake = certificatesIn(caPem).find(({ subject }) => subject === leaf.issuer);
+  if (namesake === undefined) return unknown;
+  const wrongKey =
+    namesake.publicKey.asymmetricKeyType === 'rsa'
+      ? 'crypto/rsa: verification error'
+      : 'x509: ECDSA verification failure';
+  const why = namesake.ca
+    ? wrongKey
+    : 'x509: invalid signature: parent certificate cannot sign this kind of certificate';
+  const name = /^CN=(.*)/m.exec(namesake.subject)?.[1] ?? '';
+  return `${unknown} (possibly because of "${why}" while trying to verify candidate authority certificate "${name}")`;
+}
+
+function certificatesIn(pem: string): X509Certificate[] {
+  return (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).flatMap((block) => {
+    try {
+      return [new X509Certificate(block)];
+    } catch {
+      return []; // A malformed block is no candidate.
+    }
+  });
+}

@@ -1,0 +1,182 @@
+import { parseDocuments } from '@kubelab/api';
+import t from 'tap';
+import type { UserInfo } from '../../src/index.js';
+import { admin, eventually, readyServer } from '../harness.js';
+
+/* The answers are those of Kubernetes 1.34.3 in the area `branches` of the comparison. */
+
+const server = await readyServer();
+t.teardown(() => server.stop());
+const core = '/api/v1/namespaces/default';
+const admission = '/apis/admissionregistration.k8s.io/v1';
+
+/** Returns the code, the warnings, and the message or else the body. `fields` is YAML without its braces. */
+async function send(
+  method: 'POST' | 'PATCH' | 'DELETE',
+  target: string,
+  fields = '',
+  user: UserInfo = admin,
+): Promise<string> {
+  const [path = '', dry] = target.split('?');
+  const [body] = parseDocuments(`{${fields.replace(/\s+/g, ' ')}}`);
+  const headers = {
+    'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+  };
+  const answer = await server.call(method, path, {
+    body,
+    headers,
+    user,
+    query: dry ? { dryRun: 'All' } : {},
+  });
+  return `${answer.code} ${answer.headers.warning ?? ''}${answer.at('message') ?? answer.text}`;
+}
+
+async function create(path: string, fields: string): Promise<void> {
+  const answer = await send('POST', path, fields);
+  if (!answer.startsWith('201')) throw new Error(answer);
+}
+
+/** Admission reads from caches, so the first answers may be others. */
+const comesTo = (expected: string, ask: () => Promise<string>) =>
+  eventually(expected, async () => (await ask()).includes(expected));
+const pod = (spec: string, metadata = 'name: a') =>
+  `metadata: {${metadata}}, spec: {containers: [{name: c, image: i}], ${spec}}`;
+const tryPod = (spec: string, metadata?: string) => send('POST', `${core}/pods?dry`, pod(spec, metadata));
+const mirror = 'name: static, annotations: {kubernetes.io/config.mirror: a}';
+
+t.test("the system's objects are protected", async (t) => {
+  t.match(
+    await send('DELETE', '/apis/scheduling.k8s.io/v1/priorityclasses/system-node-critical'),
+    /^403 .* cannot be deleted/,
+  );
+  const schema = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/catch-all';
+  await comesTo('must equal the fixed value', () => send('PATCH', schema, 'spec: {matchingPrecedence: 5}'));
+});
+
+t.test('of two default IngressClasses, the newest or else the first is taken', async () => {
+  const group = '/apis/networking.k8s.io/v1';
+  const ingress = 'metadata: {name: a}, spec: {defaultBackend: {service: {name: a, port: {number: 1}}}}';
+  for (const name of ['b', 'a']) {
+    const marked = `name: ${name}, annotations: {ingressclass.kubernetes.io/is-default-class: 'true'}`;
+    await create(`${group}/ingressclasses`, `metadata: {${marked}}, spec: {controller: a.io/b}`);
+    await comesTo(`"ingressClassName":"${name}"`, () =>
+      send('POST', `${group}/namespaces/default/ingresses?dry`, ingress),
+    );
+  }
+});
+
+t.test('a RuntimeClass compares overheads by value, and drops covered tolerations', async (t) => {
+  await create(
+    '/apis/node.k8s.io/v1/runtimeclasses',
+    'metadata: {name: a}, handler: a, overhead: {podFixed: {memory: 1Ki}}, scheduling: {tolerations: [{operator: Exists}]}',
+  );
+  t.match(
+    await tryPod('runtimeClassName: a, overhead: {memory: 1024}, tolerations: [{key: a}]'),
+    '"tolerations":[{"operator":"Exists"}]',
+  );
+  t.match(await tryPod('runtimeClassName: a, overhead: {memory: 1}'), "Overhead doesn't match");
+});
+
+t.test('mountable secrets also limit init and ephemeral containers', async (t) => {
+  await create(
+    `${core}/serviceaccounts`,
+    "metadata: {name: a, annotations: {kubernetes.io/enforce-mountable-secrets: 'True'}}",
+  );
+  const list = '[{name: e, image: i, envFrom: [{secretRef: {name: a}}]}]';
+  t.match(await tryPod(`serviceAccountName: a, initContainers: ${list}`), 'init container e with envFrom');
+  await create(`${core}/pods`, pod('serviceAccountName: a', 'name: b'));
+  t.match(
+    await send('PATCH', `${core}/pods/b/ephemeralcontainers`, `spec: {ephemeralContainers: ${list}}`),
+    /^500 ephemeral container e/,
+  );
+  t.match(
+    await tryPod('volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', mirror),
+    'may not reference secrets',
+  );
+});
+
+t.test('subresources refuse what they would ignore', async (t) => {
+  await create(`${core}/pods`, pod('nodeName: a', mirror));
+  const own = `${core}/pods/static`;
+  t.match(await send('PATCH', `${own}/resize`), 'static pods cannot be resized');
+  t.match(await send('PATCH', `${own}/resize`, 'spec: {containers: [{name: d}]}'), 'renamed or reordered');
+  t.match(await send('PATCH', `${own}/ephemeralcontainers`), 'static pods do not support');
+  t.match(await send('POST', `${own}/eviction`), /^400/);
+  t.match(
+    await send('POST', `${own}/eviction`, 'metadata: {name: static}, deleteOptions: {dryRun: [all]}'),
+    /^422/,
+  );
+  t.match(
+    await send('POST', `${core}/serviceaccounts/default/token`, 'metadata: {uid: a}, spec: {}'),
+    /^409/,
+  );
+});
+
+t.test('a LimitRange counts sidecars, and lets a deleted claim go', async (t) => {
+  const claims = `${core}/persistentvolumeclaims`;
+  await create(
+    claims,
+    'metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2}}}',
+  );
+  await create(
+    `${core}/limitranges`,
+    `metadata: {name: a}, spec: {limits: [{type: Container, default: {cpu: 2}}, {type: Pod, max: {cpu: 3}},
+      {type: PersistentVolumeClaim, max: {storage: 1}}]}`,
+  );
+  await comesTo('but limit is 4', () =>
+    tryPod('initContainers: [{name: s, image: i, restartPolicy: Always}]'),
+  );
+  await send('DELETE', `${claims}/a`);
+  t.match(await send('PATCH', `${claims}/a`, 'metadata: {finalizers: null}'), /^200/);
+});
+
+t.test('a TLS Secret with a wrong pair gets a warning', async (t) => {
+  const { admin: own, reader: other } = server.identities;
+  const store = (certificate = '', key = '') =>
+    send(
+      'POST',
+      `${core}/secrets?dry`,
+      `metadata: {name: a}, type: kubernetes.io/tls, data: {tls.crt: ${btoa(certificate)}, tls.key: ${btoa(key)}}`,
+    );
+  t.match(await store(own?.certPem, own?.keyPem), /^201 {/);
+  t.match(await store(own?.keyPem, own?.certPem), 'PEM inputs may have been switched');
+  t.match(await store(own?.certPem, other?.keyPem), 'private key does not match public key');
+});
+
+t.test('the selectors of access reviews are checked', async (t) => {
+  const ask = (selector: string) =>
+    send(
+      'POST',
+      '/apis/authorization.k8s.io/v1/subjectaccessreviews',
+      `spec: {user: a, resourceAttributes: {${selector}}}`,
+    );
+  t.match(await ask('labelSelector: {}'), 'requirements or rawSelector is required');
+  t.match(await ask('fieldSelector: {rawSelector: a}'), 'fieldSelector ignored due to parse error');
+});
+
+t.test('parameters need the right to read them, and a missing one denies even with Warn', async (t) => {
+  const [rbac, ada] = ['/apis/rbac.authorization.k8s.io/v1', { name: 'ada', groups: [] }];
+  await create(
+    `${rbac}/clusterroles`,
+    "metadata: {name: a}, rules: [{apiGroups: ['*'], resources: ['*'], verbs: [create]}]",
+  );
+  await create(
+    `${rbac}/clusterrolebindings`,
+    'metadata: {name: a}, roleRef: {kind: ClusterRole, name: a}, subjects: [{kind: User, name: ada}]',
+  );
+  const policy = `metadata: {name: a}, spec: {paramKind: {apiVersion: v1, kind: Secret}, validations: [{expression: 'true'}],
+    matchConstraints: {resourceRules: [{apiGroups: [''], apiVersions: [v1], resources: [configmaps], operations: [CREATE]}]}}`;
+  const binding =
+    'metadata: {name: a}, spec: {policyName: a, validationActions: [Warn], paramRef: {name: a, parameterNotFoundAction: Deny}}';
+  const [policies, bindings] = [
+    `${admission}/validatingadmissionpolicies`,
+    `${admission}/validatingadmissionpolicybindings`,
+  ];
+  await comesTo('must have "get" permission', () => send('POST', policies, policy, ada));
+  await create(policies, policy);
+  t.match(await send('POST', bindings, binding, ada), 'on the object referenced by paramRef');
+  await create(bindings, binding);
+  await comesTo('denied request: failed to configure binding', () =>
+    send('POST', `${core}/configmaps?dry`, 'metadata: {name: a}'),
+  );
+});

@@ -1,0 +1,139 @@
+import {
+  type APIService,
+  ApiError,
+  deepEqual,
+  isObject,
+  type KindInfo,
+  qualifiedResource,
+} from '@kubelab/api';
+import { type CallContext, type Informer, runWorkers, WorkQueue } from '@kubelab/client';
+import { isTrue } from './common/conditions.js';
+import type { ControllerContext } from './controller.js';
+import { apiServiceKind } from './kinds.js';
+
+/** A server can change its resources without a change of its APIService. */
+const rediscoverMs = 30_000;
+
+export interface KindHandlers {
+  came(kind: KindInfo): void;
+  went(kind: KindInfo): void;
+}
+
+interface Discovery {
+  /** Each resource appears once, in the version with the highest priority. */
+  readonly kinds: KindInfo[];
+  /** The `GROUP/VERSION` of each API that is unavailable. */
+  readonly failed: string[];
+}
+
+const isAggregated = (apiService: APIService | undefined) => apiService?.spec?.service !== undefined;
+
+/** Asks the aggregated APIs for their kinds. */
+export async function discoverAggregated(context: ControllerContext, call: CallContext): Promise<Discovery> {
+  const apiServices = context.informer<APIService>(apiServiceKind).list().filter(isAggregated);
+  apiServices.sort((a, b) => (a.spec?.versionPriority ?? 0) - (b.spec?.versionPriority ?? 0));
+  const byResource = new Map<string, KindInfo>();
+  const failed: string[] = [];
+  for (const apiService of apiServices) {
+    const kinds = await readKinds(context, apiService, call);
+    if (kinds === undefined) failed.push(`${apiService.spec?.group}/${apiService.spec?.version}`);
+    for (const kind of kinds ?? []) byResource.set(qualifiedResource(kind), kind);
+  }
+  return { kinds: [...byResource.values()], failed: failed.sort() };
+}
+
+/** Returns undefined if the API is unavailable. */
+async function readKinds(
+  { client }: ControllerContext,
+  { spec, status }: APIService,
+  call: CallContext,
+): Promise<KindInfo[] | undefined> {
+  if (!isTrue(status?.conditions, 'Available')) return undefined;
+  const { group = '', version = '' } = spec ?? {};
+  try {
+    return kindsIn(await client.read(`/apis/${group}/${version}`, {}, call), { group, version });
+  } catch (error) {
+    if (error instanceof ApiError) return undefined;
+    throw error;
+  }
+}
+
+function kindsIn(list: unknown, { group, version }: Pick<KindInfo, 'group' | 'version'>): KindInfo[] {
+  const given = isObject(list) && Array.isArray(list.resources) ? list.resources.filter(isObject) : [];
+  const entries = given.map(({ name, kind, namespaced, verbs }) => ({
+    resource: String(name),
+    kind: String(kind),
+    namespaced: namespaced === true,
+    verbs: Array.isArray(verbs) ? verbs.map(String) : [],
+  }));
+  const subresourcesOf = (parent: string) =>
+    entries
+      .filter(({ resource }) => resource.startsWith(`${parent}/`))
+      .map(({ resource, verbs }) => ({ name: resource.slice(parent.length + 1), verbs }));
+  // Adapters for metrics list thousands of resources that can only be read, and no controller needs those.
+  return entries
+    .filter(({ resource, verbs }) => !resource.includes('/') && verbs.some((verb) => verb !== 'get'))
+    .map((entry) => ({
+      ...entry,
+      group,
+      version,
+      listKind: `${entry.kind}List`,
+      singular: entry.kind.toLowerCase(),
+      shortNames: [],
+      categories: [],
+      subresources: subresourcesOf(entry.resource),
+      schema: `custom ${group}/${version} ${entry.kind}`,
+      createOnUpdate: false,
+      hasGeneration: false,
+      hasStatus: false,
+    }));
+}
+
+const isCollectable = ({ verbs }: KindInfo) =>
+  ['list', 'watch', 'delete'].every((verb) => verbs.includes(verb));
+
+/** Keeps the kinds of the available aggregated APIs up to date. */
+class AggregatedKinds {
+  kinds: readonly KindInfo[] = [];
+  readonly #followers: KindHandlers[] = [];
+
+  constructor(context: ControllerContext, apiServices: Informer<APIService>) {
+    const queue = new WorkQueue(context.world);
+    apiServices.handle({
+      changed: (apiService, old) => (isAggregated(apiService) || isAggregated(old)) && queue.add('all'),
+      deleted: (apiService) => isAggregated(apiService) && queue.add('all'),
+    });
+    context.stopping.addEventListener('abort', () => queue.stop(), { once: true });
+    const refresh = async (_key: string, call: CallContext) => {
+      const { kinds } = await discoverAggregated(context, call);
+      if (!context.stopping.aborted) this.#replace(kinds);
+      return apiServices.list().some(isAggregated) ? { requeueAfterMs: rediscoverMs } : undefined;
+    };
+    void runWorkers(queue, refresh, { workers: 1, log: context.log, name: 'discovery' });
+  }
+
+  /** Reports the kinds that can be listed, watched and deleted. Call it while the controller starts. */
+  follow(handlers: KindHandlers): void {
+    this.#followers.push(handlers);
+  }
+
+  #replace(found: readonly KindInfo[]): void {
+    const before = this.kinds;
+    // Informers are shared by the identity of their kind, so an unchanged kind keeps its object.
+    this.kinds = found.map((kind) => before.find((known) => deepEqual(known, kind)) ?? kind);
+    for (const follower of this.#followers) {
+      for (const kind of before.filter(isCollectable)) if (!this.kinds.includes(kind)) follower.went(kind);
+      for (const kind of this.kinds.filter(isCollectable)) if (!before.includes(kind)) follower.came(kind);
+    }
+  }
+}
+
+const byInformer = new WeakMap<Informer<APIService>, AggregatedKinds>();
+
+/** All controllers of a run share one instance, as they share the informer of APIServices. */
+export function aggregatedKinds(context: ControllerContext): AggregatedKinds {
+  const apiServices = context.informer<APIService>(apiServiceKind);
+  const shared = byInformer.get(apiServices) ?? new AggregatedKinds(context, apiServices);
+  byInformer.set(apiServices, shared);
+  return shared;
+}

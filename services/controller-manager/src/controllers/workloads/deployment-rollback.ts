@@ -1,0 +1,39 @@
+import type { Deployment } from '@kubelab/api';
+import type { EventInput } from '@kubelab/client';
+import { byRevision, revertedTo, revisionOf, rollbackAnnotation } from './deployment-revisions.js';
+import type { Sets } from './deployment-status.js';
+
+/**
+ * Plans the rollback that a Deployment's annotation asks for, if there is one. Revision 0 is the previous
+ * one. `kubectl rollout undo` does not use the annotation: it changes the template itself.
+ */
+export function planRollback(
+  deployment: Deployment,
+  { current, old }: Sets,
+): { readonly next: Deployment; readonly event: EventInput } | undefined {
+  const { metadata } = deployment;
+  const { [rollbackAnnotation]: text = '', ...annotations } = metadata.annotations ?? {};
+  if (!/^-?\d{1,18}$/.test(text)) return undefined;
+  const next = { ...deployment, metadata: { ...metadata, annotations } };
+  const refused = (reason: string, message: string) => ({
+    next,
+    event: { type: 'Warning', reason, message } as const,
+  });
+  const wanted = BigInt(text);
+  const set =
+    wanted === 0n
+      ? old.toSorted(byRevision).at(-1)
+      : [...old, current].find((own) => own && revisionOf(own) === wanted);
+  if (set === undefined)
+    return refused(
+      'DeploymentRollbackRevisionNotFound',
+      `Unable to find ${wanted === 0n ? 'last revision' : 'the revision to rollback to'}.`,
+    );
+  if (set === current)
+    return refused(
+      'DeploymentRollbackTemplateUnchanged',
+      `The rollback revision contains the same template as current deployment "${metadata.name}"`,
+    );
+  const message = `Rolled back deployment "${metadata.name}" to revision ${revisionOf(set)}`;
+  return { next: revertedTo(next, set), event: { type: 'Normal', reason: 'DeploymentRollback', message } };
+}

@@ -1,0 +1,52 @@
+import type { KubeObject } from '@kubelab/api';
+import t from 'tap';
+import type { Controller } from '../src/controller.js';
+import { garbageCollector } from '../src/controllers/garbage-collector.js';
+import { namespaceController } from '../src/controllers/namespaces/namespace.js';
+import { deleting, head, ownedBy, Scene } from './scene.js';
+
+const apiService = (status: string) => ({
+  ...head('APIService', 'v1.a.io'),
+  spec: { group: 'a.io', version: 'v1', service: { name: 'a' } },
+  status: { conditions: [{ type: 'Available', status }] },
+});
+const widget = {
+  ...head('Secret', 'a', ownedBy(head('Secret', 'absent'))),
+  apiVersion: 'a.io/v1',
+  kind: 'Widget',
+};
+
+function sceneOf(controller: Controller, object: KubeObject): Scene {
+  const scene = new Scene(controller, object, apiService('False'));
+  const resources = [
+    { name: 'widgets', kind: 'Widget', namespaced: true, verbs: ['list', 'watch', 'delete'] },
+  ];
+  scene.answers.set('/apis/a.io/v1', { resources });
+  for (const path of ['widgets', 'namespaces/default/widgets'])
+    scene.answers.set(`/apis/a.io/v1/${path}`, { metadata: {}, items: [widget] });
+  return scene;
+}
+
+t.test('a namespace waits for an unavailable API, and then its objects are deleted', async (t) => {
+  const scene = sceneOf(namespaceController, {
+    ...head('Namespace', 'default', deleting),
+    spec: { finalizers: ['kubernetes'] },
+  });
+  t.strictSame(await scene.run(), ['PUT status']);
+  const failure = {
+    type: 'NamespaceDeletionDiscoveryFailure',
+    status: 'True',
+    message: 'stale GroupVersion discovery: a.io/v1',
+  };
+  t.match(scene.written('status'), { status: { conditions: [failure] } });
+  t.strictSame(await scene.put(apiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
+});
+
+t.test('objects of an aggregated API are owners and dependents once it is available', async (t) => {
+  const scene = sceneOf(
+    garbageCollector,
+    head('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),
+  );
+  t.strictSame(await scene.run(), []);
+  t.strictSame((await scene.put(apiService('True')).run()).sort(), ['DELETE secrets/b', 'DELETE widgets/a']);
+});

@@ -1,5 +1,6 @@
 import type { Scenario } from '../contract.js';
 import { apiScenarios } from './api/index.js';
+import { branchScenarios } from './branches/index.js';
 import { clusterScenarios } from './cluster/index.js';
 import { registryScenarios } from './registry/index.js';
 import { requestsScenarios } from './requests/index.js';
@@ -11,6 +12,7 @@ export const areas: Readonly<Record<string, readonly Scenario[]>> = {
   api: apiScenarios,
   workloads: workloadsScenarios,
   cluster: clusterScenarios,
+  branches: branchScenarios,
   scheduler: schedulerScenarios,
   usage: usageScenarios,
   registry: registryScenarios,

@@ -1,0 +1,96 @@
+import { X509Certificate } from 'node:crypto';
+import type { CertificateSigningRequest } from '@kubelab/api';
+import type { Scenario } from '../../contract.js';
+import { script } from '../api/script.js';
+import { grant, request, requests } from './parts.js';
+import { newAuthority } from './server.js';
+
+const approved = "{type: Approved, status: 'True'}";
+const block = (type: string, content = 'YQ==') =>
+  `-----BEGIN ${type}-----\n${content}\n-----END ${type}-----\n`;
+
+export const certificateScenarios: readonly Scenario[] = [
+  {
+    name: 'certificate-lifetimes',
+    async run(session) {
+      for (const seconds of [600, 28_799, 28_800, 36_000]) {
+        await script(
+          session,
+          `
+          POST ${requests} quiet {metadata: {name: $NS-${seconds}}, spec: {expirationSeconds: ${seconds}, usages: [client auth],
+            signerName: kubernetes.io/kube-apiserver-client, request: ${request}}}
+          MERGE ${requests}/$NS-${seconds}/approval quiet {status: {conditions: [${approved}]}}`,
+        );
+        const target = `certificatesigningrequests/${session.namespace}-${seconds}`;
+        const issued = async () =>
+          (await session.get<CertificateSigningRequest>(target))?.status?.certificate ?? '';
+        await session.until('it is signed', issued);
+        const { validFrom, validTo, keyUsage, ca } = new X509Certificate(atob(await issued()));
+        const backdatedMinutes = Math.round((Date.now() - Date.parse(validFrom)) / 60_000);
+        session.record('certificate', {
+          backdatedMinutes,
+          lifeMs: Date.parse(validTo) - Date.parse(validFrom),
+          keyUsage,
+          ca,
+        });
+      }
+    },
+  },
+  {
+    name: 'certificate-status',
+    async run(session) {
+      const { certPem } = await newAuthority('a');
+      await script(
+        session,
+        `
+    ${grant('$NS', 'certificatesigningrequests/status, certificatesigningrequests/approval')}
+    POST ${requests} quiet {metadata: {name: $NS}, spec: {signerName: a.io/b, usages: [client auth], request: ${request}}}
+    MERGE ${requests}/$NS/status?dryRun=All {status: {conditions: [${approved}]}}
+    MERGE ${requests}/$NS/approval impersonate-user:$NS {status: {conditions: [${approved}]}}
+    MERGE ${requests}/$NS/status impersonate-user:$NS {status: {conditions: [{type: A, status: 'True'}]}}
+    MERGE ${requests}/$NS/approval {status: {conditions: [${approved}], certificate: YQ==}}
+    MERGE ${requests}/$NS/status?dryRun=All {status: {conditions: [{type: Approved, status: 'True', reason: Other}]}}
+    MERGE ${requests}/$NS/status?dryRun=All {status: {conditions: []}}`,
+      );
+      const target = `certificatesigningrequests/${session.namespace}`;
+      for (const pem of [
+        block('A'),
+        block('CERTIFICATE'),
+        block('CERTIFICATE', 'a: b\n\nYQ=='),
+        certPem + block('A'),
+        `a\n${certPem}`,
+      ])
+        await session.patch(`${target}/status`, { status: { certificate: btoa(pem) } });
+      await session.delete(target);
+    },
+  },
+  {
+    name: 'certificate-secrets',
+    async run(session) {
+      const [{ certPem, keyPem }, other] = [await newAuthority('a'), await newAuthority('b')];
+      const pairs = {
+        good: [certPem, keyPem],
+        combined: [keyPem + certPem, certPem + keyPem],
+        swapped: [keyPem, certPem],
+        certificates: [certPem, certPem],
+        'other-key': [certPem, other.keyPem],
+        'no-certificate': [block('A'), keyPem],
+        'no-key': [certPem, block('A')],
+        'bad-certificate': [block('CERTIFICATE'), keyPem],
+        'bad-key': [certPem, block('PRIVATE KEY')],
+        dots: [block('CERTIFICATE', '...'), keyPem],
+      };
+      for (const [name, [certificate, key]] of Object.entries(pairs)) {
+        const stringData = { 'tls.crt': certificate, 'tls.key': key };
+        await session.create({
+          apiVersion: 'v1',
+          kind: 'Secret',
+          metadata: { name },
+          type: 'kubernetes.io/tls',
+          stringData,
+        });
+        await session.delete(`secrets/${name}`);
+      }
+    },
+  },
+];

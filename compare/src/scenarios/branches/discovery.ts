@@ -1,0 +1,119 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { KubeObject } from '@kubelab/api';
+import type { Scenario } from '../../contract.js';
+import { script, scripted } from '../api/script.js';
+import { type Handler, newAuthority, send, serve } from './server.js';
+
+const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices';
+const register = (
+  port: number,
+) => `create {apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: v1.$NS.io},
+          spec: {group: $NS.io, version: v1, groupPriorityMinimum: 1, versionPriority: 1, insecureSkipTLSVerify: true, service:
+          {namespace: $NS, name: server, port: ${port}}}}`;
+const ownedBy = (name: string, owner: string) =>
+  `POST v1/secrets quiet {metadata: {name: ${name}, ownerReferences: [{${owner}, name: absent, uid: ${name}}]}}`;
+
+/** Serves Widgets, which can be deleted only one by one. Its watches stay silent. */
+function widgetServer(apiVersion: string, widgets: Set<KubeObject>): Handler {
+  const resources = [
+    {
+      name: 'widgets',
+      kind: 'Widget',
+      namespaced: true,
+      verbs: ['get', 'list', 'watch', 'create', 'delete'],
+    },
+  ];
+  return (_body, out, { url = '', method }) => {
+    const [path = '', query = ''] = url.split('?');
+    const status = (code: number, reason: string) =>
+      send(out, { apiVersion: 'v1', kind: 'Status', status: 'Failure', code, reason }, code);
+    if (path === `/apis/${apiVersion}`)
+      return send(out, { apiVersion: 'v1', kind: 'APIResourceList', groupVersion: apiVersion, resources });
+    const [isKnown, namespace, name] = /(?:namespaces\/([^/]+)\/)?widgets(?:\/(.+))?$/.exec(path) ?? [];
+    if (!isKnown || query.includes('sendInitialEvents')) return status(404, 'NotFound');
+    if (query.includes('watch='))
+      return out.writeHead(200, { 'content-type': 'application/json' }).flushHeaders();
+    const items = [...widgets].filter(
+      ({ metadata }) => namespace === undefined || metadata.namespace === namespace,
+    );
+    if (name === undefined && method !== 'GET') return status(405, 'MethodNotAllowed');
+    if (name === undefined)
+      return send(out, { apiVersion, kind: 'WidgetList', metadata: { resourceVersion: '1' }, items });
+    const widget = items.find(({ metadata }) => metadata.name === name);
+    if (widget === undefined) return status(404, 'NotFound');
+    if (method === 'DELETE') widgets.delete(widget);
+    send(out, widget);
+  };
+}
+
+export const discoveryScenarios: readonly Scenario[] = [
+  {
+    alone: true,
+    ...scripted(
+      'discovery-failure',
+      `
+    ${register(443)}
+    condition apiservices/v1.$NS.io ServiceNotFound
+    POST /api/v1/namespaces quiet {metadata: {name: $NS-a}}
+    POST /api/v1/namespaces/$NS-a/secrets quiet {metadata: {name: a}}
+    settle
+    DELETE /api/v1/namespaces/$NS-a quiet
+    condition namespaces/$NS-a DiscoveryFailed
+    GET /api/v1/namespaces/$NS-a
+    GET /api/v1/namespaces/$NS-a/secrets/a
+    ${ownedBy('unknown', 'apiVersion: $NS.io/v1, kind: Widget')}
+    ${ownedBy('old-version', 'apiVersion: apps/v1beta1, kind: Deployment')}
+    ${ownedBy('small-letters', 'apiVersion: apps/v1, kind: deployment')}
+    ${ownedBy('known', 'apiVersion: v1, kind: Secret')}
+    gone secrets/known
+    settle
+    kubectl get secrets -o name
+    DELETE ${apiServices}/v1.$NS.io quiet
+    gone namespaces/$NS-a`,
+    ),
+  },
+  {
+    name: 'discovery-aggregated-kinds',
+    alone: true,
+    slow: true,
+    async run(session) {
+      const { namespace } = session;
+      const apiVersion = `${namespace}.io/v1`;
+      const widget = (name: string, more: object): KubeObject => ({
+        apiVersion,
+        kind: 'Widget',
+        metadata: { name, namespace, uid: name, resourceVersion: '1', ...more },
+      });
+      const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: 'absent', uid: 'absent' }];
+      const widgets = new Set([
+        widget('kept', {}),
+        widget('content', { namespace: `${namespace}-a` }),
+        widget('garbage', { namespace: 'default', ownerReferences }),
+      ]);
+      const port = await serve(await newAuthority('server'), widgetServer(apiVersion, widgets));
+      await script(
+        session,
+        `
+        ${ownedBy('early', 'apiVersion: $NS.io/v1, kind: Widget')}
+        POST v1/services quiet {metadata: {name: server}, spec: {type: ExternalName, externalName: 127.0.0.1}}
+        POST /api/v1/namespaces quiet {metadata: {name: $NS-a}}
+        ${register(port)}
+        condition apiservices/v1.$NS.io Passed
+        gone secrets/early`,
+      );
+      // Kubernetes' quota controller looks for new kinds every 30 s.
+      await sleep(35_000);
+      await script(
+        session,
+        `
+        POST v1/resourcequotas quiet {metadata: {name: a}, spec: {hard: {count/widgets.$NS.io: 5}}}
+        DELETE /api/v1/namespaces/$NS-a quiet
+        gone namespaces/$NS-a
+        settle
+        GET v1/resourcequotas/a
+        DELETE ${apiServices}/v1.$NS.io quiet`,
+      );
+      session.record('widgets', [...widgets]);
+    },
+  },
+];

@@ -1,0 +1,28 @@
+/* Steps and paths for scripts. */
+
+export const rbac = '/apis/rbac.authorization.k8s.io/v1';
+export const requests = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
+export const mirror = 'annotations: {kubernetes.io/config.mirror: a}';
+export const claim = (size: string) =>
+  `accessModes: [ReadWriteOnce], resources: {requests: {storage: ${size}}}`;
+
+/** A certificate request of `CN=a`. */
+export const request = btoa(`-----BEGIN CERTIFICATE REQUEST-----
+MIGLMD8CAQAwDDEKMAgGA1UEAwwBYTAqMAUGAytlcAMhAKng5j35k4fOj95pJhvRPPB6yXhAa14Q7PKN4s/rKRKWoAAwBQYD
+K2VwA0EAbK+Aa30deVWSNDZvUsXjZErQGorzg/kPEH/g77pwCYchSDH4UjoTbGBMQpCcfeR2RyA4mNqBMY+xJgFeXY5XBw==
+-----END CERTIFICATE REQUEST-----
+`);
+
+/** A pod that no scheduler takes. */
+export const pod = (spec = '', container = '', metadata = 'name: a') =>
+  `{spec: {${spec && `${spec}, `}containers: [{${container && `${container}, `}name: c, image: i}], schedulerName: none,
+        automountServiceAccountToken: false}, metadata: {${metadata}}}`;
+
+export const tryPod = (...parts: Parameters<typeof pod>) => `POST v1/pods?dryRun=All ${pod(...parts)}`;
+
+/** Gives the user all verbs on the resources. */
+export const grant = (user: string, resources: string) =>
+  `POST ${rbac}/clusterroles quiet {metadata: {name: $NS}, rules: [{apiGroups: ['*'], verbs: ['*'], resources: [${resources}]}]}
+    POST ${rbac}/clusterrolebindings quiet {metadata: {name: $NS}, roleRef: {kind: ClusterRole, name: $NS}, subjects:
+      [{kind: User, name: '${user}'}]}
+    settle`;

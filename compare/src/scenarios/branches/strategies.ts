@@ -1,0 +1,167 @@
+import type { Scenario } from '../../contract.js';
+import { scripted } from '../api/script.js';
+import { mirror, pod, rbac, tryPod } from './parts.js';
+
+const flow = '/apis/flowcontrol.apiserver.k8s.io/v1';
+const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
+const eviction = (options: string) =>
+  `{deleteOptions: {${options}}, apiVersion: policy/v1, kind: Eviction, metadata: {name: a}}`;
+const sized = 'resources: {requests: {cpu: 1}, limits: {cpu: 2}}';
+const resize = (name: string, resources = 'limits: {cpu: 3}') =>
+  `STRATEGIC v1/pods/${name}/resize?dryRun=All quiet {spec: {containers: [{name: c, resources: {${resources}}}]}}`;
+const selects = (selector: string) => `POST ${reviews} {spec: {resourceAttributes: {${selector}}, user: a}}`;
+const tryService = (spec: string) =>
+  `POST v1/services?dryRun=All quiet {spec: {${spec}, ports: [{port: 1}]}, metadata: {name: b}}`;
+
+const metrics = (
+  side: string,
+  average: string,
+  utilization: string,
+) => `[{type: Resource, resource: {name: cpu, ${side}:
+      {${utilization} averageUtilization: 5}}}, {type: Object, object: {describedObject: {apiVersion: v1, kind: Service, name: a},
+      metric: {name: a}, ${side}: {${average} averageValue: 1}}}, {type: Pods, pods: {metric: {name: a, selector: {matchLabels:
+      {a: b}}}, ${side}: {${average} averageValue: 1}}}, {type: ContainerResource, containerResource: {name: cpu, container: a,
+      ${side}: {${utilization} averageUtilization: 1}}}, {type: External, external: {metric: {name: a}, ${side}: {${average}
+      averageValue: 1}}}]`;
+const scaled = 'maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}';
+const alpha = 'autoscaling.alpha.kubernetes.io';
+
+export const strategyScenarios: readonly Scenario[] = [
+  {
+    divergence: 'the refusal to change a mandatory FlowSchema or priority level',
+    ...scripted(
+      'strategy-mandatory-flows',
+      `
+    MERGE ${flow}/flowschemas/catch-all?dryRun=All quiet {spec: {matchingPrecedence: 9000}}
+    MERGE ${flow}/flowschemas/exempt?dryRun=All quiet {spec: {distinguisherMethod: {type: ByUser}}}
+    MERGE ${flow}/prioritylevelconfigurations/catch-all?dryRun=All quiet {spec: {limited: {nominalConcurrencyShares: 9}}}`,
+    ),
+  },
+  scripted(
+    'strategy-autoscaler-versions',
+    `
+    POST autoscaling/v2/horizontalpodautoscalers quiet {metadata: {name: a}, spec: {${scaled}, behavior: {scaleUp: {}}, metrics:
+      ${metrics('target', 'type: AverageValue,', 'type: Utilization,')}}}
+    condition horizontalpodautoscalers/a FailedGetScale
+    MERGE autoscaling/v2/horizontalpodautoscalers/a/status quiet {status: {currentMetrics: ${metrics('current', '', '')}}}
+    GET autoscaling/v1/horizontalpodautoscalers/a
+    JSON autoscaling/v2/horizontalpodautoscalers/a quiet [{op: add, path: /spec/metrics/1/object/target/value, value: 1}]
+    MERGE autoscaling/v1/horizontalpodautoscalers/a quiet {spec: {targetCPUUtilizationPercentage: 6}}
+    kubectl get hpa a -o jsonpath={.spec}
+    POST autoscaling/v1/horizontalpodautoscalers quiet {metadata: {name: b, annotations: {${alpha}/behavior: '{', ${alpha}/metrics:
+      '[{"type":"External","external":{"metricName":"a","targetValue":0.5}}]'}}, spec: {${scaled}}}
+    kubectl get hpa b -o jsonpath={.spec}{.metadata.annotations}`,
+  ),
+  {
+    divergence: 'a Service with a taken address or port',
+    ...scripted(
+      'strategy-taken-ports',
+      `
+    ${tryService('clusterIP: 10.96.0.1')}
+    POST v1/services {metadata: {name: a}, spec: {type: LoadBalancer, externalTrafficPolicy: Local, healthCheckNodePort: 30043,
+      ports: [{port: 1, nodePort: 30043}]}}`,
+    ),
+  },
+  scripted(
+    'strategy-pods',
+    `
+    POST v1/pods quiet ${pod('', sized)}
+    POST v1/pods quiet ${pod('nodeName: node-0', sized, `name: static, ${mirror}`)}
+    POST v1/pods quiet ${pod('os: {name: windows}', sized, 'name: windows')}
+    POST v1/pods quiet ${pod('resources: {limits: {cpu: 4}}', sized, 'name: shared')}
+    POST v1/pods quiet ${pod('schedulingGates: [{name: a}]', '', 'name: gated')}
+    settle
+    ${resize('static')}
+    ${resize('windows')}
+    ${resize('shared')}
+    ${resize('a', 'requests: null, limits: null')}
+    ${resize('a', 'limits: {ephemeral-storage: 1}')}
+    STRATEGIC v1/pods/a/resize {spec: {containers: [{name: d, image: i}]}}
+    STRATEGIC v1/pods/a/resize?dryRun=All quiet {spec: {containers: [{name: c, resizePolicy: [{resourceName: cpu, restartPolicy:
+      RestartContainer}]}]}}
+    JSON v1/pods/a/resize [{op: add, path: /spec/containers/0/name, value: d}]
+    MERGE v1/pods/static/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i}]}}
+    MERGE v1/pods/static {metadata: {annotations: null}}
+    MERGE v1/pods/a/ephemeralcontainers quiet {spec: {ephemeralContainers: [{name: e, image: i}]}}
+    MERGE v1/pods/a/ephemeralcontainers {spec: {ephemeralContainers: []}}
+    MERGE v1/pods/a/status?dryRun=All {metadata: {labels: {a: b}, finalizers: [a.io/b], ownerReferences: [{apiVersion: v1, kind: A,
+      name: a, uid: a}]}}
+    MERGE v1/pods/a/status quiet {status: {conditions: [{type: A, status: 'True', observedGeneration: 1}]}}
+    MERGE v1/pods/a/status {status: {conditions: [{type: A, status: 'False'}]}}
+    ${tryPod('resources: {limits: {cpu: 1}}', sized)}
+    ${tryPod('resources: {limits: {cpu: 1}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}')}
+    ${tryPod('resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 4Mi}}')}
+    POST v1/pods/gated/binding {metadata: {name: gated}, target: {name: a}}
+    POST v1/pods/a/binding {metadata: {name: a, uid: a}, target: {name: a}}
+    POST v1/pods/a/binding {metadata: {name: a}, target: {kind: Pod}}
+    POST v1/pods/static/binding {metadata: {name: static}, target: {name: a}}
+    DELETE v1/pods/static {dryRun: [All], gracePeriodSeconds: -5}
+    POST v1/pods/a/eviction?dryRun=All ${eviction('dryRun: [Some]')}
+    POST v1/pods/a/eviction?dryRun=All ${eviction('ignoreStoreReadErrorWithClusterBreakingPotential: true')}
+    POST v1/pods/a/eviction?dryRun=All {apiVersion: policy/v1, kind: Eviction}
+    POST v1/pods/a/eviction?dryRun=All {apiVersion: policy/v1beta1, kind: Eviction, metadata: {name: a}}
+    POST v1/pods/a/eviction ${eviction('preconditions: {uid: a}')}
+    POST v1/pods/a/eviction ${eviction('dryRun: [Some]')}`,
+  ),
+  scripted(
+    'strategy-services',
+    `
+    POST v1/services quiet {metadata: {name: a}, spec: {type: LoadBalancer, loadBalancerClass: a.io/b, externalTrafficPolicy: Local,
+      healthCheckNodePort: 30041, ports: [{port: 1, nodePort: 30042}]}}
+    ${tryService('type: LoadBalancer, externalTrafficPolicy: Local, healthCheckNodePort: 1')}
+    POST v1/services {metadata: {name: b}, spec: {clusterIP: 10.96.0.1, ports: [{port: 1}]}}
+    ${tryService('clusterIP: 10.96.0.0')}
+    ${tryService('clusterIP: 10.96.0.77, ipFamilies: [IPv6]')}
+    ${tryService('ipFamilyPolicy: RequireDualStack')}
+    MERGE v1/services/a/status quiet {status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}
+    MERGE v1/services/a {spec: {type: ClusterIP}}
+    MERGE v1/services/a/status {status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}
+    MERGE v1/services/a {spec: {clusterIP: null, clusterIPs: null, ipFamilies: null}}
+    POST v1/endpoints quiet {metadata: {name: a}, subsets: [{addresses: [{ip: 192.0.2.1}], ports: [{port: 1}]}]}
+    DELETE v1/services/a quiet
+    GET v1/endpoints/a`,
+  ),
+  scripted(
+    'strategy-fixed-objects',
+    `
+    MERGE ${flow}/flowschemas/exempt?dryRun=All quiet {metadata: {labels: {a: b}}}
+    MERGE ${flow}/prioritylevelconfigurations/exempt?dryRun=All quiet {spec: {exempt: {nominalConcurrencyShares: 9}}}
+    MERGE /apis/networking.k8s.io/v1/servicecidrs/kubernetes?dryRun=All quiet {spec: {cidrs: [10.97.0.0/16]}}
+    MERGE /api/v1/namespaces/$NS?dryRun=All {metadata: {labels: {kubernetes.io/metadata.name: a}}}
+    MERGE /api/v1/namespaces/$NS/status {status: {phase: Terminating}}
+    DELETE /api/v1/namespaces/$NS {preconditions: {uid: a}}
+    DELETE /api/v1/namespaces/$NS {dryRun: [All], propagationPolicy: Foreground}
+    MERGE /api/v1/namespaces/$NS-absent/secrets/a {}
+    PUT /api/v1/namespaces/$NS-absent/secrets/a {metadata: {name: a}}
+    DELETE /api/v1/namespaces/$NS-absent/secrets/a
+    POST v1/events quiet {metadata: {name: a}, involvedObject: {namespace: $NS}}
+    DELETE v1/events/a {propagationPolicy: Foreground}
+    POST v1/events quiet {metadata: {name: b}, involvedObject: {namespace: $NS}}
+    DELETE events.k8s.io/v1/events/b {propagationPolicy: Orphan}
+    POST v1/resourcequotas?dryRun=All {metadata: {name: a}, spec: {hard: {requests.cpu: 2, limits.cpu: 1, memory: 2, limits.memory: 1}}}
+    POST /apis/resource.k8s.io/v1/deviceclasses?dryRun=All {metadata: {name: a}, spec: {selectors: [{cel: {expression:
+      '${'[0,1,2,3,4,5,6,7,8,9].all(x, '.repeat(6)}x < 10))))))'}}]}}`,
+  ),
+  scripted(
+    'strategy-reviews',
+    `
+    ${selects('fieldSelector: {}')}
+    ${selects('labelSelector: {rawSelector: a, requirements: [{key: a, operator: Exists}]}')}
+    ${selects('fieldSelector: {requirements: [{operator: In}, {key: a, operator: Exists, values: [a]}]}')}
+    ${selects('labelSelector: {requirements: [{key: a, operator: In}]}')}
+    ${selects('fieldSelector: {requirements: [{key: a, operator: Exists}]}')}
+    ${selects('fieldSelector: {rawSelector: a}')}
+    ${selects("labelSelector: {rawSelector: '='}")}
+    ${selects('labelSelector: {requirements: [{key: a, operator: Other}]}')}
+    POST ${reviews} {spec: {user: a, resourceAttributes: {}, nonResourceAttributes: {path: /a}}}
+    POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: a, nonResourceAttributes: {path: /a}}}
+    POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: a, resourceAttributes: {namespace: $NS}}}
+    POST /apis/authentication.k8s.io/v1/tokenreviews {metadata: {name: a}, spec: {token: a}}
+    POST v1/serviceaccounts/default/token {metadata: {uid: a}, spec: {}}
+    POST v1/serviceaccounts/absent/token {spec: {expirationSeconds: 1}}
+    POST ${rbac}/namespaces/$NS/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: absent}, subjects: [{kind: User,
+      name: a}]}
+    settle
+    ${selects('namespace: $NS, verb: get, resource: pods')}`,
+  ),
+];

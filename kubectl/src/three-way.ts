@@ -57,7 +57,9 @@ function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject 
   for (const key of keysOf(versions.wanted)) {
     const { earlier, wanted, live } = fieldOf(versions, key);
     const field = objectType(typeName).get(key);
-    if (isObject(wanted) && isObject(live) && !field?.strategies.includes('replace')) {
+    // kubectl always sends such a field, so a PodDisruptionBudget is never `unchanged`.
+    if (field?.strategies.includes('replace')) setField(patch, key, wanted);
+    else if (isObject(wanted) && isObject(live)) {
       const inner = innerPatch(field, { earlier: mapOf(earlier), wanted, live });
       if (!isEmpty(inner)) setField(patch, key, inner);
     } else if (Array.isArray(wanted) && Array.isArray(live) && field?.strategies.includes('merge'))

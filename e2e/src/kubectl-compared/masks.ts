@@ -7,10 +7,10 @@ const chance: readonly Mask[] = [
   [/[\da-f]{8}-[\da-f-]{27}/g, 'UID'],
   [/\d{4}-\d\d-\d\dT[\d:.]+Z|\w{3}, \d\d \w{3} \d{4} [\d:]+ \+0000/g, 'TIME'],
   [/(resource ?Version"?: +"?)\d+/gi, '$1N'],
-  [/ over \w+\)/g, ' over AGE)'],
+  [/\b\d+y(\d+d)?/g, 'AGE'],
   [/(nodePort"?: )\d+/g, '$1N'],
   [/\b(10|127)\.\d+\.\d+\.\d+ */g, 'IP '],
-  [/(?<= {3})(AGE|(\d+[smh])+)( +|$)/gm, 'AGE '],
+  [/(?<= {2})(AGE|(\d+[smh])+)( +|$)/gm, 'AGE '],
 ];
 
 /** Help and debugging output, which describes the program itself, and spaces at the ends of lines. */

@@ -73,7 +73,11 @@ export const stillObjects = [
   object('v1 Namespace', 'other'),
   object('v1 ServiceAccount', 'default'),
   object('v1 ServiceAccount', 'default', '', 'namespace: other'),
-  object('v1 Node', 'web', 'spec: { taints: [{ key: old, value: a, effect: NoSchedule }] }'),
+  object(
+    'v1 Node',
+    'web',
+    'spec: { taints: [{ key: old, value: a, effect: NoSchedule }] }, status: { capacity: { cpu: 2, memory: 1Gi } }',
+  ),
   object('v1 Node', 'db', 'spec: { unschedulable: true }'),
   deployment('web'),
   deployment('db'),

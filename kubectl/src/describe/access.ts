@@ -1,20 +1,30 @@
 import type { PolicyRule, Role, RoleBinding } from '@kubelab/api';
 import { type Lines, labelLines, section, table } from './layout.js';
 
-/** Returns a row for each resource or URL, with all verbs that the rules allow for it. */
+/** Returns a row for each resource with all its verbs, and for each URL and verb, sorted by the verbs. */
 export function ruleRows(rules: readonly PolicyRule[]): string[][] {
   const verbsByTarget = new Map<string, Set<string>>();
-  for (const { apiGroups = [], resources = [], resourceNames, nonResourceURLs = [], verbs } of rules) {
-    const qualified = apiGroups.flatMap((group) =>
-      resources.map((resource) => resource.replace(/^[^/]*/, (name) => (group ? `${name}.${group}` : name))),
+  const urlRows: string[][] = [];
+  for (const { apiGroups = [], resources = [], resourceNames = [''], nonResourceURLs = [], verbs } of rules) {
+    const targets = apiGroups.flatMap((group) =>
+      resources.flatMap((resource) => resourceNames.map((name) => `${group}\t${resource}\t${name}`)),
     );
-    const targets = qualified.flatMap((resource) =>
-      (resourceNames ?? ['']).map((name) => `${resource}\t[]\t[${name}]`),
-    );
-    for (const target of [...targets, ...nonResourceURLs.map((url) => `\t[${url}]\t[]`)])
+    for (const target of targets)
       verbsByTarget.set(target, new Set([...(verbsByTarget.get(target) ?? []), ...verbs]));
+    urlRows.push(...nonResourceURLs.flatMap((url) => verbs.map((verb) => [verb, '', '', '', url])));
   }
-  return [...verbsByTarget].map(([target, verbs]) => [...target.split('\t'), `[${[...verbs].join(' ')}]`]);
+  const order = (row: readonly string[]) => `${row.join(']')}]`;
+  return [
+    ...[...verbsByTarget].map(([target, verbs]) => [[...verbs].join(' '), ...target.split('\t'), '']),
+    ...urlRows,
+  ]
+    .sort((a, b) => (order(a) < order(b) ? -1 : 1))
+    .map(([verbs, group, resource = '', name, url]) => [
+      resource.replace(/^[^/]*/, (own) => (group ? `${own}.${group}` : own)),
+      `[${url}]`,
+      `[${name}]`,
+      `[${verbs}]`,
+    ]);
 }
 
 export const ruleTitles = ['Resources', 'Non-Resource URLs', 'Resource Names', 'Verbs'];

@@ -61,9 +61,12 @@ export async function describeNode(
     `CreationTimestamp:\t${timeText(metadata.creationTimestamp)}`,
     listed(
       'Taints',
-      (spec.taints ?? []).map(({ key, value, effect }) => `${key}${value ? `=${value}` : ''}:${effect}`),
+      (spec.taints ?? [])
+        .map(({ key, value, effect }) => `${key}${value ? `=${value}` : ''}:${effect}`)
+        .sort(),
     ),
     `Unschedulable:\t${spec.unschedulable ?? false}`,
+    !lease && `Lease:\tFailed to get lease: leases.coordination.k8s.io "${name}" not found`,
     lease?.spec &&
       section('Lease', [
         `HolderIdentity:\t${lease.spec.holderIdentity}`,
@@ -71,10 +74,8 @@ export async function describeNode(
         `RenewTime:\t${timeText(lease.spec.renewTime) ?? '<unset>'}`,
       ]),
     conditionLines(status.conditions ?? []),
-    section(
-      'Addresses',
-      (status.addresses ?? []).map(({ type, address }) => `${type}:\t${address}`),
-    ),
+    'Addresses:',
+    indented((status.addresses ?? []).map(({ type, address }) => `${type}:\t${address}`)),
     section('Capacity', pairs(status.capacity, ':\t')),
     section('Allocatable', pairs(status.allocatable, ':\t')),
     section(

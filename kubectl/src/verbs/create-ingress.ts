@@ -27,7 +27,10 @@ export const createIngress: Verb = {
       host,
       http: { paths: rules.filter((rule) => rule.host === host).map(({ path }) => path) },
     }));
-    const secured = rules.filter(({ hasTls }) => hasTls);
+    const secured = rules.filter(
+      (rule) =>
+        (rule.host ?? rule.secret) && rule === rules.find(({ host, hasTls }) => hasTls && host === rule.host),
+    );
     const tls = distinct(secured.map(({ secret }) => secret)).map((secretName) => ({
       secretName,
       hosts: undefinedIfEmpty(

@@ -30,14 +30,14 @@ export const events: Verb = {
     };
     const client = session.client.for<Event>(eventKind);
     const { items, resourceVersion } = await client.list(options);
-    const count = print(oldestFirst(items));
     if (args.has('watch')) {
+      for (const event of items) print([event]);
       for await (const { type, object } of client.watch(
         { ...options, resourceVersion },
         new AbortController().signal,
       ))
         if (type === 'ADDED' || type === 'MODIFIED') print([object]);
-    } else if (count === 0)
+    } else if (print(oldestFirst(items)) === 0)
       session.warn(
         namespace === undefined ? 'No events found.' : `No events found in ${namespace} namespace.`,
       );

@@ -79,6 +79,9 @@ export class Session {
     const link = context.reach(server?.replace(/\/$/, ''));
     this.link = { ...link, transport: withHeaders(link.transport, this.impersonation) };
     this.namespace = args.text('namespace') || (context.namespace ?? 'default');
+    // In a URL, this would lead to the objects of all namespaces.
+    if (/^\.\.?$/.test(this.namespace))
+      throw new KubectlError(`invalid namespace "${this.namespace}": [may not be '${this.namespace}']`);
     this.dryRun =
       args
         .all('dry-run')

@@ -1,6 +1,6 @@
-import { chown, open, readFile, realpath, rm, stat } from 'node:fs/promises';
+import { chown, open, realpath, rm, stat } from 'node:fs/promises';
 import { UsageError } from '@kubelab/terminal';
-import { parseUserFile, UserFileError, type World } from '@kubelab/world';
+import { type Disk, DiskError, readUserFile, UserFileError, type World } from '@kubelab/world';
 import { uninterrupted } from '../command-line/signals.adapter.js';
 
 const lockTries = 40;
@@ -25,7 +25,7 @@ export async function changeKubeconfig(
   return uninterrupted(async () => {
     await takeLock(lock, timers);
     try {
-      const before = await readText(target);
+      const before = await readText(disk, target);
       const after = applyChange(path, before ?? '', change);
       const old = before === undefined ? undefined : await stat(target);
       const mode = old === undefined ? privateMode : old.mode & 0o777;
@@ -74,12 +74,12 @@ async function takeLock(lock: string, timers: World['timers']): Promise<void> {
   }
 }
 
-async function readText(path: string): Promise<string | undefined> {
+async function readText(disk: Disk, path: string): Promise<string | undefined> {
   try {
-    return parseUserFile(path, await readFile(path), (text) => text);
+    return await readUserFile(disk, path);
   } catch (error) {
     if (error instanceof UserFileError) throw new UsageError(error.message);
-    if (Reflect.get(Object(error), 'code') === 'ENOENT') return undefined;
+    if (error instanceof DiskError && error.code === 'notFound') return undefined;
     throw new UsageError(`cannot read ${path}: ${String(error)}`);
   }
 }

@@ -8,6 +8,9 @@ const chance: readonly Mask[] = [
   [/\d{4}-\d\d-\d\dT[\d:.]+Z|\w{3}, \d\d \w{3} \d{4} [\d:]+ \+0000/g, 'TIME'],
   [/(resource ?Version"?: +"?)\d+/gi, '$1N'],
   [/\b\d+y(\d+d)?/g, 'AGE'],
+  [/kube-api-access-\w+/g, 'TOKEN'],
+  // kubectl adds random letters to a container's name that it had to mend.
+  [/\bc-d-\w{5}/g, 'c-d'],
   [/(nodePort"?: )\d+/g, '$1N'],
   [/\b(10|127)\.\d+\.\d+\.\d+ */g, 'IP '],
   [/(?<= {2})(AGE|(\d+[smh])+)( +|$)/gm, 'AGE '],
@@ -19,6 +22,7 @@ const wording: readonly Mask[] = [
   [/(allowed formats are|Please review the fields above|invalid argument .*? for)[\s\S]*/, '$1'],
   [/\. Printing more information for debugging[\s\S]*/, ''],
   [/^(Client Version|Kustomize Version|\nTo further debug).*\n/gm, ''],
+  [/(cannot delete ){2}/g, '$1'],
   [/ +$/gm, ''],
 ];
 
@@ -26,6 +30,10 @@ const wording: readonly Mask[] = [
 export const knownDifferences: readonly RegExp[] = [
   // kubectl looks for the labels on the table instead of its rows, and so prints nothing.
   /^get (?!.*--output)(?=.*--selector).*--filename/,
+  // For several named objects, kubectl looks for the path in their tables, and fails.
+  /^get (?!.*--output)(?=.*--filename).*--sort-by/,
+  // kubectl hides the server's refusal behind that of a second attempt with autoscaling/v1.
+  /^autoscale .*--as=/,
   // kubectl drops the error of a path that no row has, and prints "No resources found".
   /^get widgets --sort-by=.spec.odd$/,
 ];

@@ -177,6 +177,7 @@ t.test('it says what it lacks, and how to get the real kubectl', async (t) => {
     t.match(await kubectl(line), advice);
   t.match(await kubectl('create --help'), /kubectl create secret generic NAME.*--filename=FILE/s);
   t.match(await kubectl('delete cm/'), /must have a single resource and name/);
+  t.match(await kubectl('get cm -n ..'), /invalid namespace/);
   t.match(await kubectl('delete cm ..'), /invalid resource name/);
 });
 

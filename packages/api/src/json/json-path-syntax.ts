@@ -23,9 +23,10 @@ export function fail(message: string): never {
   throw new JsonPathError(message);
 }
 
+const templateLengthMax = 65_536;
 const name = String.raw`(?:\\.?|[^ \t\r\n.,[\]$@{}\\])*`;
 const letter = String.raw`[\p{L}\p{Nd}_]`;
-const quoted = String.raw`".*?(?<!\\)"|'.*?(?<!\\)'`;
+const quoted = String.raw`"(?:[^"\n]|(?<=\\)")*(?<!\\)"|'(?:[^'\n]|(?<=\\)')*(?<!\\)'`;
 const sticky = (source: string) => new RegExp(source, 'uy');
 const field = (text: string): Step =>
   text === '*' ? { is: 'children' } : { is: 'field', name: text.replaceAll('\\', '') };
@@ -67,6 +68,7 @@ const forgivingRules: readonly Rule[] = [
 
 /** Returns a path for each `{...}`, and for each text between them. Throws JsonPathError. */
 export function parseTemplate(text: string, isForgiving: boolean): Path[] {
+  if (text.length > templateLengthMax) fail(`the template has more than ${templateLengthMax} characters`);
   const paths: Path[] = [];
   for (let at = 0; at < text.length; ) {
     const brace = text.indexOf('{', at);

@@ -26,7 +26,7 @@ import { createLinks } from '@kubelab/wire';
 import { type ConnectOptions, createRealWorld, NetworkError } from '@kubelab/world';
 import t from 'tap';
 import { containerFindings } from '../src/commands/cluster/doctor-containers.js';
-import { waitingLines } from '../src/commands/compose/supervise-containers.js';
+import { startReport } from '../src/commands/compose/supervise-containers.js';
 
 /* The components are real processes that do no work. ManagedProcess restarts them in place of Docker. */
 
@@ -126,7 +126,10 @@ async function statusOf(name: string): Promise<ComponentStatus | undefined> {
 }
 
 t.test('the supervisor waits until all components are ready, and names the missing ones', async (t) => {
-  const lines = waitingLines(await client.status());
+  const [report, stuck] = [startReport(), await client.status()];
+  t.same(report(stuck), ['kubelab is still starting, and waits for node-1, kube-proxy-1']);
+  const lines = report(stuck);
+  t.same(report(stuck), []);
   t.match(lines[0], /still waiting for: node-1 \(stopped\), kube-proxy-1 \(stopped\)$/);
   t.equal(lines.at(-1), 'Read this first: docker compose logs node-1');
   t.match(containerFindings({ runtime: 'namespace' }, await client.status()), [{ ok: false }, { ok: false }]);

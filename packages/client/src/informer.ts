@@ -12,6 +12,8 @@ const retryAfterMaxMs = 60_000;
  * its RBAC roles.
  */
 const forbiddenAfterMs = 5_000;
+/** On a busy machine the roles take longer, so the warning comes later. */
+const warnAfterMs = 30_000;
 
 export interface InformerHandlers<T> {
   /**
@@ -96,6 +98,7 @@ export class Informer<T extends KubeObject> {
   readonly #settleWaiters: (() => void)[] = [];
   #synced = false;
   #isForbidden = false;
+  #hasWarned = false;
   #firstRefusedMs: number | undefined;
 
   constructor(client: Client, kind: KindInfo, options: InformerOptions) {
@@ -222,10 +225,14 @@ export class Informer<T extends KubeObject> {
     if (code === 404 && mayBeAbsent === true) {
       log.warn({ resource, group, version }, 'the apiserver does not serve this kind; it counts as empty');
       this.#markSynced();
-    } else if (code === 403 && !this.#isForbidden) {
+    } else if (code === 403 && !this.#hasWarned) {
       this.#firstRefusedMs ??= world.clock.monotonicMs();
-      if (world.clock.monotonicMs() - this.#firstRefusedMs < forbiddenAfterMs) return;
-      log.warn({ resource, error: message }, 'this kind may not be listed; the work that needs it waits');
+      const refusedForMs = world.clock.monotonicMs() - this.#firstRefusedMs;
+      if (refusedForMs < forbiddenAfterMs) return;
+      const text = 'this kind may not be listed; the work that needs it waits';
+      this.#hasWarned = refusedForMs >= warnAfterMs;
+      if (this.#hasWarned) log.warn({ resource, error: message }, text);
+      else if (!this.#isForbidden) log.info({ resource, error: message }, text);
       this.#isForbidden = true;
       for (const wake of this.#settleWaiters.splice(0)) wake();
     }

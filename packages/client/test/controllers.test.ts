@@ -33,12 +33,12 @@ t.test('a forbidden kind blocks only its own controllers, and an unserved kind b
   t.teardown(() => stopping.abort());
   const controllers = [podKind, serviceKind, configMapKind].map(controllerOf);
   void runControllers(controllers, { world, log, client, events }, stopping.signal);
-  await simulation.run({ untilMs: simulation.nowMs + 30_000 });
+  await simulation.run({ untilMs: simulation.nowMs + 40_000 });
   t.same(worked, ['services', 'configmaps']);
   t.match(warnings, [
     { resource: 'services' },
-    { resource: 'pods' },
     { controller: 'pods', resources: ['pods'] },
+    { resource: 'pods' },
   ]);
   t.equal(warnings.length, 3);
   api.refuse = undefined;

@@ -13,16 +13,19 @@ const messagesMax = 256;
  * of text each, and warnings only while the component's start is stuck. history-0 gets all lines anyway.
  */
 export function briefLog(
-  clock: Pick<World['clock'], 'monotonicMs'>,
+  { clock, timers }: Pick<World, 'clock' | 'timers'>,
   { isReady, print }: { isReady(): boolean; print(text: string): void },
 ): { write(line: string): void } {
   const startedMs = clock.monotonicMs();
   const printedAtMs = new Map<string, number>();
   let wasReady = false;
+  const watch = timers.setInterval(() => {
+    wasReady = isReady();
+    if (wasReady) watch.cancel();
+  }, 1_000);
   return {
     write: (line) => {
       const nowMs = clock.monotonicMs();
-      wasReady ||= isReady();
       const isStuck = !wasReady && nowMs - startedMs > startMs;
       if (!line.startsWith('{"level":"error"') && !(isStuck && line.startsWith('{"level":"warn"'))) return;
       const { error, ...fields } = JSON.parse(line);

@@ -151,11 +151,11 @@ function ownArgs(
 }
 
 /** Returns the destination of a log without a file. Undefined stands for JSON lines on standard output. */
-function standardOutput({ clock }: World, isReady: () => boolean) {
+function standardOutput(world: World, isReady: () => boolean) {
   const { isTTY = false } = process.stdout;
   const format = process.env.KUBELAB_LOG_FORMAT || (isTTY ? 'text' : 'json');
   const print = (text: string) => void process.stdout.write(`${text}\n`);
-  if (format === 'brief') return briefLog(clock, { isReady, print });
+  if (format === 'brief') return briefLog(world, { isReady, print });
   if (format === 'text') return { write: (line: string) => print(formatLogLine(line, { colour: isTTY })) };
   if (format !== 'json') throw new FlagError(`KUBELAB_LOG_FORMAT is brief, text or json, not '${format}'`);
   return undefined;

@@ -23,10 +23,8 @@ import { pathOnMachine } from '../access/env.js';
 import { type Attempt, printWelcome, storeAttempts } from '../cluster/welcome.js';
 import { tellIncidents } from './incident-news.js';
 
-/** After this time, the supervisor names the components that it still waits for. */
-const reportAfterMs = 60_000;
-/** After this time, it says what to do about them. A busy machine needs minutes to start all containers. */
-const warnAfterMs = 240_000;
+/** At this interval, the supervisor names the components that it still waits for. */
+const reportMs = 45_000;
 
 const unknownToCompose =
   "Compose does not know all components that were added to this cluster; './kubelab finish' creates their containers";
@@ -83,14 +81,13 @@ export async function superviseContainers(
   const interrupted = new Promise<'interrupted'>((resolve) =>
     host.onInterrupt(async () => resolve('interrupted')),
   );
-  const printLater = (linesOf: typeof waitingLines, delayMs: number) =>
-    world.timers.setTimeout(async () => {
-      for (const line of linesOf(await supervisor.status())) terminal.print(line);
-    }, delayMs);
-  const late = [printLater(startingLines, reportAfterMs), printLater(waitingLines, warnAfterMs)];
+  const report = startReport();
+  const late = world.timers.setInterval(async () => {
+    for (const line of report(await supervisor.status())) terminal.print(line);
+  }, reportMs);
   terminal.print('kubelab is starting; a link to its web page follows');
   if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
-    for (const timer of late) timer.cancel();
+    late.cancel();
     await greet(host, known, world.clock.monotonicMs() - startedMs);
     const directory = host.env.KUBELAB_HEALTH_DIRECTORY;
     const { log } = context.telemetry;
@@ -103,20 +100,28 @@ export async function superviseContainers(
   await supervisor.close();
 }
 
-function startingLines({ components: all }: ClusterStatus): string[] {
-  const names = all.filter(({ ready }) => !ready).map(({ name }) => name);
-  return names.length === 0 ? [] : [`kubelab is still starting, and waits for ${names.join(', ')}`];
+/** Returns the lines for each status of a slow start. Advice comes once, when a status shows no progress. */
+export function startReport(): (status: ClusterStatus) => string[] {
+  let before = '';
+  let hasAdvised = false;
+  return (status) => {
+    const names = status.components.flatMap(({ ready, name }) => (ready ? [] : name)).join(', ');
+    if (names === '' || hasAdvised) return [];
+    hasAdvised = names === before;
+    before = names;
+    return hasAdvised ? waitingLines(status) : [`kubelab is still starting, and waits for ${names}`];
+  };
 }
 
 /** Names the components that are not ready, and the logs to read. */
-export function waitingLines({ components: all }: ClusterStatus): string[] {
+function waitingLines({ components: all }: ClusterStatus): string[] {
   const waiting = all.filter(({ ready }) => !ready);
   // Components are listed in dependency order, so the first one that is stuck is the likely cause.
   const cause = waiting.find(({ state }) => state !== 'starting') ?? waiting[0];
   if (cause === undefined) return [];
   const names = waiting.map(({ name, state }) => `${name} (${state})`).join(', ');
   return [
-    `kubelab is not ready after ${warnAfterMs / 1_000} s; still waiting for: ${names}`,
+    `kubelab has made no progress for ${reportMs / 1_000} s; still waiting for: ${names}`,
     ...new Set(waiting.flatMap(({ needsDocker }) => needsDocker ?? [])),
     `Read this first: docker compose logs ${cause.name}`,
   ];

@@ -1,3 +1,4 @@
+import { isBrief } from '../src/brief.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { namesOf } from '../src/load.js';
 import { until } from '../src/run.js';
@@ -27,7 +28,11 @@ const faults: readonly {
   { args: ['pod', 'default/app=echo', '--count', '1'], text: /echo/, lasts: false },
 ];
 
-const byCommand = faults.map(
+/** These work in containers as they do in processes, and `asObjects` injects them too. */
+const repeated = isBrief ? ['partition', 'link', 'disk', 'clock'] : [];
+const chosen = faults.filter(({ args: [kind = ''] }) => !repeated.includes(kind));
+
+const byCommand = chosen.map(
   ({ args, text, lasts }): Row => ({
     title: `chaos inject ${args.join(' ')}`,
     run: async (t, cluster) => {

@@ -1,8 +1,10 @@
 import t from 'tap';
+import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { incidentsOf, mainChainOf, nodeChain, storyOf, tracesOfLoss } from '../src/kept-history.js';
-import { namesOf } from '../src/load.js';
+import { countLeaks } from '../src/leak-counter.js';
+import { curlLoad, namesOf } from '../src/load.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 import { takeSteps } from '../src/take-steps.js';
 import { afterComposeUp, composeUp, dockerTour, tour, withDocker } from '../src/tours.js';
@@ -12,6 +14,7 @@ import { courseRows } from './course.js';
 import { dockerFaultRows } from './docker-faults.js';
 import { mockDockerHub } from './docker-hub.js';
 import { untilEchoRuns } from './echo-and-verdict.js';
+import { failoverRows } from './failover.js';
 import { nodeRows } from './nodes.js';
 import { replacesDamagedMember, reshapeRows } from './reshape.js';
 import { serviceRows } from './services.js';
@@ -31,6 +34,11 @@ const cluster = await composeCluster({
 });
 const onlyDocker = { cwd: checkout.path, env: { ...cluster.env, PATH: checkout.onlyDocker } };
 const cleanUps: (() => unknown)[] = [checkout.remove, cluster.remove];
+// Docker's networks lead to this machine, which would pass such packets to its own default route.
+const leaks =
+  process.getuid?.() === 0 ? await countLeaks('forward', `iifname "br-*" oifname != "br-*"`) : undefined;
+if (leaks !== undefined) cleanUps.unshift(leaks.remove);
+let firstTerminal = () => '';
 
 t.teardown(async () => {
   for (const cleanUp of cleanUps.reverse()) await cleanUp();
@@ -55,6 +63,10 @@ t.test(
       throw new Error(`${stdout.slice(-3_000)}\n${stderr.slice(-3_000)}`);
     };
     await until('the link is printed', hasWelcomed, { timeoutMs: buildMsMax });
+    firstTerminal = () => up.output().stdout;
+    const ours = firstTerminal().match(/^[\w-]+ +\| .*/gm) ?? [];
+    t.ok(ours.length > 0 && ours.length <= 40, 'the containers print at most 40 lines', { ours });
+    t.notMatch(ours.join('\n'), /\{"| [WE] |warning/i, 'without JSON or warnings');
     await takeSteps(t, afterComposeUp, onlyDocker);
     const end = up.output().stdout.split('\n').slice(-30).join('\n');
     const [link = ''] = /http:\S+login\?token=\S+/.exec(end) ?? [];
@@ -77,18 +89,21 @@ t.test("the tour's kills are incidents, with the lost pod's log and the curves b
   t.same(mainChainOf(story), nodeChain);
   // Kills that follow each other within half a second share an incident.
   t.match((await incidentsOf(cluster)).map(({ title }) => title).join('\n'), /etcd-raft-\d \(the leader\)/);
+  await until('the first terminal tells it', async () => firstTerminal().includes(`Incident ${story.id}: `), {
+    timeoutMs: patienceMs,
+  });
   loss = { id: story.id, traces: await tracesOfLoss(cluster, story.id) };
   t.match(loss.traces.lines.map(({ text }) => text).join('\n'), 'start worker process');
   t.match(loss.traces.nodes, [{ name: 'node-1', curves: { memory: Array } }]);
 });
 
 t.test('starting one container leaves the other killed ones down', async (t) => {
-  await cluster.compose('kill', 'etcd-raft-1', 'apiserver-1', 'scheduler-0');
+  await cluster.compose('kill', 'etcd-raft-1', 'apiserver-1', 'scheduler-0', 'supervisor');
   await cluster.compose('start', 'scheduler-0');
   const running = await cluster.compose('ps', '--services', '--status=running');
   t.match(running, 'scheduler-0');
-  t.notMatch(running, /etcd-raft-1|apiserver-1/);
-  await cluster.compose('start', 'etcd-raft-1', 'apiserver-1');
+  t.notMatch(running, /etcd-raft-1|apiserver-1|supervisor/);
+  await cluster.compose('start', 'etcd-raft-1', 'apiserver-1', 'supervisor');
   await cluster.untilReady();
 });
 
@@ -103,7 +118,7 @@ t.test('status has a remedy for a node that is connected again without its addre
   await t.resolves(cluster.untilReady());
 });
 
-runRows([...serviceRows, ...nodeRows, ...courseRows]);
+runRows([...failoverRows, ...serviceRows, ...nodeRows, ...courseRows]);
 
 t.test("README's other tour works from the tools container", async (t) => {
   await takeSteps(t, tour.map(withDocker), onlyDocker);
@@ -117,14 +132,19 @@ t.test('the verdict starts', async (t) => {
 
 runRows([...dockerFaultRows, ...chaosFaultRows, ...reshapeRows]);
 
-t.test('the state is the same after stop and start, and after down and up', async (t) => {
+t.test('the state is the same after all containers have ended and started', async (t) => {
   await cluster.kubelab('verdict', 'stop');
   const before = await namesOf(cluster.kubectl, 'configmaps');
   const lastIncident = async () => (await incidentsOf(cluster)).at(-1)?.title;
-  for (const [end, ...begin] of [
-    ['stop', 'start'],
+  const incident = await lastIncident();
+  const client = curlLoad('http://127.0.0.1:30080/', 150);
+  t.teardown(client.stop);
+  // `down` begins with a stop.
+  const ways = [
     ['down', 'up', '--detach'],
-  ] as const) {
+    ['stop', 'start'],
+  ] as const;
+  for (const [end, ...begin] of ways.slice(0, isBrief ? 1 : 2)) {
     await cluster.compose(end);
     await cluster.compose(...(begin as [string]));
     await cluster.untilReady();
@@ -135,7 +155,7 @@ t.test('the state is the same after stop and start, and after down and up', asyn
     t.has(await tracesOfLoss(cluster, loss?.id ?? 0), loss?.traces, 'the history of the lost node is kept');
     t.equal(
       await lastIncident(),
-      "the whole cluster ended without 'down'",
+      end === 'down' ? incident : "the whole cluster ended without 'down'",
       'stop is an incident, and down is none',
     );
   }
@@ -173,7 +193,11 @@ t.test('a second cluster of another size runs beside it, with docker-compose 1.2
   );
 
   await t.test('the tour works from the checkout, with stock kubectl and moved ports', async (t) => {
-    const fromCheckout = tour.map((step) => ({
+    // The first cluster has had the tour's faults.
+    const steps = tour.filter(
+      ({ command }) => !isBrief || !/kubelab (kill|pause|resume|start|chaos|incidents)/.test(command),
+    );
+    const fromCheckout = steps.map((step) => ({
       ...step,
       command: step.command.replace('npx kubelab', 'node "$MAIN" --data "$DATA"').replace('30080', '20080'),
     }));
@@ -198,4 +222,9 @@ t.test('a second cluster of another size runs beside it, with docker-compose 1.2
     await untilNode('Ready');
     await t.resolves(second.untilReady());
   });
+});
+
+t.test('no packet for a pod or a Service has left the clusters', async (t) => {
+  if (leaks === undefined) return void t.pass(t.name, { skip: 'needs root' });
+  t.equal(await leaks.count(), 0);
 });

@@ -1,5 +1,6 @@
 import { shapeOf } from '@kubelab/supervisor/cluster';
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
+import { isBrief } from '../src/brief.js';
 import { ask, credentialsOf } from '../src/direct.js';
 import { curlLoad, type Load, namesOf, outageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
@@ -30,13 +31,18 @@ async function harmsOf(cluster: ComposeCluster, victims: readonly Chosen[]): Pro
   const services = victims.map(({ service }) => service);
   const compose = (command: string) => () => cluster.compose(command, ...services);
   const pauseAll = () => Promise.all(services.map((service) => pause(cluster, service)));
+  const ids = await Promise.all(services.map(cluster.container));
+  // Compose would first run set-up again.
+  const start = () => docker('start', ...ids);
   const harms: Harm[] = [
-    { title: 'kill', harm: compose('kill'), mend: compose('start') },
-    { title: 'stop', harm: compose('stop'), mend: compose('start') },
+    { title: 'kill', harm: compose('kill'), mend: start },
     { title: 'pause', harm: pauseAll, mend: compose('unpause') },
   ];
+  // Only these hand their work over when they are stopped. For the peers of others, a stop is like a kill.
+  if (!isBrief || services.some((service) => /^(etcd-raft|apiserver)-/.test(service)))
+    harms.push({ title: 'stop', harm: compose('stop'), mend: start });
   // A restart differs from stop and start only for services whose peers must notice a brief outage.
-  if (services.some((service) => /^(etcd-raft|machine|node)-/.test(service)))
+  if (services.some((service) => (isBrief ? /^machine-/ : /^(etcd-raft|machine|node)-/).test(service)))
     harms.push({ title: 'restart', harm: compose('restart'), mend: async () => undefined });
   const connected = await Promise.all(
     victims.filter(({ ownNetwork }) => ownNetwork).map(({ service }) => addressOf(cluster, service)),
@@ -62,7 +68,7 @@ async function addressOf(cluster: ComposeCluster, service: string): Promise<{ id
  * Docker 20.10 hangs if it pauses a container while a health check starts. So this waits for the long check
  * that follows the first successful one (deploy/healthy.sh).
  */
-async function pause(cluster: ComposeCluster, service: string): Promise<void> {
+export async function pause(cluster: ComposeCluster, service: string): Promise<void> {
   const id = await cluster.container(service);
   const isChecked = async () => {
     const [{ State }] = JSON.parse(await docker('inspect', id));
@@ -91,23 +97,30 @@ const victims: readonly Victim[] = [
 ];
 
 /** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
-const together = [/^active /, /^(dns|chaos|history|dashboard)-/];
+const bystanders = [/^active /, /^(dns|chaos|history|dashboard)-/];
+const together = isBrief
+  ? [/^(node|kube-proxy)-/, /^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/]
+  : bystanders;
 const groups: readonly (readonly Victim[])[] = [
   ...victims.filter(({ target }) => !together.some((kinds) => kinds.test(target))).map((victim) => [victim]),
   ...together.map((kinds) => victims.filter(({ target }) => kinds.test(target))),
 ];
 const isRole = ({ target }: Victim) => target === 'leader' || target.startsWith('active ');
 
-export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Load; requests: Load } {
+/** Returns a function that creates a ConfigMap. */
+export function configMapWriter(cluster: ComposeCluster): (name: string) => Promise<void> {
   const credentials = credentialsOf(cluster.kubeconfig);
-  const create = async (name: string) => {
+  return async (name: string) => {
     const json = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { name } };
     const url = `${credentials.server}/api/v1/namespaces/default/configmaps`;
     const { code, body } = await ask(credentials, url, { method: 'POST', json });
     if (code !== 201 && !body.includes('AlreadyExists')) throw new Error(body);
   };
+}
+
+export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Load; requests: Load } {
   return {
-    writes: writeLoad(create, prefix, loadPauseMs),
+    writes: writeLoad(configMapWriter(cluster), prefix, loadPauseMs),
     requests: curlLoad(`http://127.0.0.1:${cluster.port(30_080)}/`, loadPauseMs),
   };
 }

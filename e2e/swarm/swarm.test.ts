@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
+import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { ask, credentialsOf } from '../src/direct.js';
+import { countLeaks } from '../src/leak-counter.js';
 import { type Load, outageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { commandsWith } from './guide.js';
@@ -145,6 +147,8 @@ function longestPauseMs({ attempts }: Load): number {
   return Math.max(...times.map((timeMs, index) => timeMs - (times[index - 1] ?? timeMs)));
 }
 
+// The default routes of all machines end here. Their overlay network wraps the packets between nodes.
+const leaks = await countLeaks('prerouting', 'iifname "switch"');
 const stopNameServer = await startNameServer();
 t.teardown(async () => {
   await Promise.all(machines.filter(({ isRunning }) => isRunning).map((machine) => machine.kill()));
@@ -176,7 +180,7 @@ step('the web page has a link, and the rules of "Access" close the ports to othe
   await first.run('iptables', '--flush', 'DOCKER-USER');
 });
 
-for (const victim of machines.toReversed()) {
+for (const victim of machines.toReversed().filter(({ number }) => !isBrief || number !== 2)) {
   step(`machine ${victim.number} fails and returns, under writes`, async (t) => {
     const others = machines.filter((machine) => machine !== victim);
     const [survivor = first] = others;
@@ -225,4 +229,8 @@ step('with namespace.yml, pods are containers', async (t) => {
     const hostname = await kubectl(first, 'exec', pod, '--', 'node', '--print', 'os.hostname()');
     t.equal(hostname.trim(), pod, 'a pod has its own host name');
   }
+});
+
+step('no packet for a pod or a Service has left the machines', async (t) => {
+  t.equal(await leaks.count(), 0);
 });

@@ -1,0 +1,79 @@
+import type { IncidentSummary } from '@kubelab/history/incidents';
+import { isBrief } from '../src/brief.js';
+import { namesOf } from '../src/load.js';
+import { sleep, until } from '../src/run.js';
+import { docker, patienceMs, type Row } from './compose-cluster.js';
+import { configMapWriter, pause } from './docker-faults.js';
+
+const patience = { timeoutMs: patienceMs };
+const writeEveryMs = 100;
+const kills = 20;
+/** README promises 10 to 12 s. A node that is only silent keeps its pods for at least 35 s. */
+const replacedMsMax = 20_000;
+
+const toldOutage: Row = {
+  title: 'the outage in the story of a paused leader is the one that a steady client sees',
+  run: async (t, cluster) => {
+    const leader = (await cluster.kubelab('which', 'leader')).trim();
+    const create = configMapWriter(cluster);
+    const servedAtMs: number[] = [];
+    // No write waits for an earlier one, which may hang. Failed writes leave a gap.
+    const write = () =>
+      create(`steady-${Date.now()}`).then(
+        () => servedAtMs.push(Date.now()),
+        () => undefined,
+      );
+    const writing = setInterval(write, writeEveryMs);
+    t.teardown(() => clearInterval(writing));
+    await until('writes succeed', async () => servedAtMs.length > 3, patience);
+    const sinceMs = Date.now();
+    await pause(cluster, leader);
+    const before = servedAtMs.length;
+    const isServed = async () => servedAtMs.length > before + 20;
+    await until('writes succeed again', isServed, patience).finally(() => cluster.compose('unpause', leader));
+    clearInterval(writing);
+    const seenMs = Math.max(...servedAtMs.map((atMs, index) => atMs - (servedAtMs[index - 1] ?? atMs)));
+    const told = async () => {
+      const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
+      const story = all.findLast(
+        ({ subjects, lastMs }) => lastMs > sinceMs && subjects.includes(`component/${leader}`),
+      );
+      return story?.state !== 'ongoing' && story?.effect;
+    };
+    const { noWrites } = await until('the story has an effect', told, patience);
+    const toldMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));
+    t.ok(
+      Math.abs(toldMs - seenMs) <= Math.max(1_000, seenMs / 10),
+      `told: ${Math.round(toldMs)} ms, seen: ${seenMs} ms`,
+    );
+    await cluster.untilReady();
+  },
+};
+
+const killedMachines: Row = {
+  title: `the pod of a killed machine is replaced in time, in ${kills} of ${kills} kills`,
+  run: async (t, cluster) => {
+    const { kubectl } = cluster;
+    await kubectl('create', 'deployment', 'mover', '--image=kubelab/echo');
+    t.teardown(() => kubectl('delete', 'deployment', 'mover'));
+    const pods = ['pods', '--selector=app=mover'];
+    const onlyPod = async () => {
+      const [pod, other] = (await kubectl.json('get', ...pods)).items();
+      return other === undefined && pod?.at('status.phase') === 'Running' && pod;
+    };
+    for (let kill = 1; kill <= kills; kill += 1) {
+      const node = String((await until('one pod runs', onlyPod, patience)).at('spec.nodeName'));
+      const machine = await cluster.container(node.replace('node', 'machine'));
+      await docker('kill', machine);
+      const killedMs = performance.now();
+      await sleep(9_000);
+      await until('there is a new pod', async () => (await namesOf(kubectl, ...pods)).size > 1, patience);
+      const tookMs = Math.round(performance.now() - killedMs);
+      t.ok(tookMs < replacedMsMax, `kill ${kill}, of ${node}: ${tookMs} ms`);
+      await docker('start', machine);
+      await cluster.untilReady();
+    }
+  },
+};
+
+export const failoverRows: readonly Row[] = [toldOutage, ...(isBrief ? [] : [killedMachines])];

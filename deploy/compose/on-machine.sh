@@ -38,7 +38,7 @@ done
 component=$!
 trap 'kill -TERM "$component"; wait "$component"; exit' TERM INT
 { flock --shared 9 && kill -KILL "$component"; } &
-wait "$component"
+wait "$component" 2>/dev/null
 code=$?
 
 if flock --shared --nonblock 9; then

@@ -30,16 +30,21 @@ const toldOutage: Row = {
     await pause(cluster, leader);
     const before = servedAtMs.length;
     const isServed = async () => servedAtMs.length > before + 20;
-    await until('writes succeed again', isServed, patience).finally(() => cluster.compose('unpause', leader));
-    clearInterval(writing);
-    const seenMs = Math.max(...servedAtMs.map((atMs, index) => atMs - (servedAtMs[index - 1] ?? atMs)));
-    const told = async () => {
+    const story = async () => {
       const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
-      const story = all.findLast(
+      return all.findLast(
         ({ subjects, lastMs }) => lastMs > sinceMs && subjects.includes(`component/${leader}`),
       );
-      return story?.state !== 'ongoing' && story?.effect;
     };
+    try {
+      await until('writes succeed again', isServed, patience);
+      clearInterval(writing);
+      await until('a story names the leader', story, { ...patience, everyMs: 500 });
+    } finally {
+      await cluster.compose('unpause', leader);
+    }
+    const seenMs = Math.max(...servedAtMs.map((atMs, index) => atMs - (servedAtMs[index - 1] ?? atMs)));
+    const told = () => story().then((found) => found?.state !== 'ongoing' && found?.effect);
     const { noWrites } = await until('the story has an effect', told, patience);
     const toldMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));
     t.ok(

@@ -7,6 +7,8 @@ import type { CommandHost } from '../../command-line/command-host.js';
 const pollMs = 1_000;
 /** Steps can reach history-0 late, so each question covers this much of the time before the previous one. */
 const overlapMs = 120_000;
+/** A silent component is found within this time. Until then, its stall can be put down to another cause. */
+const settleMs = 10_000;
 /** Beyond this, the oldest lines are forgotten, and could be printed again. */
 const toldMax = 2_000;
 
@@ -46,8 +48,10 @@ export async function tellIncidents(
       await withHistory(host, dataDirectory, async (history) => {
         while (!signal.aborted) {
           const { incidents } = await history.ask<IncidentList>('incidents', { sinceMs: fromMs });
-          for (const line of incidents.flatMap((incident) => news.linesOf(incident)))
-            host.terminal.print(line);
+          const settled = incidents.filter(
+            ({ state, lastMs }) => state !== 'resolved' || clock.nowMs() - lastMs > settleMs,
+          );
+          for (const line of settled.flatMap((incident) => news.linesOf(incident))) host.terminal.print(line);
           fromMs = Math.max(sinceMs, clock.nowMs() - overlapMs);
           await timers.sleep(pollMs);
         }

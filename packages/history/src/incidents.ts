@@ -67,7 +67,7 @@ export interface Incident extends IncidentSummary {
   readonly omitted: number;
   /** Steps that components have dropped during the incident. */
   readonly gaps: readonly Gap[];
-  /** Up to ten other incidents that were open at the same time, the nearest first. */
+  /** Up to four other incidents that were open at the same time, the nearest first. */
   readonly overlapping?: readonly (Interval & Pick<IncidentSummary, 'id' | 'title' | 'effect'>)[] | undefined;
 }
 

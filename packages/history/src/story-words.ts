@@ -69,9 +69,7 @@ export function outcomeText(incident: IncidentSummary): string {
   const recovery = recoveryText(incident);
   if (recovery !== undefined) return `the cluster ${recoveryWords(incident).past} after ${recovery}`;
   if (incident.state === 'unknown') return 'its end is not known, because it has outlasted its first steps';
-  return incident.state === 'ongoing'
-    ? 'the cluster has not recovered yet'
-    : 'no other component had to take over';
+  return incident.state === 'ongoing' ? 'it is not over yet' : 'no other component had to take over';
 }
 
 /** Precedes the name of the setting: `Waited 5.0 s:`. */

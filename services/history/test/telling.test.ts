@@ -154,3 +154,12 @@ t.test('an apiserver that recovers later, and a list that hangs, are told too', 
     'Writes stalled for 1.8 s (through apiserver-1 for 2.9 s, single lists hung for up to 3.0 s)',
   );
 });
+
+t.test('a member that follows old messages of a paused leader loses it in the same story', async (t) => {
+  const incidents = told([
+    step(0, 'etcd-raft-0', 'component.stalled', { untilMs: at(4) }),
+    step(1, 'etcd-raft-2', 'raft.followed', { subject: 'term/3' }),
+    step(2, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0')),
+  ]);
+  t.equal(incidents.length, 1);
+});

@@ -164,7 +164,7 @@ class Assembly {
     for (const [story] of this.#end(gone)) story.forget(gone);
     for (const [story, since] of relieved) if (!homes.has(story)) story.relieve(step, since, ended);
     for (const [story, links] of homes) {
-      const adopted = this.#adoptCauses(story, step).filter((link) => !links.includes(link));
+      const adopted = this.#adoptCauses(story, step, links).filter((link) => !links.includes(link));
       this.#add(story, step, [...links, ...adopted], { ended, outages: outages.begun });
     }
   }
@@ -183,15 +183,18 @@ class Assembly {
   }
 
   /** Adds the causes that only matter because of this step, such as the change before an outage. */
-  #adoptCauses(story: Story, step: LinkedStep): Link[] {
+  #adoptCauses(story: Story, step: LinkedStep, origins: readonly Link[]): Link[] {
     const latent = step.causes.filter(
       (cause) => this.#isLatent(cause.step) && !this.#storiesOf.has(cause.step),
     );
     for (const { step: cause } of latent) {
-      this.#adoptCauses(story, cause);
+      this.#adoptCauses(story, cause, origins);
+      const own = cause.causes.filter((link) => story.steps.has(link.step));
       story.mention(
         cause,
-        cause.causes.filter((link) => story.steps.has(link.step)),
+        own.length === 0 && cause.record.kind === 'app.affected'
+          ? origins.filter((link) => link.step.timeMs <= cause.timeMs)
+          : own,
       );
       this.#storiesOf.set(cause, [story]);
     }

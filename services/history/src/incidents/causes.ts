@@ -146,8 +146,16 @@ class StepIndex {
     const found = (['raft.followed', 'raft.committed'] as const).map(
       (sort) => this.#latest(sort, `by/${instance}`, effect, 0)?.timeMs ?? 0,
     );
-    return links.every(({ step: { record, timeMs } }) => {
+    return links.every(({ step }) => {
+      const { record, timeMs } = step;
       if (record.kind === 'fault.injected') return false;
+      // A member that was paused follows a leader whose old messages it finds, even if that has failed since.
+      if (
+        kind === 'raft.leaderLost' &&
+        record.kind !== 'command.given' &&
+        !this.#isOver(step, record.subject, effect.timeMs - inFlightMs)
+      )
+        return false;
       const isOld =
         kind === 'raft.steppedDown' && record.subject !== subject && effect.timeMs - timeMs > 2 * aftermathMs;
       return isOld || (record.latestMs ?? timeMs) + inFlightMs < Math.max(...found);

@@ -47,7 +47,7 @@ export function effectOf(story: Story, measured: Measured): Effect {
       ? 'the API was not measured'
       : apiClause(story, measured, alone);
   const clauses = [ofApi, servicesClause(story, services, nowMs)];
-  if (first === undefined && services.length > 0) clauses.reverse();
+  if (first === undefined && (services.length > 0 || story.isOfApplication)) clauses.reverse();
   const kept = (spans: readonly Span[]) =>
     [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(intervalOf);
   return {
@@ -83,6 +83,7 @@ function apiClause(story: Story, { all, api, nowMs }: Measured, alone: ApiEffect
   const last = writes.at(-1);
   if (last === undefined) {
     if (servers.length > 0) return `writes stalled ${listOf(servers)}, but not through all apiservers`;
+    if (story.isOfApplication) return 'it did not affect the API';
     if (all.writes.some((outage) => covers(outage, story.startMs))) return 'writes were stalled already';
     if (story.hitsRequests)
       return 'the store kept serving, and the fault itself counts the requests that it hits';
@@ -109,15 +110,17 @@ function servicesClause(story: Story, services: readonly ServiceLoss[], nowMs: n
   );
   const uncounted =
     entries.length === 0 ? '' : `, not counting connections that were sent to ${listOf(entries)}`;
+  if (services.length === 0 && story.ownSteps.some(({ record }) => record.subject.startsWith('service/')))
+    return 'no failed connection was counted';
   if (services.length === 0)
     return story.hitsRequests ? 'no Service lost its pods' : `no Service was affected${uncounted}`;
   const named = services.slice(0, servicesNamedMax).map(({ service, noPod, failing, failed, succeeded }) => {
     const name = `Service ${service.replace(/^default\//, '')}`;
     // The kernel may refuse connections before a kube-proxy can count them.
-    const isPartial = entries.length > 0 || lengthOf(failing, nowMs) + relapseMs < lengthOf(noPod, nowMs);
-    const connections = `${isPartial ? 'at least ' : ''}${counted(failed, 'connection')}`;
+    const isPartial = lengthOf(failing, nowMs) + relapseMs < 0.9 * lengthOf(noPod, nowMs);
+    const connections = `${entries.length > 0 ? 'at least ' : ''}${counted(failed, 'connection')}`;
     if (noPod.length > 0)
-      return `${name} had no pod for ${duration(noPod, nowMs)}${failed === 0 ? ', so no connection could succeed' : `, and ${connections} failed`}`;
+      return `${name} had no pod for ${duration(noPod, nowMs)}${failed === 0 || isPartial ? ', so no connection could succeed' : `, and ${connections} failed`}`;
     const within =
       failed === 1 ? '' : ` within ${duration(joined(failing, Number.POSITIVE_INFINITY), nowMs)}`;
     return `${connections} to ${name} failed${within}${succeeded === 0 ? '' : `, while ${succeeded} succeeded`}`;

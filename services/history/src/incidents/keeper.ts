@@ -11,7 +11,7 @@ import { intervalOf, overlap } from './spans.js';
 import { watchSources } from './watcher.js';
 
 const periodDefaultMs = 900_000;
-const overlappingMax = 10;
+const overlappingMax = 4;
 const stepsShare = 0.016;
 const incidentsShare = 0.04;
 /** A fixed limit, whatever the history's size, because all steps may be in memory at once. */

@@ -120,7 +120,7 @@ function threatsTo(
   const vague: Owned[] = [];
   const known: Owned[] = [];
   for (const story of stories) {
-    const fromMs = story.earliestMs - 100;
+    const fromMs = story.earliestMs - (story.isOfApplication ? routesMs : 100);
     const last = story.stepsAbout(service).findLast(({ record }) => !record.kind.endsWith('.added'));
     if (last !== undefined) {
       const isOpen = story.since(`app service/${service}`) !== undefined;

@@ -105,6 +105,11 @@ export class Story {
     return kind === 'fault.injected' && targets.length === 0 && !this.has('pod.deleted');
   }
 
+  /** No component has failed. */
+  get isOfApplication(): boolean {
+    return /^(app|container)\./.test(this.first.record.kind);
+  }
+
   get touchesTraffic(): boolean {
     return this.hitsRequests || this.#touches(['kubelet', 'kube-proxy']);
   }

@@ -163,3 +163,43 @@ t.test('a member that follows old messages of a paused leader loses it in the sa
   ]);
   t.equal(incidents.length, 1);
 });
+
+t.test(
+  'connections that fail just before the end of their node is noticed belong to its story',
+  async (t) => {
+    const symptom = step(0, 'history-0', 'app.failing', {
+      subject: 'service/default/web',
+      title: 'web fails',
+    });
+    t.same(
+      told([symptom, step(0.05, 'node-1', 'component.ended')]).map(({ title }) => title),
+      ['node-1 ended'],
+    );
+  },
+);
+
+t.test('a busy machine is not blamed while a pause may still come to light', async (t) => {
+  const [incident] = told([
+    step(190, 'node-1', 'machine.overloaded', { untilMs: at(193) }),
+    step(196, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+    step(197, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
+  ]);
+  t.match(incident, { state: 'ongoing', effect: { failure: /^For an unknown reason/ } });
+});
+
+t.test('a component that stays down after the end of the cluster is part of that story', async (t) => {
+  const incidents = told([
+    step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: at(40) }),
+    step(40, 'node-1', 'component.silent', { inferred: true }),
+  ]);
+  t.match(incidents, { length: 1, 0: { remedies: [/docker compose start node-1$/] } });
+});
+
+t.test('a leader that steps down does not blame a member that ends a second later', async (t) => {
+  const incidents = told([
+    step(0, 'etcd-raft-0', 'component.silent'),
+    step(1, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
+    step(2, 'etcd-raft-1', 'component.ended'),
+  ]);
+  t.match(incidents, [{ stepCount: 2 }, { startMs: at(2), stepCount: 1 }]);
+});

@@ -47,10 +47,7 @@ export function remediesOf(
       ),
     ];
   });
-  const isAutomatic =
-    down.length === 0 ||
-    story.has('cluster.ended') ||
-    story.problems.some(({ key }) => key.startsWith('fault/'));
+  const isAutomatic = down.length === 0 || story.problems.some(({ key }) => key.startsWith('fault/'));
   return [...new Set([...(isAutomatic ? [] : [startAdvice(story, down, isCompose)]), ...others])].slice(
     0,
     remediesMax,

@@ -1,5 +1,5 @@
 import type { StepKind, StepRecord } from '@kubelab/telemetry';
-import { isEnd, nameOf } from './absences.js';
+import { isEnd, kindOf, nameOf } from './absences.js';
 import { type Link, type LinkedStep, linkSteps } from './causes.js';
 import { machineNameOf, sameMachineMs, shutdownMs } from './conclusions.js';
 import { byTime } from './observations.js';
@@ -13,7 +13,7 @@ import {
   removedBy,
 } from './problems.js';
 import { covers, type Span } from './spans.js';
-import { type Effects, Story } from './story.js';
+import { causeKnownMs, type Effects, Story } from './story.js';
 
 /** Steps of these kinds begin an incident, unless they have a cause that belongs to one. */
 const failures: ReadonlySet<StepKind> = new Set([
@@ -77,13 +77,14 @@ export function beginsIncident({ kind, endsHere }: StepRecord): boolean {
 export function assembleStories(
   records: readonly StepRecord[],
   components: readonly string[],
-  noWrites: readonly Span[],
+  { noWrites, nowMs }: Omit<Circumstances, 'shortages'>,
 ): Story[] {
-  const steps = linkSteps(records);
+  const steps = afterTheirFailures(linkSteps(records));
   const shortages = steps.filter(({ record }) => record.kind === 'machine.overloaded');
   const assembly = new Assembly(new Outages([...components, ...records.flatMap(removedBy)]), {
     shortages,
     noWrites,
+    nowMs,
   });
   const shutdowns = shutdownsIn(steps);
   for (const step of steps)
@@ -117,6 +118,7 @@ function shutdownsIn<Step extends Pick<LinkedStep, 'record'>>(steps: readonly St
 }
 
 interface Circumstances {
+  readonly nowMs: number;
   readonly shortages: readonly LinkedStep[];
   readonly noWrites: readonly Span[];
 }
@@ -329,6 +331,7 @@ class Assembly {
 
   /** A silence is only put down to a shortage if that kept the component itself waiting for seconds. */
   #shortageBehind({ record, timeMs }: LinkedStep): LinkedStep | undefined {
+    if (this.#circumstances.nowMs < timeMs + causeKnownMs) return undefined;
     const isSilence = record.kind === 'component.silent' && record.untilMs === undefined;
     if (!isSilence && (!symptoms.has(record.kind) || record.kind === 'node.missed')) return undefined;
     return this.#circumstances.shortages.findLast(
@@ -362,6 +365,29 @@ function cameTogether(earlier: LinkedStep, later: LinkedStep): boolean {
   const areBothSilent = first.kind === 'component.silent' && second.kind === 'component.silent';
   const mayCoincide = (second.earliestMs ?? later.timeMs) <= (first.latestMs ?? earlier.timeMs);
   return apartMs < togetherMs || (areBothSilent && mayCoincide);
+}
+
+/** Connections fail before anybody notices that their node is gone. Such a symptom moves behind that step. */
+function afterTheirFailures(steps: readonly LinkedStep[]): LinkedStep[] {
+  const losses = steps.filter(
+    ({ record }) => /^component\.(ended|silent)$/.test(record.kind) && kindOf(record.instance) === 'kubelet',
+  );
+  const move = (step: LinkedStep, timeMs: number) => {
+    step.timeMs = timeMs;
+    for (const cause of step.causes) move(cause.step, timeMs);
+  };
+  for (const step of steps) {
+    if (step.record.kind !== 'app.failing' || leadsToChange(step)) continue;
+    const loss = losses.find(({ timeMs }) =>
+      covers({ fromMs: step.timeMs, toMs: step.timeMs + stallMinMs }, timeMs),
+    );
+    const isOver = ({ record, timeMs }: LinkedStep) =>
+      record.kind === 'app.recovered' &&
+      record.subject === step.record.subject &&
+      covers({ fromMs: step.timeMs, toMs: (loss?.timeMs ?? 0) + 1 }, timeMs);
+    if (loss !== undefined && !steps.some(isOver)) move(step, loss.timeMs + 1);
+  }
+  return steps.toSorted((a, b) => a.timeMs - b.timeMs);
 }
 
 function newest(candidates: readonly [Story, Link[]][]): [Story, Link[]] | undefined {

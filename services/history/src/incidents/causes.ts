@@ -221,6 +221,10 @@ class StepIndex {
       )
         return [];
       if (step.timeMs <= effect.timeMs) return [step];
+      // A component that only waited in vain knows nothing of a failure that certainly came later.
+      const isGuess =
+        !effect.record.kind.startsWith('component.') && effect.record.causes?.[0]?.inferred === true;
+      if (isGuess && (step.record.earliestMs ?? step.timeMs) > effect.timeMs + inFlightMs) return [];
       // An exit that was recorded later is not the cause if it is the observer's own, or followed an orderly
       // stop.
       const isOwnEnd = isSelf && effect.record.kind !== 'component.started';

@@ -30,15 +30,24 @@ export function withClusterEnds(records: readonly StepRecord[]): readonly StepRe
     .filter(({ kind }) => kind === 'cluster.ended')
     .reduce((all, end) => {
       const period = { fromMs: end.earliestMs ?? end.timeMs, toMs: end.untilMs ?? end.timeMs };
+      // history-0 dates a component that has not come back at its own start.
+      const isMissing = ({ kind, timeMs }: StepRecord) =>
+        kind === 'component.silent' && timeMs === end.untilMs;
       const isPart = (record: StepRecord) =>
-        (isEnd(record) || record.kind === 'component.stopping') &&
+        (isEnd(record) || record.kind === 'component.stopping' || isMissing(record)) &&
         covers(period, record.earliestMs ?? record.timeMs);
       const timeMs = Math.min(end.timeMs, ...all.filter(isPart).map((record) => record.timeMs));
       return all.flatMap((record) => {
         if (record === end) return { ...end, timeMs, earliestMs: undefined };
         if (record.kind === 'history.stopped' && covers(period, record.timeMs)) return [];
         if (!isPart(record)) return record;
-        const exact = { text: 'ends', timeMs: end.timeMs, earliestMs: undefined, latestMs: undefined };
+        const exact = {
+          kind: 'component.ended',
+          text: 'ends',
+          timeMs: end.timeMs,
+          earliestMs: undefined,
+          latestMs: undefined,
+        } as const;
         const part = { ...record, ...(record.inferred && exact), machine: undefined };
         return withCause(part, guess('cluster.ended', end.subject));
       });

@@ -4,6 +4,8 @@ import type { Story } from './story.js';
 
 /** Proxies follow a change of endpoints within this time. */
 const routesMs = 2_000;
+/** The end of a node is noticed this much later than its connections fail. */
+const noticeMs = 500;
 /** Failed connections that are closer than this form one period, which is not over before. */
 const failingGapMs = 2_500;
 /** Connections that failed this long before a failure show that the Service was broken already. */
@@ -120,7 +122,7 @@ function threatsTo(
   const vague: Owned[] = [];
   const known: Owned[] = [];
   for (const story of stories) {
-    const fromMs = story.earliestMs - (story.isOfApplication ? routesMs : 100);
+    const fromMs = story.earliestMs - (story.isOfApplication ? routesMs : noticeMs);
     const last = story.stepsAbout(service).findLast(({ record }) => !record.kind.endsWith('.added'));
     if (last !== undefined) {
       const isOpen = story.since(`app service/${service}`) !== undefined;

@@ -12,6 +12,8 @@ const stepsMax = 500;
 /** The times within which other components notice an exit, and a silence or a fault. */
 const endNoticedMs = 1_500;
 const silenceNoticedMs = 60_000;
+/** A pause or a partition is known this long after its first symptom, at the latest. */
+export const causeKnownMs = 9_000;
 /** The state of an incident can change without a step until this long after its last one. */
 export const undecidedMs = silenceNoticedMs;
 /** A connection that is in use is given up after this much silence. */
@@ -306,6 +308,7 @@ export class Story {
   #state(nowMs: number, { servedMs }: Effect): IncidentState {
     if (this.#isBlocked() || nowMs < (this.#recovery?.timeMs ?? 0) + settleMs) return 'ongoing';
     const { startMs } = this;
+    if (this.first.record.kind.startsWith('raft.') && nowMs < startMs + causeKnownMs) return 'ongoing';
     if (!this.isOpen)
       return nowMs < Math.max(startMs + endNoticedMs, this.lastMs + settleMs) && this.#repair === undefined
         ? 'ongoing'

@@ -53,7 +53,7 @@ export function tell(evidence: Evidence): Told[] {
     ...majoritySteps(absences, components, api.writes),
   ];
   const assemble = (all: readonly StepRecord[]) => {
-    const stories = assembleStories(all, components, api.writes);
+    const stories = assembleStories(all, components, { noWrites: api.writes, nowMs });
     return { stories, ofApi: apiEffects(stories, api) };
   };
   const first = assemble(steps);

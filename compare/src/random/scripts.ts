@@ -172,7 +172,8 @@ export function managerScript(pick: Pick): ScriptMaker {
   const maybe = (field: string) => pick('', `${field}, `);
   const container = (name: string) =>
     `{${maybe(`resources: {limits: {cpu: ${pick('0.5', '500m', '1000m', "'1'")}}}`)}${maybe(`args: [${pick('', 'a')}]`)}` +
-    `${maybe(`env: [{name: ${pick('a', 'b')}, value: '${pick('', 'a')}'}]`)}${maybe('ports: [{containerPort: 80}]')}name: ${name}, image: i}`;
+    maybe(`env: [{name: ${pick('a', 'b')}, value: '${pick('', 'a')}'}]`) +
+    `${maybe('ports: [{containerPort: 80}]')}name: ${name}, image: i}`;
   const step = () => {
     const spec = `${maybe(`hostPID: ${pick(true, false)}`)}${maybe(`nodeSelector: {${pick('', 'a: a', 'b: b')}}`)}`;
     const containers = pick(['a'], ['a'], ['b', 'a']).map(container);

@@ -163,6 +163,23 @@ export const definitionScenarios: readonly Scenario[] = [
     MERGE ${definition}/status {status: {acceptedNames: {plural: A}}}`,
   ),
   scripted(
+    'definitions-names',
+    `
+    ${define(version('v1', ''))}
+    MERGE ${definition} quiet {spec: {names: {shortNames: [own]}}}
+    POST ${definitions} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
+      names: {plural: others, kind: Other, shortNames: [aa, bb]}, versions: [{${v1}, ${any}}]}}
+    settle
+    MERGE ${definition} quiet {spec: {names: {shortNames: [aa, bb]}}}
+    settle
+    GET ${definition}
+    DELETE ${definition}?uid=a
+    DELETE /api/v1/namespaces/$NS?uid=a
+    DELETE ${definitions}/others.$NS.io?propagationPolicy=Foreground
+    condition customresourcedefinitions/things.$NS.io NamesAccepted
+    GET ${definition}`,
+  ),
+  scripted(
     'definitions-values',
     `
     ${define(

@@ -67,8 +67,27 @@ const mutations: Readonly<Record<string, object>> = {
 const ingresses = 'networking.k8s.io/v1/ingresses';
 const backend = 'spec: {ingressClassName: a, defaultBackend: {resource: {kind: A, name: a}}}';
 
+const containerPatches = [
+  'ports: [{containerPort: 53}, {containerPort: 53, protocol: UDP}]',
+  'ports: [{name: a}]',
+  'ports: [{$patch: replace}, {containerPort: 1}]',
+  'securityContext: {$patch: replace, runAsUser: 1}',
+  'livenessProbe: {$patch: delete}',
+  'resources: {$patch: merge}',
+  'resources: {$retainKeys: [limits], requests: {}}',
+  'env: [{name: a, $patch: merge}]',
+  'env: [{name: a}, {name: b}], $setElementOrder/env: [{name: b}, {name: a}]',
+];
+const patchContainer = (patch: string) => `STRATEGIC v1/podtemplates/a?dryRun=All {${container(patch)}}`;
+
 export const verbScenarios: readonly Scenario[] = [
   scripted('verbs-applied-again', lines(['', ...['a', 'a', 'b', 'a', 'b&force=true', 'b'].map(applyAll)])),
+  scripted(
+    'verbs-directives',
+    `
+    POST v1/podtemplates {metadata: {name: a}, ${container('env: [{name: a}]')}}
+    ${lines(containerPatches.map(patchContainer))}`,
+  ),
   scripted(
     'verbs-options',
     `

@@ -6,7 +6,7 @@ import { goText } from './go-text.js';
 
 /**
  * Applies a strategic merge patch (Kubernetes' contributors' guide, "strategic merge patch"). It is a merge
- * patch that also merges lists with a merge key. It supports the directives `$patch: replace|delete|merge`,
+ * patch that also merges lists with a merge key. It supports the directives `$patch: replace|delete`,
  * `$deleteFromPrimitiveList/F`, `$setElementOrder/F` and `$retainKeys`. The target is not changed.
  */
 export function strategicMergePatch(typeName: string, target: unknown, patch: unknown): JsonObject {
@@ -32,7 +32,9 @@ function mergeObject(typeName: string | undefined, target: JsonObject, patch: Js
     if (key === '__proto__') continue;
     if (key.startsWith(deleteFrom)) removeFromList(result, key.slice(deleteFrom.length), value);
     if (key.startsWith('$')) continue;
-    if (value === null) delete result[key];
+    const isNew = result[key] === undefined && orderOf(patch, key) === undefined;
+    if (value === null || (isNew && hasDirective(value))) delete result[key];
+    else if (isNew) result[key] = asNewValue(value);
     else result[key] = mergeField(fields?.get(key), result[key], value, orderOf(patch, key));
   }
   for (const directiveKey of Object.keys(patch)) {
@@ -46,13 +48,10 @@ function mergeObject(typeName: string | undefined, target: JsonObject, patch: Js
   return result;
 }
 
-function badPatch(why: string) {
-  return statusErrors.badRequest(`error decoding patch: ${why}`);
-}
-
 function directiveOf(patch: JsonObject): 'delete' | 'merge' | 'replace' {
-  const { $patch = 'merge' } = patch;
-  if ($patch === 'delete' || $patch === 'merge' || $patch === 'replace') return $patch;
+  const { $patch } = patch;
+  if ($patch === undefined) return 'merge';
+  if ($patch === 'delete' || $patch === 'replace') return $patch;
   const name = typeof $patch === 'string' ? $patch : jsonText($patch);
   throw apiError('', `unknown patch type: ${name} in map: ${goText(patch)}`);
 }
@@ -61,12 +60,12 @@ function directiveOf(patch: JsonObject): 'delete' | 'merge' | 'replace' {
 function retainedKeys(patch: JsonObject): ReadonlySet<string> | undefined {
   const { $retainKeys: keys } = patch;
   if (keys === undefined) return undefined;
-  if (!isStrings(keys)) throw badPatch('invalid patch format of retainKeys');
+  if (!isStrings(keys)) throw statusErrors.badRequest('invalid patch format of retainKeys');
   const retained = new Set(keys);
   const strays = Object.entries(patch).filter(
     ([key, value]) => !key.startsWith('$') && value !== null && !retained.has(key),
   );
-  if (strays.length > 0) throw badPatch('invalid patch format of retainKeys');
+  if (strays.length > 0) throw statusErrors.badRequest('invalid patch format of retainKeys');
   return retained;
 }
 
@@ -77,7 +76,7 @@ function isStrings(value: unknown): value is string[] {
 function orderOf(patch: JsonObject, key: string): readonly unknown[] | undefined {
   const order = patch[`${setOrder}${key}`];
   if (order === undefined) return undefined;
-  if (!Array.isArray(order)) throw badPatch('invalid patch format of setElementOrder list');
+  if (!Array.isArray(order)) throw statusErrors.badRequest('invalid patch format of setElementOrder list');
   return order;
 }
 
@@ -99,9 +98,14 @@ function mergeField(
   const { mergeKey } = field;
   if (mergeKey !== undefined) return mergeList(field, mergeKey, list, value, order);
   assertInOrder(value, order, undefined);
-  const [inList, inPatch] = [positionsIn(list, undefined), positionsIn(value, undefined)];
-  const added = value.filter((item, at) => inList(item) < 0 && at === inPatch(item));
-  return ordered([...list, ...added], order ?? value, list, undefined);
+  const all = [...list, ...value];
+  const first = positionsIn(all, undefined);
+  return ordered(
+    all.filter((item, at) => first(item) === at),
+    order ?? value,
+    list,
+    undefined,
+  );
 }
 
 function mergeList(
@@ -112,7 +116,9 @@ function mergeList(
   order: readonly unknown[] | undefined,
 ): unknown[] {
   const items = patch.filter(isObject);
-  if (items.length !== patch.length) throw badPatch(`${field.name} is a list of objects`);
+  if (items.length !== patch.length) throw statusErrors.badRequest(`${field.name} is a list of objects`);
+  if (items.some((item) => item.$patch === 'merge'))
+    throw apiError('', 'merging lists cannot yet be specified in the patch');
   const plain = items.filter((item) => directiveOf(item) === 'merge');
   if (items.some((item) => item.$patch === 'replace')) return plain.map(withoutDirectives);
   for (const item of items) {
@@ -135,7 +141,7 @@ function mergeList(
     const [liveAt, patchAt] = [inLive(item), inPatch(item)];
     const at = liveAt >= 0 ? liveAt : (added.get(patchAt) ?? result.length);
     const found = result[at];
-    result[at] = mergeObject(of, isObject(found) ? found : {}, item);
+    result[at] = isObject(found) ? mergeObject(of, found, item) : withoutDirectives(item);
     if (liveAt < 0) added.set(patchAt, at);
   }
   return ordered(result, order ?? plain, live, mergeKey);
@@ -168,8 +174,9 @@ function assertInOrder(
   if (order === undefined || order.length === 0) return;
   const positions = items.map(positionsIn(order, mergeKey));
   if (positions.every((position, at) => position >= 0 && position >= (positions[at - 1] ?? 0))) return;
-  throw badPatch(
-    `The order in patch list:\n${jsonText(items)}\n doesn't match $setElementOrder list:\n${jsonText(order)}\n`,
+  throw apiError(
+    '',
+    `The order in patch list:\n${goText(items)}\n doesn't match $setElementOrder list:\n${goText(order)}\n`,
   );
 }
 
@@ -202,11 +209,23 @@ function ordered(
 }
 
 function removeFromList(result: JsonObject, name: string, values: unknown): void {
-  if (!Array.isArray(values)) throw badPatch('invalid patch format of primitive list');
+  if (!Array.isArray(values)) throw statusErrors.badRequest('invalid patch format of primitive list');
   const list = result[name];
   if (!Array.isArray(list)) return;
   const inValues = positionsIn(values, undefined);
   result[name] = list.filter((item) => inValues(item) < 0);
+}
+
+const hasDirective = (value: unknown) => isObject(value) && value.$patch !== undefined;
+
+/** A field that the target lacks is not merged: items may repeat a key, and objects with `$patch` vanish. */
+function asNewValue(value: unknown): unknown {
+  if (Array.isArray(value)) return value.filter((item) => !hasDirective(item)).map(asNewValue);
+  if (!isObject(value)) return value;
+  const kept = Object.entries(value).filter(
+    ([key, item]) => !/^(\$|__proto__$)/.test(key) && item !== null && !hasDirective(item),
+  );
+  return Object.fromEntries(kept.map(([key, item]) => [key, asNewValue(item)]));
 }
 
 function withoutDirectives(value: JsonObject): JsonObject {

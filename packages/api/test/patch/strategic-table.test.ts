@@ -381,13 +381,13 @@ const rows: readonly Row[] = [
   {
     name: 'a key that retainKeys does not name',
     kind: 'deployments',
-    target: {},
+    target: { spec: { strategy: {} } },
     patch: { spec: { strategy: { $retainKeys: ['type'], rollingUpdate: {} } } },
     refused: /invalid patch format of retainKeys/,
   },
   {
     name: 'an unknown directive',
-    target: {},
+    target: { metadata: { labels: {} } },
     patch: { metadata: { labels: { $patch: 'append' } } },
     refused: /unknown patch type: append/,
   },

@@ -4,7 +4,7 @@ import { refusal } from '../support.js';
 
 const onPod = (spec: object, patch: object) =>
   strategicMergePatch(podKind.schema, { spec }, { spec: patch }).spec;
-const refused = (patch: unknown, target: object = {}) =>
+const refused = (patch: unknown, target: object = { metadata: { labels: {} }, spec: { containers: [] } }) =>
   refusal(() => strategicMergePatch(podKind.schema, target, patch));
 const named = (...names: string[]) => names.map((name) => ({ name }));
 
@@ -98,13 +98,8 @@ t.test('$patch: replace replaces an object or a whole list', async (t) => {
   });
 });
 
-t.test('$patch: merge has no effect, because merging is the default', async (t) => {
-  t.same(
-    onPod({ securityContext: { runAsUser: 1 } }, { securityContext: { $patch: 'merge', runAsGroup: 2 } }),
-    {
-      securityContext: { runAsUser: 1, runAsGroup: 2 },
-    },
-  );
+t.test('$patch: merge is refused, although merging is the default', async (t) => {
+  t.match(refused({ spec: { $patch: 'merge' } }), /^500 unknown patch type: merge/);
 });
 
 t.test('an unknown $patch is refused at any place', async (t) => {
@@ -145,11 +140,11 @@ t.test('a patch that does not fit its own $setElementOrder is refused', async (t
   const order = { '$setElementOrder/containers': named('a', 'b') };
   t.match(
     refused({ spec: { ...order, containers: named('x') } }, target),
-    /^400 .*The order in patch list:\n.*"x".*\n doesn't match \$setElementOrder list:/,
+    /^500 The order in patch list:\n.*name:x.*\n doesn't match \$setElementOrder list:/,
   );
   t.match(
     refused({ spec: { ...order, containers: named('b', 'a') } }, target),
-    /^400 .*The order in patch list/,
+    /^500 The order in patch list/,
   );
 });
 
@@ -200,7 +195,7 @@ t.test('for an invalid value, the error names the problem', async (t) => {
   const target = { spec: { containers: named('a') } };
   for (const [spec, wanted] of rows) {
     const text = refused({ spec }, target);
-    t.match(text, /^400 error decoding patch: |^500 .* declared merge key/, JSON.stringify(spec));
+    t.match(text, /^400 |^500 .* declared merge key/, JSON.stringify(spec));
     t.match(text, wanted);
   }
 });
@@ -247,4 +242,10 @@ t.test('long lists take linear time', async (t) => {
   const { user, system } = process.cpuUsage(before);
   t.same(patched, { spec: { containers: [{ name: 'c', env: env('y').reverse() }] } });
   t.ok(user + system < 2_000_000, `${user + system} µs`);
+});
+
+t.test('a field that the target lacks is not merged', async (t) => {
+  const ports = [{ containerPort: 53 }, { containerPort: 53, protocol: 'UDP' }];
+  const patch = { ports, livenessProbe: { $patch: 'delete' } };
+  t.strictSame(strategicMergePatch('io.k8s.api.core.v1.Container', {}, patch), { ports });
 });

@@ -3,6 +3,7 @@ import {
   type CustomResourceDefinition,
   deepEqual,
   definitionKind,
+  equalityText,
   groupVersionOf,
   groupVersions,
   jsonText,
@@ -366,7 +367,7 @@ function sameStatus(a: CustomResourceDefinition['status'], b: CustomResourceDefi
       [...(status?.conditions ?? [])]
         .map(({ type, status: is, reason, message }) => [type, is, reason, message])
         .sort(),
-      Object.entries(status?.acceptedNames ?? {}).sort(([key], [other]) => (key < other ? -1 : 1)),
+      equalityText(status?.acceptedNames ?? {}),
     ]);
   return essence(a) === essence(b);
 }

@@ -23,30 +23,29 @@ export function decideNames(
   const wanted = definition.spec?.names ?? { kind: '', plural: '' };
   const group = definition.spec?.group;
   const rivals = others.filter(
-    (rival) =>
-      rival.spec?.group === group &&
-      rival.metadata.name !== definition.metadata.name &&
-      goesBefore(rival, definition),
+    (rival) => rival.spec?.group === group && rival.metadata.name !== definition.metadata.name,
   );
-  const taken = takenNames(rivals);
-  const before = definition.status?.acceptedNames;
-  const conflicts: { readonly reason: string; readonly name: string }[] = [];
-  const free = (name: string, names: ReadonlySet<string>, reason: string) => {
-    if (!names.has(name)) return true;
-    conflicts.push({ reason, name });
-    return false;
+  const taken = takenNames(definition, rivals);
+  const conflicts: { readonly reason: string; readonly message: string }[] = [];
+  const free = (names: string | readonly string[], used: ReadonlySet<string>, reason: string) => {
+    const texts = [names]
+      .flat()
+      .filter((name) => used.has(name))
+      .map((name) => `"${name}" is already in use`);
+    if (texts.length > 0)
+      conflicts.push({ reason, message: texts.length > 1 ? `[${texts.join(', ')}]` : texts.join('') });
+    return texts.length === 0;
   };
-  const accepted: Names = { plural: before?.plural ?? '', kind: before?.kind ?? '' };
+  const accepted: Names = { plural: '', kind: '', ...definition.status?.acceptedNames };
   if (free(wanted.plural, taken.resources, 'PluralConflict')) accepted.plural = wanted.plural;
   const singular = wanted.singular ?? wanted.kind.toLowerCase();
   if (free(singular, taken.resources, 'SingularConflict')) accepted.singular = singular;
-  const shortNames = wanted.shortNames ?? [];
-  if (shortNames.every((name) => free(name, taken.resources, 'ShortNamesConflict')) && shortNames.length > 0)
-    accepted.shortNames = shortNames;
+  if (free(wanted.shortNames ?? [], taken.resources, 'ShortNamesConflict'))
+    accepted.shortNames = wanted.shortNames;
   if (free(wanted.kind, taken.kinds, 'KindConflict')) accepted.kind = wanted.kind;
   const listKind = wanted.listKind ?? `${wanted.kind}List`;
   if (free(listKind, taken.kinds, 'ListKindConflict')) accepted.listKind = listKind;
-  if ((wanted.categories ?? []).length > 0) accepted.categories = wanted.categories ?? [];
+  accepted.categories = wanted.categories;
   const last = conflicts.at(-1);
   const named: Condition =
     last === undefined
@@ -54,8 +53,7 @@ export function decideNames(
       : {
           type: 'NamesAccepted',
           status: 'False',
-          reason: last.reason,
-          message: `${JSON.stringify(last.name)} is already in use`,
+          ...last,
         };
   const changes = isTrue(definition, 'Established')
     ? [named]
@@ -97,15 +95,19 @@ function goesBefore(definition: CustomResourceDefinition, other: CustomResourceD
   return age(definition) < age(other);
 }
 
-function takenNames(rivals: readonly CustomResourceDefinition[]) {
-  const resources = new Set<string>();
-  const kinds = new Set<string>();
-  for (const { status, spec } of rivals) {
-    const names = (status?.acceptedNames?.plural ?? '') === '' ? spec?.names : status?.acceptedNames;
-    if (names === undefined) continue;
-    for (const name of [names.plural, names.singular ?? '', ...(names.shortNames ?? [])]) resources.add(name);
-    for (const name of [names.kind, names.listKind ?? '']) kinds.add(name);
-  }
-  for (const names of [resources, kinds]) names.delete('');
-  return { resources, kinds };
+/** Rivals hold their accepted names. One that is undecided and comes first holds those that it wants. */
+function takenNames(definition: CustomResourceDefinition, rivals: readonly CustomResourceDefinition[]) {
+  const taken = (listed: (names: Names) => (string | undefined)[]) => {
+    const own = listed(definition.status?.acceptedNames);
+    const held = rivals.flatMap((rival) => {
+      const accepted = listed(rival.status?.acceptedNames);
+      if (!goesBefore(rival, definition)) return accepted.filter((name) => !own.includes(name));
+      return rival.status?.conditions?.length ? accepted : listed(rival.spec.names);
+    });
+    return new Set(held.flatMap((name) => name || []));
+  };
+  return {
+    resources: taken((names) => [names?.plural, names?.singular, ...(names?.shortNames ?? [])]),
+    kinds: taken((names) => [names?.kind, names?.listKind]),
+  };
 }

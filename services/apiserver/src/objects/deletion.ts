@@ -4,6 +4,12 @@ import type { RequestScope } from '../request/scope.js';
 import type { Strategy } from './strategy.js';
 
 const policyFinalizers = { Orphan: 'orphan', Foreground: 'foregroundDeletion', Background: undefined };
+/** These kinds get no finalizer for a policy. The garbage collector would never remove that of an Event. */
+const ignoresPolicy = new Set([
+  'v1 Event',
+  'events.k8s.io/v1 Event',
+  'apiextensions.k8s.io/v1 CustomResourceDefinition',
+]);
 
 /** During a grace period, a deletion that does not shorten it has no effect, and skips admission. */
 export function isAlreadyEnding({ metadata }: KubeObject, { gracePeriodSeconds }: DeleteOptions): boolean {
@@ -24,9 +30,9 @@ export function planDeletion(
   // Namespaces and definitions are only marked, and have no grace period.
   if (held)
     Object.assign(metadata, { generation: old.metadata.generation, deletionGracePeriodSeconds: undefined });
-  // The garbage collector ignores Events, so nobody would remove the finalizer of a policy.
-  const isEvent = old.kind === 'Event' && ['v1', 'events.k8s.io/v1'].includes(old.apiVersion);
-  const policy = isEvent ? 'Background' : options.propagationPolicy;
+  const policy = ignoresPolicy.has(`${old.apiVersion} ${old.kind}`)
+    ? 'Background'
+    : options.propagationPolicy;
   const finalizers = finalizersFor(metadata.finalizers ?? [], policy, strategy);
   if (finalizers.length > 0) metadata.finalizers = finalizers;
   else delete metadata.finalizers;

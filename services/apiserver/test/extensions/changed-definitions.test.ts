@@ -80,6 +80,19 @@ t.test('a definition changes under stored objects', async (t) => {
     t.equal((await set('b')).code, 409);
   });
 
+  await t.test('an older definition cannot take the name of a younger one', async (t) => {
+    const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+    const own = `${definitions}/crontabs.stable.example.com`;
+    await call('POST', definitions, { body: definition({ plural: 'others', kind: 'Other' }) });
+    await eventually(
+      'served',
+      async () => (await call('GET', collection.replace('crontabs', 'others'))).code === 200,
+    );
+    await call('PATCH', own, { headers: merge, body: { spec: { names: { singular: 'other' } } } });
+    await eventually('refused', async () => (await call('GET', own)).text.includes('SingularConflict'));
+    t.equal((await call('GET', own)).at('status.acceptedNames.singular'), 'crontab');
+  });
+
   await t.test('formats, defaults and embedded objects are checked', async (t) => {
     t.match((await define({ a: { ...text, format: 'colour' } })).headers.warning, 'unrecognized format');
     const refused = await define({

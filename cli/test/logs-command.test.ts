@@ -35,6 +35,7 @@ t.test('times are ages, times of day in UTC, or full timestamps', async (t) => {
   t.equal(since('11:59:01.5'), '2026-01-31T11:59:01.500Z');
   t.equal(since('23:00'), '2026-01-30T23:00:00.000Z');
   t.equal(since('2026-01-31T10:00:00+02:00'), '2026-01-31T08:00:00.000Z');
+  t.equal(filterOf({ target: 'web' }, nowMs, 'shop').namespace, 'shop');
   t.equal(since('1d'), '2026-01-30T12:00:00.000Z');
   t.equal(since('1w1d12h'), since('2026-01-23'));
   t.equal(since('9:05'), since('2026-01-31 09:05'));

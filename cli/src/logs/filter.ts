@@ -22,7 +22,7 @@ const dayMs = 86_400_000;
 const controllers = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'ReplicationController'];
 
 /** Throws UsageError. `traceId` may be the beginning of an id. */
-export function filterOf(selection: Selection, nowMs: number): LogFilter {
+export function filterOf(selection: Selection, nowMs: number, contextNamespace = 'default'): LogFilter {
   const { since, until, grep, trace } = selection;
   const sinceMs = since === undefined ? undefined : timeOf('--since', since, nowMs);
   const untilMs = until === undefined ? undefined : endOf(until, sinceMs, nowMs);
@@ -30,10 +30,13 @@ export function filterOf(selection: Selection, nowMs: number): LogFilter {
     throw new UsageError(`--until ${until} is before --since ${since}`, 2);
   if (trace !== undefined && !/^[0-9a-f]{8,32}$/i.test(trace))
     throw new UsageError(`--trace needs 8 to 32 hexadecimal digits of a trace's id, not '${trace}'`, 2);
-  return { ...sourcesOf(selection), sinceMs, untilMs, grep, traceId: trace?.toLowerCase() };
+  return { ...sourcesOf(selection, contextNamespace), sinceMs, untilMs, grep, traceId: trace?.toLowerCase() };
 }
 
-function sourcesOf({ target, namespace, allNamespaces, container, selector }: Selection): LogFilter {
+function sourcesOf(
+  { target, namespace, allNamespaces, container, selector }: Selection,
+  contextNamespace: string,
+): LogFilter {
   const pods = { of: 'pods', namespace, container, selector } as const;
   const asksForPods = [namespace, allNamespaces, container, selector].some((value) => value !== undefined);
   if (target === undefined) return asksForPods ? pods : {};
@@ -47,7 +50,10 @@ function sourcesOf({ target, namespace, allNamespaces, container, selector }: Se
   const { word, name } = parseObjectName(target.includes('/') ? target : `pod/${target}`);
   const kind = findResourceByName(word)?.kind;
   if (kind === 'Node') return { ...pods, node: name };
-  const inNamespace = { ...pods, namespace: allNamespaces === true ? undefined : (namespace ?? 'default') };
+  const inNamespace = {
+    ...pods,
+    namespace: allNamespaces === true ? undefined : (namespace ?? contextNamespace),
+  };
   if (kind === 'Pod') return { ...inNamespace, pod: name };
   if (kind === 'CronJob')
     throw new UsageError(`the pods of ${target} belong to its Jobs: name one as job/NAME, or use -l`, 2);

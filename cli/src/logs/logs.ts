@@ -6,6 +6,7 @@ import { UsageError } from '@kubelab/terminal';
 import { withHistory } from '../cluster/history-client.js';
 import { clusterOf } from '../cluster/running-cluster.js';
 import type { CommandHost } from '../command-line/command-host.js';
+import { chosenNamespace } from '../command-line/namespace-option.js';
 import { filterOf, type Selection } from './filter.js';
 import { explainNoLines } from './no-lines.js';
 import { type AskLogs, newPages, storedPages } from './pages.js';
@@ -22,7 +23,8 @@ const traceIdLength = 32;
 
 /** Prints the lines that history-0 has stored. Without a handler, Ctrl-C ends the process quietly. */
 export async function logs(host: CommandHost, dataDirectory: string, options: LogsOptions): Promise<void> {
-  const filter = filterOf(options, host.world.clock.nowMs());
+  const namespace = await chosenNamespace(host, dataDirectory, options.namespace);
+  const filter = filterOf(options, host.world.clock.nowMs(), namespace);
   const { cluster } = await clusterOf(host, dataDirectory);
   const names = components(cluster).map(({ name }) => name);
   await withHistory(host, dataDirectory, (history) =>

@@ -12,7 +12,7 @@ export function addLogs(program: Command, host: ActionHost, data: () => string):
       '[target]',
       'pod/NAME, a controller (deployment/NAME, job/NAME), node/NAME for its pods, or a component (scheduler-0, kubelet); without it, everything',
     )
-    .option('-n, --namespace <name>', "only pods of this namespace; for a target, the default is 'default'")
+    .option('-n, --namespace <name>', "only pods of this namespace; for a target, the default is kubectl's")
     .addOption(new Option('-A, --all-namespaces', 'pods of all namespaces').conflicts('namespace'))
     .option('-c, --container <name>', 'only this container')
     .option('-l, --selector <labels>', 'only pods with these labels: app=web,tier!=cache')

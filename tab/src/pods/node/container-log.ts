@@ -20,7 +20,9 @@ export class ContainerLog implements SimulatedLog {
   write(stream: Stream, written: string): void {
     const texts = (this.#unfinished[stream] + written)
       .split('\n')
-      .map((text) => text.slice(0, lineLengthMax));
+      .map((text) =>
+        text.length <= lineLengthMax ? text : `${text.slice(0, lineLengthMax).replace(/\p{Cs}$/u, '')} [cut]`,
+      );
     this.#unfinished[stream] = texts.pop() ?? '';
     for (const text of texts) this.lines.push({ timeMs: this.#clock.nowMs(), stream, text });
     this.dropped += this.lines.splice(0, this.lines.length - linesMax).length;

@@ -12,7 +12,7 @@ const other = testCluster({ port: 29_643, nodes: 1 });
 const kubectl = cluster.kubectl();
 const patience = { timeoutMs: patienceMs };
 const timeout = 300_000;
-const lean = ['--without', 'dashboard,chaos'];
+const lean = ['--without', 'dashboard,chaos,dns'];
 const fileOf = (name: string) => join(cluster.dataDirectory, name);
 const backup = fileOf('lab.tar');
 const snapshot = fileOf('snapshot.db');
@@ -178,9 +178,10 @@ t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { tim
   await cluster.down();
 });
 
-t.test('a new cluster with other addresses and fewer nodes runs the workloads', { timeout }, async (t) => {
+t.test('a new cluster with other addresses and fewer parts runs the workloads', { timeout }, async (t) => {
   await other.kubelab('restore', backup, '--yes');
-  await other.up(...lean);
+  writeFileSync(fileOf('small.yaml'), '{members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1}');
+  await other.up('--config', fileOf('small.yaml'), '--without', 'dashboard,chaos,dns,history');
   const kubectl = other.kubectl();
   await Promise.all([untilPods(kubectl, 3), untilReady(other, 'notes')]);
   t.equal(await kubectl('get', 'nodes', '-o', 'name'), 'node/node-1\n');

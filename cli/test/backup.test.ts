@@ -121,6 +121,7 @@ t.test('a volume in any state is saved or named', async (t) => {
     ...phases.map((phase) => local(phase, phase)),
     local('unused', 'Bound'),
     local('foreign', 'Available', { hostPath: { path: '/srv' } }),
+    { ...local('spare', 'Available'), metadata: { name: 'spare' } },
     local('joined', 'Bound', { nodeAffinity: onNode('laptop') }),
     local('disk', 'Bound', { csi: { driver: 'disk.csi.kubelab.dev', volumeHandle: 'lost' } }),
   ];
@@ -146,7 +147,7 @@ t.test('a volume in any state is saved or named', async (t) => {
       saver.gaps.all().map((gap) => /(\w+):/.exec(gap)?.[1]),
       ['Bound', 'foreign', 'joined', 'disk', 'deleted'],
     );
-    t.match(saver.notes.all(), [/unused: it has no folder/]);
+    t.match(saver.notes.all(), [/unused: it has no folder/, /spare: its data is outside/]);
   }
 });
 

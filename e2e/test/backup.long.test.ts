@@ -156,12 +156,13 @@ t.test('a retained volume is saved, and only force deletes it with its node', { 
   await kubectl('delete', 'pod/notes', 'pod/early', 'pvc/notes', '--now');
   await kubectl('patch', 'pv', volume, '-p', '{"spec":{"claimRef":null}}');
   const foreign = `apiVersion: v1\nkind: PersistentVolume\nmetadata: {name: foreign}
-spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: ${fileOf('foreign')}}}`;
+spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namespace: a, name: b},
+  hostPath: {path: ${fileOf('foreign')}}}`;
   await kubectl.result(['apply', '-f', '-'], foreign);
   t.match(await cluster.kubelabResult('backup', '--volumes', fileOf('second.tar')), {
     code: 1,
     stdout: /and 2 volumes/,
-    stderr: /the volume foreign: its data is outside/,
+    stderr: /the claim a\/b: its data is outside/,
   });
   t.match((await cluster.kubelabResult('remove', node)).stderr, volume);
   await cluster.kubelab('remove', node, '--force');

@@ -1,4 +1,4 @@
-import type { PersistentVolume } from '@kubelab/api';
+import { isLocallyProvisioned, type PersistentVolume } from '@kubelab/api';
 import { isRecord } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import type { Message } from '@kubelab/wire';
@@ -53,7 +53,12 @@ export class VolumeSaver {
     const { nodes, answeringNodes, isFolderShared, read } = this.#source;
     const [path, home, title] = [archivePathOf(volume), nodeOf(volume), titleOf(volume)];
     const gaps = isBeingDeleted(volume) ? this.notes : this.gaps;
-    if (path === undefined) return gaps.add(`${title}: its data is outside of the cluster's folders`);
+    // A static volume without a claim has no data of the cluster.
+    const isSpare = volume.spec?.claimRef === undefined && !isLocallyProvisioned(volume);
+    if (path === undefined)
+      return (isSpare ? this.notes : gaps).add(
+        `${title}: its data is outside of the cluster's folders; copy it yourself`,
+      );
     // Two PersistentVolumes may name one disk.
     if (this.saved.has(path)) return;
     const isElsewhere = home !== undefined && !nodes.includes(home);

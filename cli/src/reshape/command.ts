@@ -43,7 +43,7 @@ export const addReshape: AddCommands = (program, host, data, withCode) => {
     .argument('<component>', 'node-3, etcd-raft-3, apiserver-2, scheduler-1, controller-manager-1')
     .option(
       '--force',
-      'for a node: although pods or local volumes are lost, or a disruption budget objects',
+      'for a node: although pods are lost or a disruption budget objects; deletes its local volumes',
       false,
     )
     .option('--no-wait', 'return when the change has begun')

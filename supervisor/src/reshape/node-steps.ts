@@ -36,9 +36,20 @@ async function podsOn(client: Client, node: string): Promise<Pod[]> {
 
 async function volumesOn(client: Client, node: string): Promise<PersistentVolume[]> {
   const { items } = await client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list();
-  return items
-    .filter(isLocallyProvisioned)
-    .filter(({ spec }) => JSON.stringify(spec?.nodeAffinity ?? '').includes(JSON.stringify(node)));
+  return items.filter(isLocallyProvisioned).filter((volume) => isOnlyOn(volume, node));
+}
+
+function isOnlyOn({ spec }: PersistentVolume, node: string): boolean {
+  const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  return (
+    terms.length > 0 &&
+    terms.every(({ matchExpressions = [] }) =>
+      matchExpressions.some(
+        ({ key, operator, values }) =>
+          key === 'kubernetes.io/hostname' && operator === 'In' && values?.join() === node,
+      ),
+    )
+  );
 }
 
 /** Returns what would be lost with the node, as a reason to refuse its removal. */
@@ -63,7 +74,7 @@ export function refuseNodeRemoval(parts: StepParts): Promise<string | undefined>
       ...(claims.length === 0 ? [] : [`the local volumes of claims (${listed(claims)})`]),
     ];
     if (losses.length === 0) return undefined;
-    return `${name} has ${losses.join(', and ')}; 'kubelab remove ${name} --force' removes it nevertheless`;
+    return `${name} has ${losses.join(', and ')}; 'kubelab remove ${name} --force' removes it nevertheless${claims.length === 0 ? '' : ', and deletes their data'}`;
   });
 }
 
@@ -98,7 +109,8 @@ export function drain(parts: StepParts): Step {
         : evict(client, pod);
     const running = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const refusal = (await Promise.all(running.map(end))).find((text) => text !== undefined);
-    if (refusal !== undefined) return `${refusal} 'kubelab remove ${name} --force' does not wait`;
+    if (refusal !== undefined)
+      return `${refusal} 'kubelab remove ${name} --force' does not wait, and deletes its local volumes`;
     // Waits until pods have terminated, not until they are gone, which finalizers can delay. Does not wait if
     // the kubelet is down, because no pod would be reported as terminated.
     const ending = pods.filter((pod) => !hasEnded(pod));
@@ -141,12 +153,15 @@ export function deleteNode(parts: StepParts): Step {
 export function eraseNode(parts: StepParts): Step {
   const { name, machinery } = parts;
   const run = async () => {
-    const volumes = parts.isForced() ? await withApi(parts, (client) => volumesOn(client, name)) : [];
+    const volumes = parts.deletesVolumes() ? await withApi(parts, (client) => volumesOn(client, name)) : [];
     await machinery.erase(
       name,
       volumes.map(({ metadata }) => metadata.name),
     );
     return undefined;
   };
-  return { text: `delete the data of ${name}`, run };
+  return {
+    text: `delete the data of ${name}${parts.deletesVolumes() ? ', and its local volumes' : ''}`,
+    run,
+  };
 }

@@ -25,7 +25,7 @@ export class Reshaper implements Reshaping {
   /** The last change of each name since this start. There are at most 80 names. */
   readonly #progress = new Map<string, ChangeProgress>();
   readonly #working = new Set<string>();
-  readonly #forced = new Set<string>();
+  readonly #forced = new Map<string, { readonly deletesVolumes: boolean }>();
   readonly #writes = new Turns();
   /** Serializes membership steps, so that nothing changes between a step's quorum check and its change. */
   readonly #memberSteps = new Turns();
@@ -49,8 +49,10 @@ export class Reshaper implements Reshaping {
       if (refusal !== undefined) throw new Error(refusal);
       return await this.#writes.take(async () => {
         const { cluster, names } = begin(this.#cluster, change);
+        // `add` forces the removal of a node that cannot start. Volumes under its name are older, and stay.
+        const deletesVolumes = this.#phaseOf(name) !== 'joining';
         await this.#store(cluster);
-        if (change.action === 'remove' && change.force) this.#forced.add(change.name);
+        if (change.action === 'remove' && change.force) this.#forced.set(change.name, { deletesVolumes });
         this.#workOnPhases();
         return names;
       });
@@ -103,7 +105,8 @@ export class Reshaper implements Reshaping {
   #partsOf(name: string): StepParts {
     const { context, tls, machinery } = this.#options;
     const isForced = () => this.#forced.has(name);
-    return { name, context, tls, machinery, isForced, cluster: () => this.#cluster };
+    const deletesVolumes = () => this.#forced.get(name)?.deletesVolumes === true;
+    return { name, context, tls, machinery, isForced, deletesVolumes, cluster: () => this.#cluster };
   }
 
   #workOnPhases(): void {

@@ -19,4 +19,6 @@ export interface StepParts {
   /** Returns the present shape. */
   cluster(): ClusterOptions;
   isForced(): boolean;
+  /** Whether the user has agreed to lose the node's local volumes. */
+  deletesVolumes(): boolean;
 }

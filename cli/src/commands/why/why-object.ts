@@ -92,7 +92,7 @@ export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string
     const [symptom = '', ...causes] = links.map((link) => `${nameOf(link)} ${link.text}`);
     const rest = [
       ...(failures && at === 0
-        ? [`  failed connections: ${failures.count}, the last at ${timeText(failures.toMs)}`]
+        ? [`  failed connections: at least ${failures.count}, the last counted at ${timeText(failures.toMs)}`]
         : []),
       ...causes.map((cause) => `  because ${cause}`),
       ...changes.flatMap((change) =>

@@ -11,6 +11,7 @@ const steadyMs = 10_000;
 const startMs = 30_000;
 /** A ConfigMap or Secret is suspected if it changed at most this long before the container began to fail. */
 const settingsMs = 300_000;
+const backOffMsMax = 300_000;
 const program = 'image$|command|args|env|workingDir|volumeMounts|securityContext|lifecycle';
 
 export interface ContainerCase {
@@ -137,7 +138,7 @@ function toleratedMs({
 }
 
 /** Suspects recent updates of the ConfigMaps and Secrets that the container reads. */
-function settingsOf({ pod, source, container }: ContainerCase): Suspect[] {
+function settingsOf({ pod, source, container, status }: ContainerCase): Suspect[] {
   const { env = [], envFrom = [], volumeMounts = [] } = container;
   const volumes = (pod.spec?.volumes ?? []).filter(({ name }) =>
     volumeMounts.some((mount) => mount.name === name),
@@ -147,7 +148,10 @@ function settingsOf({ pod, source, container }: ContainerCase): Suspect[] {
     ...envFrom.map(({ configMapRef, secretRef }) => [configMapRef?.name, secretRef?.name]),
     ...volumes.map(({ configMap, secret }) => [configMap?.name, secret?.secretName]),
   ];
-  const sinceMs = timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) - settingsMs;
+  // Each restart can make the pod ready for a moment, so a crash loop is older than the condition.
+  const failingMs =
+    timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
+  const sinceMs = Math.max(failingMs, timeOf(pod.metadata.creationTimestamp)) - settingsMs;
   return ['ConfigMap', 'Secret'].flatMap((kind, at) =>
     [...new Set(pairs.flatMap((pair) => pair[at] ?? []))].map(
       (name): Suspect => ({

@@ -81,8 +81,10 @@ async function diagnoseRefusal(
     // Events outlast their reason. Only some kinds have a condition that shows whether it still holds.
     const isOver = owner.kind.startsWith('Replica')
       ? condition === undefined
-      : own.some(({ metadata }) => timeOf(metadata.creationTimestamp) > timeOf(warning?.lastTimestamp));
-    const message = isOver ? undefined : (warning ?? condition)?.message?.replace(/^Error creating: /, '');
+      : pods.some(({ metadata }) => timeOf(metadata.creationTimestamp) >= timeOf(warning?.lastTimestamp));
+    const message = isOver
+      ? undefined
+      : (warning ?? condition)?.message?.replace(/^.{0,40}Error creating: /, '');
     if (message === undefined) continue;
     const changes = await blameRefusal(evidence, message, refOf(await sourceOf(evidence, owner)));
     return finding(changes ? 'broken' : 'waiting', refOf(owner), `${cannotCreatePods}: ${message}`, changes);

@@ -61,8 +61,8 @@ function ofWorkload(
   const isOverdue =
     state === 'waiting' && nowMs - doubtedMs > patienceMs && changes.some(({ isInferred }) => !isInferred);
   if (state !== 'broken' && !isOverdue) return undefined;
-  if (links.some(({ text }) => text.startsWith(cannotCreatePods))) return [cannotCreatePods, doubtedMs];
+  if (links.some(({ text }) => text.startsWith(cannotCreatePods))) return [cannotCreatePods, nowMs];
   if (target.kind === 'Job') return undefined;
-  if (isRollingOut) return ['is stuck in its rollout', doubtedMs];
-  return changes.length > 0 ? ['lacks ready pods', doubtedMs] : undefined;
+  if (isRollingOut) return ['is stuck in its rollout', nowMs];
+  return changes.length > 0 ? ['lacks ready pods', nowMs] : undefined;
 }

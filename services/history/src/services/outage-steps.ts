@@ -55,7 +55,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
     const step: Step = {
       kind: 'app.affected',
       subject: subjectOf(link),
-      text: `finds that ${sentence(link)}`,
+      text: `traces the failure to this: ${sentence(link)}`,
       timeMs,
       causes,
       inferred: true,

@@ -184,7 +184,10 @@ export class OutageWatch {
     const isFine =
       first.state === 'works' ||
       first.state === 'off' ||
-      (first.state === 'doubtful' && lostMs === undefined && traffic.failures === undefined);
+      (first.state === 'doubtful' &&
+        lostMs === undefined &&
+        traffic.failures === undefined &&
+        !told?.causes.includes(causeOf({ finding: first })));
     const verdict = outages.length > 0 ? outages.map(causeOf).join() : isFine ? 'fine' : 'undecided';
     if (doubt.verdict?.text !== verdict) doubt.verdict = { text: verdict, sinceMs: nowMs };
     const confirmedMs =
@@ -206,7 +209,13 @@ export class OutageWatch {
     const isExercise = (await evidence.list('Namespace')).some(
       ({ metadata }) => metadata.labels?.[exerciseLabel],
     );
-    for (const step of failingSteps(outage, isExercise)) this.#parts.telemetry.tracer.step(step);
+    // Symptoms of one change share a story, which needs the way to the cause only once.
+    const isKnown =
+      changes.length > 0 &&
+      [...this.#doubts.values()].some(({ told }) => told?.causes.includes(causeOf(outage)));
+    const finding = isKnown ? { ...outage.finding, links: [] } : outage.finding;
+    for (const step of failingSteps({ ...outage, finding }, isExercise))
+      this.#parts.telemetry.tracer.step(step);
     const edited = [...changes, ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet')].map(
       ({ kind, namespace, name }) => ({ kind, namespace, name }),
     );
@@ -239,6 +248,6 @@ export class OutageWatch {
   }
 }
 
-function causeOf({ finding }: Outage): string {
+function causeOf({ finding }: Pick<Outage, 'finding'>): string {
   return `cause ${finding.changes.at(-1)?.timeMs}`;
 }

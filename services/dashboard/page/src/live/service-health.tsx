@@ -20,7 +20,7 @@ export function ServiceHealth() {
   return length === 0 ? null : (
     <a class="health health-bad" href="#/" title={emptyServices.value.join(', ')}>
       <span class="dot" aria-hidden="true" />
-      {length === 1 ? '1 Service has' : `${length} Services have`} no pod
+      {length === 1 ? '1 Service' : `${length} Services`} down
     </a>
   );
 }

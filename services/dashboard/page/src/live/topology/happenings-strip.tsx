@@ -24,29 +24,31 @@ export function HappeningsStrip() {
   const isCalm =
     emptyServices.value.length === 0 && recent.incidents.every(({ state }) => state !== 'ongoing');
   return (
-    <section class="card happenings" aria-label="What happened">
+    <>
       <ServiceAlerts incidents={recent.incidents} />
-      {happenings.value.length === 0 && isCalm ? (
-        <p class="happenings-none">
-          <strong>Nothing has happened since you opened the page.</strong>{' '}
-          <span class="muted">
-            Kill the Raft leader: another member is elected, and no acknowledged write is lost.
-          </span>
-        </p>
-      ) : (
-        <ol aria-live="polite">
-          {happenings.value.map((happening) => (
-            <Line
-              key={`${happening.atMs} ${happening.name} ${happening.text}`}
-              happening={happening}
-              incident={incidentOf(happening, recent.incidents)}
-            />
-          ))}
-        </ol>
-      )}
-      <Stories {...recent} />
-      <KillButton />
-    </section>
+      <section class="card happenings" aria-label="What happened">
+        {happenings.value.length === 0 && isCalm ? (
+          <p class="happenings-none">
+            <strong>Nothing has happened since you opened the page.</strong>{' '}
+            <span class="muted">
+              Kill the Raft leader: another member is elected, and no acknowledged write is lost.
+            </span>
+          </p>
+        ) : (
+          <ol aria-live="polite">
+            {happenings.value.map((happening) => (
+              <Line
+                key={`${happening.atMs} ${happening.name} ${happening.text}`}
+                happening={happening}
+                incident={incidentOf(happening, recent.incidents)}
+              />
+            ))}
+          </ol>
+        )}
+        <Stories {...recent} />
+        <KillButton />
+      </section>
+    </>
   );
 }
 

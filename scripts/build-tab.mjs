@@ -32,6 +32,7 @@ const substitutes = {
   resolveId(id, _importer, { kind }) {
     // Loading takes real time, so a run cannot use such a module.
     if (kind === 'dynamic-import') return unloaded;
+    if (id === 're2js') return substituteOf(id);
     return isBuiltin(id) || replacedPackages.includes(id) ? standIn + id.replace('node:', '') : null;
   },
   load: {
@@ -73,6 +74,7 @@ const bundle = await rolldown({
   checks: { bundlerTimings: false },
   transform: {
     target: 'es2023',
+    define: { 'import.meta.url': 'self.location.href' },
     inject: {
       Buffer: [substituteOf('buffer'), 'Buffer'],
       ...Object.fromEntries(
@@ -89,12 +91,25 @@ const bundle = await rolldown({
 });
 const { output } = await bundle.write({
   file: join(folder, 'worker.js'),
+  // Only a classic worker has importScripts().
+  format: 'iife',
+  strict: true,
   codeSplitting: false,
   minify: !process.argv.includes('--readable'),
 });
 await bundle.close();
+const re2js = join(root, 'node_modules/re2js/build/index.js');
+const patterns = await rolldown({ input: re2js, platform: 'browser' });
+await patterns.write({
+  file: join(folder, 'patterns.js'),
+  format: 'iife',
+  name: 're2js',
+  strict: true,
+  minify: true,
+});
+await patterns.close();
 const modules = Object.entries(output[0].modules).filter(([, { renderedLength }]) => renderedLength > 0);
-writeFileSync(join(folder, licensesFile), licensesOf(modules.map(([id]) => id)));
+writeFileSync(join(folder, licensesFile), licensesOf([re2js, ...modules.map(([id]) => id)]));
 const descriptions = join(root, 'packages/api/dist/src/descriptions');
 const require = createRequire(join(descriptions, 'texts.js'));
 const textFiles = readdirSync(descriptions).flatMap((name) => (name.endsWith('.cjs') ? [`./${name}`] : []));

@@ -28,7 +28,7 @@ async function momentOfNode(): Promise<string> {
     'kubectl rollout status deployment web',
     'kubelab kill leader',
     'kubectl explain lease.spec',
-    'curl web',
+    'curl web | grep W.lcome',
     'kubectl logs deployment/web',
   ];
   for (const line of lines) {
@@ -65,9 +65,14 @@ t.test('Chromium', async (t) => {
   await page.getByRole('button', { name: 'Terminal', exact: true }).click();
   await page.getByText('kubectl logs deployment/web').first().waitFor();
   await page.evaluate('document.fonts.ready.then(() => true)');
-  // Only `kubectl explain` loads the texts.
+  const later = /(?<=\/)(texts|patterns)(?=-)/;
+  t.same(
+    site.requests.flatMap(({ url }) => later.exec(url)?.[0] ?? []),
+    ['texts', 'patterns'],
+    'only kubectl explain and grep load these',
+  );
   const bytes = site.requests
-    .filter(({ url }) => !url.includes('/texts-'))
+    .filter(({ url }) => !later.test(url))
     .reduce((sum, request) => sum + request.bytes, 0);
   t.ok(bytes <= firstViewBytesMax, `the first view loads ${bytes} bytes`);
 

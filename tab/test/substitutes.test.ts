@@ -1,9 +1,11 @@
 import * as nodeCrypto from 'node:crypto';
 import * as nodeZlib from 'node:zlib';
+import { compilePattern } from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
 import { Buffer as Substitute } from '../src/substitutes/buffer.js';
 import * as crypto from '../src/substitutes/crypto.js';
+import { isPlainlyValid } from '../src/substitutes/re2js.js';
 import * as zlib from '../src/substitutes/zlib.js';
 
 const samples = fc.sample(fc.tuple(fc.string({ unit: 'binary' }), fc.uint8Array(), fc.nat(12)), {
@@ -48,4 +50,12 @@ t.test('compressed data has the formats of Node.js', async (t) => {
   t.equal(nodeZlib.inflateRawSync(zlib.deflateRawSync(text)).toString(), text);
   t.equal(zlib.inflateRawSync(nodeZlib.deflateRawSync(text)).toString(), text);
   t.equal(zlib.inflateSync(zlib.deflateSync(text)).toString(), text);
+});
+
+t.test('RE2 accepts each pattern that is taken as valid without it', async (t) => {
+  const parts = ['', ...'a^$.|+*?()', '\\.', '[+-]', '[9-0]', '[a-c-e]', '(?='];
+  const extend = (patterns: string[]) => patterns.flatMap((start) => parts.map((part) => start + part));
+  const plain = extend(extend(parts)).filter(isPlainlyValid);
+  t.ok(plain.length > 500);
+  t.doesNotThrow(() => plain.map(compilePattern));
 });

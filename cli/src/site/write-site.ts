@@ -27,9 +27,11 @@ export async function writeSite(
   const files = await readSiteFiles(disk, host.root, own);
   const worker = await disk.readFile(join(bundle, 'worker.js'));
   const texts = await disk.readFile(join(bundle, 'texts.json'));
+  const patterns = await disk.readFile(join(bundle, 'patterns.js'));
   const build = createHash('sha256')
     .update(worker)
     .update(texts)
+    .update(patterns)
     .update(JSON.stringify(files))
     .digest('hex')
     .slice(0, 8);
@@ -37,6 +39,7 @@ export async function writeSite(
   const assets = new Map<string, string | Uint8Array>([
     [`worker-${build}.js`, worker],
     [`texts-${build}.json`, texts],
+    [`patterns-${build}.js`, patterns],
     [`site-${build}.json`, JSON.stringify(site)],
   ]);
   for (const name of await disk.list(join(page, 'assets')))

@@ -15,7 +15,7 @@ const transcript = new Transcript();
 
 /** Starts the cluster in a worker, and resolves when it is ready. `build` names the files of the site. */
 export function startTab(build: string): Promise<void> {
-  const worker = new Worker(`assets/worker-${build}.js`, { type: 'module' });
+  const worker = new Worker(`assets/worker-${build}.js`);
   const beginning = chooseBeginning();
   const begun = loadSite(build).then(
     (site) => worker.postMessage({ type: 'begin', site, beginning }),

@@ -1,0 +1,56 @@
+/** Globals of a Web Worker. The file `patterns-BUILD.js` defines `re2js`. */
+declare const location: { readonly href: string };
+declare function importScripts(url: string): void;
+declare const self: {
+  readonly re2js?: {
+    readonly RE2JS: { compile(source: string): Compiled };
+    readonly RE2JSSyntaxException: new () => Error;
+  };
+};
+
+interface Compiled {
+  matcher(text: string): unknown;
+  re2(): unknown;
+}
+
+/** Among patterns of only these parts, RE2 accepts all that JavaScript accepts. */
+const plainParts = /^(?:[\w^$.|+*?)-]|\((?!\?)|\\\.|\[[\w+-]+\]){1,100}$/;
+
+export class RE2JSSyntaxException extends Error {}
+
+/**
+ * Loads re2js, a twentieth of the first view, only when a text is matched or a pattern may be invalid. The
+ * start of a cluster does neither.
+ */
+export const RE2JS = {
+  compile(source: string): Compiled {
+    let compiled = isPlainlyValid(source) ? undefined : compile(source);
+    const needed = () => {
+      compiled ??= compile(source);
+      return compiled;
+    };
+    return { matcher: (text) => needed().matcher(text), re2: () => needed().re2() };
+  },
+};
+
+export function isPlainlyValid(source: string): boolean {
+  if (!plainParts.test(source)) return false;
+  try {
+    return new RegExp(source, 'u').unicode;
+  } catch (error) {
+    if (error instanceof SyntaxError) return false;
+    throw error;
+  }
+}
+
+function compile(source: string): Compiled {
+  // The import is synchronous, so no virtual time passes.
+  if (self.re2js === undefined) importScripts(location.href.replace(/worker(-\w+)\.js$/, 'patterns$1.js'));
+  const { re2js } = self;
+  if (re2js === undefined) throw new Error('the site lacks the code for regular expressions');
+  try {
+    return re2js.RE2JS.compile(source);
+  } catch (error) {
+    throw error instanceof re2js.RE2JSSyntaxException ? new RE2JSSyntaxException(error.message) : error;
+  }
+}

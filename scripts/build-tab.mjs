@@ -24,6 +24,8 @@ const unusedModules = [
   /apiserver\/dist\/src\/(transport\/(https|gzip)|streaming\/[\w-]+)\.adapter\.js$/,
   /(kube-proxy\/dist\/src\/proxy|dns\/dist\/src)\/.*\.adapter\.js$/,
   /apiserver\/dist\/src\/(protobuf\/(de|en)code|openapi\/gnostic)\.js$/,
+  /kube-proxy\/dist\/src\/nftables\/node-services\.js$/,
+  /history\/dist\/src\/logs\/export\/(encodings|records)\.js$/,
   /etcd-raft\/dist\/src\/bolt\/save-state\.js$/,
 ];
 

@@ -14,7 +14,7 @@ const harmlessAnnotations = [
 const privateKey = 'PRIVATE KEY-----';
 const endings =
   '(?:passw(?:or)?d|secret|token|credentials?|authorization|(?:api|access|private|secret)[_-]?key)';
-export const credentialName = new RegExp(`${endings}$`, 'i');
+const credentialName = new RegExp(`${endings}$`, 'i');
 /**
  * Finds a credential-like `name` in JSON, including JSON within a string, like last-applied-configuration.
  */

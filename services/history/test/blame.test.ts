@@ -52,8 +52,14 @@ t.test('an edit is blamed only if nothing has worked since, and no write is lost
   t.same(await blamed(...past, write(5, 'c', 0)), [], 'the last edit is lost');
 });
 
-t.test('passwords in URLs and flags are hidden', async (t) => {
-  t.same(await blamed(write(1, 'pg://ann:one@db'), write(2, '--password=two')), [
-    'spec.args: "pg://ann:(not kept)@db" -> "--password=(not kept)"',
-  ]);
+t.test('texts that may contain a password are hidden as a whole', async (t) => {
+  for (const text of [
+    'pg://ann:x@db',
+    '--password="x"',
+    'password: "x"',
+    '{"password":"x"}',
+    'password = x',
+    'SECRET_KEY=x',
+  ])
+    t.same(await blamed(write(1, 'a'), write(2, text)), ['spec.args: (not kept) -> (not kept)'], text);
 });

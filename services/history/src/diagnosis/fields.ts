@@ -1,6 +1,6 @@
 import { deepEqual, isObject } from '@kubelab/api';
 import type { Edit } from '@kubelab/history/changes';
-import { credentialName, hiddenValue } from '@kubelab/history/credentials';
+import { hiddenValue } from '@kubelab/history/credentials';
 import type { FieldChange } from './contract.js';
 
 const valueLengthMax = 120;
@@ -8,9 +8,14 @@ const bookkeeping = /^(status|kind|apiVersion|metadata\.(?!labels|deletionTimest
 /** Values that are only understood as a whole. */
 const whole =
   /(^spec\.(selector|podSelector|ingress|egress|taints)|\.(nodeSelector|tolerations|clientConfig\.service))$/;
-/** Passwords in URLs and flags. Stories are sent to others, so they hide more than the history does. */
-const inlineCredential =
-  /(:\/\/[^\s:/@]{0,100}:)[^\s@/]{1,200}(?=@)|((?:passw(?:or)?d|secret|token|api.?key)(?:=|: |","))[^\s",]+/gi;
+/** Fields with users' own text, unlike the names of other objects. */
+const freeText = /^(data|binaryData)\.|\.(args|command|value|path|url)$/;
+/**
+ * Stories are sent to others, so they hide more than the history does: a whole text that mentions a
+ * credential or has a URL with a user, or whose key does.
+ */
+const credential =
+  /pass|pwd|secret|token|credential|auth|bearer|(api|access|private|_).?key|:\/\/\S{1,300}@/i;
 
 /** Lists the fields that an edit has changed. Items of lists go by name: `spec.containers[web].image`. */
 export function changedFields({ change, before, after }: Edit): FieldChange[] {
@@ -27,7 +32,9 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
         visit(field === '' ? part.slice(1) : `${field}${part}`, a.get(part), b.get(part));
     } else if (!field.endsWith('].name')) {
       const isSecret =
-        change.kind === 'Secret' || (change.kind === 'ConfigMap' && credentialName.test(field));
+        change.kind === 'Secret' ||
+        (freeText.test(field) &&
+          credential.test(JSON.stringify([field.replace(/^.*ontainers\[[^\]]*/, ''), was, is])));
       const text = (value: unknown) =>
         value === undefined ? undefined : isSecret ? hiddenValue : valueText(value);
       found.push({ field, old: text(was), new: text(is) });
@@ -44,6 +51,6 @@ function partsOf(value: unknown = {}): Map<string, unknown> | undefined {
 }
 
 function valueText(value: unknown): string {
-  const text = JSON.stringify(value).replace(inlineCredential, `$1$2${hiddenValue}`);
+  const text = JSON.stringify(value);
   return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text;
 }

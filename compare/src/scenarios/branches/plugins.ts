@@ -108,6 +108,7 @@ export const pluginScenarios: readonly Scenario[] = [
     STRATEGIC v1/pods/old/resize {spec: {containers: [{name: c, resources: {requests: {cpu: 8}}}]}}
     MERGE v1/persistentvolumeclaims/old quiet {metadata: {labels: {a: b}}}
     DELETE v1/persistentvolumeclaims/old quiet
+    settle
     MERGE v1/persistentvolumeclaims/old quiet {metadata: {finalizers: null}}
     MERGE v1/limitranges/a quiet {spec: {limits: [{type: Container, max: {cpu: 1}, default: {memory: 1Gi},
       maxLimitRequestRatio: {cpu: 3}}]}}

@@ -11,6 +11,7 @@ import {
 import { KubectlError } from './contract.js';
 import { kindsCalled } from './discovery.js';
 import type { Found, Session } from './session.js';
+import { readTarget } from './targets.js';
 
 export const containerFlag = '-c, --container=NAME';
 export const streamFlags = ['-i, --stdin', '-t, --tty'];
@@ -46,7 +47,7 @@ export async function podsCalled(session: Session, word: string | undefined): Pr
   if (!name) throw new KubectlError('pod or type/name must be specified');
   const [kind = podKind] = await kindsCalled(session, type);
   const { client, namespace } = session;
-  const object = await client.for<Pod>(kind).get(namespace, name);
+  const object: Pod = await readTarget(session, { kind, namespace, name });
   if (kind === podKind) return [object];
   const selector = selectorOf(object);
   if (selector === undefined) throw new KubectlError(`${word} has no pods`);
@@ -91,11 +92,11 @@ export function podPath({ metadata }: Pod, subresource: string): string {
  */
 export async function connectTo(session: Session, pod: Pod, command: readonly string[]): Promise<number> {
   const { args, link } = session;
+  const query = new URLSearchParams({ container: containerOf(session, pod) });
   const stdin = args.has('stdin');
   const tty = stdin && args.has('tty') && link.inputIsTerminal;
   if (stdin && args.has('tty') && !tty)
     session.warn('Unable to use a TTY - input is not a terminal or the right kind of file');
-  const query = new URLSearchParams({ container: containerOf(session, pod) });
   for (const [name, isOpen] of Object.entries({ stdin, stdout: true, stderr: !tty, tty }))
     if (isOpen) query.set(name, 'true');
   for (const word of command) query.append('command', word);

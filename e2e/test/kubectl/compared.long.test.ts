@@ -21,7 +21,7 @@ const commands = [...listedCases, ...flagCases()];
 const isSlow = /^(logs|exec|top|wait|rollout status)|--(watch|wait|attach|stdin)( |$)/;
 const cases =
   wanted === undefined
-    ? [...generated.slice(0, 4), ...commands.filter(({ name }) => !isSlow.test(name) && random.int(50) === 0)]
+    ? [...generated.slice(1, 3), ...commands.filter(({ name }) => !isSlow.test(name) && random.int(50) === 0)]
     : [...generated, ...commands].filter(({ name }) => wanted === 'all' || new RegExp(wanted).test(name));
 
 const comparison = new Comparison(

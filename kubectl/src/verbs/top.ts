@@ -1,6 +1,6 @@
 import { isObject, type Node, nodeKind, quantityValue } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { aligned } from '../describe/layout.js';
+import { continuedTable } from '../printers.js';
 import type { Session, Verb } from '../session.js';
 import { reportNothing } from '../targets.js';
 
@@ -120,10 +120,6 @@ function print(session: Session, titles: readonly string[], rows: readonly Row[]
   if (key !== undefined && key !== 'cpu' && key !== 'memory')
     throw new KubectlError('--sort-by accepts only cpu or memory');
   const sorted = key === undefined ? rows : rows.toSorted((a, b) => b[key] - a[key]);
-  const all = [...(session.args.has('no-headers') ? [] : [titles]), ...sorted.map(({ cells }) => cells)];
-  for (const line of aligned(
-    all.map((cells) => cells.join('\t')),
-    3,
-  ))
-    session.print(line);
+  const cells = sorted.map((row) => [...row.cells]);
+  for (const line of continuedTable(session.args)([...titles], cells)) session.print(line);
 }

@@ -1,5 +1,6 @@
 import { isObject, parseFirstDocument } from '@kubelab/api';
 import { clusterPaths } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { DiskError, parseUserFile, UserFileError } from '@kubelab/world';
 import type { CommandHost } from '../command-line/command-host.js';
 
@@ -15,6 +16,8 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
     } catch (error) {
       // kubelab does not need the file, and kubectl reports what is wrong with it.
       if (error instanceof DiskError || error instanceof UserFileError) return undefined;
+      // The container of `./kubelab` does not see the user's home.
+      if (error instanceof UsageError) return undefined;
       throw error;
     }
   };

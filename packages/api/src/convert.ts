@@ -41,7 +41,7 @@ function customFromStored(kind: KindInfo, custom: CustomKind, object: KubeObject
   return seen;
 }
 
-export function removedVersionError(apiVersion: string): ApiError {
+function removedVersionError(apiVersion: string): ApiError {
   return apiError('', `request to convert CR from an invalid group/version: ${apiVersion}`);
 }
 

@@ -1,6 +1,6 @@
 export { builtInOf } from './built-in/index.js';
 export * from './contract.js';
-export { fromStored, removedVersionError, toStored } from './convert.js';
+export { fromStored, toStored } from './convert.js';
 export { type Decoded, decodeAs, decodeObject } from './decode.js';
 export { applyDefaults, qosClass } from './defaults.js';
 export { fieldDescription, typeDescription } from './descriptions/index.js';

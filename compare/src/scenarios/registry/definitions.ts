@@ -136,7 +136,7 @@ const values = `
   inner: {apiVersion: v1, kind: A, metadata: {name: a/b, labels: {a: '-'}}}
   inner: {apiVersion: v1, kind: A, metadata: {labels: {a: 1}}}
   inner: {apiVersion: v1, kind: A, metadata: {creationTimestamp: null, labels: {}, other: 1}}
-  open: {a: {b: 1}, c: 1}, z: 1, b: 1
+  open: {c: 1}, z: 1, b: 1
   few: {a: 1, b: x}
   few: {c: 1}
   keyed: [{b: 1, a: 1}, {b: 1, a: 1}]

@@ -35,7 +35,7 @@ function pruneValue(
   } else if (isObject(value)) pruneObject(schema, value, path, isResource, dropped, keeps);
 }
 
-/** `keeps` preserves unknown fields, but not below the fields that the schema describes. */
+/** `keeps` preserves unknown fields, but not below the properties that the schema describes. */
 function pruneObject(
   schema: Schema,
   object: JsonObject,
@@ -44,7 +44,7 @@ function pruneObject(
   dropped: string[],
   keeps: boolean,
 ): void {
-  const additional = additionalOf(schema) ?? (schema.additionalProperties === undefined ? undefined : {});
+  const additional = additionalOf(schema);
   for (const [name, value] of Object.entries(object)) {
     const here = path === '' ? name : `${path}.${name}`;
     if (isResource && ofEveryResource.has(name)) {
@@ -53,8 +53,9 @@ function pruneObject(
       continue;
     }
     const inner = propertyOf(schema, name) ?? additional;
-    if (inner !== undefined) pruneValue(inner, value, here, isEmbedded(inner), dropped);
-    else if (!keeps) {
+    if (inner !== undefined)
+      pruneValue(inner, value, here, isEmbedded(inner), dropped, inner === additional && keeps);
+    else if (!keeps && schema.additionalProperties === undefined) {
       delete object[name];
       dropped.push(here);
     }

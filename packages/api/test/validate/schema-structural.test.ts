@@ -230,8 +230,8 @@ const prunings: readonly (readonly [
   [
     object({ a: { type: 'object', additionalProperties: true } }),
     { a: { b: { c: 1 } } },
-    { a: { b: {} } },
-    ['a.b.c'],
+    { a: { b: { c: 1 } } },
+    [],
   ],
   [
     object({ a: embedded }),

@@ -11,7 +11,6 @@ import {
   type KubeObject,
   labelErrors,
   prune,
-  removedVersionError,
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import { decodeReview } from '../webhook/decode.js';
@@ -56,7 +55,7 @@ export function webhookConverter(
     const sent = objects.map((object) => {
       const copy = deepClone(object);
       const schema = schemas.get(copy.apiVersion);
-      if (schema === undefined) throw removedVersionError(copy.apiVersion);
+      if (schema === undefined) return copy; // The webhook may still know a removed version.
       prune(schema, copy, true);
       applySchemaDefaults(schema, copy);
       return copy;

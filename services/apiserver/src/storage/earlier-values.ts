@@ -36,3 +36,14 @@ function withAtomicItems(set: JsonObject, isBuiltIn: boolean): JsonObject {
   }
   return set;
 }
+
+/** A custom object that was pruned by its storage version has a space before its final line feed. */
+export const prunedMark = ' ';
+
+/**
+ * Whether a custom object was stored by an earlier release. Those kept the fields of other versions and
+ * skipped the writes of a migration, so such a value is read by the schema of the requested version alone.
+ */
+export function isUnprunedValue({ custom }: KindInfo, value: Uint8Array): boolean {
+  return custom !== undefined && custom.convert === undefined && value.at(-2) !== prunedMark.charCodeAt(0);
+}

@@ -13,6 +13,7 @@ import type { World } from '@kubelab/world';
 import type { RequestScope } from '../request/scope.js';
 import type { ChangeJournal } from './change-journal.js';
 import { convertToStored, convertValues } from './converted.js';
+import { isUnprunedValue } from './earlier-values.js';
 import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, textOf } from './keys.js';
 import { Pace } from './pace.js';
 import { rangePage } from './range-page.js';
@@ -345,6 +346,13 @@ export class Storage {
     return revision;
   }
 
+  /** An object of an earlier release keeps the fields that its storage version lacks. */
+  async #isUnpruned(kind: KindInfo, { apiVersion, metadata }: KubeObject): Promise<boolean> {
+    if (kind.custom?.convert !== undefined || apiVersion === kind.custom?.storedApiVersion) return false;
+    const key = objectKey(kind, metadata.namespace ?? '', metadata.name);
+    return (await guarded(this.store.range({ key }))).kvs.some(({ value }) => isUnprunedValue(kind, value));
+  }
+
   async #put(
     kind: KindInfo,
     object: KubeObject,
@@ -352,9 +360,11 @@ export class Storage {
     options: WriteOptions,
   ): Promise<KubeObject> {
     const expected = before === undefined ? 0 : revisionOf(before);
-    const stored = kind.custom === undefined ? object : await convertToStored(kind, object);
+    const isKept =
+      kind.custom !== undefined && before !== undefined && (await this.#isUnpruned(kind, before));
+    const stored = kind.custom === undefined || isKept ? object : await convertToStored(kind, object);
     const keyText = objectKeyText(kind, object.metadata.namespace ?? '', object.metadata.name);
-    const written = new WrittenValue(storedText(kind, stored));
+    const written = new WrittenValue(storedText(kind, stored, !isKept));
     const [key, value] = [Buffer.from(keyText), written.bytes];
     if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.own.add(keyText, written);
     const { revision, timeMs } = await this.#execute(

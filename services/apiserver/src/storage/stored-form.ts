@@ -1,6 +1,7 @@
 import { deepEqual, type KindInfo, type KubeObject, parseExact } from '@kubelab/api';
 import type { KeyValue } from '@kubelab/store';
 import { convertToStored, convertValues } from './converted.js';
+import { isUnprunedValue } from './earlier-values.js';
 import { bytesOf, textOf } from './keys.js';
 import { isCurrentValue } from './stored-json.js';
 import { decodeStored, encodeStored, storedText } from './stored-object.js';
@@ -22,7 +23,7 @@ export async function isStoredAs(
 ): Promise<boolean> {
   // Kubernetes stores a new claim without its phase, so the first update is always a write.
   if (kind.custom === undefined) return version > 1 || !isCurrentValue(value);
-  const text = storedText(kind, await convertToStored(kind, object));
+  const text = storedText(kind, isUnprunedValue(kind, value) ? object : await convertToStored(kind, object));
   return deepEqual(parseExact(text), parseExact(textOf(value)));
 }
 

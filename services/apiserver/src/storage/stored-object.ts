@@ -2,6 +2,7 @@ import {
   deepClone,
   findKind,
   fromStored,
+  groupVersionOf,
   isKubeObject,
   type JsonObject,
   jsonText,
@@ -14,7 +15,7 @@ import {
   withoutNulls,
 } from '@kubelab/api';
 import type { ConvertedValue } from './converted.js';
-import { upgradeObject } from './earlier-values.js';
+import { isUnprunedValue, prunedMark, upgradeObject } from './earlier-values.js';
 import { bytesOf, textOf } from './keys.js';
 import type { Pace } from './pace.js';
 import { isCurrentValue, jsonOfValue } from './stored-json.js';
@@ -125,6 +126,7 @@ export function decodeStored(kind: KindInfo, kv: ConvertedValue): KubeObject {
     return { ...converted, metadata: { ...converted.metadata, resourceVersion: String(modRevision) } };
   const value = parsedObject(kind, kv.key, kv.value);
   value.metadata.resourceVersion = String(kv.modRevision);
+  if (isUnprunedValue(kind, kv.value)) value.apiVersion = groupVersionOf(kind);
   const object = fromStored(kind, withoutNulls(storedKind(kind), value));
   if (!isCurrentValue(kv.value)) upgradeObject(kind, object);
   else if (kind.storedAs !== undefined) normalizeObject(kind, object);
@@ -192,11 +194,11 @@ export function encodeStored(kind: KindInfo, object: KubeObject): Uint8Array {
 }
 
 /** Returns the value for the store: JSON without the resourceVersion, and a line feed. */
-export function storedText(kind: KindInfo, object: KubeObject): string {
+export function storedText(kind: KindInfo, object: KubeObject, isPruned = true): string {
   const stored = toStored(kind, object);
   if (kind.storedAs !== undefined) normalizeObject(storedKind(kind), stored);
   const value: JsonObject = servedForm(storedKind(kind), stored);
   const { metadata } = stored;
   if (metadata.resourceVersion !== undefined) value.metadata = { ...metadata, resourceVersion: undefined };
-  return `${jsonText(value)}\n`;
+  return `${jsonText(value)}${kind.custom !== undefined && isPruned ? prunedMark : ''}\n`;
 }

@@ -49,6 +49,36 @@ t.test('a definition changes under stored objects', async (t) => {
     t.strictSame((await call('GET', `${collection}/forms`)).at('spec'), { b: 'new' });
   });
 
+  await t.test('objects of an earlier release stay readable and whole', async (t) => {
+    const names = { plural: 'olds', kind: 'CronTab' };
+    const version = (name: string, properties: object) => ({
+      name,
+      served: true,
+      storage: name === 'v1',
+      schema: { openAPIV3Schema: { type: 'object', properties } },
+    });
+    const body = definition(names, [version('v1', { a: text }), version('v2', { a: text, b: text })], 'a.io');
+    await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
+    const olds = '/apis/a.io/v2/namespaces/default/olds';
+    await eventually('served', async () => (await call('GET', olds)).code === 200);
+    for (const name of ['v1', 'v1alpha1']) {
+      const object = {
+        apiVersion: `a.io/${name}`,
+        kind: 'CronTab',
+        metadata: { name, namespace: 'default' },
+        b: 'kept',
+        c: '',
+      };
+      const [key, value] = [
+        Buffer.from(`/registry/a.io/olds/default/${name}`),
+        Buffer.from(`${JSON.stringify(object)}\n`),
+      ];
+      await server.store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
+      await call('PATCH', `${olds}/${name}`, { headers: merge, body: { a: 'new' } });
+      t.match((await call('GET', `${olds}/${name}`)).json, { a: 'new', b: 'kept' });
+    }
+  });
+
   await t.test('unchanged values may break new rules', async (t) => {
     await define({ tags: list });
     await create('rules', { tags: ['a', 'a'] });

@@ -98,9 +98,7 @@ const victims: readonly Victim[] = [
 
 /** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
 const bystanders = [/^active /, /^(dns|chaos|history|dashboard)-/];
-const together = isBrief
-  ? [/^(node|kube-proxy)-/, /^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/]
-  : bystanders;
+const together = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : bystanders;
 const groups: readonly (readonly Victim[])[] = [
   ...victims.filter(({ target }) => !together.some((kinds) => kinds.test(target))).map((victim) => [victim]),
   ...together.map((kinds) => victims.filter(({ target }) => kinds.test(target))),

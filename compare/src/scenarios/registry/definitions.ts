@@ -176,7 +176,8 @@ export const definitionScenarios: readonly Scenario[] = [
     DELETE ${definition}?uid=a
     DELETE /api/v1/namespaces/$NS?uid=a
     DELETE ${definitions}/others.$NS.io?propagationPolicy=Foreground
-    condition customresourcedefinitions/things.$NS.io NamesAccepted
+    gone customresourcedefinitions/others.$NS.io
+    settle
     GET ${definition}`,
   ),
   scripted(

@@ -45,7 +45,7 @@ await t.test('the stories of a dead node and a paused leader agree with the clie
   t.match(incidents, [
     {
       effect: {
-        noticed: /^Service web had no pod for 1\d\.\d s, and 1\d\d connections failed; the API kept/,
+        noticed: /^Service web had no pod for 1\d\.\d s, and at least 1\d\d connections failed; the API kept/,
       },
     },
     { effect: { failure: /the leader of the store/, noticed: /stalled for .*; no Service was affected\.$/ } },

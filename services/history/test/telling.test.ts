@@ -203,3 +203,36 @@ t.test('a leader that steps down does not blame a member that ends a second late
   ]);
   t.match(incidents, [{ stepCount: 2 }, { startMs: at(2), stepCount: 1 }]);
 });
+
+t.test('a member that has rejoined counts for the majority before history-0 reaches it', async (t) => {
+  const losesMajority = (seconds: number, kind: StepKind) =>
+    told([
+      step(0, 'etcd-raft-0', 'component.silent'),
+      step(seconds, 'etcd-raft-0', kind, { subject: 'term/7' }),
+      step(23, 'etcd-raft-2', 'component.ended'),
+      step(23.5, 'etcd-raft-0', 'component.answering'),
+      ...stall(23, 24),
+    ]).some(({ steps }) => steps.some((other) => other.kind === 'raft.majorityLost'));
+  t.notOk(losesMajority(20, 'raft.followed'));
+  t.notOk(losesMajority(20, 'raft.elected'));
+  t.ok(losesMajority(20, 'raft.preCampaign'), 'a member that is cut off asks for votes too');
+  t.ok(losesMajority(0.5, 'raft.followed'), 'the silence may have begun after this step');
+});
+
+t.test('connections that may be uncounted are told neither as none nor as a complete count', async (t) => {
+  const noticed = (seconds: number, isEmpty: boolean) => {
+    const about = { subject: 'service/default/web', title: 'web fails' };
+    const endpoints = [
+      { timeMs: at(0), ready: 0 },
+      { timeMs: at(seconds), ready: 1 },
+    ];
+    const connections = [{ fromMs: at(0.1), toMs: at(0.1), succeeded: 0, failed: 1 }];
+    return told(
+      [step(0, 'history-0', 'app.failing', about), step(seconds, 'history-0', 'app.recovered', about)],
+      isEmpty ? [{ service: 'default/web', endpoints, connections }] : [],
+    )[0]?.effect?.noticed;
+  };
+  t.match(noticed(120, false), /^No failed connection was counted;/);
+  t.match(noticed(120, true), /^Service web had no pod for 2 min.*, so no connection could succeed;/);
+  t.match(noticed(1, true), /, and at least 1 connection failed;/);
+});

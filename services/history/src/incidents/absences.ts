@@ -2,10 +2,14 @@ import type { StepRecord } from '@kubelab/telemetry';
 import { instanceNamed } from '@kubelab/topology';
 import type { Span } from './spans.js';
 
+/** A silence may be dated this much too early, so a step within this time does not end it. */
+const datingMs = 2_500;
+
 /** A period in which a component did not serve. */
 export interface Absence extends Span {
   readonly name: string;
   readonly first: StepRecord;
+  /** Absent while it lasts, and if only the member's part in Raft shows that it is back. */
   readonly last?: StepRecord | undefined;
 }
 
@@ -23,7 +27,7 @@ export function absencesIn(records: readonly StepRecord[]): Absence[] {
   const open = new Map<string, { readonly first: StepRecord; hasEnded: boolean }>();
   for (const record of records) {
     const { kind, timeMs } = record;
-    const name = kind === 'api.served' ? record.instance : nameOf(record.subject);
+    const name = kind === 'api.served' || kind.startsWith('raft.') ? record.instance : nameOf(record.subject);
     const known = open.get(name);
     if (isEnd(record) || kind === 'component.silent') {
       open.set(name, { first: known?.first ?? record, hasEnded: isEnd(record) || known?.hasEnded === true });
@@ -36,11 +40,18 @@ export function absencesIn(records: readonly StepRecord[]): Absence[] {
       (known.hasEnded
         ? kind === 'api.served' && record.subject.endsWith('/writes')
         : kind === 'component.answering');
-    if (!isBack) continue;
-    absences.push({ name, first: known.first, last: record, fromMs: known.first.timeMs, toMs: timeMs });
+    if (!isBack && (known.hasEnded || !showsRejoining(record, known.first))) continue;
+    const last = isBack ? record : undefined;
+    absences.push({ name, first: known.first, last, fromMs: known.first.timeMs, toMs: timeMs });
     open.delete(name);
   }
   for (const [name, { first }] of open)
     absences.push({ name, first, fromMs: first.timeMs, toMs: Number.POSITIVE_INFINITY });
   return absences.sort((a, b) => a.fromMs - b.fromMs);
+}
+
+/** After a partition, a member may work with the others for seconds before history-0 connects to it again. */
+function showsRejoining({ kind, timeMs }: StepRecord, silence: StepRecord): boolean {
+  const isInTouch = kind === 'raft.followed' || kind === 'raft.elected';
+  return isInTouch && timeMs > (silence.untilMs ?? silence.timeMs + datingMs);
 }

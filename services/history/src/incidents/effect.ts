@@ -118,7 +118,7 @@ function servicesClause(story: Story, services: readonly ServiceLoss[], nowMs: n
     const name = `Service ${service.replace(/^default\//, '')}`;
     // The kernel may refuse connections before a kube-proxy can count them.
     const isPartial = lengthOf(failing, nowMs) + relapseMs < 0.9 * lengthOf(noPod, nowMs);
-    const connections = `${entries.length > 0 ? 'at least ' : ''}${counted(failed, 'connection')}`;
+    const connections = `${entries.length > 0 || noPod.length > 0 ? 'at least ' : ''}${counted(failed, 'connection')}`;
     if (noPod.length > 0)
       return `${name} had no pod for ${duration(noPod, nowMs)}${failed === 0 || isPartial ? ', so no connection could succeed' : `, and ${connections} failed`}`;
     const within =

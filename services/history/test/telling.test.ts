@@ -9,6 +9,8 @@ const components = [
   'apiserver-0',
   'apiserver-1',
   'endpoint-0',
+  'scheduler-0',
+  'scheduler-1',
   'node-1',
   'kube-proxy-1',
   'node-2',
@@ -235,4 +237,58 @@ t.test('connections that may be uncounted are told neither as none nor as a comp
   t.match(noticed(120, false), /^No failed connection was counted;/);
   t.match(noticed(120, true), /^Service web had no pod for 2 min.*, so no connection could succeed;/);
   t.match(noticed(1, true), /, and at least 1 connection failed;/);
+});
+
+t.test('a leader that is cut off steps down in its own story', async (t) => {
+  const incidents = told([
+    step(0, 'etcd-raft-0', 'component.silent'),
+    step(1, 'etcd-raft-1', 'component.ended'),
+    step(2, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
+  ]);
+  t.match(incidents, [{ stepCount: 2 }, { stepCount: 1 }]);
+});
+
+t.test('missing a leader that has stepped down is no new incident', async (t) => {
+  const incidents = told([
+    step(0, 'etcd-raft-0', 'component.ended'),
+    step(2, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
+    step(9, 'etcd-raft-2', 'raft.followed', { subject: 'term/6' }),
+    step(10, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-1')),
+  ]);
+  t.equal(incidents.length, 1);
+});
+
+t.test('a node that is back before its taint resolves its story', async (t) => {
+  const about = { subject: 'node/node-1', ...suspects('node-1') };
+  const incidents = told([
+    step(0, 'node-1', 'component.ended'),
+    step(5, 'controller-manager-0', 'node.lost', about),
+    step(9, 'controller-manager-0', 'node.notReady', about),
+    step(10, 'node-1', 'component.ready'),
+  ]);
+  t.match(incidents, [{ state: 'resolved' }]);
+});
+
+t.test('a pod that is bound does not wait for a node, but a new one of its name may', async (t) => {
+  const open = (...kinds: StepKind[]) =>
+    told([
+      step(0, 'node-1', 'component.ended'),
+      ...kinds.map((kind, index) =>
+        step(index + 1, 'scheduler-0', kind, { subject: 'pod/default/web-0', ...suspects('node-1') }),
+      ),
+    ])[0]?.open.join();
+  t.equal(open('pod.bound', 'pod.ready', 'pod.unschedulable'), 'node-1 is down');
+  t.match(open('pod.bound', 'pod.created', 'pod.unschedulable'), 'fits on no node');
+});
+
+t.test('a silence just after a quick failover does not move its recovery', async (t) => {
+  const subject = 'lease/kube-scheduler';
+  const incidents = told([
+    step(0, 'scheduler-0', 'component.ended'),
+    step(0.05, 'scheduler-1', 'lease.holderLost', { subject, causes: [failureOf('scheduler-0')] }),
+    step(0.1, 'scheduler-1', 'lease.acquired', { subject }),
+    step(0.3, 'etcd-raft-0', 'component.silent'),
+    ...stall(0.3, 2),
+  ]);
+  t.match(incidents, [{ recoveredMs: at(0.1) }, { recoveredMs: at(2) }]);
 });

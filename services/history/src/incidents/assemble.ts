@@ -131,6 +131,7 @@ class Assembly {
   /** The stories in which a problem has begun, by its key. */
   readonly #waiting = new Map<string, Set<Story>>();
   readonly #byGroup = new Map<string, Story>();
+  readonly #boundPods = new Set<string>();
   readonly #startedMs = new Map<string, number>();
   /**
    * The keys of the problems of removed components. They are never opened, because they could never be
@@ -146,6 +147,10 @@ class Assembly {
   /** A step belongs to one story, which its effects follow. Others mention it if it ends a problem there. */
   take(step: LinkedStep): void {
     const { record } = step;
+    if (record.kind === 'pod.created') this.#boundPods.delete(record.subject);
+    if (record.kind === 'pod.bound') this.#boundPods.add(record.subject);
+    // A scheduler that was paused fails to bind a pod that its successor has bound.
+    if (record.kind === 'pod.unschedulable' && this.#boundPods.has(record.subject)) return;
     if (record.kind === 'component.started') {
       this.#startedMs.set(record.instance, step.timeMs);
       // A new component that reuses the name of a removed one is not part of that one's story.
@@ -155,7 +160,7 @@ class Assembly {
     const moot = removedBy(record).flatMap(problemsOf);
     for (const key of moot) this.#moot.add(key);
     const outages = this.#outages.take(record);
-    const ended = [...problemsEndedBy(record), ...outages.ended, ...moot];
+    const ended = [...problemsEndedBy(record), ...this.#endedByReturn(record), ...outages.ended, ...moot];
     const homes = this.#homesOf(step, ended);
     const relieved = new Map(this.#end(ended));
     // Without a cause, a step that ends a problem continues the story of that problem.
@@ -169,6 +174,12 @@ class Assembly {
       const adopted = this.#adoptCauses(story, step, links).filter((link) => !links.includes(link));
       this.#add(story, step, [...links, ...adopted], { ended, outages: outages.begun });
     }
+  }
+
+  /** If a lost node is back before it is tainted, no controller may report that it is Ready again. */
+  #endedByReturn({ kind, instance }: StepRecord): string[] {
+    const untainted = `evictions ${instance}`;
+    return kind === 'component.ready' && this.#waiting.has(untainted) ? [untainted, `node/${instance}`] : [];
   }
 
   #add(
@@ -240,6 +251,8 @@ class Assembly {
     if (leaderless !== undefined && !ofCauses.has(leaderless[0])) ofCauses.set(...leaderless);
     const keys =
       isElection || (kind.startsWith('raft.') && kind !== 'raft.majorityBack') ? [] : [subject, ...ended];
+    // A leader that is cut off steps down for that reason, whatever has happened to the others since.
+    if (kind === 'raft.steppedDown') keys.push(`silent ${instance}`);
     const concerned = [...ofCauses].filter(([story]) => keys.some((key) => story.since(key) !== undefined));
     const home =
       newest(concerned) ?? newest([...ofCauses]) ?? this.#explained(step) ?? this.#storyForRoot(step);
@@ -253,6 +266,9 @@ class Assembly {
     if (isEnd(record)) return this.#waitingFor([subject]);
     if (kind === 'component.silent')
       return this.#waitingFor([subject, `silent ${nameOf(subject)}`, `paused ${nameOf(subject)}`]);
+    // A member that was paused may have followed the old messages of a leader that has stepped down.
+    if (kind === 'raft.leaderLost' && causes.length === 0)
+      return this.#waitingFor((record.causes ?? []).map((leader) => `leader ${nameOf(leader.subject)}`));
     const linked = (story: Story | undefined, cause = story?.first): [Story, Link[]] | undefined =>
       story && cause && [story, [{ step: cause, inferred: true }]];
     if (kind === 'app.failing') {
@@ -312,8 +328,13 @@ class Assembly {
     const ofGroup = this.#byGroup.get(group);
     const isRecent =
       ofGroup !== undefined && timeMs - ofGroup.lastMs < (shortage === undefined ? groupMs : shortageGroupMs);
+    // A silence is found seconds later, and must not move a recovery that has been told by then.
+    const isLate = record.kind === 'component.silent' && machineNameOf(record.instance) === undefined;
     const together = () =>
-      this.stories.slice(-10).findLast(({ roots }) => roots.some((root) => cameTogether(root, step)));
+      this.stories
+        .slice(-10)
+        .filter((story) => !isLate || story.troubledUntilMs >= timeMs)
+        .findLast(({ roots }) => roots.some((root) => cameTogether(root, step)));
     const known = isRecent ? ofGroup : (this.#storyOfLatentCause(step) ?? together());
     const story = known ?? new Story(stall ?? step);
     if (known === undefined) this.stories.push(story);

@@ -18,7 +18,7 @@ if (!Object.hasOwn(environments, suite)) fail(usage, 2);
 prepare();
 const file = `e2e/dist/${suite}/${suite}.test.js`;
 const limitSeconds = 2400;
-const env = { ...testEnvironment(), ...(await environments[suite]()) };
+const env = { ...testEnvironment(), ...environments[suite]() };
 if (suite === 'swarm') {
   // Bypasses runTests, whose SIGKILL would keep isolate.sh from cleaning up.
   must('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', file], {
@@ -43,16 +43,12 @@ function prepareContainers() {
   return { BASE_IMAGE: image };
 }
 
-async function prepareSwarm() {
+function prepareSwarm() {
   if (process.getuid?.() !== 0) fail('only root can start Docker engines: run this with sudo');
   if (process.env.KUBELAB_IMAGE !== undefined) return {};
   const { BASE_IMAGE = process.env.BASE_IMAGE } = prepareContainers();
   const image = 'kubelab/e2e-swarm';
-  // With the same files as in the suite `containers`, Docker's cache has all layers.
-  const { windowsCheckout } = await import('../e2e/dist/containers/windows-checkout.js');
-  const copy = process.env.KUBELAB_BRIEF === '1' ? await windowsCheckout() : undefined;
-  must('docker', ['build', '--build-arg', `BASE_IMAGE=${BASE_IMAGE}`, '--tag', image, copy?.path ?? '.']);
-  copy?.remove();
+  must('docker', ['build', '--build-arg', `BASE_IMAGE=${BASE_IMAGE}`, '--tag', image, '.']);
   return { KUBELAB_IMAGE: image };
 }
 

@@ -27,7 +27,10 @@ t.test('no service depends on a component, so starting a service starts no other
   t.ok(services['etcd-raft-4'] && services['node-3']);
   const needed = Object.values(services).flatMap((service) => Object.keys(Object(service).depends_on ?? {}));
   t.ok(needed.includes('set-up'));
-  t.same(needed.filter((name) => instanceNamed(name) || name === 'supervisor'), []);
+  t.same(
+    needed.filter((name) => instanceNamed(name) || name === 'supervisor'),
+    [],
+  );
 });
 
 t.test('compose-file leaves kinds out, and takes the components from a file', async (t) => {

@@ -12,7 +12,9 @@ const cases = Object.entries(outageCases).filter(
 );
 
 async function incidentsIn(namespace: string) {
-  const all: { id: number; title: string; state: string }[] = JSON.parse(await sh('kubelab incidents -o json'));
+  const all: { id: number; title: string; state: string }[] = JSON.parse(
+    await sh('kubelab incidents -o json'),
+  );
   return all.filter(({ title }) => title.includes(` ${namespace}/`));
 }
 

@@ -71,7 +71,13 @@ export async function startServer(
   more: Partial<
     Pick<
       ApiserverConfig,
-      'audit' | 'callWebhook' | 'compactionIntervalMs' | 'serviceCidr' | 'nodePorts' | 'telemetry' | 'unroutedCidrs'
+      | 'audit'
+      | 'callWebhook'
+      | 'compactionIntervalMs'
+      | 'serviceCidr'
+      | 'nodePorts'
+      | 'telemetry'
+      | 'unroutedCidrs'
     >
   > = {},
 ): Promise<TestServer> {
@@ -180,7 +186,10 @@ export async function readyServer(
   name?: string,
   tokens?: TokenConfig,
   more: Partial<
-    Pick<ApiserverConfig, 'callWebhook' | 'compactionIntervalMs' | 'serviceCidr' | 'nodePorts' | 'telemetry' | 'unroutedCidrs'>
+    Pick<
+      ApiserverConfig,
+      'callWebhook' | 'compactionIntervalMs' | 'serviceCidr' | 'nodePorts' | 'telemetry' | 'unroutedCidrs'
+    >
   > = {},
 ): Promise<TestServer> {
   const server = await startServer(store, name, tokens, more);

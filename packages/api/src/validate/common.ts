@@ -30,10 +30,6 @@ export function nameErrors(rule: NameRule, field: string, name: string | undefin
   return nameDetails(rule, name).map((detail) => fieldErrors.invalid(field, name, detail));
 }
 
-export function optionalNameErrors(rule: NameRule, field: string, name: string | undefined): FieldError[] {
-  return name === undefined || name === '' ? [] : nameErrors(rule, field, name);
-}
-
 export function labelErrors(
   labels: Readonly<Record<string, string>> | undefined,
   field: string,

@@ -97,9 +97,10 @@ export async function runCluster(place: Host, options: CheckedOptions): Promise<
     return stopped;
   };
   try {
+    const warn = (text: string) => place.writeLog(`kubelab: warning: ${text}\n`);
     const objects = [
-      ...(await readDefinitions(world.disk, options.crds)),
-      ...(await readManifests(world.disk, options.manifests)),
+      ...(await readDefinitions(world.disk, options.crds, warn)),
+      ...(await readManifests(world.disk, options.manifests, warn)),
     ];
     const credentials = await Credentials.create(world);
     const tokenKeys = place.adaptation?.tokenKeys ?? serviceAccountKeys(generateSigningKeyPem(), '');

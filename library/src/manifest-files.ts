@@ -8,29 +8,41 @@ export interface SourcedObject {
   readonly file: string | undefined;
 }
 
+/** Gets a message for each path that has no effect. */
+type Warn = (text: string) => void;
+
 const manifestName = /\.(ya?ml|json)$/i;
 
 /**
  * Reads the option `crds`: files, directories and objects. Only CustomResourceDefinitions are used, because
  * an operator's directory often has other files, such as a kustomization or a patch.
  */
-export function readDefinitions(disk: Disk, sources: readonly (string | object)[]): Promise<SourcedObject[]> {
-  return readSources(disk, 'crds', sources);
+export function readDefinitions(
+  disk: Disk,
+  sources: readonly (string | object)[],
+  warn: Warn,
+): Promise<SourcedObject[]> {
+  return readSources(disk, 'crds', sources, warn);
 }
 
 /** Reads the option `manifests`: all objects of the files and directories, in order. */
-export function readManifests(disk: Disk, sources: readonly (string | object)[]): Promise<SourcedObject[]> {
-  return readSources(disk, 'manifests', sources);
+export function readManifests(
+  disk: Disk,
+  sources: readonly (string | object)[],
+  warn: Warn,
+): Promise<SourcedObject[]> {
+  return readSources(disk, 'manifests', sources, warn);
 }
 
 async function readSources(
   disk: Disk,
   option: 'crds' | 'manifests',
   sources: readonly (string | object)[],
+  warn: Warn,
 ): Promise<SourcedObject[]> {
   const read: SourcedObject[] = [];
   for (const source of sources) {
-    if (typeof source === 'string') read.push(...(await readPath(disk, option, source)));
+    if (typeof source === 'string') read.push(...(await readPath(disk, option, source, warn)));
     else if (isKubeObject(source)) read.push({ object: source, file: undefined });
     else
       throw new ClusterOptionError(
@@ -40,7 +52,7 @@ async function readSources(
   return read;
 }
 
-async function readPath(disk: Disk, option: string, path: string): Promise<SourcedObject[]> {
+async function readPath(disk: Disk, option: string, path: string, warn: Warn): Promise<SourcedObject[]> {
   const read = async (place: string) => {
     const files = await filesOf(disk, place);
     return { files, objects: (await Promise.all(files.map((file) => readFile(disk, option, file)))).flat() };
@@ -50,12 +62,14 @@ async function readPath(disk: Disk, option: string, path: string): Promise<Sourc
     // kubebuilder's config/crd has only kustomize's files, and the definitions are in bases/.
     const usesBases = option === 'crds' && own.objects.length === 0 && (await disk.exists(`${path}/bases`));
     const { files, objects } = usesBases ? await read(`${path}/bases`) : own;
-    if (objects.length > 0) return objects;
-    throw new ClusterOptionError(
-      files.length === 0
-        ? `${option} names the folder '${path}', which has no .yaml, .yml or .json file`
-        : `${option} names '${path}', which has no ${option === 'crds' ? definitionKind.kind : 'object'}; subfolders are not read`,
-    );
+    if (own.files.length + files.length === 0)
+      throw new ClusterOptionError(
+        `${option} names the folder '${path}', which has no .yaml, .yml or .json file`,
+      );
+    const wanted = option === 'crds' ? definitionKind.kind : 'object';
+    if (objects.length === 0)
+      warn(`${option} names '${path}', which has no ${wanted}; subfolders are not read`);
+    return objects;
   } catch (error) {
     if (error instanceof UserFileError) throw new ClusterOptionError(`${option}: ${error.message}`);
     if (!(error instanceof DiskError)) throw error;

@@ -91,6 +91,13 @@ t.test('definitions and manifests exist when startCluster() resolves', async (t)
   t.notMatch(JSON.stringify(await read(cluster, { ...extra, name: 'settings' })), 'dropped');
 });
 
+t.test('a path without any effect is named, and the cluster starts', async (t) => {
+  const written = t.capture(process.stderr, 'write');
+  const cluster = await startCluster({ ...quiet, crds: [project(t)('manifests')] });
+  await cluster.stop();
+  t.match(written.args().join(), /crds names '.*manifests', which has no CustomResourceDefinition/);
+});
+
 t.test('if the API refuses an object, the error names it and its file, and the cluster stops', async (t) => {
   const at = project(t);
   const before = process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length;
@@ -111,7 +118,6 @@ t.test('for unusable sources, the error names them before anything starts', asyn
   writeFileSync(at('broken.yaml'), 'a: [b\n');
   const cases: [options: StartOptions, message: RegExp][] = [
     [{ crds: [at('absent')] }, /crds names '.*absent', which cannot be read/],
-    [{ crds: [at('manifests')] }, /crds names '.*manifests', which has no CustomResourceDefinition/],
     [{ manifests: [at('empty')] }, /manifests names the folder '.*empty', which has no \.yaml/],
     [{ manifests: [at('broken.yaml')] }, /manifests: .*broken\.yaml, line \d: /],
     [{ manifests: [{ kind: 'Pod' }] }, /without apiVersion, kind and metadata\.name: \{"kind":"Pod"\}/],

@@ -107,7 +107,9 @@ async function sitesOf(
   };
   // kubebuilder's operators serve no webhooks with this variable.
   const isOff = env.ENABLE_WEBHOOKS === 'false' || operator.includes('ENABLE_WEBHOOKS=false');
-  const objects = isOff ? undefined : await readWithWebhooks(world, paths);
+  const objects = isOff
+    ? undefined
+    : await readWithWebhooks(world, paths, (text) => terminal.progress(`warning: ${text}`));
   if (objects === undefined) {
     if (operator.some((word) => word.includes('{webhook-')))
       throw new UsageError(

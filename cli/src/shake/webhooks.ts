@@ -40,9 +40,13 @@ function ownWebhooks(object: KubeObject): object[] {
 }
 
 /** Returns the objects that a cluster begins with, or undefined if they have no webhook of the operator. */
-export async function readWithWebhooks({ disk }: World, paths: Paths): Promise<Objects | undefined> {
+export async function readWithWebhooks(
+  { disk }: World,
+  paths: Paths,
+  warn: (text: string) => void,
+): Promise<Objects | undefined> {
   const scaffold = await findScaffold(disk, paths);
-  const crds = (await readDefinitions(disk, paths.crds)).map(({ object }) => object);
+  const crds = (await readDefinitions(disk, paths.crds, warn)).map(({ object }) => object);
   for (const patch of scaffold.patches) {
     const spec = fieldAt(
       crds.find(({ metadata }) => metadata.name === patch.metadata.name),
@@ -52,7 +56,7 @@ export async function readWithWebhooks({ disk }: World, paths: Paths): Promise<O
     if (isObject(spec) && conversion !== undefined) Object.assign(spec, { conversion });
   }
   // Admission comes last, because the operator does not run while the other objects are applied.
-  const manifests = (await readManifests(disk, scaffold.manifests))
+  const manifests = (await readManifests(disk, scaffold.manifests, warn))
     .map(({ object }) => object)
     .sort((a, b) => Number(isAdmission(a)) - Number(isAdmission(b)));
   return [...crds, ...manifests].flatMap(ownWebhooks).length > 0 ? { crds, manifests } : undefined;

@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import { type Credentials, RegistryError } from './contract.js';
-import { folderNameOf, textOf, userFolder } from './hosts.js';
+import { folderNameOf, textOf, userFolder, type Warn } from './hosts.js';
 import { credentialsFor } from './keyring.js';
 import { isLoopback } from './proxy.js';
 import type { ImageReference } from './reference.js';
@@ -11,6 +11,7 @@ export interface RegistryFolders {
   readonly hostsFolders: readonly string[];
   /** Set in a container: the path that the first folder has on the user's machine. */
   readonly shownFolder?: string | undefined;
+  readonly warn?: Warn;
 }
 
 /**

@@ -18,6 +18,9 @@ export interface RegistryHost {
   readonly plainAllowed: boolean;
 }
 
+/** Gets each misspelled key. containerd ignores such a key, so it does not fail a pull. */
+export type Warn = (text: string) => void;
+
 /** The folder that error messages recommend. */
 export const userFolder = '~/.config/kubelab/certs.d';
 
@@ -40,12 +43,13 @@ export async function hostsOf(
   world: World,
   registry: string,
   folders: readonly string[],
+  warn?: Warn,
 ): Promise<readonly RegistryHost[]> {
   for (const folder of folders)
     for (const name of foldersOf(registry)) {
       const directory = `${folder}/${name}`;
       const text = await textOf(world, `${directory}/hosts.toml`);
-      if (text !== undefined) return parseHosts(world, { registry, directory, text });
+      if (text !== undefined) return parseHosts(world, { registry, directory, text, warn });
     }
   return [serverOf(registry)];
 }
@@ -83,6 +87,7 @@ interface HostsFile {
   readonly registry: string;
   readonly directory: string;
   readonly text: string;
+  readonly warn: Warn | undefined;
 }
 
 async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]> {
@@ -122,11 +127,7 @@ interface Table {
 }
 
 /** `start` is the table's position in the text. The parser gives no lines, so keys are searched. */
-function tableOf(
-  file: { readonly path: string; readonly text: string },
-  settings: object,
-  start: number,
-): Table {
+function tableOf(file: HostsFile & { readonly path: string }, settings: object, start: number): Table {
   const table: Table = {
     field: (name) => Reflect.get(settings, name),
     error: (name, problem) => {
@@ -137,7 +138,8 @@ function tableOf(
   };
   for (const name of Object.keys(settings).filter((key) => !keys.includes(key))) {
     const meant = keys.find((key) => isMisspelling(name, key));
-    if (meant !== undefined) throw table.error(name, `has no effect: the key is called ${meant}`);
+    if (meant !== undefined)
+      file.warn?.(table.error(name, `has no effect: the key is called ${meant}`).message);
   }
   return table;
 }

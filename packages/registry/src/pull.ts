@@ -49,11 +49,23 @@ export interface ArrivingImage {
 export function pullImage(options: PullOptions, reference: ImageReference): Promise<StoredImage> {
   const { world, store, http, signal } = options;
   return withPathsOfUser(options, reference, async () => {
-    const hosts = await hostsOf(world, reference.registry, options.hostsFolders);
+    const warnings: string[] = [];
+    const hosts = await hostsOf(world, reference.registry, options.hostsFolders, (text) =>
+      warnings.push(text),
+    );
     const credentials = options.credentials ?? (await sharedCredentials(world, options, reference));
     const client = new RegistryClient({ world, http, hosts, reference, credentials, signal });
     const name = formatReference(reference);
-    return store.during(name, (blobs) => fetchImage(options, client, { reference, name, blobs }));
+    try {
+      const image = await store.during(name, (blobs) =>
+        fetchImage(options, client, { reference, name, blobs }),
+      );
+      for (const text of warnings) options.warn?.(text);
+      return image;
+    } catch (error) {
+      if (!(error instanceof RegistryError) || warnings.length === 0) throw error;
+      throw new RegistryError(error.code, [error.message, ...warnings].join('; '), { cause: error.cause });
+    }
   });
 }
 

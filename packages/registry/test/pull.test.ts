@@ -223,6 +223,7 @@ t.test('hosts.toml: mirrors are tried first, and get the name of the registry', 
   await t.rejects(pull('bad.example/x'), /hosts\.toml, line 2: skip_verify must be true or false/);
   hosts('bad.example', `server = "http://${host}"\n[hosts."http://${host}"]\n`);
   await t.rejects(pull('bad.example/x'), /line 2: hosts has no effect: the key is called host/);
+  await t.resolves(pull('bad.example/library/nginx'), 'a misspelled key alone fails no pull');
   for (const [index, capabilities] of ['"Pull", "Resolve"', ''].entries()) {
     const text = `\uFEFFserver = "http://${empty.host}"\r\n[host."http://${host}"]\r\ncapabilities = [${capabilities}]`;
     hosts(`windows-${index}.example`, Buffer.from(text, 'utf16le'));

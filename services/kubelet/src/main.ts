@@ -222,6 +222,7 @@ void runComponent({
       imageStore: flags['image-store'] === '' ? undefined : resolve(flags['image-store']),
       registries: {
         hostsFolders: registryFolders(process.env, flags['registry-config-dirs']),
+        warn: (text) => config.telemetry.log.warn({}, text),
         shownFolder: flags['registry-config-name'] || undefined,
         proxies: proxySettings(process.env),
         egressSocket: flags['egress-socket'] === '' ? undefined : resolve(flags['egress-socket']),

@@ -49,6 +49,7 @@ async function withImages<T>(
         store: new ImageStore(world, imageStoreOf(dataDirectory)),
         architecture: machineArchitecture,
         hostsFolders: registryFolders(env, [registryConfigOf(dataDirectory)]),
+        warn: (text) => host.terminal.progress(`warning: ${text}`),
         proxies: proxySettings(env),
       }),
     );

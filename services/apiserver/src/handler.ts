@@ -226,7 +226,7 @@ async function subresourceCall(parts: HandlerParts, request: ObjectCall, verb: s
           ? patchObject(request)
           : updateObject(request);
     case 'scale':
-      return scale(request, parts.custom.scalePaths(kind));
+      return scale(request, (version) => parts.custom.scalePaths(version));
     case 'token':
       return createToken(request, parts.tokens, parts.authorizer);
     case 'binding':

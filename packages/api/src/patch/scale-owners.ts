@@ -2,48 +2,49 @@ import type { KubeObject, ManagedFieldsEntry } from '../contract.js';
 import { isObject } from '../json/json.js';
 import { difference, emptySet, type FieldSet, intersection, isEmpty, union } from './field-set.js';
 
-/*
- * The owners of an object's replicas also own `.spec.replicas` of its Scale. `path` leads to the replicas in
- * the object.
- */
+// The owners of an object's replicas also own `.spec.replicas` of its Scale.
+
+/** Returns the path of the replicas in a version of the object. Each owner has the field names of its version. */
+type ReplicasPath = (apiVersion: string | undefined) => readonly string[];
 
 const setOf = (path: readonly string[]) =>
   path.reduceRight<FieldSet>((inner, name) => ({ [`f:${name}`]: inner }), emptySet);
-const replicas = setOf(['spec', 'replicas']);
+const inScale = ['spec', 'replicas'];
 const isFieldSet = (value: unknown): value is FieldSet => isObject(value);
 const fieldsIn = ({ fieldsV1 }: ManagedFieldsEntry) => (isFieldSet(fieldsV1) ? fieldsV1 : emptySet);
 const keyOf = ({ manager, operation, subresource }: ManagedFieldsEntry) =>
   `${operation} ${subresource} ${manager}`;
 
-function ownersOf({ metadata }: KubeObject, field: FieldSet): ManagedFieldsEntry[] {
-  return (metadata.managedFields ?? []).filter((entry) => !isEmpty(intersection(fieldsIn(entry), field)));
+function ownersOf({ metadata }: KubeObject, pathIn: ReplicasPath): ManagedFieldsEntry[] {
+  return (metadata.managedFields ?? []).filter(
+    (entry) => !isEmpty(intersection(fieldsIn(entry), setOf(pathIn(entry.apiVersion)))),
+  );
 }
 
 /** Returns the managedFields of the object's Scale. */
-export function ownersOfScale(object: KubeObject, path: readonly string[]): ManagedFieldsEntry[] {
-  return ownersOf(object, setOf(path)).map((entry) => ({
+export function ownersOfScale(object: KubeObject, pathIn: ReplicasPath): ManagedFieldsEntry[] {
+  return ownersOf(object, pathIn).map((entry) => ({
     ...entry,
     apiVersion: 'autoscaling/v1',
-    fieldsV1: replicas,
+    fieldsV1: setOf(inScale),
   }));
 }
 
 /** Returns the object's managedFields after a write of its Scale. As in Kubernetes, new ones have no time. */
 export function ownersFromScale(
   object: KubeObject,
-  path: readonly string[],
+  pathIn: ReplicasPath,
   scale: KubeObject,
 ): ManagedFieldsEntry[] {
-  const field = setOf(path);
-  const owners = new Map(ownersOf(scale, replicas).map((entry) => [keyOf(entry), entry]));
+  const owners = new Map(ownersOf(scale, () => inScale).map((entry) => [keyOf(entry), entry]));
   const known = (object.metadata.managedFields ?? []).map((entry) => {
     const change = owners.delete(keyOf(entry)) ? union : difference;
-    return { ...entry, fieldsV1: change(fieldsIn(entry), field) };
+    return { ...entry, fieldsV1: change(fieldsIn(entry), setOf(pathIn(entry.apiVersion))) };
   });
   const added = [...owners.values()].map(({ time: _time, ...entry }) => ({
     ...entry,
     apiVersion: object.apiVersion,
-    fieldsV1: field,
+    fieldsV1: setOf(pathIn(object.apiVersion)),
   }));
   const rank = ({ operation }: ManagedFieldsEntry) => Number(operation === 'Update');
   return [...added, ...known].filter(({ fieldsV1 }) => !isEmpty(fieldsV1)).sort((a, b) => rank(a) - rank(b));

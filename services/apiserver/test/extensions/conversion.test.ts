@@ -145,6 +145,35 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
   t.equal((await call('DELETE', `${beta}/b`)).code, 200);
 });
 
+t.test('a scale takes the replicas from an owner whose version has another name for them', async (t) => {
+  const { call, state } = await begin(t);
+  state.respond = ({ objects, desiredAPIVersion: apiVersion }) => ({
+    result: { status: 'Success' },
+    convertedObjects: objects.map(({ spec, ...object }) => ({
+      ...object,
+      apiVersion,
+      spec: apiVersion.endsWith('/v1') ? { size: spec?.count } : { count: spec?.size },
+    })),
+  });
+  const scalable = (name: string, field: string) => ({
+    ...versionOf(name, name === 'v1', { [field]: { type: 'integer' } }),
+    subresources: { scale: { specReplicasPath: `.spec.${field}`, statusReplicasPath: '.status.replicas' } },
+  });
+  const body = { spec: { versions: [scalable('v1', 'size'), scalable('v1beta1', 'count')] } };
+  await call('PATCH', `${definitions}/crontabs.${group}`, { body, headers: merge });
+  await eventually('scalable', async () => (await call('GET', `/apis/${group}/v1`)).text.includes('/scale'));
+  const apply = () =>
+    call('PATCH', `${v1}/a`, {
+      body: { ...v1Type, metadata: { name: 'a' }, spec: { size: 1 } },
+      headers: { 'content-type': 'application/apply-patch+yaml' },
+      query: { fieldManager: 'author' },
+    });
+  t.equal((await apply()).code, 201);
+  await call('PATCH', `${beta}/a/scale`, { body: { spec: { replicas: 4 } }, headers: merge });
+  t.notMatch((await call('GET', `${v1}/a`)).text, 'f:size');
+  t.match(outcome(await apply()), /^409 .*\.spec\.count/);
+});
+
 t.test('watches deliver converted objects in order', async (t) => {
   const { server, call } = await begin(t);
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'a', port: '0' } } });

@@ -5,6 +5,7 @@ import {
   getField,
   isObject,
   type JsonObject,
+  type KindInfo,
   type KubeObject,
   labelSelectorText,
   ownersFromScale,
@@ -34,11 +35,15 @@ const builtInPaths: ScalePaths = {
   selector: ['spec', 'selector'],
 };
 
-/** GET, PUT and PATCH of /scale. The definition of a custom resource names the `paths` of its fields. */
-export async function scale(request: ObjectCall, paths = builtInPaths): Promise<ApiReply> {
+/** Returns the paths that the definition of a custom resource names for one of its versions. */
+type CustomPaths = (kind: KindInfo) => ScalePaths | undefined;
+
+/** GET, PUT and PATCH of /scale. */
+export async function scale(request: ObjectCall, customPaths: CustomPaths): Promise<ApiReply> {
+  const paths = customPaths(request.kind) ?? builtInPaths;
   const { call, apiObjects, form, world } = request;
   const isRead = call.method === 'GET' || call.method === 'HEAD';
-  const object = await (isRead ? apiObjects.get(request) : writeScale(request, paths));
+  const object = await (isRead ? apiObjects.get(request) : writeScale(request, paths, customPaths));
   if (typeof at(object, paths.spec) !== 'number')
     throw statusErrors.internal(`the spec replicas field ".${paths.spec.join('.')}" does not exist`);
   const view = scaleOf(object, paths);
@@ -53,18 +58,19 @@ export async function scale(request: ObjectCall, paths = builtInPaths): Promise<
   return reply(call, 200, tableOf(scaleColumns, [view], options), form);
 }
 
-function writeScale(request: ObjectCall, paths: ScalePaths): Promise<KubeObject> {
-  const { apiObjects, scope } = request;
+function writeScale(request: ObjectCall, paths: ScalePaths, customPaths: CustomPaths): Promise<KubeObject> {
+  const { apiObjects, scope, kind } = request;
+  const pathIn = (apiVersion = '') => (customPaths(kind.custom?.version?.(apiVersion) ?? kind) ?? paths).spec;
   const change = async (object: KubeObject) => {
     const old = scaleOf(object, paths);
-    old.metadata.managedFields = ownersOfScale(object, paths.spec);
+    old.metadata.managedFields = ownersOfScale(object, pathIn);
     if (at(object, paths.spec) === undefined) old.spec = { replicas: noReplicas };
     const sent = changedScale(request, old);
     if (old.spec?.replicas === noReplicas && at(sent, builtInPaths.spec) === noReplicas)
       throw statusErrors.badRequest(`the spec replicas field ".${paths.spec.join('.')}" cannot be empty`);
     checkNamed(request, sent);
     checkPreconditions(request, object, sent.metadata);
-    const owners = ownersFromScale(object, paths.spec, sent);
+    const owners = ownersFromScale(object, pathIn, sent);
     // Webhooks see a Scale as a client does: without managedFields.
     for (const { metadata } of [sent, old]) delete metadata.managedFields;
     const { body } = await apiObjects.review(scope, request, { bodyKind: scaleKind, body: sent, old });

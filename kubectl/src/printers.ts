@@ -60,7 +60,7 @@ export function objectPrinter(
     case '':
       return undefined;
     case 'json':
-      return (value) => terminal.print(goJson(shown(value), '    '));
+      return (value) => terminal.print(jsonOutput(shown(value)));
     case 'yaml':
       return (value) => terminal.print(`${printed++ > 0 ? '---\n' : ''}${yamlOutput(shown(value))}`);
     case 'name':
@@ -81,6 +81,15 @@ export function objectPrinter(
         `unable to match a printer suitable for the output format "${output}", allowed formats are: ${formats}`,
       );
   }
+}
+
+/** The List of `apply`, which has no resourceVersion, is a struct in kubectl. So its keys are not sorted. */
+function jsonOutput(value: object): string {
+  const text = goJson(value, '    ');
+  const end = ',\n    "kind": "List",\n    "metadata": {}\n}';
+  if (!text.endsWith(end)) return text;
+  const items = text.slice(text.indexOf('"items"'), -end.length);
+  return `{\n    "kind": "List",\n    "apiVersion": "v1",\n    "metadata": {},\n    ${items}\n}`;
 }
 
 function itemsOf(value: KubeObject | ObjectList): readonly KubeObject[] {

@@ -15,7 +15,7 @@ t.test('the bin script exists before compilation, so npx kubelab works in a fres
 });
 
 const run = (...args: readonly string[]) =>
-  spawnSync(process.execPath, [join(folder, 'dist/src/main.js'), '--data', '/nowhere', ...args], {
+  spawnSync(process.execPath, [join(folder, '../dist/kubelab.mjs'), '--data', '/nowhere', ...args], {
     encoding: 'utf8',
   });
 

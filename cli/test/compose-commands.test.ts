@@ -29,7 +29,7 @@ import { pathOnMachine } from '../src/commands/access/env.js';
 
 t.setTimeout(120_000);
 
-const main = fileURLToPath(new URL('../src/main.js', import.meta.url));
+const main = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
 const folder = t.testdir({ out: {} });
 const out = join(folder, 'out');
 const state = join(folder, 'state');

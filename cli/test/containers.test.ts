@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import t from 'tap';
 
-const main = resolve(dirname(fileURLToPath(import.meta.url)), '../src/main.js');
+const main = resolve(dirname(fileURLToPath(import.meta.url)), '../../../dist/kubelab.mjs');
 const folder = t.testdir({ 'docker-compose.yml': '', out: {}, state: {} });
 const at = (path: string) => join(folder, path);
 const kubelab = async (...args: readonly string[]) =>

@@ -13,7 +13,7 @@ import { createLinks, serveWire } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 
-const main = resolve(dirname(fileURLToPath(import.meta.url)), '../src/main.js');
+const main = resolve(dirname(fileURLToPath(import.meta.url)), '../../../dist/kubelab.mjs');
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-cli-images-'));
 const data = join(directory, 'data');
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));

@@ -8,7 +8,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { createRecordingFile, readRecordingFile } from '../src/recording/recording-file.js';
 
-const cli = resolve(dirname(fileURLToPath(import.meta.url)), '../src/main.js');
+const cli = resolve(dirname(fileURLToPath(import.meta.url)), '../../../dist/kubelab.mjs');
 const { disk } = createRealWorld({ host: 'test' });
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-recording-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));

@@ -8,7 +8,7 @@ import t from 'tap';
 import type { Report } from '../src/shake/contract.js';
 
 const examples = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
-const main = fileURLToPath(new URL('../src/main.js', import.meta.url));
+const main = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
 const node = shellQuote(process.execPath);
 const shake = 'kubelab shake --crds crds.yaml --no-controllers --no-scheduler --patience 1s';
 const timeout = 450_000;

@@ -1,3 +1,4 @@
+import { EventEmitter, once } from 'node:events';
 import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
@@ -9,7 +10,12 @@ t.test('the brief log has errors, and the warnings of a start that is stuck', as
   const print = (text: string) => void lines.push(text.slice(13).replace(/ +/g, ' '));
   const world = createRealWorld({ host: 'dns-0' });
   const clock = { ...world.clock, monotonicMs: () => nowMs };
-  const destination = briefLog({ ...world, clock }, { isReady: () => isReady, print });
+  const events = new EventEmitter();
+  const answer = () => {
+    events.emit('asked');
+    return isReady;
+  };
+  const destination = briefLog({ ...world, clock }, { isReady: answer, print });
   const { log } = createTelemetry({ component: 'dns', instance: 'dns-0', world, destination });
   log.warn({}, 'no apiserver yet');
   log.error({ error: new Error('disk full') }, 'cannot write');
@@ -18,7 +24,7 @@ t.test('the brief log has errors, and the warnings of a start that is stuck', as
   log.warn({ tries: 9 }, 'no apiserver yet');
   log.info({}, 'serving');
   isReady = true;
-  await world.timers.sleep(1_000);
+  await once(events, 'asked');
   isReady = false;
   log.warn({}, 'a failover');
   t.same(lines, ['E dns-0 cannot write: disk full', 'W dns-0 no apiserver yet tries=9']);

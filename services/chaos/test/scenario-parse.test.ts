@@ -80,7 +80,7 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
     'steps:\n  - sleep: 1s\n    lesson: { ask: why }\n',
     /^line 3: lesson: the text explain is missing/,
   ],
-  ['a long sleep', 'steps:\n  - sleep: 99999999h\n', /^line 2: a time is at most 576h$/],
+  ['a long sleep', 'steps:\n  - sleep: 99999h\n', /^line 2: a time is at most 576h$/],
   ['a long wait', 'steps:\n  - wait: ready within 577h\n', /^line 2: a time is at most 576h$/],
   ['deep nesting', `title: a\nsteps: ${'['.repeat(50_000)}`, /^line 2: nested deeper than 100 levels$/],
   ['two documents', 'steps: [sleep: 1s]\n---\nsteps: []\n', /^line 3: a scenario is one YAML document/],

@@ -101,6 +101,11 @@ t.test('the death of a machine is one incident, however its components were miss
   }
 });
 
+t.test('a machine that was removed afterwards keeps its story', async (t) => {
+  const records = [step(0, 'node-7', 'component.ended'), step(0, 'kube-proxy-7', 'component.ended')];
+  t.match(told(records), [{ title: /^machine-7 died/ }]);
+});
+
 t.test('a Service that keeps a pod works again after its last failed connection', async (t) => {
   const count = {
     fromMs: at(1),

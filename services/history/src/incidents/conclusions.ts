@@ -62,11 +62,13 @@ export function withMachines(records: readonly StepRecord[], components: readonl
       !causes.some((cause) => cause.kind === 'cluster.ended'),
   );
   const orders = records.filter(({ kind }) => kind === 'command.given' || kind === 'component.stopping');
+  // A machine may have been removed after its failure.
+  const known = [...new Set([...components, ...failures.map(({ instance }) => instance)])];
   const edits = new Map<StepRecord, readonly StepRecord[]>();
   for (const first of failures.toSorted((a, b) => a.timeMs - b.timeMs)) {
     const machine = machineNameOf(first.instance);
     if (machine === undefined || edits.has(first)) continue;
-    const names = components.filter((name) => machineNameOf(name) === machine);
+    const names = known.filter((name) => machineNameOf(name) === machine);
     const isNear = ({ timeMs }: StepRecord) => Math.abs(timeMs - first.timeMs) < sameMachineMs;
     const parts = failures.filter(
       (other) => names.includes(other.instance) && isNear(other) && !edits.has(other),

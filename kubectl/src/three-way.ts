@@ -121,7 +121,10 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
   return Object.fromEntries(Object.entries(entries).filter(([, list]) => list.length > 0));
 }
 
-/** Items with the same merge key, such as port 53 for UDP and TCP, are told apart by their order. */
+/**
+ * Items with the same merge key, such as port 53 for UDP and TCP, are compared in their order. A strategic
+ * patch cannot tell them apart, so a change to one of them needs `--server-side` or `replace`.
+ */
 function byKey({ mergeKey }: Field, list: readonly unknown[]): Map<string, unknown> {
   const counts = new Map<unknown, number>();
   return new Map(

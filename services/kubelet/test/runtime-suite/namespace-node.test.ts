@@ -27,6 +27,7 @@ import { recordedProcess } from '../../src/runtime/recorded.js';
 import { Node, script, TestPod, world } from './harness.js';
 import { forwardPackets } from './network-lab.js';
 import { writeOciLayout } from './oci-layout.js';
+import { withoutCgroups } from './without-cgroups.js';
 
 const never = { restartPolicy: 'Never' };
 const create = TestPod.create;
@@ -355,7 +356,7 @@ t.test('a node of the namespace runtime', async (t) => {
 
   await t.test('the error says why the limits of a control group cannot be set', async (t) => {
     const groups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
-    if (typeof groups === 'string') return void t.pass(t.name, { skip: `needs control groups: ${groups}` });
+    if (typeof groups === 'string') return withoutCgroups(t, groups);
     t.teardown(() => groups.removeAll());
     // The kernel refuses periods below a millisecond.
     await t.rejects(groups.create('pod', 'main_0', { ...unlimited, cpuPeriod: 1 }), {

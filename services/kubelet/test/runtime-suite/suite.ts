@@ -16,6 +16,7 @@ import { settings } from './behaviours/settings.js';
 import { usage } from './behaviours/usage.js';
 import { Node, type RuntimeUnderTest, world } from './harness.js';
 import { nodeServices } from './node-services.js';
+import { withoutCgroups } from './without-cgroups.js';
 
 export const behaviours: readonly Behaviour[] = [
   ...life,
@@ -45,7 +46,7 @@ export async function runSuite(
   // The test runner stops overdue tests with a signal. The node must be removed in that case too.
   process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
   const { unlimited } = node;
-  if (unlimited !== undefined) t.pass(t.name, { skip: `needs control groups: ${unlimited}` });
+  if (unlimited !== undefined) withoutCgroups(t, unlimited);
   const mine = behaviours.filter(
     (behaviour) =>
       behaviour.not?.[runtime] === undefined && (unlimited === undefined || !limits.includes(behaviour)),

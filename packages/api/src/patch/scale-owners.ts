@@ -4,7 +4,7 @@ import { difference, emptySet, type FieldSet, intersection, isEmpty, union } fro
 
 // The owners of an object's replicas also own `.spec.replicas` of its Scale.
 
-/** Returns the path of the replicas in a version of the object. Each owner has the field names of its version. */
+/** Returns the path of the replicas in a version. Each owner has the field names of its own version. */
 type ReplicasPath = (apiVersion: string | undefined) => readonly string[];
 
 const setOf = (path: readonly string[]) =>

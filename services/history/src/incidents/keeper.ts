@@ -43,7 +43,7 @@ export async function keepIncidents(context: KeeperContext, others: readonly Kee
   const watcher = await watchSources(context, {
     store: (record) => chronicle.record(record),
     earlierRun: (source) => earlierRuns.get(source),
-    open: archive.entries().flatMap(({ summary }) => (isOpen(summary) ? summary.open : [])),
+    open: archive.entries().flatMap(({ summary }) => summary.open),
     awaited: archive.entries().flatMap(({ summary }) => (isOpen(summary) ? summary.subjects : [])),
   });
   const current = async ({ reader }: Question) => {

@@ -3,7 +3,7 @@ export interface Step {
   readonly line: string;
   readonly input?: string;
   /**
-   * Who takes the step on the built-in kubectl's side, if not that one. `released` is the server-side apply
+   * The client on the built-in kubectl's side, if not that one. `released` is the server-side apply
    * of its earlier releases.
    */
   readonly by?: 'kubectl' | 'released' | undefined;

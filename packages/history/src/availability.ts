@@ -1,4 +1,4 @@
-/** What clients got from the API and from Services over time. Times are milliseconds since the epoch. */
+/** The availability of the API and of Services over time. Times are milliseconds since the epoch. */
 
 export interface Interval {
   readonly fromMs: number;
@@ -64,9 +64,9 @@ export interface ServiceEffect {
 
 /** The part of the measurements that belongs to one incident. An outage belongs to one incident only. */
 export interface Effect extends ApiAvailability {
-  /** What failed, as a sentence: `etcd-raft-2, the leader of the store, was killed.` */
+  /** The failure, as a sentence: `etcd-raft-2, the leader of the store, was killed.` */
   readonly failure: string;
-  /** What clients noticed: `Writes stalled for 3.1 s; no Service was affected.` */
+  /** The effect on clients: `Writes stalled for 3.1 s; no Service was affected.` */
   readonly noticed: string;
   /** Writes stalled at one apiserver, while another one served. */
   readonly servers: readonly (Interval & { readonly server: string })[];

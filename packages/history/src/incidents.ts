@@ -31,7 +31,7 @@ export interface IncidentSummary {
   readonly stepCount: number;
   /** Absent in incidents that an earlier version stored, as are the following fields. */
   readonly effect?: Effect | undefined;
-  /** What a person has to do, each as a sentence with its command. Empty if nothing waits for a person. */
+  /** Tasks for a person, each as a sentence with its command. Empty if nothing waits for a person. */
   readonly remedies?: readonly string[] | undefined;
   /** Sentences about reasons that are no timers: a lost majority, a wait for a person, a busy machine. */
   readonly notes?: readonly string[] | undefined;

@@ -148,7 +148,7 @@ export interface Step {
   readonly group?: string | undefined;
   /** The step or its time was concluded from other observations. */
   readonly inferred?: true | undefined;
-  /** Who acted, if that is not the component that records the step: the author of a change, a machine. */
+  /** The actor, if that is not the component that records the step: the author of a change, a machine. */
   readonly actor?: string | undefined;
   /** The title of the incident, if this step is its first symptom: `Service default/web has no pod`. */
   readonly title?: string | undefined;

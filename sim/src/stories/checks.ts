@@ -8,7 +8,7 @@ const toleranceMs = 500;
 /** Nobody sees a pause or a partition begin, so its story is dated less exactly. */
 const datingMs = 2_500;
 
-/** What happened during one schedule, as seen without history-0. */
+/** The events of one schedule, as seen without history-0. */
 export interface Truth {
   readonly faults: readonly Fault[];
   readonly facts: readonly Fact[];

@@ -84,8 +84,8 @@ export function withMachines(records: readonly StepRecord[], components: readonl
     const step = machineStep(machine, parts, first.timeMs);
     for (const part of parts) {
       const ended = { kind: 'component.ended', text: `ends with ${machine}` } as const;
-      const told = step.kind === 'machine.ended' && part.untilMs === undefined ? { ...part, ...ended } : part;
-      edits.set(part, [...(part === first ? [step] : []), withCause(told, guess(step.kind, step.subject))]);
+      const own = step.kind === 'machine.ended' && part.untilMs === undefined ? { ...part, ...ended } : part;
+      edits.set(part, [...(part === first ? [step] : []), withCause(own, guess(step.kind, step.subject))]);
     }
   }
   return records.flatMap((record) => edits.get(record) ?? record);

@@ -11,7 +11,7 @@ const failingGapMs = 2_500;
 /** Connections that failed this long before a failure show that the Service was broken already. */
 const alreadyMs = 10_000;
 
-/** What one story did to one Service. */
+/** The effect of one story on one Service. */
 export interface ServiceLoss {
   readonly service: string;
   readonly noPod: readonly Span[];

@@ -6,6 +6,35 @@ export interface Interval {
   readonly toMs?: number | undefined;
 }
 
+/**
+ * How a state is known.
+ * - `etcd-requests`: the apiservers' requests to etcd, while an API endpoint and an apiserver were running
+ * - `connections`: new connections through a kube-proxy, the load balancer or the API endpoint
+ * - `sockets`: the kernel's socket tables, which show data or retransmissions on open connections
+ * - `client`: the operations of a test client
+ * - `endpoints`: the Service had no ready endpoint
+ * - `components`: every component on the path was down or not responding
+ */
+export type Method = 'etcd-requests' | 'connections' | 'sockets' | 'client' | 'endpoints' | 'components';
+
+export interface StateInterval extends Interval {
+  /** `up` needs an observed success. `down` means that at least some requests failed or had to fail. */
+  readonly state: 'up' | 'down' | 'not-observed';
+  /** Empty if the state is `not-observed`. */
+  readonly evidence: readonly Method[];
+  /** The state is `down`, but other requests succeeded meanwhile. */
+  readonly isPartial?: true | undefined;
+}
+
+/** The states of one target. The intervals are sorted, and cover the period without gaps or overlaps. */
+export interface Timeline {
+  /** `api`, `load-balancer` (all published Services), `dns` or `service/NAMESPACE/NAME`. */
+  readonly target: string;
+  /** The name of the Service port, if it has one. */
+  readonly port?: string | undefined;
+  readonly intervals: readonly StateInterval[];
+}
+
 /** Each list is sorted, and its intervals do not overlap. At all other times the API served. */
 export interface ApiAvailability {
   /** No apiserver completed a write. */
@@ -49,6 +78,7 @@ export interface ServiceAvailability {
 export interface Availability {
   readonly api: ApiAvailability;
   readonly services: readonly ServiceAvailability[];
+  readonly timelines?: readonly Timeline[] | undefined;
 }
 
 export interface ServiceEffect {
@@ -72,6 +102,8 @@ export interface Effect extends ApiAvailability {
   readonly servers: readonly (Interval & { readonly server: string })[];
   /** Only those that were affected. */
   readonly services: readonly ServiceEffect[];
+  /** All targets during the incident, whatever caused their states. Absent in incidents of earlier versions. */
+  readonly timelines?: readonly Timeline[] | undefined;
   /** The first moment at which clients were served again. Absent until then, and if they noticed nothing. */
   readonly servedMs?: number | undefined;
 }

@@ -143,6 +143,10 @@ export interface Step {
   readonly targets?: readonly string[] | undefined;
   /** The fault kills or pauses its targets. It can also be named as `process/TARGET`. */
   readonly sendsSignals?: boolean | undefined;
+  /** The command or fault also kills, freezes or cuts off the pods of the nodes among its targets. */
+  readonly includesPods?: boolean | undefined;
+  /** The pods that a fault acts on directly, as `NAMESPACE/NAME`. */
+  readonly pods?: readonly string[] | undefined;
   /** Recovery needs no further step after this one. Example: an evicted bare pod is never replaced. */
   readonly endsHere?: true | undefined;
   /** Failures with the same group belong to one incident, as long as they keep coming. */

@@ -1,0 +1,74 @@
+/**
+ * The sockets of pods, as their kubelets read them from the kernel. Nothing connects to a pod for this, and
+ * no payload is read. A connection that opens and closes between two samples is not seen.
+ */
+
+export const socketSampleMs = 2_000;
+/** An older sample is no evidence of the present state. */
+export const socketSampleAgeMaxMs = 7_000;
+
+export interface ListeningSocket {
+  readonly protocol: 'TCP' | 'UDP';
+  /** `0.0.0.0` and `::` stand for all addresses. */
+  readonly address: string;
+  readonly port: number;
+}
+
+/** All TCP connections of a pod with the same direction, peer address and server port. */
+export interface SocketFlow {
+  /** `in`: the pod accepted the connections. */
+  readonly direction: 'in' | 'out';
+  readonly peerAddress: string;
+  /** The server's port. */
+  readonly port: number;
+  /** Includes connection attempts that get no response. */
+  readonly connections: number;
+  /** Connections whose peer has acknowledged nothing for at least a second, despite retries. */
+  readonly stalled: number;
+  /** When the oldest of these stalls began. */
+  readonly stalledSinceMs?: number | undefined;
+  /** Since the previous sample. Only bytes that the peer has acknowledged count as sent. */
+  readonly sentBytes: number;
+  readonly receivedBytes: number;
+  readonly retransmits: number;
+}
+
+export interface PodSockets {
+  /** `NAMESPACE/NAME` */
+  readonly pod: string;
+  readonly uid: string;
+  readonly addresses: readonly string[];
+  readonly listening: readonly ListeningSocket[];
+  readonly flows: readonly SocketFlow[];
+  /** A list has reached its limit, so a missing entry proves nothing. */
+  readonly isTruncated?: true | undefined;
+}
+
+/** A line of the journal's lane `sockets`. It omits the pods whose sockets could not be read. */
+export interface SocketSample {
+  readonly node: string;
+  readonly timeMs: number;
+  /** The time since the previous sample. It is 0 in the first one, which counts no bytes. */
+  readonly periodMs: number;
+  readonly pods: readonly PodSockets[];
+}
+
+export interface ObservedFlow extends SocketFlow {
+  /** `NAMESPACE/NAME` of the pod that has `peerAddress`. */
+  readonly peerPod?: string | undefined;
+  /** `NAMESPACE/NAME` of the Service whose cluster IP is `peerAddress`. */
+  readonly peerService?: string | undefined;
+}
+
+/** One pod of a sample, with the names of its peers. */
+export interface ObservedPod extends PodSockets, Omit<SocketSample, 'pods'> {
+  readonly flows: readonly ObservedFlow[];
+}
+
+/**
+ * The response of `history.sockets { namespace?, pod? }`, for operators. It has only current samples: a pod
+ * that is missing is not observed.
+ */
+export interface SocketsAnswer {
+  readonly pods: readonly ObservedPod[];
+}

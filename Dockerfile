@@ -16,7 +16,7 @@ WORKDIR /kubelab
 COPY --from=packages /packages ./
 RUN node scripts/install.mjs
 COPY . .
-RUN node scripts/build-image.mjs /out
+RUN node scripts/build/image.mjs /out
 
 # The system that components and pods run on. `ip` gives pods and Services their addresses, and `runc` runs containers. `nft` lets pods
 # reach other networks, enforces NetworkPolicies, and serves Services with `--proxy-mode nftables`, for which `conntrack` ends UDP flows.

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Builds the base image from Debian's packages and this machine's Node.js, for places where no registry can be reached.
-# It also carries the packages that compile the cluster, so that building its image needs no network at all.
+# It also carries the packages that build the cluster, so that building its image needs no network at all.
 # usage: sudo scripts/build-base.sh [IMAGE]        (default kubelab/base; needs debootstrap, docker, node)
 set -eu
 image=${1:-kubelab/base}
@@ -33,7 +33,7 @@ mkdir -p kubelab
 # Tests, checks and browsers stay out: a third of all packages by number, two thirds by size.
 # A part of kubelab that needs another version of a package than the rest has it in a node_modules of its own.
 (cd "$root" && find . -name node_modules -prune) >"$work/packages"
-excluded='.kubelab-built .kubelab-compiled .kubelab-page .cache @biomejs @kubernetes @tapjs @oxc-parser @oxc-resolver knip playwright-core tshy'
+excluded='.kubelab-built .kubelab-compiled .cache @typescript @biomejs @kubernetes @tapjs @oxc-parser @oxc-resolver knip playwright-core tshy'
 # shellcheck disable=SC2086,SC2046
 tar -C "$root" -cf "$work/packages.tar" $(printf -- '--exclude=node_modules/%s ' $excluded) --files-from="$work/packages"
 tar -C kubelab -xf "$work/packages.tar"

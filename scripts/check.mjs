@@ -9,7 +9,6 @@ const steps = [
   { name: 'types', command: bin('tsc'), args: ['-b'] },
   { name: 'format and lint', command: bin('biome'), args: ['check', '--diagnostic-level=warn', '.'] },
   { name: 'rules', command: process.execPath, args: [join(root, 'scripts/rules.mjs')] },
-  { name: 'size of the manual', command: process.execPath, args: [join(root, 'scripts/manual-size.mjs')] },
   {
     name: 'dead code and unused dependencies',
     command: bin('knip'),

@@ -1,4 +1,4 @@
-// Installs the packages of package-lock.json, unless they are there already, as in a base image.
+// Installs the packages that a cluster's build needs, unless they are there already, as in a base image.
 import { install } from './prepare.mjs';
 
-install();
+install({ development: false });

@@ -1,5 +1,5 @@
-// Every npm script starts with prepare(), so that a fresh clone needs no other step: it installs the packages
-// of package-lock.json, and compiles sources that are newer than their output.
+// Every npm script starts here, so that a fresh clone needs no other step. Each function installs and builds
+// only what is missing or outdated (build/README.md), and exits the process with a message on failure.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -8,10 +8,10 @@ import { fileURLToPath } from 'node:url';
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** Checks Node, installs and compiles where needed. Exits the process with a clear message on failure. */
+/** Installs all packages, checks the types and compiles the tests. */
 export function compile() {
   install();
-  const hash = hashOf(sources());
+  const hash = hashOf(sources().filter((path) => /\.(c?ts|tsx|json)$/.test(path)));
   once('node_modules/.kubelab-compiled', hash, () => {
     printStatus('compiling ...');
     run(
@@ -20,37 +20,67 @@ export function compile() {
       'the sources do not compile',
     );
   });
-  return hash;
 }
 
-/** Compiles, and then bundles the programs, the tab's worker and the web page. */
+/** Builds the programs and the dashboard, without development packages or a type check. */
+export function prepareCluster() {
+  install({ development: false });
+  const hash = hashOf(sources());
+  const outputs = ['dist/kubelab.mjs', 'services/dashboard/dist/site/index.html'];
+  const stamp = 'node_modules/.kubelab-built';
+  if (!outputs.every((path) => existsSync(join(root, path)))) rmSync(join(root, stamp), { force: true });
+  once(stamp, hash, () => {
+    printStatus('building ...');
+    // The worker is outdated too. prepare() or `kubelab site` builds it again.
+    rmSync(join(root, 'tab/dist/worker'), { recursive: true, force: true });
+    runBuild('cluster');
+  });
+}
+
+/** Builds everything. */
 export function prepare() {
-  once('node_modules/.kubelab-built', compile(), () => {
-    run(process.execPath, [join(root, 'scripts/build-programs.mjs')], 'the programs cannot be built');
-    run(process.execPath, [join(root, 'scripts/build-types.mjs')], "the library's types cannot be built");
-    run(process.execPath, [join(root, 'scripts/build-tab.mjs')], "the browser tab's worker cannot be built");
-  });
-  // Removes the stamp to force a rebuild if the output was deleted.
-  if (!existsSync(join(root, 'services/dashboard/dist/site/index.html')))
-    rmSync(join(root, 'node_modules/.kubelab-page'), { force: true });
-  once('node_modules/.kubelab-page', hashOf(pageSources()), () => {
-    printStatus('building the web page ...');
-    run(process.execPath, [join(root, 'scripts/build-page.mjs')], 'the web page cannot be built');
-  });
+  compile();
+  prepareCluster();
+  if (!existsSync(join(root, 'dist/types'))) runBuild('types');
+  if (!existsSync(join(root, 'tab/dist/worker/texts.json'))) runBuild('tab');
+}
+
+function runBuild(name) {
+  run(process.execPath, [join(root, `scripts/build/${name}.mjs`)], 'the build failed');
 }
 
 const installedStamp = 'node_modules/.kubelab-installed';
+const productWorkspaces = [
+  'scripts/build',
+  'packages',
+  'services',
+  'kubectl',
+  'library',
+  'supervisor',
+  'cli',
+  'tab',
+];
 
-/** Installs packages, unless node_modules was made from this package-lock.json for this Node.js. */
-export function install() {
+/**
+ * Installs packages, unless node_modules was made from this package-lock.json for this Node.js. Development
+ * packages stay once they are installed.
+ */
+export function install({ development = true } = {}) {
   requireNode();
-  once(installedStamp, installationKey(), () => {
-    printStatus('installing packages (once, about half a minute) ...');
+  const installsAll = development || existsSync(join(root, 'node_modules/typescript'));
+  once(installedStamp, `${installationKey()}${installsAll ? '' : ' product'}`, () => {
+    printStatus(`installing ${installsAll ? 'development ' : ''}packages ...`);
     // Not `npm ci`: it refuses a lock file that lacks optional binaries of other platforms, which some
     // registries mirror late.
     // Scripts are off, because the only one is `prepare`, which would compile.
     const args = ['install', '--no-save', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
-    run('npm', args, 'npm could not install the packages');
+    // With NODE_ENV=production, npm omits development packages by default.
+    if (installsAll) args.push('--include=dev');
+    else args.push('--omit=dev', ...productWorkspaces.map((path) => `--workspace=./${path}`));
+    // On Windows, `npm` is a batch file that only a shell can start.
+    const script = process.env.npm_execpath;
+    const [command, ...prefix] = script?.endsWith('npm-cli.js') ? [process.execPath, script] : ['npm'];
+    run(command, [...prefix, ...args], 'npm could not install the packages');
   });
 }
 
@@ -109,38 +139,25 @@ function run(command, args, failure) {
     );
     process.exit(1);
   }
-  console.error(`${failure}: '${command} ${args.join(' ')}' ended with ${done.status ?? done.signal}.`);
+  console.error(`${failure}: '${command} ${args.join(' ')}' exited with ${done.status ?? done.signal}.`);
   process.exit(1);
 }
 
-/** All files that the compiler reads, without its output. */
+/** All files that the compiler or a bundler reads. */
 function sources() {
-  const found = [
-    join(root, 'package-lock.json'),
-    join(root, 'tsconfig.base.json'),
-    ...['build-programs.mjs', 'build-tab.mjs', 'licenses.mjs', 'load-program.cjs', 'stacks.mjs'].map((name) =>
-      join(root, 'scripts', name),
-    ),
-  ];
+  const isSource =
+    /\.(c?ts|tsx)$|\/(tsconfig[\w.]*|package(-lock)?)\.json$|^\/(scripts\/build|services\/dashboard\/page|docs\/course)\//;
+  const paths = [];
   const visit = (folder) => {
-    for (const file of readdirSync(folder, { withFileTypes: true })) {
+    for (const file of readdirSync(root + folder, { withFileTypes: true })) {
       if (/^(\.|dist$|node_modules$)/.test(file.name)) continue;
-      if (file.isDirectory()) visit(`${folder}/${file.name}`);
-      else if (/\.(c?ts|tsx)$|^tsconfig\.json$/.test(file.name)) found.push(`${folder}/${file.name}`);
+      const path = `${folder}/${file.name}`;
+      if (file.isDirectory()) visit(path);
+      else if (isSource.test(path)) paths.push(root + path);
     }
   };
-  visit(root);
-  return found.sort();
-}
-
-/** The files from which Vite builds the web page. */
-function pageSources() {
-  const files = ['services/dashboard/page', 'docs/course', 'packages/history/src']
-    .flatMap((folder) => readdirSync(join(root, folder), { withFileTypes: true, recursive: true }))
-    .filter((file) => file.isFile())
-    .map((file) => join(file.parentPath ?? file.path, file.name));
-  const scripts = ['build-page.mjs', 'licenses.mjs'].map((name) => join(root, 'scripts', name));
-  return [...files.sort(), ...scripts, join(root, 'package-lock.json')];
+  visit('');
+  return paths.sort();
 }
 
 /**

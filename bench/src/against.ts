@@ -10,7 +10,7 @@ import { median } from './median.js';
 import { BenchCluster } from './workloads/bench-cluster.js';
 import { measureComponents } from './workloads/main.js';
 
-/** Components save their compiled code ten seconds after their start (scripts/load-program.cjs). */
+/** Components save their compiled code ten seconds after their start (scripts/build/load-program.cjs). */
 const warmUpMs = 12_000;
 /** Components collect the garbage of their start after 30 s. */
 const settleMs = 35_000;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
-const source = fileURLToPath(new URL('../../../scripts/load-program.cjs', import.meta.url));
+const source = fileURLToPath(new URL('../../../scripts/build/load-program.cjs', import.meta.url));
 /** Prints a frame of its stack. */
 const program = `exports.name = 'program';
 function used() { return new Error('here').stack.split('\\n')[1].trim(); }

@@ -13,8 +13,9 @@ export const addSite: AddCommand = (program, host) => {
     .option('--no-play', 'publish your labs and exercises without playing them in a simulated cluster first')
     .addHelpText('after', examples('kubelab site public', 'kubelab site public --exercises my-exercises'))
     .action(async (folder: string, own: OwnFolders & { play: boolean }) => {
-      const { writeSite } = await import('../actions/site/write-site.js');
+      const { ensureWorker, writeSite } = await import('../actions/site/write-site.js');
       const [exercises, labs] = [own.exercises, own.labs].map((path) => path && host.resolvePath(path));
+      await ensureWorker(host);
       await writeSite(host, host.resolvePath(folder), { ...own, exercises, labs });
     });
 };

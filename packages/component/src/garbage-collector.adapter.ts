@@ -34,7 +34,7 @@ function exposeGc(): Collect {
 
 /**
  * Sets a V8 flag temporarily. If it stayed set, V8 would reject the code cache, which was built without it
- * (scripts/load-program.cjs).
+ * (scripts/build/load-program.cjs).
  */
 function withFlag<T>(name: string, work: () => T): T {
   setFlagsFromString(`--${name}`);

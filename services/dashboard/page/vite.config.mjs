@@ -1,4 +1,4 @@
-// Builds the page into dist/site. scripts/build-page.mjs runs this and compresses the result.
+// Builds the page into dist/site. scripts/build/page.mjs runs this and compresses the result.
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vite';

@@ -52,6 +52,15 @@ export async function writeSite(host: SiteHost, folder: string, own: SiteOptions
   await uninterrupted(() => publish(host, folder, { build, assets, onlyOwn: own.onlyOwn }));
 }
 
+/** `npm start` does not build the worker. The package and the image include it. */
+export async function ensureWorker(host: CommandHost): Promise<void> {
+  // The build writes this file last.
+  if (await host.world.disk.exists(join(host.root, workerFolder, 'texts.json'))) return;
+  host.terminal.progress('building the cluster for the browser ...');
+  const code = await host.runForeground(host.node, [join(host.root, 'scripts/build/tab.mjs')], host.childEnv);
+  if (code !== 0) throw new UsageError("cannot build the cluster for the browser; try 'npm run build'");
+}
+
 interface Content extends Pick<OwnFolders, 'onlyOwn'> {
   readonly build: string;
   readonly assets: Map<string, string | Uint8Array>;

@@ -21,7 +21,7 @@ const types: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reads the built page, by path, including the compressed versions from scripts/build-page.mjs.
+ * Reads the built page, by path, including the compressed versions from scripts/build/page.mjs.
  * Empty if the page was not built.
  */
 export async function loadAssets(world: World, site: string): Promise<ReadonlyMap<string, Asset>> {

@@ -4,32 +4,32 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
 import { parseSync } from 'rolldown/utils';
+import { root } from '../prepare.mjs';
 import { lazyParts } from './lazy-parts.mjs';
 import { licensesFile, licensesOf } from './licenses.mjs';
+import { readWithoutTypes, typescript, workspaceSources } from './sources.mjs';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const folder = join(root, 'tab/dist/worker');
-const substituteOf = (name) => join(root, `tab/dist/src/substitutes/${name}.js`);
-const jqBinary = /jq-binary\.adapter\.js$/;
+const substituteOf = (name) => join(root, `tab/src/substitutes/${name}.ts`);
+const jqBinary = /jq-binary\.adapter\.ts$/;
 const standIn = '\0stand-in:';
 const unloaded = 'unloaded';
 /** Packages that need Node.js. */
 const replacedPackages = ['pino', 'ws', '@grpc/grpc-js', 'protobufjs'];
 /** Modules of kubelab that a simulated cluster imports and never uses. */
 const unusedModules = [
-  /world\/dist\/src\/real\/(?!time\.).*\.adapter\.js$/,
-  /pki\/dist\/src\/(authority|sign-request)\.js$/,
-  /wire\/dist\/src\/grpc\/.*\.adapter\.js$/,
-  /apiserver\/dist\/src\/(transport\/(https|gzip)|streaming\/[\w-]+)\.adapter\.js$/,
-  /(kube-proxy\/dist\/src\/proxy|dns\/dist\/src)\/.*\.adapter\.js$/,
-  /apiserver\/dist\/src\/(protobuf\/(de|en)code|openapi\/gnostic)\.js$/,
-  /kubelet\/dist\/src\/pod\/volumes\/(atomic-writer|host-path|sub-path|volume-text)\.adapter\.js$/,
-  /kube-proxy\/dist\/src\/nftables\/node-services\.js$/,
-  /history\/dist\/src\/logs\/export\/(encodings|records)\.js$/,
-  /etcd-raft\/dist\/src\/bolt\/save-state\.js$/,
+  /world\/src\/real\/(?!time\.).*\.adapter\.ts$/,
+  /pki\/src\/(authority|sign-request)\.ts$/,
+  /wire\/src\/grpc\/.*\.adapter\.ts$/,
+  /apiserver\/src\/(transport\/(https|gzip)|streaming\/[\w-]+)\.adapter\.ts$/,
+  /(kube-proxy\/src\/proxy|dns\/src)\/.*\.adapter\.ts$/,
+  /apiserver\/src\/(protobuf\/(de|en)code|openapi\/gnostic)\.ts$/,
+  /kubelet\/src\/pod\/volumes\/(atomic-writer|host-path|sub-path|volume-text)\.adapter\.ts$/,
+  /kube-proxy\/src\/nftables\/node-services\.ts$/,
+  /history\/src\/logs\/export\/(encodings|records)\.ts$/,
+  /etcd-raft\/src\/bolt\/save-state\.ts$/,
 ];
 /** The start of a cluster calls none of these, so they are not part of the first view. */
 const lazyModules = [
@@ -48,7 +48,6 @@ const lazyModules = [
   'tab/src/shell/kubectl.ts',
   'tab/src/shell/kubelab.ts',
 ];
-const compiled = (path) => join(root, path.replace('/src/', '/dist/src/').replace(/ts$/, 'js'));
 
 const substitutes = {
   name: 'substitutes',
@@ -71,17 +70,21 @@ const substitutes = {
         return `export const jqBinary = () => Uint8Array.from(atob('${bytes}'), (byte) => byte.charCodeAt(0));`;
       }
       if (id.startsWith(standIn)) return standInFor(id.slice(standIn.length));
-      const { staticExports } = parseSync(id, readFileSync(id, 'utf8')).module;
-      return refusals(
-        staticExports.flatMap(({ entries }) => entries.map(({ exportName }) => exportName.name)),
-      );
+      return refusals(exportedNames(id));
     },
   },
 };
 
+function exportedNames(path) {
+  const { staticExports } = parseSync(path, readWithoutTypes(path)).module;
+  return staticExports.flatMap(({ entries }) =>
+    entries.map(({ exportName }) => exportName.name ?? 'default'),
+  );
+}
+
 async function standInFor(name) {
   const path = substituteOf(name);
-  const offered = existsSync(path) ? Object.keys(await import(pathToFileURL(path))) : [];
+  const offered = existsSync(path) ? exportedNames(path) : [];
   const missing = Object.keys(await import(name)).filter(
     (key) => /^\w+$/.test(key) && !offered.includes(key),
   );
@@ -99,12 +102,14 @@ function refusals(names, prefix = '') {
 
 const globals = substituteOf('globals.adapter');
 const bundle = await rolldown({
-  input: join(root, 'tab/dist/src/worker-main.js'),
+  input: join(root, 'tab/src/worker-main.ts'),
   platform: 'browser',
-  plugins: [lazyParts(lazyModules.map(compiled)), substitutes],
+  plugins: [lazyParts(lazyModules.map((path) => join(root, path))), substitutes, workspaceSources],
+  tsconfig: false,
   preserveEntrySignatures: false,
   checks: { bundlerTimings: false },
   transform: {
+    typescript,
     target: 'es2023',
     define: { 'import.meta.url': 'self.location.href' },
     inject: {
@@ -117,7 +122,7 @@ const bundle = await rolldown({
   // Only the entry and the additions to Buffer have an effect when they are loaded.
   treeshake: {
     moduleSideEffects: [
-      { test: /\/dist\/src\/(?!substitutes\/buffer|.*main\.js$)|\/node_modules\//, sideEffects: false },
+      { test: /(?<!substitutes\/buffer|main)\.ts(\?|$)|\/node_modules\//, sideEffects: false },
     ],
   },
 });
@@ -159,7 +164,7 @@ if (process.argv.includes('--sizes')) printSizes();
 function printSizes() {
   const sizes = new Map();
   for (const [id, { renderedLength }] of Object.entries(output[0].modules)) {
-    const part = dirname(relative(root, id)).replace('/dist/src', '').split('/').slice(0, 3).join('/');
+    const part = dirname(relative(root, id)).replace('/src', '').split('/').slice(0, 3).join('/');
     sizes.set(part, (sizes.get(part) ?? 0) + renderedLength);
   }
   for (const [part, bytes] of [...sizes].sort(([, a], [, b]) => b - a).slice(0, 50))

@@ -2,26 +2,27 @@
 // hundreds of modules takes most of a process' start. `node services/NAME/dist/src/main.js` is the same
 // program, unbundled. `dist/NAME.modules` lists a program's modules; it is bundled again when one of them
 // has changed.
-import { createHash } from 'node:crypto';
 import {
   copyFileSync,
   existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { decode } from '@jridgewell/sourcemap-codec';
 import { rolldown } from 'rolldown';
-import { componentKinds, descriptions } from '../packages/topology/dist/src/index.js';
+import { root } from '../prepare.mjs';
+import { collectInputs, inputsAreUnchanged, recordedInputs, recordInputs } from './inputs.mjs';
 import { licensesFile, licensesOf } from './licenses.mjs';
+import { compiledPath, importSource, sourcePath, typescript, workspaceSources } from './sources.mjs';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const { componentKinds, descriptions } = await importSource('packages/topology/src/index.ts');
 const output = join(root, 'dist');
-const stacks = join(root, 'scripts/stacks.mjs');
+const stacks = join(root, 'scripts/build/stacks.mjs');
 const loader = 'load-program.cjs';
 
 const programs = {
@@ -54,43 +55,42 @@ require('./${file}');
  * 'kubelab'`) leaves the stacks of the process that it is loaded into as they are.
  */
 const entry = (name, main) => {
-  const path = JSON.stringify(join(root, main));
+  const path = JSON.stringify(sourcePath(main));
   const code =
     name === 'library' ? `export * from ${path};` : `import ${JSON.stringify(stacks)};\nimport ${path};`;
+  const filter = { id: new RegExp(`^${name}$`) };
   return {
     name: 'entry',
     // `kubelab` is also the name under which the commands import the library.
-    resolveId: (id, importer) => (id === name && importer === undefined ? id : null),
-    load: (id) => (id === name ? code : null),
+    resolveId: { filter, handler: (id, importer) => (importer === undefined ? id : null) },
+    load: { filter, handler: () => code },
   };
 };
 
 const programOf = new Map(Object.entries(programs).map(([name, main]) => [join(root, main), name]));
 const besideIt = /new URL\('([^']+-main\.js)', import\.meta\.url\)/g;
 
-/**
- * Loads compiled modules with their source maps. Paths relative to a module stay correct, and programs that
- * it starts are replaced by the bundled ones. `loaded` gets the path of every module, because rolldown's own
- * list lacks those that a plugin loads.
- */
 const rootMark = 'project-root:';
-const compiled = (loaded) => ({
-  name: 'compiled-modules',
-  load(path) {
-    if (existsSync(path)) loaded.add(path);
-    if (path === stacks || path.includes('/node_modules/') || !existsSync(`${path}.map`)) return null;
-    const url = (place) => `new URL(${JSON.stringify(rootMark + place)}, import.meta.url)`;
-    const code = readFileSync(path, 'utf8').replaceAll(besideIt, (text, file) => {
-      const program = programOf.get(resolve(dirname(path), file));
-      return program === undefined ? text : url(`dist/${program}.mjs`);
-    });
-    return {
-      code: code.replaceAll(
-        /(?<!"project-root:[^"]+", )import\.meta\.url/g,
-        `${url(relative(root, path))}.href`,
-      ),
-      map: readFileSync(`${path}.map`, 'utf8'),
-    };
+
+/**
+ * Keeps paths relative to a module correct, and replaces the programs that it starts by the bundled ones.
+ * Line numbers do not change.
+ */
+const modulePaths = {
+  name: 'module-paths',
+  transform: {
+    filter: { id: /\.ts$/, code: 'import.meta.url' },
+    handler(source, path) {
+      const compiled = compiledPath(path);
+      const url = (place) => `new URL(${JSON.stringify(rootMark + place)}, import.meta.url)`;
+      const code = source
+        .replaceAll(besideIt, (text, file) => {
+          const program = programOf.get(resolve(root, dirname(compiled), file));
+          return program === undefined ? text : url(`dist/${program}.mjs`);
+        })
+        .replaceAll(/(?<!"project-root:[^"]+", )import\.meta\.url/g, `${url(compiled)}.href`);
+      return { code, map: null };
+    },
   },
   renderChunk: (code, { fileName }) => ({
     code: code
@@ -98,7 +98,7 @@ const compiled = (loaded) => ({
       .replaceAll(/[–’“”]/g, (character) => typographic[character]),
     map: null,
   }),
-});
+};
 
 /**
  * The source file and line of each bundled line, as two numbers (0, 0: none). Stack traces need no more of a
@@ -108,10 +108,12 @@ function linesOf(fileName) {
   const path = join(output, `${fileName}.map`);
   if (!existsSync(path)) return { files: [], lines: [] };
   const { sources, mappings } = JSON.parse(readFileSync(path, 'utf8'));
-  const lines = decode(mappings).flatMap((segments) => {
+  const lines = [];
+  for (const segments of decode(mappings)) {
     const first = segments.find((segment) => segment.length > 1);
-    return first === undefined ? [0, 0] : [first[1], first[2] + 1];
-  });
+    if (first === undefined) lines.push(0, 0);
+    else lines.push(first[1], first[2] + 1);
+  }
   return { files: sources.map((source) => relative(root, resolve(dirname(path), source))), lines };
 }
 
@@ -123,7 +125,7 @@ const latin1 = { charset: 'ascii', comments: { legal: true, annotation: false, j
 const typographic = { '–': '-', '’': "'", '“': '"', '”': '"' };
 
 function assertLatin1(fileName, code) {
-  const [found] = code.match(/.*[^\0-\xff].*/) ?? [];
+  const [found] = code.match(/[^\0-\xff].*/) ?? [];
   if (found !== undefined)
     throw new Error(
       `${fileName} holds a character beyond Latin-1, which doubles its memory: ${found.slice(0, 200)}`,
@@ -137,13 +139,16 @@ async function build(name, entryPath) {
     platform: 'node',
     external: ['lmdb'], // Native code, which finds its files relative to its own path.
     checks: { bundlerTimings: false }, // Timing warnings only show a busy machine.
-    plugins: [entry(name, entryPath), compiled(loaded)],
+    tsconfig: false,
+    transform: { typescript, target: 'es2023' },
+    plugins: [entry(name, entryPath), workspaceSources, modulePaths, collectInputs(loaded)],
     // Only the first module of a program has an effect when it is loaded, so unused ones can be left out.
-    treeshake: { moduleSideEffects: [{ test: /\/dist\/src\/(?!.*main\.js$)/, sideEffects: false }] },
+    treeshake: { moduleSideEffects: [{ test: /(?<!main)\.ts$/, sideEffects: false }] },
   });
   const { output: files } = await bundle.write({
     dir: output,
     sourcemap: true,
+    sourcemapExcludeSources: true,
     ...(components.has(name)
       ? { format: 'cjs', entryFileNames: `${name}/main-[hash].cjs` }
       : { entryFileNames: '[name].mjs' }),
@@ -151,7 +156,6 @@ async function build(name, entryPath) {
     chunkFileNames: `${name}/[name]-[hash].${components.has(name) ? 'cjs' : 'mjs'}`,
     ...latin1,
   });
-  const modules = [...loaded].sort();
   await bundle.close();
   for (const file of files) {
     if (file.type !== 'chunk') continue;
@@ -160,47 +164,40 @@ async function build(name, entryPath) {
   }
   const main = files.find((file) => file.type === 'chunk' && file.isEntry);
   if (components.has(name)) writeFileSync(join(output, `${name}.mjs`), loadComponent(main.fileName));
-  writeFileSync(modulesFile(name), JSON.stringify({ hash: hashOf(modules), modules }));
+  recordInputs(modulesFile(name), loaded);
 }
 
 function modulesFile(name) {
   return join(output, `${name}.modules`);
 }
 
-/** Whether a program was made from these modules, by this version of the script. */
 function isCurrent(name) {
-  if (!existsSync(modulesFile(name)) || !existsSync(join(output, `${name}.mjs`))) return false;
-  const { hash, modules } = JSON.parse(readFileSync(modulesFile(name), 'utf8'));
-  return modules.every((path) => existsSync(path)) && hashOf(modules) === hash;
+  return existsSync(join(output, `${name}.mjs`)) && inputsAreUnchanged(modulesFile(name));
 }
 
-const digests = new Map();
-
-/**
- * A hash of the modules, their maps, the installed packages and this script. It depends on their contents,
- * because tsc also rewrites unchanged files.
- */
-function hashOf(modules) {
-  const hash = createHash('sha256');
-  const files = modules.flatMap((path) => (existsSync(`${path}.map`) ? [path, `${path}.map`] : [path]));
-  for (const path of [fileURLToPath(import.meta.url), join(root, 'package-lock.json'), ...files]) {
-    if (!digests.has(path)) digests.set(path, createHash('sha256').update(readFileSync(path)).digest('hex'));
-    hash.update(`${path}\0${digests.get(path)}\0`);
+/** The texts of `kubectl explain` are plain CommonJS files, which programs load on demand. */
+function copyDescriptions() {
+  const from = join(root, 'packages/api/src/descriptions');
+  const to = join(root, 'packages/api/dist/src/descriptions');
+  mkdirSync(to, { recursive: true });
+  for (const name of readdirSync(from).filter((file) => file.endsWith('.cts'))) {
+    const target = join(to, name.replace(/cts$/, 'cjs'));
+    // Tests may be reading the previous copy.
+    copyFileSync(join(from, name), `${target}.new`);
+    renameSync(`${target}.new`, target);
   }
-  return hash.digest('hex');
 }
 
+copyDescriptions();
 mkdirSync(output, { recursive: true });
 const known = new Set([...Object.keys(programs), loader.split('.')[0]]);
 for (const file of readdirSync(output))
   if (!known.has(file.split('.')[0])) rmSync(join(output, file), { recursive: true, force: true });
-copyFileSync(join(root, 'scripts', loader), join(output, loader));
+copyFileSync(join(root, 'scripts/build', loader), join(output, loader));
 const stale = Object.entries(programs).filter(([name]) => !isCurrent(name));
 for (const [name] of stale)
   for (const file of [name, `${name}.mjs.lines`, `${name}.mjs.map`])
     rmSync(join(output, file), { recursive: true, force: true });
 await Promise.all(stale.map(([name, main]) => build(name, main)));
-const bundled = Object.keys(programs).flatMap(
-  (name) => JSON.parse(readFileSync(modulesFile(name), 'utf8')).modules,
-);
+const bundled = Object.keys(programs).flatMap((name) => recordedInputs(modulesFile(name)));
 writeFileSync(join(output, licensesFile), licensesOf(bundled));

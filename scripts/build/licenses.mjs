@@ -1,9 +1,9 @@
 // Collects the licences of the packages in a bundle. Every distributed copy must include them.
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { root } from '../prepare.mjs';
 
-const installed = join(dirname(dirname(fileURLToPath(import.meta.url))), 'node_modules');
+const installed = join(root, 'node_modules');
 export const licensesFile = 'THIRD_PARTY_LICENSES.txt';
 const texts = /^(licen[cs]e|copying|notice|copyright)/i;
 

@@ -1,7 +1,8 @@
 // Splits the bundle of a tab's worker into parts that load at their first use. They load synchronously, so no
 // virtual time passes, and a run is the same as in Node.js, where the imports are static.
-import { readFileSync } from 'node:fs';
+
 import { parseSync } from 'rolldown/utils';
+import { readWithoutTypes } from './sources.mjs';
 
 const original = '?original';
 
@@ -25,7 +26,7 @@ export function lazyParts(paths) {
     name: 'lazy-parts',
     resolveId: { filter: { id: /\?original$/ }, handler: (id) => id },
     load(id) {
-      if (id.endsWith(original)) return readFileSync(id.slice(0, -original.length), 'utf8');
+      if (id.endsWith(original)) return readWithoutTypes(id.slice(0, -original.length));
       return paths.includes(id) ? proxyOf(id) : null;
     },
     buildEnd(error) {
@@ -43,7 +44,7 @@ export function lazyParts(paths) {
 }
 
 function proxyOf(path) {
-  const { body } = parseSync(path, readFileSync(path, 'utf8')).program;
+  const { body } = parseSync(path, readWithoutTypes(path)).program;
   const lines = body
     .filter(({ type }) => type.startsWith('Export'))
     .map(({ declaration }) => {

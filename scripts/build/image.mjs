@@ -1,13 +1,14 @@
-// Compiles the cluster and copies only the files that its containers need to a folder: `node
-// scripts/build-image.mjs OUT`. The Dockerfile copies this folder to /kubelab.
-import { execFileSync, spawn } from 'node:child_process';
+// Builds the cluster and copies only the files that its containers need to a folder: `node
+// scripts/build/image.mjs OUT`. The Dockerfile copies this folder to /kubelab.
+import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from './prepare.mjs';
+import { root } from '../prepare.mjs';
+import { importSource } from './sources.mjs';
 
 const [out] = process.argv.slice(2);
 if (out === undefined) {
-  console.error('usage: node scripts/build-image.mjs OUT');
+  console.error('usage: node scripts/build/image.mjs OUT');
   process.exit(2);
 }
 
@@ -26,20 +27,18 @@ const nativePackage = 'lmdb';
 /** Parts of packages that are only needed to build them. */
 const unused = /\/lmdb\/(dependencies|src)$|\.map$|\.d\.c?ts$|\/node_modules\/\.bin$|\.musl\.node$/;
 
-const services = readdirSync(join(root, 'services')).map((name) => `services/${name}`);
-// `npm run check` checks the types.
-await run('node_modules/typescript/bin/tsc', '-b', '--noCheck', 'cli', 'tab', ...services);
-await Promise.all(['programs', 'page', 'tab'].map((part) => run(`scripts/build-${part}.mjs`)));
+await import('./cluster.mjs');
+await import('./tab.mjs');
 for (const path of [...filesOf(files), ...more]) copy(path);
 for (const path of packagesOf(nativePackage))
   cpSync(join(root, path), join(out, path), { recursive: true, filter: (source) => !unused.test(source) });
 // Otherwise each new container would compile its whole program (load-program.cjs).
-const { componentKinds } = await import('../packages/topology/dist/src/index.js');
+const { componentKinds } = await importSource('packages/topology/src/index.ts');
 for (const name of [...componentKinds, 'kubelab']) {
   execFileSync(process.execPath, [`dist/${name}.mjs`, '--help'], { cwd: root });
   for (const path of filesOf([`dist/${name}/*.cache`])) copy(path);
 }
-const { containerStart } = await import('../cli/dist/src/features/compose/start-script.js');
+const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
 writeFileSync(join(out, 'start'), containerStart(), { mode: 0o755 });
 
 /**
@@ -53,16 +52,6 @@ function copy(path) {
   const isScript = path.endsWith('.sh') || text.startsWith('#!');
   if (isScript) writeFileSync(target, text.replaceAll('\r\n', '\n'), 'latin1');
   chmodSync(target, isScript ? 0o755 : 0o644);
-}
-
-function run(...args) {
-  return new Promise((resolve) => {
-    const child = spawn(process.execPath, args, { cwd: root, stdio: 'inherit' });
-    child.once('exit', (code) => {
-      if (code !== 0) process.exit(code ?? 1);
-      resolve();
-    });
-  });
 }
 
 /**

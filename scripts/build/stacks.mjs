@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 const programs = new URL(import.meta.url.replace(/\/dist\/.*/, '/dist/'));
 const root = fileURLToPath(new URL('..', programs));
-/** The tables that build-programs.mjs wrote, by file. */
+/** The tables that programs.mjs wrote, by file. */
 const tables = new Map();
 
 /** A file's table may be missing, for example if the file was rebuilt after this process started. */

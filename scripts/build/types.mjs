@@ -1,9 +1,8 @@
 // Copies the types of `import ... from 'kubelab'` to dist/types. They use no other package's types.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { root } from '../prepare.mjs';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const from = join(root, 'library/dist/src');
 const output = join(root, 'dist/types');
 

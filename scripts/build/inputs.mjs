@@ -1,0 +1,54 @@
+// Records the files that a bundle was built from, so that an unchanged bundle is not built again.
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { isAbsolute, join, relative } from 'node:path';
+import { root } from '../prepare.mjs';
+import { manifests } from './sources.mjs';
+
+const scripts = readdirSync(join(root, 'scripts/build')).filter((name) => name.endsWith('js'));
+const commonInputs = ['package-lock.json', ...manifests, ...scripts.map((name) => `scripts/build/${name}`)];
+const digests = new Map();
+
+function digest(path) {
+  if (!digests.has(path)) {
+    const file = join(root, path);
+    digests.set(path, existsSync(file) ? createHash('sha256').update(readFileSync(file)).digest('hex') : '');
+  }
+  return digests.get(path);
+}
+
+/** The lock file stands for the contents of installed packages. */
+function hashInputs(modules) {
+  const hash = createHash('sha256');
+  for (const path of [...commonInputs, ...modules.filter((module) => !module.includes('node_modules/'))]) {
+    hash.update(`${path}\0${digest(path)}\0`);
+  }
+  return hash.digest('hex');
+}
+
+/** `ids` are the bundler's module IDs. Virtual modules are left out. */
+export function recordInputs(record, ids) {
+  const paths = [...ids].filter(isAbsolute).map((id) => relative(root, id.replace(/\?.*/, '')));
+  const modules = [...new Set(paths)].sort();
+  writeFileSync(record, JSON.stringify({ hash: hashInputs(modules), modules }));
+}
+
+export function recordedInputs(record) {
+  return JSON.parse(readFileSync(record, 'utf8')).modules.map((path) => join(root, path));
+}
+
+export function inputsAreUnchanged(record) {
+  if (!existsSync(record)) return false;
+  const { hash, modules } = JSON.parse(readFileSync(record, 'utf8'));
+  return hashInputs(modules) === hash;
+}
+
+/** A plugin that adds the ID of every module to the set `ids`. */
+export function collectInputs(ids) {
+  return {
+    name: 'collect-inputs',
+    buildEnd() {
+      for (const id of this.getModuleIds()) ids.add(id);
+    },
+  };
+}

@@ -1,0 +1,47 @@
+// Builds the dashboard with Vite, and compresses its files with gzip and Brotli ahead of time.
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
+import { root } from '../prepare.mjs';
+import { collectInputs, inputsAreUnchanged, recordedInputs, recordInputs } from './inputs.mjs';
+import { licensesFile, licensesOf } from './licenses.mjs';
+import { workspaceSources } from './sources.mjs';
+
+const dashboard = join(root, 'services/dashboard');
+const site = join(dashboard, 'dist/site');
+const record = join(dashboard, 'dist/site.modules');
+/** Imported style sheets are not modules, and Vite finds new course pages by a pattern. */
+const pageFiles = [join(dashboard, 'page'), join(root, 'docs/course')].flatMap(filesIn);
+
+function filesIn(folder) {
+  return readdirSync(folder, { withFileTypes: true, recursive: true })
+    .filter((file) => file.isFile())
+    .map((file) => join(file.parentPath ?? file.path, file.name));
+}
+
+function isCurrent() {
+  if (!existsSync(join(site, 'index.html')) || !inputsAreUnchanged(record)) return false;
+  const recorded = new Set(recordedInputs(record));
+  return pageFiles.every((path) => recorded.has(path));
+}
+
+async function buildPage() {
+  const { build } = await import('vite');
+  const inputs = new Set(pageFiles);
+  const { output } = await build({
+    configFile: join(dashboard, 'page/vite.config.mjs'),
+    configLoader: 'native',
+    plugins: [workspaceSources, collectInputs(inputs)],
+  });
+  writeFileSync(join(site, licensesFile), licensesOf(output.flatMap(({ moduleIds = [] }) => moduleIds)));
+  for (const path of filesIn(site).filter((file) => !file.endsWith('.woff2'))) {
+    const bytes = readFileSync(path);
+    // Higher qualities cost seconds of each first start, and the dashboard is usually served over loopback.
+    const params = { [constants.BROTLI_PARAM_QUALITY]: 6, [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length };
+    writeFileSync(`${path}.br`, brotliCompressSync(bytes, { params }));
+    writeFileSync(`${path}.gz`, gzipSync(bytes, { level: 9 }));
+  }
+  recordInputs(record, inputs);
+}
+
+if (!isCurrent()) await buildPage();

@@ -35,7 +35,7 @@ export interface Change extends ObjectPlace {
   readonly instance: string;
   /** The traceparent of the request. */
   readonly trace?: string | undefined;
-  /** The keys of a Secret that got another value. */
+  /** The keys of a Secret or ConfigMap that got another value, which is not kept. */
   readonly changedKeys?: readonly string[] | undefined;
   /** A Deployment, StatefulSet or DaemonSet got a new template. */
   readonly isRollout?: true | undefined;

@@ -1,3 +1,4 @@
+import { redactText } from '@kubelab/telemetry/redaction';
 import type { Incident } from './incidents.js';
 import { storyRows } from './story.js';
 import { element, htmlOf } from './story-markup.js';
@@ -8,7 +9,11 @@ import { headingMarkup, storyMarkup } from './story-view.js';
  * Returns an HTML file that needs no cluster, no network and no scripts. It has the sentences and times of
  * the steps, and nothing else of the cluster: no objects, log lines or credentials.
  */
-export function storyFile(incident: Incident, options: { readonly all: boolean }): string {
+export function storyFile(recorded: Incident, options: { readonly all: boolean }): string {
+  // Titles, remedies and the steps that earlier releases recorded have not passed the tracer's filter.
+  const incident: Incident = JSON.parse(JSON.stringify(recorded), (_key, value: unknown) =>
+    typeof value === 'string' ? redactText(value) : value,
+  );
   const links = { step: (number: number) => `#step-${number}`, beside: () => [] };
   const body = element(
     'main',

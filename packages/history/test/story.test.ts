@@ -101,6 +101,14 @@ t.test("users' text stays text in the file", async (t) => {
   t.match(file, '&#60;script&#62;alert(&#39;x&#39;)');
 });
 
+t.test('the saved file masks credentials in steps that were recorded unredacted', async (t) => {
+  const text = 'cannot run "server --password hunter2"';
+  const step = { atMs: 0, kind: 'container.crashed', instance: 'node-1', subject: 'pod/a/b', text } as const;
+  const file = storyFile(incidentOf([step], { title: text, open: [text] }), { all: true });
+  t.notMatch(file, 'hunter2');
+  t.match(file, 'server --password (not kept)');
+});
+
 t.test('a wait is a timer only if it fits its setting', async (t) => {
   const setting = {
     setting: '--election-timeout',

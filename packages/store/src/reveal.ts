@@ -1,5 +1,6 @@
 import type { MessageContent } from '@kubelab/telemetry';
-import { decoded, hidden, withoutSecrets } from '@kubelab/telemetry/contents';
+import { decoded } from '@kubelab/telemetry/contents';
+import { hidden, withoutSecrets } from '@kubelab/telemetry/redaction';
 import type { Message } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 import {

@@ -12,6 +12,7 @@ import type {
 } from './contract.js';
 import type { Journal } from './journal.js';
 import { RecentRecords } from './recent-records.js';
+import { redactText } from './redaction/credentials.js';
 import { shortText } from './short-text.js';
 import type { Step, StepRecord } from './steps.js';
 import { childTraceparent, isSampled, rootTraceparent } from './trace-context.js';
@@ -105,7 +106,7 @@ class RingTracer implements Tracer {
     if (journal?.isKept !== true) return;
     const timeMs = Math.round((step.timeMs ?? this.nowMs()) * 100) / 100;
     const trace = isSampled(step.trace) ? step.trace : undefined;
-    const record: StepRecord = { ...step, text: shortText(step.text), instance, timeMs, trace };
+    const record: StepRecord = { ...step, text: shortText(redactText(step.text)), instance, timeMs, trace };
     journal.add('steps', JSON.stringify(record));
     if (trace !== undefined) log?.info({ trace }, record.text);
   }
@@ -208,7 +209,7 @@ class OpenSpan implements Span {
   end(error?: unknown): void {
     if (this.#ended) return;
     this.#ended = true;
-    const text = error === undefined ? '' : messageOf(error);
+    const text = error === undefined ? '' : redactText(messageOf(error));
     this.facts.ended(this, shortText(text));
   }
 }

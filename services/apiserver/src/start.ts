@@ -1,4 +1,5 @@
 import type { Cidr } from '@kubelab/api';
+import { podKind } from '@kubelab/api';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import type { Store } from '@kubelab/store';
 import { serveWire, type WireContext } from '@kubelab/wire';
@@ -37,6 +38,7 @@ import { ServiceAllocator } from './objects/strategies/service.js';
 import { ChangeTraces, tracedChangesPerSecondDefault } from './request/change-traces.js';
 import type { ApiHandler } from './request/contract.js';
 import { ChangeJournal } from './storage/change-journal.js';
+import { objectKeyText } from './storage/keys.js';
 import { Storage } from './storage/storage.js';
 import { tracedStore } from './storage/traced-store.js';
 import { openStore, type StoreConfig } from './store-config.js';
@@ -126,11 +128,14 @@ export async function startApiserver(
 /** Creates the storage and flow control, with their metrics. */
 function measuredStorage(world: World, config: ApiserverConfig, store: Store) {
   const { metrics } = config.telemetry;
-  const storage = new Storage(
+  const storage: Storage = new Storage(
     world,
     tracedStore(meteredStore(store, world, metrics), config.telemetry.tracer),
     config.telemetry.log,
-    new ChangeJournal(config.telemetry),
+    new ChangeJournal(
+      config.telemetry,
+      (namespace, name) => storage.cache(podKind).get(objectKeyText(podKind, namespace, name))?.object,
+    ),
     slowRequests(config.telemetry, 'reads'),
   );
   const flowMetrics = new FlowMetrics(metrics);

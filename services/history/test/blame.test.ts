@@ -37,6 +37,7 @@ async function blamed(...records: ChangeRecord[]): Promise<string[]> {
   const nowMs = 600_000;
   const evidence = {
     nowMs,
+    redactOutput: async () => '',
     list: async () => [],
     edits: async () => editsIn(records, nowMs),
     traffic: async () => ({}),

@@ -10,7 +10,13 @@ import { OutageWatch } from '../src/services/outage-watch.js';
 import { RecentTraffic } from '../src/services/traffic.js';
 
 const web = { kind: 'Service', namespace: 'shop', name: 'web' } as const;
-const noEvidence = { nowMs: 0, list: async () => [], edits: async () => [], traffic: async () => ({}) };
+const noEvidence = {
+  nowMs: 0,
+  list: async () => [],
+  edits: async () => [],
+  traffic: async () => ({}),
+  redactOutput: async () => '',
+};
 
 /** Returns the pauses between the examinations of a Service, whose first lists take `delaysMs`. */
 async function restsAfter(delaysMs: number[]): Promise<number[]> {

@@ -1,8 +1,8 @@
 import type { KubeObject, ManagedFieldsEntry } from '@kubelab/api';
 import type { Change } from '@kubelab/history/changes';
-import { withoutCredentials } from '@kubelab/history/credentials';
 import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
 import { changesOf } from '@kubelab/telemetry/contents';
+import { withoutCredentials } from '@kubelab/telemetry/redaction';
 import type { StoredState } from './object-states.js';
 import { aboutOf, isContinued } from './trace-way.js';
 

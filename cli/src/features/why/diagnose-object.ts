@@ -38,7 +38,7 @@ export async function diagnoseObject(
   const known = await clusterOf(host, dataDirectory);
   const reason = (past: Past) =>
     withApiClient(host.wireContext('kubelab'), known, async (client): Promise<Diagnosis> => {
-      const evidence = gatherEvidence(client, past, host.world.clock.nowMs());
+      const evidence = gatherEvidence(client, past, host.world.clock.nowMs(), { readsSecrets: true });
       const findings = await diagnose(evidence, target);
       const edited = findings
         .flatMap(({ links }) => links)

@@ -1,6 +1,6 @@
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { MessageContent } from '../contract.js';
-import { hidden, type Resource, withoutSecrets } from './secrets.js';
+import { hidden, type Resource, withoutSecrets } from '../redaction/live-messages.js';
 import { decoded, type Fields, type Parse } from './values.js';
 
 /** A path with escapes, dots for a name, or another subresource does not match, so its bodies stay hidden. */

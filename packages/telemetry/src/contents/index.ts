@@ -16,5 +16,4 @@ export { bodyLines } from './body-lines.js';
 export { ContentBudget } from './budget.js';
 export { isRoutineMessage, subjectOf } from './message-ranks.js';
 export { changesOf } from './object-changes.js';
-export { hidden, withoutSecrets } from './secrets.js';
 export { decoded } from './values.js';

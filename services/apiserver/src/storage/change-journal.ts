@@ -1,7 +1,16 @@
-import { deepEqual, isObject, type KubeObject, leaseKind, nodeKind, secretKind } from '@kubelab/api';
+import {
+  configMapKind,
+  deepEqual,
+  isObject,
+  type KubeObject,
+  leaseKind,
+  nodeKind,
+  secretKind,
+} from '@kubelab/api';
 import type { Change, ChangeRecord } from '@kubelab/history/changes';
-import { withoutCredentials } from '@kubelab/history/credentials';
 import type { Telemetry } from '@kubelab/telemetry';
+import { redactSetting, withoutCredentials } from '@kubelab/telemetry/redaction';
+import { valueAt } from '@kubelab/world/helpers';
 import type { AcceptedWrite, RequestScope } from '../request/scope.js';
 import { storedText } from './stored-object.js';
 
@@ -18,11 +27,15 @@ export interface Write extends AcceptedWrite {
   readonly timeMs: number;
 }
 
+type FindPod = (namespace: string, name: string) => KubeObject | undefined;
+
 /** Reports this server's writes to history-0, in the journal's lane `changes`. */
 export class ChangeJournal {
   readonly #telemetry: Telemetry;
+  readonly #findPod: FindPod | undefined;
 
-  constructor(telemetry: Telemetry) {
+  constructor(telemetry: Telemetry, findPod?: FindPod) {
+    this.#findPod = findPod;
     this.#telemetry = telemetry;
   }
 
@@ -30,7 +43,7 @@ export class ChangeJournal {
     return this.#telemetry.tracer.nowMs();
   }
 
-  /** Defers encoding until history-0 reads the record. Until then the journal holds only stored bytes. */
+  /** Defers encoding until history-0 reads the record. */
   add(write: Write): void {
     const { journal, instance } = this.#telemetry;
     const { writes } = write.scope;
@@ -47,13 +60,25 @@ export class ChangeJournal {
       return;
     }
     const value = write.value ?? storedText(write.kind, write.object);
-    journal.defer('changes', lineOf(change, value), recordBytes + value.length);
+    journal.defer(
+      'changes',
+      lineOf(change, value, this.#involvedPod(write.object)),
+      recordBytes + value.length,
+    );
+  }
+
+  /** How much of an Event's message is kept depends on whether its pod uses Secrets. */
+  #involvedPod({ type, involvedObject, regarding }: KubeObject): KubeObject | undefined {
+    const reference = involvedObject ?? regarding;
+    if (type !== 'Warning' || !isObject(reference) || reference.kind !== 'Pod') return undefined;
+    const pod = this.#findPod?.(String(reference.namespace), String(reference.name));
+    return pod?.metadata.uid === reference.uid ? pod : undefined;
   }
 }
 
-function lineOf(change: Change, value: Buffer | string): () => string {
+function lineOf(change: Change, value: Buffer | string, involvedPod: KubeObject | undefined): () => string {
   return () =>
-    `${JSON.stringify(change).slice(0, -1)},"object":${withoutCredentials(change, value.toString().trimEnd())}}`;
+    `${JSON.stringify(change).slice(0, -1)},"object":${withoutCredentials(change, value.toString().trimEnd(), involvedPod)}}`;
 }
 
 function changeOf(write: Write, instance: string): Change {
@@ -76,10 +101,21 @@ function changeOf(write: Write, instance: string): Change {
     subresource: scope.request?.subresource ?? '',
     instance,
     trace: scope.trace,
-    changedKeys:
-      kind === secretKind && type === 'updated' ? changedKeys(before?.data, object.data) : undefined,
+    changedKeys: type === 'updated' ? hiddenChanges(write) : undefined,
     isRollout: isRollout(write) ? true : undefined,
   };
+}
+
+/** The keys whose change cannot be seen in the redacted object. */
+function hiddenChanges({ kind, before, object }: Write): string[] | undefined {
+  if (kind === secretKind) return changedKeys(before?.data, object.data);
+  if (kind !== configMapKind) return undefined;
+  const stored = (state: KubeObject | undefined, key: string) =>
+    redactSetting(key, String(valueAt(state, 'data', key)));
+  const keys = changedKeys(before?.data, object.data).filter(
+    (key) => stored(before, key) === stored(object, key),
+  );
+  return keys.length > 0 ? keys : undefined;
 }
 
 function changedKeys(before: unknown, after: unknown): string[] {

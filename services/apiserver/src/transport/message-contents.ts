@@ -5,8 +5,8 @@ import {
   changesOf,
   requestOfWire,
   watchContent,
-  withoutSecrets,
 } from '@kubelab/telemetry/contents';
+import { withoutSecrets } from '@kubelab/telemetry/redaction';
 import type { Message } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 import { parseBody } from '../endpoints/negotiate.js';

@@ -165,3 +165,31 @@ if (process.env.KUBELAB_TEST_STORE !== 'etcd')
     );
     t.match(recordsOf('own')[1], { user: 'my-scheduler', subresource: 'binding', trace: traceId });
   });
+
+t.test('probe output is kept only for pods without Secrets, and the API returns all of it', async (t) => {
+  const message = 'Readiness probe failed: hunter2';
+  const cases = [
+    { name: 'open', volumes: [], kept: message },
+    {
+      name: 'closed',
+      volumes: [{ name: 'a', secret: { secretName: 'a' } }],
+      kept: 'Readiness probe failed: (not kept)',
+    },
+  ];
+  for (const { name, volumes, kept } of cases) {
+    await call('POST', `${core}/pods`, { body: { metadata: { name }, spec: { ...podSpec, volumes } } });
+    await call('GET', `${core}/pods`);
+    const involvedObject = { kind: 'Pod', namespace: 'default', name, uid: recordsOf(name)[0]?.uid };
+    const body = { metadata: { name }, involvedObject, type: 'Warning', reason: 'Unhealthy', message };
+    t.has(await call('POST', `${core}/events`, { body }), { json: { message } });
+    t.has(recordsOf(name)[1], { object: { message: kept } });
+  }
+});
+
+t.test('a changed credential in a ConfigMap is reported by its key', async (t) => {
+  await call('POST', `${core}/configmaps`, {
+    body: { metadata: { name: 'mixed' }, data: { DB_PW: 'a', colour: 'a' } },
+  });
+  await merge(`${core}/configmaps/mixed`, { data: { DB_PW: 'b', colour: 'b' } });
+  t.strictSame(recordsOf('mixed')[1]?.changedKeys, ['DB_PW']);
+});

@@ -1,9 +1,9 @@
 import { isObject, type JsonObject } from '@kubelab/api';
 import type { ChangeList, ObjectAtRevision, ObjectPlace, TraceList } from '@kubelab/history/changes';
-import { withoutCredentials } from '@kubelab/history/credentials';
 import { keyOf } from '@kubelab/history/object-key';
 import { type Store, StoreError } from '@kubelab/store';
 import { isSampled, traceIdOf } from '@kubelab/telemetry';
+import { withoutCredentials } from '@kubelab/telemetry/redaction';
 import { WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { storeDifferences } from './store-differences.js';

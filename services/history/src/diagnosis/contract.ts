@@ -49,6 +49,8 @@ export interface Traffic {
  */
 export interface Evidence {
   readonly nowMs: number;
+  /** Redacts a log line of the pod. The messages in lists of Pods and Events are already redacted. */
+  redactOutput(pod: api.Pod, text: string): Promise<string>;
   /** Without a namespace, the objects of all. Of Events, only warnings. */
   list<Kind extends keyof Objects>(kind: Kind, namespace?: string): Promise<readonly Objects[Kind][]>;
   /** Oldest first, without credentials. Empty if the history has none. */

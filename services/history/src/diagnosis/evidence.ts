@@ -2,6 +2,7 @@ import { findResourceByName, type KindInfo } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import type { Edit, ObjectPlace } from '@kubelab/history/changes';
 import type { Evidence, Objects } from './contract.js';
+import { redactEvidence } from './redaction.js';
 
 const deadlineMs = 10_000;
 
@@ -18,13 +19,18 @@ export function kindNamed(name: string): KindInfo {
 }
 
 /** Fetches each answer once, when it is first needed. Lists reject with ApiError. */
-export function gatherEvidence(client: Client, past: Past, nowMs: number): Evidence {
+export function gatherEvidence(
+  client: Client,
+  past: Past,
+  nowMs: number,
+  options: { readonly readsSecrets?: boolean } = {},
+): Evidence {
   const answers = new Map<string, Promise<unknown>>();
   const once = <T>(question: string, fetch: () => Promise<T>): Promise<T> => {
     if (!answers.has(question)) answers.set(question, fetch());
     return answers.get(question) as Promise<T>;
   };
-  return {
+  const raw: Omit<Evidence, 'redactOutput'> = {
     nowMs,
     list: <Kind extends keyof Objects>(kind: Kind, namespace = '') =>
       once(`list ${kind} ${namespace}`, async () => {
@@ -43,4 +49,5 @@ export function gatherEvidence(client: Client, past: Past, nowMs: number): Evide
     },
     traffic: (service) => once(`traffic ${service}`, () => past.traffic(service)),
   };
+  return redactEvidence(raw, options.readsSecrets ? client : undefined);
 }

@@ -1,6 +1,6 @@
 import { deepEqual, isObject } from '@kubelab/api';
 import type { Edit } from '@kubelab/history/changes';
-import { hiddenValue } from '@kubelab/history/credentials';
+import { hiddenValue, isHiddenInReports } from '@kubelab/telemetry/redaction';
 import type { FieldChange } from './contract.js';
 
 const valueLengthMax = 120;
@@ -8,14 +8,6 @@ const bookkeeping = /^(status|kind|apiVersion|metadata\.(?!labels|deletionTimest
 /** Values that are only understood as a whole. */
 const whole =
   /(^spec\.(selector|podSelector|ingress|egress|taints)|\.(nodeSelector|tolerations|clientConfig\.service))$/;
-/** Fields with users' own text, unlike the names of other objects. */
-const freeText = /^(data|binaryData)\.|\.(args|command|value|path|url)$/;
-/**
- * Stories are sent to others, so they hide more than the history does: a whole text that mentions a
- * credential or has a URL with a user, or whose key does.
- */
-const credential =
-  /pass|pwd|secret|token|credential|auth|bearer|(api|access|private|_).?key|:\/\/\S{1,300}@/i;
 
 /** Lists the fields that an edit has changed. Items of lists go by name: `spec.containers[web].image`. */
 export function changedFields({ change, before, after }: Edit): FieldChange[] {
@@ -31,10 +23,7 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
       for (const part of new Set([...a.keys(), ...b.keys()]))
         visit(field === '' ? part.slice(1) : `${field}${part}`, a.get(part), b.get(part));
     } else if (!field.endsWith('].name')) {
-      const isSecret =
-        change.kind === 'Secret' ||
-        (freeText.test(field) &&
-          credential.test(JSON.stringify([field.replace(/^.*ontainers\[[^\]]*/, ''), was, is])));
+      const isSecret = isHiddenInReports(change.kind, field, [was, is]);
       const text = (value: unknown) =>
         value === undefined ? undefined : isSecret ? hiddenValue : valueText(value);
       found.push({ field, old: text(was), new: text(is) });

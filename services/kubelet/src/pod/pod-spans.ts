@@ -1,5 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
+import { redactOutput } from '@kubelab/telemetry/redaction';
+import { messageOf } from '@kubelab/world/helpers';
 
 /** While a pod is not ready, its changes are attributed to the latest write for this long. */
 const followedMs = 600_000;
@@ -26,17 +28,24 @@ export function followTrace(memory: PodTrace, trace: Traceparent | undefined, po
   if (isReady === true || nowMs >= (memory.traceUntilMs ?? 0)) memory.trace = undefined;
 }
 
+/** Starts a span whose error is redacted, because it quotes the runtime or a probe. */
 export function podSpan(
   tracer: Tracer | undefined,
   name: string,
-  { metadata }: Pod,
+  pod: Pod,
   container: string,
   trace: Traceparent | undefined,
 ): Span | undefined {
   const span = tracer?.start(name, 'internal', trace);
   if (span === undefined) return undefined;
-  span.set('k8s.namespace.name', metadata.namespace ?? '');
-  span.set('k8s.pod.name', metadata.name);
+  span.set('k8s.namespace.name', pod.metadata.namespace ?? '');
+  span.set('k8s.pod.name', pod.metadata.name);
   span.set('k8s.container.name', container);
-  return span;
+  return {
+    traceparent: span.traceparent,
+    rename: (newName) => span.rename(newName),
+    set: (attribute, value) => span.set(attribute, value),
+    link: (cause) => span.link(cause),
+    end: (error) => span.end(error === undefined ? undefined : redactOutput(messageOf(error), { pod })),
+  };
 }

@@ -1,5 +1,6 @@
 import type { Container, Pod } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
+import { redactOutput } from '@kubelab/telemetry/redaction';
 import type { World } from '@kubelab/world';
 import type { ProbeClient } from '../../probes/client.js';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
@@ -62,7 +63,10 @@ export class PodStopper {
       const wrong = await runHook(this.#parts, hook, target, graceMs);
       if (wrong !== undefined) {
         event(pod, 'Warning', 'FailedPreStopHook', 'PreStopHook failed', container);
-        log.warn({ pod: pod.metadata.name, container: run.name, wrong }, 'preStop hook failed');
+        log.warn(
+          { pod: pod.metadata.name, container: run.name, wrong: redactOutput(wrong, { pod }) },
+          'preStop hook failed',
+        );
       }
     }
     const leftMs = graceMs - (world.clock.monotonicMs() - startedMs);

@@ -1,5 +1,6 @@
 import { isRecord, valueAt } from '@kubelab/world/helpers';
-import type { Fields } from './values.js';
+import { mentionsCredential, resemblesCredential } from './credentials.js';
+import { classifyField, type FieldPath } from './field-classes.js';
 
 export const hidden = '(hidden)';
 const hiddenAndChanged = '(hidden, new value)';
@@ -38,29 +39,22 @@ const openResources = new Map(
 
 const identityPaths =
   /^(items\.\d+\.)?(apiVersion|kind|metadata\.(name|namespace|uid|resourceVersion|creationTimestamp))$/;
-/** Users and tools put arbitrary text below these fields, such as a whole manifest or a password. */
-const freeFields =
-  /(^|\/)(annotations|args|binaryData|command|mountOptions|options|parameters|stringData|volumeAttributes)$/;
 const harmlessAnnotations =
   /^(deployment\.kubernetes\.io\/(revision|\w+-replicas)|kubectl\.kubernetes\.io\/restartedAt)$/;
 /** With other reasons, a `message` may quote a container's output, a probe's answer or a refused value. */
 const harmlessReasons =
   /^(Scheduled|FailedScheduling|Unschedulable|ScalingReplicaSet|Successful(Create|Delete)|Kubelet\w+)$/;
-const credentialWords = /pass|pw|jwt|dsn|secret|token|credential|auth|private|cert|key/i;
-/** PEM, a JWT, a bootstrap token, and a URL with a user or a query. */
-const credentialForms =
-  /-----BEGIN|eyJ[\w-]{8}|^[a-z\d]{6}\.[a-z\d]{16}$|:[^\s:/@]+@(?!sha\d+:)|\/\/[^\s/]+@|\?[^\s=]+=/;
 /** The settings of a ConfigMap that are shown: one short line of short words. */
 const plainSetting = /^(?!.*[\w-]{16})[\w .,:/!-]{0,40}$/;
 
-type Path = readonly string[];
+type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Returns a copy of an object, a list or a patch without the values that may be secret, and without
  * managedFields. If `before` is given, hidden values that differ from it are marked as new.
  */
 export function withoutSecrets({ group, resource }: Resource, object: unknown, before?: unknown): unknown {
-  const copy = (value: unknown, path: Path, parent: Fields, isOpen: boolean): unknown => {
+  const copy = (value: unknown, path: FieldPath, parent: Fields, isOpen: boolean): unknown => {
     if (path.length > depthMax || value instanceof Uint8Array) return hidden;
     if (Array.isArray(value))
       return value.map((item, at) => copy(item, [...path, String(at)], parent, isOpen));
@@ -91,14 +85,20 @@ export function withoutSecrets({ group, resource }: Resource, object: unknown, b
   });
 }
 
-function isHarmless(value: unknown, path: Path, parent: Fields): boolean {
+function isHarmless(value: unknown, path: FieldPath, parent: Fields): boolean {
   const name = path.at(-1) ?? '';
   const text = String(value);
-  if (text.length > textLengthMax || credentialForms.test(text)) return false;
-  if (path.some((field) => freeFields.test(field))) return harmlessAnnotations.test(name);
-  if (path.includes('env') || path.includes('httpHeaders'))
-    return name === 'name' || path.includes('valueFrom');
-  if (path.includes('data')) return plainSetting.test(text) && !credentialWords.test(`${name} ${text}`);
-  if (name === 'message' || name === 'note') return harmlessReasons.test(String(parent.reason));
-  return typeof value === 'boolean' || !/(password|secret|token)$/i.test(name);
+  if (text.length > textLengthMax || resemblesCredential(text)) return false;
+  switch (classifyField(path)) {
+    case 'freeText':
+      return harmlessAnnotations.test(name);
+    case 'variable':
+      return false;
+    case 'setting':
+      return plainSetting.test(text) && !mentionsCredential(`${name} ${text}`);
+    case 'message':
+      return harmlessReasons.test(String(parent.reason));
+    case 'structure':
+      return typeof value === 'boolean' || !/(password|secret|token)$/i.test(name);
+  }
 }

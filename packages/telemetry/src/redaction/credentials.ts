@@ -1,0 +1,78 @@
+/** Replaces a value in the history, in reports and in component logs. */
+export const hiddenValue = '(not kept)';
+
+/** The one list of credential words. Short words also occur inside harmless ones: `bypass`, `monkey`. */
+const longWords =
+  'passw(?:or)?d|passphrase|requirepass|masterauth|secret|token|credentials?|authorization|bearer|(?:api|access|private|secret)key';
+const shortWords = 'pass|pwd?|jwt|dsn|auth|key';
+export const credentialWords = `${longWords}|${shortWords}`;
+
+const mention = new RegExp(`${credentialWords}|private|cert`, 'i');
+const lastWord = new RegExp(`(?:${longWords}|(?<![a-z])(?:${shortWords}))$`, 'i');
+
+/**
+ * Credentials that are recognizable in any sentence. Group 1 is kept. Every repetition that can fail is
+ * bounded, so the work is linear in the length of the text.
+ */
+const forms = [
+  /()-----BEGIN [A-Z ]{0,30}PRIVATE KEY.*/gs,
+  // A JWT.
+  /()\beyJ[\w-]{8,500}\.[\w.-]+/g,
+  // A URL with a password, or with a token in place of the user.
+  /(:\/\/[^\s:/@"]{0,200}:)[^\s"]{1,300}(?=@(?!sha\d+:))/g,
+  /(:\/\/)[^\s:/@"]{1,300}(?=@)/g,
+  // The connection string of Go's MySQL driver.
+  /(:)[^\s:"]{1,200}(?=@(?:tcp|unix)\()/g,
+  /(Bearer |Authorization: Basic )[\w.~+/=-]+/g,
+];
+/** Any PEM block, the start of a JWT, a bootstrap token, `user:password@`, and a URL query. */
+const possibleForms =
+  /-----BEGIN|eyJ[\w-]{8}|^[a-z\d]{6}\.[a-z\d]{16}$|:[^\s:/@]{1,300}@(?!sha\d+:)|\?[^\s=]{1,100}=/;
+
+/** Each of these matches a name and what separates it from its value. */
+const flagOrQuery = /(?<![\w-])--([\w.-]{1,100})(?:=| (?!-)|",(?="[^-]))|[?&]([\w.-]{1,100})=/g;
+const assignment = /(?<![\w.-])([\w.-]{1,100})(?:\\?["'])?(?: ?= ?|: |:(?=\\?["']))/g;
+/** Booleans, nested objects and references to variables are not credentials. */
+const assignedValue =
+  /(?!(?:true|false|null)\b|[{[]|"?(?:\$[({]|\$[A-Z_]+\b|\(not kept\)))(?:"(?:[^"\\\n]|\\.){0,2000}"|'[^'\n]{0,2000}'|(?:\\?")?[^\s"]+)/y;
+
+/** True for `DB_PW`, `signing-key` and `apiKey`, but not for `TOKEN_PATH`. */
+export function isCredentialName(name: string): boolean {
+  // Selectors, tolerations and most examples have a plain `key`.
+  return name !== 'key' && lastWord.test(name.replace(/([a-z])([A-Z])/g, '$1_$2'));
+}
+
+/** A wider test than isCredentialName, for destinations that hide a value when in doubt. */
+export function mentionsCredential(text: string): boolean {
+  return mention.test(text);
+}
+
+/** A wider test than redactText, for destinations that hide a value when in doubt. */
+export function resemblesCredential(text: string): boolean {
+  return possibleForms.test(text) || redactText(text) !== text;
+}
+
+/** Masks unmistakable credentials. It leaves object names, images and selectors in a sentence intact. */
+export function redactText(text: string): string {
+  const masked = forms.reduce((rest, form) => rest.replace(form, `$1${hiddenValue}`), text);
+  return maskNamedValues(masked, flagOrQuery);
+}
+
+/** For configuration and program output: also masks `password=VALUE` and `"token": "VALUE"`. */
+export function redactFreeText(text: string): string {
+  return maskNamedValues(redactText(text), assignment);
+}
+
+function maskNamedValues(text: string, names: RegExp): string {
+  let result = '';
+  let copiedUntil = 0;
+  for (const match of text.matchAll(names)) {
+    if (match.index < copiedUntil || !isCredentialName(match[1] ?? match[2] ?? '')) continue;
+    const valueStart = match.index + match[0].length;
+    assignedValue.lastIndex = valueStart;
+    if (!assignedValue.test(text)) continue;
+    result += `${text.slice(copiedUntil, valueStart)}${hiddenValue}`;
+    copiedUntil = assignedValue.lastIndex;
+  }
+  return result + text.slice(copiedUntil);
+}

@@ -1,0 +1,30 @@
+/** Field names from the root of an object. */
+export type FieldPath = readonly string[];
+
+/**
+ * - `structure`: names, numbers, labels, selectors and references
+ * - `variable`: the value of an environment variable or an HTTP header
+ * - `setting`: a value of a ConfigMap
+ * - `freeText`: arbitrary text from users and tools, such as a command or a whole manifest
+ * - `message`: a component's sentence, which may quote a program
+ */
+type FieldClass = 'structure' | 'variable' | 'setting' | 'freeText' | 'message';
+
+const labelMaps = ['labels', 'matchLabels', 'selector', 'nodeSelector'];
+/** Strategic merge patches prefix a name with a directive: `$deleteFromPrimitiveList/args`. */
+const freeFields =
+  /(^|\/)(annotations|args|binaryData|command|mountOptions|options|parameters|stringData|volumeAttributes)$/;
+
+/** The outermost known field decides, so a label called `env` is still a label. */
+export function classifyField(path: FieldPath): FieldClass {
+  const name = path.at(-1);
+  for (const field of path) {
+    if (labelMaps.includes(field)) return 'structure';
+    if (freeFields.test(field)) return 'freeText';
+    if (field === 'data') return 'setting';
+    if (field === 'env' || field === 'httpHeaders') {
+      return name === 'name' || path.includes('valueFrom') ? 'structure' : 'variable';
+    }
+  }
+  return name === 'message' || name === 'note' ? 'message' : 'structure';
+}

@@ -1,0 +1,40 @@
+import { isRecord, valueAt } from '@kubelab/world/helpers';
+import { redactText } from './credentials.js';
+import type { OutputSource } from './pod-secrets.js';
+import { redactOutput } from './program-output.js';
+
+/** Reasons of waiting containers and of Events whose message quotes a program or an expanded variable. */
+const quotingReasons = /^(Unhealthy|ProbeWarning|RunContainerError|StartError|\w*Hook(Error)?)$/;
+/** With these reasons, the message quotes a runtime unless it is about a reference in the pod spec. */
+const creationReasons = /^(Failed|CreateContainer(Config)?Error)$/;
+const referenceErrors =
+  /^(Error: )?((configmap|secret) "[^"]*" not found|couldn't find key |couldn't parse env file|environment variable key |missing value for |container('s| has) runAs|failed to mount image volume|Failed to pull image|\w*Image\w*$)/;
+
+/** Returns a copy of a Pod, or of an Event about that pod, with redacted messages. */
+export function redactMessages<T extends object>(object: T, source: OutputSource): T {
+  if ('status' in object) return { ...object, status: redactBelow(object.status, 'status', source) };
+  const message = valueAt(object, 'message');
+  if (typeof message !== 'string') return object;
+  return { ...object, message: redactMessage(message, valueAt(object, 'reason'), source) };
+}
+
+function redactBelow(value: unknown, field: string, source: OutputSource): unknown {
+  if (Array.isArray(value)) return value.map((item) => redactBelow(item, field, source));
+  if (!isRecord(value)) return value;
+  const entries = Object.entries(value).map(([name, part]) => {
+    if (name !== 'message' || typeof part !== 'string') return [name, redactBelow(part, name, source)];
+    // The container writes its own termination message.
+    return [
+      name,
+      field === 'terminated' ? redactOutput(part, source) : redactMessage(part, value.reason, source),
+    ];
+  });
+  return Object.fromEntries(entries);
+}
+
+function redactMessage(message: string, reason: unknown, source: OutputSource): string {
+  const quotesProgram =
+    quotingReasons.test(String(reason)) ||
+    (creationReasons.test(String(reason)) && !referenceErrors.test(message));
+  return quotesProgram ? redactOutput(message, source) : redactText(message);
+}

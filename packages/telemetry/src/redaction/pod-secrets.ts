@@ -1,0 +1,46 @@
+import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
+import { isCredentialName } from './credentials.js';
+
+/** What is known about the program that produced some output. */
+export interface OutputSource {
+  /** The Pod object. Undefined if it is unknown, for example because it was deleted. */
+  readonly pod: unknown;
+  /** The decoded values of all Secrets in secretNames(pod). Undefined if any of them is unknown. */
+  readonly secretValues?: readonly string[] | undefined;
+}
+
+export function listAt(object: unknown, ...path: string[]): readonly unknown[] {
+  const list = valueAt(object, ...path);
+  return Array.isArray(list) ? list : [];
+}
+
+export function podContainers(pod: unknown): unknown[] {
+  return ['containers', 'initContainers', 'ephemeralContainers'].flatMap((list) => listAt(pod, 'spec', list));
+}
+
+/** The Secrets that a pod's containers can read from variables and volumes. */
+export function secretNames(pod: unknown): string[] {
+  const fromVariables = podContainers(pod).flatMap((container) => [
+    ...listAt(container, 'env').map((variable) => valueAt(variable, 'valueFrom', 'secretKeyRef', 'name')),
+    ...listAt(container, 'envFrom').map((source) => valueAt(source, 'secretRef', 'name')),
+  ]);
+  const fromVolumes = listAt(pod, 'spec', 'volumes').flatMap((volume) => [
+    valueAt(volume, 'secret', 'secretName'),
+    valueAt(volume, 'csi', 'nodePublishSecretRef', 'name'),
+    ...listAt(volume, 'projected', 'sources').map((source) => valueAt(source, 'secret', 'name')),
+  ]);
+  return [...new Set([...fromVariables, ...fromVolumes].filter((name) => typeof name === 'string'))];
+}
+
+/** Returns every credential that the pod was given, or undefined if some are unknown. */
+export function podCredentials({ pod, secretValues }: OutputSource): string[] | undefined {
+  if (!isRecord(pod) || (secretValues === undefined && secretNames(pod).length > 0)) return undefined;
+  const credentials = [...(secretValues ?? [])];
+  for (const variable of podContainers(pod).flatMap((container) => listAt(container, 'env'))) {
+    const { name, value, valueFrom } = propertiesOf(variable);
+    if (!isCredentialName(String(name))) continue;
+    if (valueAt(valueFrom, 'configMapKeyRef') ?? valueAt(valueFrom, 'fileKeyRef')) return undefined;
+    if (typeof value === 'string' && !/^(true|false|yes|no|0|1)$/i.test(value)) credentials.push(value);
+  }
+  return credentials;
+}

@@ -1,0 +1,108 @@
+import { isRecord, valueAt } from '@kubelab/world/helpers';
+import { credentialWords, hiddenValue, isCredentialName, redactFreeText, redactText } from './credentials.js';
+import { classifyField, type FieldPath } from './field-classes.js';
+import type { Resource } from './live-messages.js';
+import { redactMessages } from './object-messages.js';
+
+/**
+ * Tools copy a Secret's values, or hashes of them, into annotations. These annotations are known to be safe.
+ */
+const harmlessAnnotations = [
+  'kubernetes.io/service-account.name',
+  'kubernetes.io/service-account.uid',
+  'tracing.k8s.io/traceparent',
+];
+/** Deeper fields are hidden unseen, which bounds the recursion. */
+const depthMax = 100;
+/** A `name` in JSON within a string, such as last-applied-configuration. */
+const quotedName = /"name": ?"([\w.-]{1,200})"/g;
+/** Matches the JSON of every object that can need redaction. Most objects do not, and are not parsed. */
+const candidate = new RegExp(
+  [
+    String.raw`(?:${credentialWords})(?:[=: '\\]|"(?<=(?:"name":"|--)[\w.-]{1,200}"))`,
+    'password":"|PRIVATE KEY|eyJ|@(?!sha)',
+    '"(?:data|binaryData|terminated|Warning)"|Error"',
+  ].join('|'),
+  'i',
+);
+
+/**
+ * Returns the JSON of an object as the history stores it. Only credentials are removed, because diagnosis
+ * compares the other values. For an Event about a pod, `involvedPod` is that pod.
+ */
+export function withoutCredentials(
+  { group, resource }: Resource,
+  json: string,
+  involvedPod?: unknown,
+): string {
+  if (group === '' && resource === 'secrets') return JSON.stringify(emptied(JSON.parse(json)));
+  if (!candidate.test(json)) return json;
+  let object: object = JSON.parse(json);
+  if (group === '' && resource === 'pods' && isRecord(object)) {
+    object = redactMessages(object, { pod: object });
+  } else if (resource === 'events' && valueAt(object, 'involvedObject', 'kind') === 'Pod') {
+    object = redactMessages(object, { pod: involvedPod });
+  }
+  return JSON.stringify(redactValue(object, [], ''));
+}
+
+/** Returns a value of a ConfigMap or a variable as the history stores it. */
+export function redactSetting(name: string, value: string): string {
+  const quotesVariable =
+    value.includes('"value"') &&
+    [...value.matchAll(quotedName)].some(([, quoted = '']) => isCredentialName(quoted));
+  return isCredentialName(name) || quotesVariable ? hiddenValue : redactFreeText(value);
+}
+
+/** `label` is what users call the value: its key, the `name` beside it, or the flag before it. */
+function redactValue(value: unknown, path: FieldPath, label: string): unknown {
+  if (path.length > depthMax) return hiddenValue;
+  if (Array.isArray(value)) {
+    return value.map((item, at) => redactValue(item, [...path, String(at)], flagBefore(value, at)));
+  }
+  if (isRecord(value)) {
+    const entries = Object.entries(value).map(([key, part]) => {
+      if (key === 'managedFields') return [key, part];
+      const partLabel = key === 'value' && typeof value.name === 'string' ? value.name : key;
+      return [key, redactValue(part, [...path, key], partLabel)];
+    });
+    return Object.fromEntries(entries);
+  }
+  if (typeof value !== 'string') return value;
+  const fieldClass = classifyField(path);
+  const isUserText = fieldClass !== 'structure' && fieldClass !== 'message';
+  // Custom resources have name-value pairs, passwords and embedded manifests in any field.
+  const isSetting =
+    isUserText || path.at(-1) === 'value' || /password$/i.test(label) || value.includes('"value"');
+  return isSetting ? redactSetting(label, value) : redactText(value);
+}
+
+function flagBefore(items: readonly unknown[], at: number): string {
+  const previous = items[at - 1];
+  const item = items[at];
+  const isValue = typeof item === 'string' && !/^(-|\$\()/.test(item);
+  return isValue && typeof previous === 'string' && /^--[\w.-]+$/.test(previous) ? previous : '';
+}
+
+type Values = Readonly<Record<string, unknown>>;
+
+interface Secret {
+  readonly metadata?: { readonly annotations?: Values };
+  readonly data?: Values;
+  readonly stringData?: Values;
+}
+
+function emptied(secret: Secret): object {
+  const hide = (values: Values | undefined, kept: readonly string[] = []) =>
+    values &&
+    Object.fromEntries(
+      Object.keys(values).map((key) => [key, kept.includes(key) ? values[key] : hiddenValue]),
+    );
+  const annotations = hide(secret.metadata?.annotations, harmlessAnnotations);
+  return {
+    ...secret,
+    metadata: { ...secret.metadata, annotations },
+    data: hide(secret.data),
+    stringData: hide(secret.stringData),
+  };
+}

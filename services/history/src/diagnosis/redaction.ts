@@ -1,0 +1,89 @@
+import { ApiError, type Event, type Pod, type Secret, secretKind } from '@kubelab/api';
+import type { Client } from '@kubelab/client';
+import { type OutputSource, redactMessages, redactOutput, secretNames } from '@kubelab/telemetry/redaction';
+import type { Evidence, Objects } from './contract.js';
+
+const deadlineMs = 10_000;
+
+type RawEvidence = Omit<Evidence, 'redactOutput'>;
+
+/**
+ * Redacts the messages of Pods and Events, so that findings can quote them. With `secretClient`, only the
+ * values of a pod's Secrets are masked. Without it, all output of a pod that uses Secrets is hidden.
+ */
+export function redactEvidence(raw: RawEvidence, secretClient: Client | undefined): Evidence {
+  const secrets = new Map<string, Promise<KnownSecret | undefined>>();
+  const lists = new Map<string, Promise<readonly unknown[]>>();
+
+  const sourceOf = async (pod: Pod | undefined): Promise<OutputSource> => {
+    if (pod === undefined || secretClient === undefined) return { pod };
+    const { namespace = '', creationTimestamp } = pod.metadata;
+    const secretValues: string[] = [];
+    for (const name of secretNames(pod)) {
+      const key = `${namespace}/${name}`;
+      if (!secrets.has(key)) secrets.set(key, readSecret(raw, secretClient, { namespace, name }));
+      const secret = await secrets.get(key);
+      // After a change, the pod may still print the previous value, which nobody knows any more.
+      if (secret === undefined || secret.changedSeconds > epochSeconds(creationTimestamp)) return { pod };
+      secretValues.push(...secret.values);
+    }
+    return { pod, secretValues };
+  };
+  const redactPods = async (namespace: string | undefined): Promise<Pod[]> => {
+    const pods = await raw.list('Pod', namespace);
+    const hasMessage = ({ status = {} }: Pod) => JSON.stringify(status).includes('"message"');
+    return Promise.all(
+      pods.map(async (pod) => (hasMessage(pod) ? redactMessages(pod, await sourceOf(pod)) : pod)),
+    );
+  };
+  const redactEvents = async (namespace: string | undefined): Promise<Event[]> => {
+    const events = await raw.list('Event', namespace);
+    const pods = new Map((await raw.list('Pod', namespace)).map((pod) => [pod.metadata.uid, pod]));
+    return Promise.all(
+      events.map(async (event) => redactMessages(event, await sourceOf(pods.get(event.involvedObject.uid)))),
+    );
+  };
+
+  return {
+    ...raw,
+    list: <Kind extends keyof Objects>(kind: Kind, namespace?: string) => {
+      if (kind !== 'Pod' && kind !== 'Event') return raw.list(kind, namespace);
+      const key = `${kind} ${namespace ?? ''}`;
+      if (!lists.has(key)) lists.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
+      return lists.get(key) as Promise<readonly Objects[Kind][]>;
+    },
+    redactOutput: async (pod, text) => redactOutput(text, await sourceOf(pod)),
+  };
+}
+
+interface KnownSecret {
+  readonly values: readonly string[];
+  /** The time of the last change, with the resolution of API timestamps. */
+  readonly changedSeconds: number;
+}
+
+/** Returns undefined if the Secret cannot be read. The caller then hides all output. */
+async function readSecret(
+  evidence: RawEvidence,
+  client: Client,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): Promise<KnownSecret | undefined> {
+  try {
+    const { metadata, data = {} } = await client.for<Secret>(secretKind).get(namespace, name, { deadlineMs });
+    const times = [metadata.creationTimestamp, ...(metadata.managedFields ?? []).map(({ time }) => time)];
+    // Removing a key leaves no time in managedFields.
+    const edits = await evidence.edits({ kind: 'Secret', namespace, name });
+    const updatedMs = edits.findLast(({ change }) => change.type === 'updated')?.change.timeMs ?? 0;
+    return {
+      values: Object.values(data).map((value) => Buffer.from(value, 'base64').toString()),
+      changedSeconds: Math.max(Math.floor(updatedMs / 1_000), ...times.map(epochSeconds)),
+    };
+  } catch (error) {
+    if (error instanceof ApiError) return undefined;
+    throw error;
+  }
+}
+
+function epochSeconds(timestamp: string | null | undefined): number {
+  return timestamp ? Date.parse(timestamp) / 1_000 : 0;
+}

@@ -1,0 +1,181 @@
+// The table of cases for the redaction policy. It is here because this workspace can reach every destination.
+import { type KubeObject, type Pod, secretKind, statusErrors } from '@kubelab/api';
+import type { Client } from '@kubelab/client';
+import type { Edit } from '@kubelab/history/changes';
+import { redactOutput, redactText, withoutCredentials, withoutSecrets } from '@kubelab/telemetry/redaction';
+import t from 'tap';
+import { gatherEvidence } from '../src/diagnosis/evidence.js';
+import { changedFields } from '../src/diagnosis/fields.js';
+
+const value = 'Zebra4';
+const longValue = `${value} "x"/&horse-battery-staple`;
+const leak = /Zebra|battery|WmVicm/;
+const metadata = { name: 'web', namespace: 'shop', uid: '1', creationTimestamp: '2026-01-01T00:00:10Z' };
+
+const object = (kind: string, fields: object): KubeObject => ({
+  apiVersion: 'v1',
+  kind,
+  metadata,
+  ...fields,
+});
+const podWith = (container: object, spec: object = {}) =>
+  object('Pod', { spec: { containers: [{ name: 'auth', ...container }], ...spec } });
+const variable = (name: string, text = value) => podWith({ env: [{ name, value: text }] });
+const setting = (key: string, text = value) => object('ConfigMap', { data: { [key]: text } });
+const resourceOf = ({ kind }: KubeObject) => ({ group: '', resource: `${kind.toLowerCase()}s` });
+
+const destinations = {
+  live: (given: KubeObject) => withoutSecrets(resourceOf(given), given),
+  history: (given: KubeObject) => withoutCredentials(resourceOf(given), JSON.stringify(given)),
+  report: (after: KubeObject) => changedFields({ change: { kind: after.kind }, after } as unknown as Edit),
+};
+
+/** Each object, with the destinations that show its value. */
+const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])[] = [
+  [object('Secret', { data: { colour: value } })],
+  ...['DB_PW', 'JWT', 'KEY', 'DB_PASS', 'PGPASSWORD', 'apiKey', 'SENTRY_DSN'].map(
+    (name) => [variable(name)] as const,
+  ),
+  [variable('DATABASE', `postgres://u:${value}@db`)],
+  [variable('DATABASE', `redis://:p@/${value}@db`)],
+  [variable('DATABASE', `u:${value}@tcp(db:3306)/shop`)],
+  [variable('DATABASE', `host=db password=${value}`)],
+  [variable('SESSION', `eyJhbGciOiJub25lIn0.${value}.x`)],
+  [setting('signing-key')],
+  [setting('app.yaml', `db:\n  password: "a ${value}"`)],
+  [setting('app.json', `{"token":"${value}"}`)],
+  [setting('tls', `-----BEGIN EC PRIVATE KEY-----\n${value}`)],
+  [podWith({ args: ['--password', value] })],
+  [podWith({ args: [`--db-password=${value}`] })],
+  [podWith({ command: ['sh', '-c', `curl -H "Authorization: Bearer ${value}"`] })],
+  [podWith({ livenessProbe: { httpGet: { path: `/health?api-key=${value}` } } })],
+  [podWith({ livenessProbe: { httpGet: { httpHeaders: [{ name: 'X-Auth', value }] } } })],
+  [podWith({}, { volumes: [{ name: 'code', gitRepo: { repository: `https://${value}@git/a` } }] })],
+  [variable('TOKEN_PATH'), 'history'],
+  [setting('id', value.repeat(4)), 'history'],
+  [variable('COLOUR'), 'history', 'report'],
+  [podWith({ args: ['--colour', value] }), 'history', 'report'],
+  [setting('colour'), 'live', 'history', 'report'],
+  [object('Pod', { metadata: { labels: { env: value } } }), 'live', 'history', 'report'],
+  [object('Service', { spec: { selector: { env: value } } }), 'live', 'history', 'report'],
+  [podWith({ image: `auth:${value}@sha256:ab` }), 'live', 'history', 'report'],
+  [
+    podWith({ env: [{ name: 'DB_PW', valueFrom: { secretKeyRef: { key: value } } }] }),
+    'live',
+    'history',
+    'report',
+  ],
+];
+
+t.test('each destination shows only the fields that its policy allows', async (t) => {
+  for (const [given, ...expected] of fields) {
+    const showing = Object.entries(destinations).filter(([, redact]) =>
+      leak.test(JSON.stringify(redact(given))),
+    );
+    t.strictSame(
+      showing.map(([name]) => name),
+      expected,
+      JSON.stringify(given.spec ?? given.data ?? given.metadata),
+    );
+    const stored = destinations.history(given);
+    t.equal(destinations.history(JSON.parse(stored)), stored, 'redacting twice changes nothing');
+  }
+});
+
+const secret = object('Secret', { data: { short: btoa(value), long: btoa(longValue) } });
+const podWithSecret = podWith({ command: ['servr'], envFrom: [{ secretRef: { name: 'web' } }] });
+
+function evidenceFrom(objects: readonly KubeObject[], readsSecrets: boolean) {
+  const client = {
+    for: ({ kind }: { readonly kind: string }) => {
+      const items = objects.filter((item) => item.kind === kind);
+      const get = async () => items[0] ?? Promise.reject(statusErrors.notFound(secretKind, 'web'));
+      return { list: async () => ({ items }), get };
+    },
+  };
+  const past = { edits: async () => [], traffic: async () => ({}) };
+  return gatherEvidence(client as unknown as Client, past, 0, { readsSecrets });
+}
+
+/** A reason, a message, and the part of it that must survive. */
+const messages = [
+  ['RunContainerError', `exec: "server ${value}": executable file not found in $PATH`, 'file not found'],
+  ['RunContainerError', 'exec: "servr": executable file not found in $PATH', 'servr'],
+  ['Failed', `Error: exec: ${JSON.stringify(longValue)}: permission denied`, 'permission denied'],
+  ['CreateContainerConfigError', `subPath "../${value}" of volume "a" leaves the volume`, 'not kept'],
+  ['CreateContainerConfigError', "couldn't find key password in Secret shop/web", 'key password in Secret'],
+  ['PostStartHookError', `command 'login' exited with 1: ${btoa(value)}`, 'exited with 1'],
+  ['Unhealthy', `Readiness probe failed: wrong ${encodeURIComponent(longValue)}`, 'Readiness probe failed: '],
+  ['Unhealthy', `Liveness probe failed: ${longValue.slice(-15, -2)}`, 'Liveness probe failed: '],
+  ['Unhealthy', 'Startup probe failed: HTTP probe failed with statuscode: 500', 'statuscode: 500'],
+  ['FailedMount', `cannot mount smb://u:${value}@files/a`, '@files/a'],
+] as const;
+
+t.test('no destination shows a Secret that a runtime, hook, probe or Event quotes', async (t) => {
+  for (const [reason, message, kept] of messages) {
+    const status = { state: { waiting: { reason, message } }, lastState: { terminated: { message } } };
+    const pod = { ...podWithSecret, status: { containerStatuses: [status] } };
+    const event = object('Event', {
+      type: 'Warning',
+      reason,
+      message,
+      involvedObject: { kind: 'Pod', uid: '1' },
+    });
+    for (const [kind, given] of [
+      ['Pod', pod],
+      ['Event', event],
+    ] as const) {
+      const outputs = {
+        history: withoutCredentials(resourceOf(given), JSON.stringify(given), pod),
+        why: await evidenceFrom([pod, event, secret], true).list(kind),
+        incident: await evidenceFrom([pod, event, secret], false).list(kind),
+      };
+      for (const [name, output] of Object.entries(outputs)) {
+        t.notMatch(JSON.stringify(output), leak, `${name} hides the value in ${kind} ${reason}`);
+        t.match(JSON.stringify(output), kept, `${name} keeps "${kept}"`);
+      }
+      t.notMatch(JSON.stringify([destinations.live(given), destinations.history(given)]), leak);
+    }
+  }
+});
+
+t.test('a log line is shown only if every credential of its pod is known', async (t) => {
+  const shown = (pod: KubeObject, ...secrets: KubeObject[]) =>
+    evidenceFrom(secrets, true).redactOutput(pod as Pod, `login with ${value} failed`);
+  const managedFields = [{ time: '2026-01-01T00:00:11Z' }];
+  const rotated = object('Secret', {
+    metadata: { ...metadata, managedFields },
+    data: { short: btoa('new') },
+  });
+  t.equal(await shown(podWith({})), `login with ${value} failed`);
+  t.equal(await shown(variable('DB_PW')), 'login with (not kept) failed');
+  for (const pod of [
+    podWithSecret,
+    podWith({ env: [{ name: 'V', valueFrom: { secretKeyRef: { name: 'web' } } }] }),
+    podWith({}, { volumes: [{ secret: { secretName: 'web' } }] }),
+    podWith({}, { volumes: [{ projected: { sources: [{ secret: { name: 'web' } }] } }] }),
+  ]) {
+    t.equal(await shown(pod, secret), 'login with (not kept) failed');
+    t.equal(await shown(pod, rotated), '(not kept)', 'the Secret has changed');
+    t.equal(await shown(pod), '(not kept)', 'the Secret is deleted');
+  }
+});
+
+t.test('sentences keep their names, and lose their credentials', async (t) => {
+  const sentence = 'pod shop/auth: image token:1.2, selector auth=on, non-existent secret key: password';
+  t.equal(redactText(sentence), sentence);
+  t.equal(
+    redactText(`exec: "server --password ${value}": failed`),
+    'exec: "server --password (not kept)": failed',
+  );
+});
+
+t.test('repetitive text takes linear time', async (t) => {
+  const before = process.cpuUsage();
+  for (const piece of ['a', '-', ':', '://', 'eyJ-', '?', 'pw=', "pw='", ' ']) {
+    const text = piece.repeat(200_000 / piece.length);
+    for (const redact of Object.values(destinations)) redact(setting('a', text));
+    redactOutput(text, { pod: undefined });
+  }
+  t.ok(process.cpuUsage(before).user < 10_000_000);
+});

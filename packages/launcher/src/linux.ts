@@ -58,7 +58,7 @@ export const PR = {
   SET_NO_NEW_PRIVS: 38,
 };
 
-export const errno = { PERM: 1, NOENT: 2, EXIST: 17, NOTDIR: 20 };
+export const errno = { PERM: 1, NOENT: 2, AGAIN: 11, EXIST: 17, NOTDIR: 20 };
 
 /** The errors that the start of a container can cause, in the words of Go and so of runc. */
 export const errorTexts: readonly (readonly [errno: number, text: string])[] = [

@@ -1,0 +1,59 @@
+import { accessSync, closeSync, constants, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { type Architecture, isArchitecture, launcherExecutable } from '../executable.js';
+
+export interface LauncherCommand {
+  readonly command: string;
+  readonly args: readonly string[];
+  /** The child needs these as its descriptors 3 and 4. */
+  readonly files: readonly number[];
+}
+
+/** The first descriptor of the child that the caller may use. */
+export const firstFreeDescriptor = 5;
+
+/**
+ * Lets `start` spawn the launcher from files that are already deleted. So the caller needs no data
+ * directory, and leaves nothing behind when it is killed. Throws if this machine cannot run the launcher.
+ */
+export function withAnonymousLauncher<T>(
+  planFor: (architecture: Architecture) => Uint8Array,
+  start: (command: LauncherCommand) => T,
+): T {
+  const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
+  if (process.platform !== 'linux' || !isArchitecture(architecture))
+    throw new Error('this needs Linux on x86-64 or ARM64');
+  const files: number[] = [];
+  try {
+    files.push(openAnonymous(launcherExecutable(architecture)));
+    files.push(openAnonymous(planFor(architecture)));
+    return start({ command: '/proc/self/fd/3', args: ['/proc/self/fd/4'], files });
+  } finally {
+    for (const file of files) closeSync(file);
+  }
+}
+
+function openAnonymous(content: Uint8Array): number {
+  const parents = [tmpdir(), '/var/tmp', '/dev/shm'];
+  let cause: unknown;
+  for (const parent of parents) {
+    try {
+      return openIn(mkdtempSync(`${parent}/kubelab-launcher-`), content);
+    } catch (error) {
+      cause = error;
+    }
+  }
+  throw new Error(`none of ${parents.join(', ')} is writable and allows executables; set TMPDIR`, { cause });
+}
+
+function openIn(directory: string, content: Uint8Array): number {
+  const path = `${directory}/file`;
+  try {
+    writeFileSync(path, content, { mode: 0o500 });
+    // This fails on a file system that is mounted with noexec.
+    accessSync(path, constants.X_OK);
+    return openSync(path, 'r');
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}

@@ -1,0 +1,100 @@
+import { open } from '../calls.js';
+import type { Architecture } from '../executable.js';
+import { AT, errno, NEW, O, PR } from '../linux.js';
+import { Plan, type Value, type Variable } from '../plan.js';
+
+/**
+ * A process that passes sock_diag requests from its stdin to the kernel, and the responses to its stdout,
+ * because Node.js has no netlink sockets. It exits when stdin closes.
+ *
+ * - A request is its length (8 bytes), the path of a network namespace (padded with zeros), and netlink
+ *   messages.
+ * - A response is the kernel's messages, and then one of the type `relayEndType` with 0 or a negated errno.
+ */
+export const relayName = 'kubelab-sockets';
+export const relayEndType = 0xffff;
+
+const headBytes = 128;
+const pathOffset = 8;
+const endBytes = 24;
+/** The kernel sends no larger datagrams. */
+const bufferBytes = 32_768;
+const AF_NETLINK = 16;
+const SOCK_RAW = 3;
+const NETLINK_SOCK_DIAG = 4;
+const MSG = { DONTWAIT: 0x40, WAITALL: 0x100 };
+
+/** An empty `namespacePath` selects the relay's own network namespace. */
+export function relayRequest(messages: Uint8Array, namespacePath: string): Uint8Array {
+  if (messages.length > bufferBytes || Buffer.byteLength(namespacePath) >= headBytes - pathOffset)
+    throw new RangeError('the sock_diag request is too long');
+  const head = Buffer.alloc(headBytes);
+  head.writeUInt32LE(messages.length);
+  head.write(namespacePath, pathOffset);
+  return Buffer.concat([head, messages]);
+}
+
+export function relayPlan(architecture: Architecture): Uint8Array {
+  const plan = new Plan(architecture);
+  const head = plan.memory(new Uint8Array(headBytes));
+  const buffer = plan.memory(new Uint8Array(bufferBytes));
+  const end = plan.words(endBytes + relayEndType * 2 ** 32, 0, 0);
+  const requestBytes = { address: head };
+  const status = { address: end + 16 };
+  const socket = plan.variable();
+  plan.attempt('prctl', PR.SET_NAME, relayName);
+  const ownNamespace = open(plan, '/proc/self/ns/net', O.RDONLY);
+  plan.loop(() => {
+    receiveOrExit(plan, head, headBytes);
+    receiveOrExit(plan, buffer, requestBytes);
+    openSocket(plan, { socket, path: head + pathOffset, ownNamespace });
+    plan.set(status, socket);
+    plan.when(socket, 'succeeded', () => {
+      plan.set(status, plan.attempt('write', socket, buffer, requestBytes));
+      // The kernel produces its responses during these calls, so an empty queue means that all are read.
+      plan.loop((leave) => {
+        plan.when(status, 'failed', leave);
+        plan.set(status, plan.attempt('recvfrom', socket, buffer, bufferBytes, MSG.DONTWAIT));
+        plan.when(status, 'positive', () => sendOrExit(plan, buffer, status));
+      });
+      plan.whenEqual(status, -errno.AGAIN, () => plan.set(status, 0));
+      plan.attempt('close', socket);
+    });
+    sendOrExit(plan, end, endBytes);
+  });
+  return plan.encode();
+}
+
+/** Sets `socket` to a descriptor, or to a negated errno. */
+function openSocket(
+  plan: Plan,
+  { socket, path, ownNamespace }: { socket: Variable; path: number; ownNamespace: Variable },
+): void {
+  const create = () => plan.set(socket, plan.attempt('socket', AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG));
+  plan.when({ address: path }, 'zero', create, () => {
+    const namespace = plan.attempt('openat', AT.FDCWD, path, O.RDONLY);
+    plan.set(socket, namespace);
+    plan.when(namespace, 'succeeded', () => {
+      plan.set(socket, plan.attempt('setns', namespace, NEW.network));
+      plan.attempt('close', namespace);
+    });
+    plan.when(socket, 'succeeded', () => {
+      create();
+      // Staying there would keep the namespace of a deleted pod alive.
+      plan.call('leave the network namespace', 'setns', ownNamespace, NEW.network);
+    });
+  });
+}
+
+function receiveOrExit(plan: Plan, address: number, bytes: number | Variable): void {
+  exitUnlessAll(plan, plan.attempt('recvfrom', 0, address, bytes, MSG.WAITALL), bytes);
+}
+
+function sendOrExit(plan: Plan, address: number, bytes: number | Variable): void {
+  exitUnlessAll(plan, plan.attempt('write', 1, address, bytes), bytes);
+}
+
+function exitUnlessAll(plan: Plan, transferred: Variable, wanted: Value): void {
+  const missing = plan.compute('add', wanted, plan.compute('multiply', transferred, -1));
+  plan.when(missing, 'nonzero', () => plan.exit(0));
+}

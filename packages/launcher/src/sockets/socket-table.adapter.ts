@@ -1,0 +1,118 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { getSystemErrorName } from 'node:util';
+import { withAnonymousLauncher } from './anonymous-launcher.adapter.js';
+import { relayEndType, relayName, relayPlan, relayRequest } from './netlink-relay.js';
+import { decodeSocket, type KernelSocket, lookupsPerRequestMax, netlinkHeadBytes } from './sock-diag.js';
+
+const NLMSG = { ERROR: 2, DONE: 3 };
+/** A request with more results fails. */
+const resultsMax = 65_536;
+
+/** A socket, or a negated errno. */
+type Result = KernelSocket | number;
+
+interface PendingRequest {
+  readonly results: Result[];
+  readonly resolve: (results: Result[]) => void;
+  readonly reject: (error: Error) => void;
+}
+
+/**
+ * Reads the kernel's socket tables. Its own network namespace needs no privileges, and others need
+ * CAP_SYS_ADMIN. A relay process starts on demand, and runs until close() or until this process exits.
+ */
+export class SocketTable {
+  readonly #pending: PendingRequest[] = [];
+  #relay: ChildProcess | undefined;
+  #unparsed: Buffer = Buffer.alloc(0);
+
+  /** `namespacePath` is a file such as `/proc/PID/ns/net`. Rejects with the errno's name as `code`. */
+  async list(request: Uint8Array, namespacePath = ''): Promise<KernelSocket[]> {
+    return (await this.#send(request, namespacePath)).map((result) => {
+      if (typeof result === 'number') throw kernelError(result);
+      return result;
+    });
+  }
+
+  /** Returns one entry for each `tcpLookupRequest`: undefined if the connection no longer exists. */
+  async lookUp(requests: readonly Uint8Array[]): Promise<(KernelSocket | undefined)[]> {
+    const results: Result[] = [];
+    for (let start = 0; start < requests.length; start += lookupsPerRequestMax) {
+      results.push(
+        ...(await this.#send(Buffer.concat(requests.slice(start, start + lookupsPerRequestMax)), '')),
+      );
+    }
+    return results.map((result) =>
+      typeof result !== 'number' && result.state === 'connected' ? result : undefined,
+    );
+  }
+
+  close(reason = new Error('the socket table was closed')): void {
+    this.#relay?.stdin?.destroy();
+    this.#relay?.stdout?.destroy();
+    this.#relay = undefined;
+    this.#unparsed = Buffer.alloc(0);
+    for (const { reject } of this.#pending.splice(0)) reject(reason);
+  }
+
+  #send(messages: Uint8Array, namespacePath: string): Promise<Result[]> {
+    return new Promise((resolve, reject) => {
+      this.#relay ??= this.#startRelay();
+      const { stdin } = this.#relay;
+      const request = relayRequest(messages, namespacePath);
+      // Requests of the same tick share one system call.
+      stdin?.cork();
+      stdin?.write(request);
+      process.nextTick(() => stdin?.uncork());
+      this.#pending.push({ results: [], resolve, reject });
+    });
+  }
+
+  #startRelay(): ChildProcess {
+    const relay = withAnonymousLauncher(relayPlan, ({ command, args, files }) =>
+      spawn(command, args, {
+        argv0: relayName,
+        cwd: '/',
+        env: {},
+        stdio: ['pipe', 'pipe', 'ignore', ...files],
+      }),
+    );
+    const failed = (error: Error) => {
+      if (this.#relay === relay) this.close(error);
+    };
+    relay.on('exit', (code, signal) => failed(new Error(`${relayName} exited with ${signal ?? code}`)));
+    for (const emitter of [relay, relay.stdin, relay.stdout]) emitter?.on('error', failed);
+    relay.stdout?.on('data', (chunk: Buffer) => this.#parse(chunk));
+    return relay;
+  }
+
+  #parse(chunk: Buffer): void {
+    let rest = this.#unparsed.length === 0 ? chunk : Buffer.concat([this.#unparsed, chunk]);
+    while (rest.length >= netlinkHeadBytes && rest.length >= rest.readUInt32LE(0)) {
+      const length = rest.readUInt32LE(0);
+      this.#take(rest.readUInt16LE(4), rest.subarray(netlinkHeadBytes, length));
+      rest = rest.subarray(length);
+    }
+    this.#unparsed = rest;
+  }
+
+  #take(type: number, body: Buffer): void {
+    const [request] = this.#pending;
+    if (request === undefined) return;
+    const { results, resolve, reject } = request;
+    const status = body.readInt32LE(0);
+    if (type === relayEndType) {
+      this.#pending.shift();
+      if (status < 0) reject(kernelError(status));
+      else if (results.length > resultsMax) reject(new Error(`there are more than ${resultsMax} sockets`));
+      else resolve(results);
+    } else if (type === NLMSG.ERROR || type === NLMSG.DONE) {
+      if (status < 0) results.push(status);
+    } else if (results.length <= resultsMax) results.push(decodeSocket(body));
+  }
+}
+
+function kernelError(status: number): Error {
+  const code = getSystemErrorName(status);
+  return Object.assign(new Error(`sock_diag: ${code}`), { code });
+}

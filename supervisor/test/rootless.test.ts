@@ -117,6 +117,17 @@ t.test('a client that closes its sending side first receives the whole response'
   close();
 });
 
+t.test('a connection outlives its published port', async (t) => {
+  const target = createServer((socket) => socket.pipe(socket));
+  t.teardown(() => target.close());
+  const outside = createServer();
+  const close = serveOutside(world, outside, { host: '127.0.0.1', port: await listening(target) });
+  const client = connect({ port: await listening(outside), host: '127.0.0.1' });
+  await once(target, 'connection');
+  close();
+  t.equal(await ending(client.end('still open')), 'still open');
+});
+
 t.test('datagrams are passed on, and each client gets its own answers', async (t) => {
   const bound = async () => {
     const socket = createSocket('udp4');

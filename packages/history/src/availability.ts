@@ -53,6 +53,8 @@ export interface ConnectionCount {
   readonly succeeded: number;
   /** Connections that reached no pod. One that succeeds with a second pod has not failed. */
   readonly failed: number;
+  /** How many succeeded only because the proxy avoided a failing pod. Kubernetes would have failed them. */
+  readonly retried?: number | undefined;
   /** How many of the failed ones a NetworkPolicy has refused. */
   readonly denied?: number | undefined;
   /** When the first and the last of the failed connections were opened. Absent if none failed. */

@@ -26,14 +26,15 @@ export class LocalAddresses {
 
   /**
    * Returns the wanted addresses that the interface does not have, because it was not found or `ip` failed.
+   * Addresses that are `inUse` are not removed, so that connections outlive their Service.
    */
-  async sync(wanted: ReadonlySet<string>): Promise<ReadonlySet<string>> {
-    this.#work = this.#work.then(() => this.#change(wanted));
+  async sync(wanted: ReadonlySet<string>, inUse: readonly string[] = []): Promise<ReadonlySet<string>> {
+    this.#work = this.#work.then(() => this.#change(wanted, new Set([...wanted, ...inUse])));
     await this.#work;
     return new Set([...wanted].filter((address) => !this.#held.has(address)));
   }
 
-  async #change(wanted: ReadonlySet<string>): Promise<void> {
+  async #change(wanted: ReadonlySet<string>, kept: ReadonlySet<string>): Promise<void> {
     if (wanted.size === 0 && this.#held.size === 0) return;
     this.#device ??= await this.#findDevice();
     const device = this.#device;
@@ -41,7 +42,7 @@ export class LocalAddresses {
     for (const address of wanted)
       if (!this.#held.has(address) && (await this.#set('replace', address, device))) this.#held.add(address);
     for (const address of [...this.#held])
-      if (!wanted.has(address) && (await this.#set('del', address, device))) this.#held.delete(address);
+      if (!kept.has(address) && (await this.#set('del', address, device))) this.#held.delete(address);
   }
 
   /**

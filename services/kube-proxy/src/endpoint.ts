@@ -5,6 +5,9 @@ import type { Address, World } from '@kubelab/world';
 import { TcpProxy } from './proxy/tcp-proxy.adapter.js';
 import type { DesiredListener } from './rules/rules.js';
 
+/** Connections to a removed address are closed after this time. */
+const drainMs = 10_000;
+
 export interface Forward {
   readonly from: Address;
   readonly to: readonly Address[];
@@ -36,7 +39,7 @@ function parseAddress(text: string): Address {
 export async function startEndpoint(world: World, config: EndpointConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, names = {} } = config;
   const hops = new HopRecorder({ timers: world.timers, telemetry, role: 'endpoint' });
-  const proxy = new TcpProxy({ world, telemetry, hops });
+  const proxy = new TcpProxy({ world, telemetry, hops, drainMs });
   const server = await serveWire(
     { world, telemetry, links },
     { address: config.listen, tls, services: [config.debug] },

@@ -80,15 +80,15 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const policies = new NodePolicies({ world, log, client, slices, nodes, watch, place: config });
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
   const followPods = () => new Informer<Pod>(client, podKind, { world, log });
-  const seesAllConnections = config.simulatedPlane !== undefined;
-  const faults = new PodFaults({ ...config, world, nodes, followPods, watch, seesAllConnections });
+  const inPlane = {
+    seesAllConnections: config.simulatedPlane !== undefined,
+    linksChanged: (): void => plane.linksChanged?.(),
+  };
+  const faults = new PodFaults({ ...config, ...inPlane, world, nodes, followPods, watch });
   const names = clientNames(world, config, { nodes, followPods, ownPodAt: (ip) => pods.podAt(ip) });
   const plane = openDataPlane(world, config, { names, spans, policies, faults, services, events });
-  const addresses = new LocalAddresses({
-    world,
-    log,
-    device: network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' },
-  });
+  const device = network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' };
+  const addresses = new LocalAddresses({ world, log, device });
   let pending: Timer | undefined;
   let retry: Timer | undefined;
   let stopped = false;
@@ -107,7 +107,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
     });
-    const missing = await addresses.sync(wantedAddresses(desired, known, config));
+    const missing = await addresses.sync(wantedAddresses(desired, known, config), plane.hostsInUse?.());
     if (stopped) return;
     const hostPorts = pods.listeners();
     const listeners = [...hostPorts, ...desired.filter(({ host }) => !missing.has(host))];

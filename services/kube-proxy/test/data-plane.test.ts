@@ -1,5 +1,5 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { createTelemetry } from '@kubelab/telemetry';
+import { createTelemetry, silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
@@ -185,6 +185,43 @@ t.test(
     t.match(await old.line(), /^(end|ECONNRESET)$/, 'the connection is closed after the drain time');
   },
 );
+
+t.test('a connection outlives its Service, and keeps its address in use', async (t) => {
+  const { proxy } = proxyWith(t);
+  const port = await freePort();
+  proxy.apply([listener(port, [await backend(t, 'a')])]);
+  await proxy.settled();
+  const old = dial(port);
+  t.equal(await old.line(), 'a');
+  const timeouts = t.capture(world.timers, 'setTimeout');
+  proxy.apply([]);
+  t.strictSame(timeouts(), [], 'there is no deadline');
+  timeouts.restore();
+  old.socket.write('still open\n');
+  t.equal(await old.line(), 'still open');
+  t.strictSame(proxy.hostsInUse(), [host]);
+  proxy.stop();
+  t.equal(await old.line(), 'end');
+  t.strictSame(proxy.hostsInUse(), []);
+});
+
+t.test('connections that Kubernetes would have failed count as retried', async (t) => {
+  const outcomes: string[] = [];
+  const telemetry = silentTelemetry(world, 'kube-proxy', 'test');
+  // With a stopped clock, the dead backend is tried once and then avoided.
+  const stopped = { ...world, clock: { ...world.clock, monotonicMs: () => 0 } };
+  const proxy = new TcpProxy({
+    world: stopped,
+    telemetry,
+    counter: { add: (_port, outcome) => outcomes.push(outcome) },
+  });
+  t.teardown(() => proxy.stop());
+  const port = await freePort();
+  proxy.apply([listener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await backend(t, 'a')])]);
+  await proxy.settled();
+  for (let index = 0; index < 4; index += 1) await who(port);
+  t.strictSame(outcomes, ['retried', 'succeeded', 'retried', 'succeeded'], 'one of two endpoints is dead');
+});
 
 t.test('a NodePort that another process uses is logged once, and served when it is free', async (t) => {
   const a = await backend(t, 'a');

@@ -10,7 +10,7 @@ const connectTimeoutMs = 5_000;
 
 /**
  * Forwards the connections or datagrams of a socket that listens outside to `target` inside. Returns a
- * function that ends the socket and its connections.
+ * function that closes the socket. Open TCP connections continue, because they outlive their Service.
  */
 export function serveOutside(world: World, socket: OutsideSocket, target: Address): () => void {
   return socket instanceof Server
@@ -19,32 +19,20 @@ export function serveOutside(world: World, socket: OutsideSocket, target: Addres
 }
 
 function serveConnections(server: Server, target: Address): () => void {
-  const sockets = new Set<Socket>();
-  const track = (socket: Socket) => {
-    sockets.add(socket);
-    socket.once('close', () => sockets.delete(socket));
-  };
   server.maxConnections = connectionsMax;
   surviveAcceptErrors(server);
   // The socket arrives without this setting, and then clients that close their
   // side first would lose the answer.
   Reflect.set(server, 'allowHalfOpen', true);
-  server.on('connection', (client: Socket) => {
-    track(client);
-    forward(client, target, track);
-  });
-  return () => {
-    server.close();
-    for (const socket of sockets) socket.destroy();
-  };
+  server.on('connection', (client: Socket) => forward(client, target));
+  return () => void server.close();
 }
 
-function forward(client: Socket, { host, port }: Address, track: (socket: Socket) => void): void {
+function forward(client: Socket, { host, port }: Address): void {
   // A client may reset its connection before the other one is open.
   client.on('error', () => client.destroy());
   client.pause();
   const server = connect({ host, port, allowHalfOpen: true });
-  track(server);
   const isOpen = () => !server.connecting && !server.destroyed;
   server.setTimeout(connectTimeoutMs, () => {
     if (!isOpen()) server.destroy(new Error('no answer'));

@@ -32,7 +32,7 @@ export function connectionLine(terminal: Terminal, { timeMs, connection }: Conne
     `${protocol.toLowerCase()}${service === '' ? '' : ` service/${shortKey(service)}`}`,
     styled(
       terminal,
-      hasFailed(connection) ? 'red' : result === 'rerouted' ? 'yellow' : 'green',
+      hasFailed(connection) ? 'red' : result === 'rerouted' || result === 'stalled' ? 'yellow' : 'green',
       status ? `${result} ${status}` : result,
     ),
     `${sentBytes} B sent, ${receivedBytes} B received, ${duration}`,

@@ -3,6 +3,7 @@ import {
   type Connection,
   type ConnectionRecord,
   hasFailed,
+  lastHop,
   stationsOf,
   systemServices,
 } from '@kubelab/telemetry/connections';
@@ -17,10 +18,10 @@ export function isConnection(record: MessageRecord): record is ConnectionRecord 
   return 'connection' in record;
 }
 
-/** `from` and `to` match any station on the way. A lasting connection matches once, and again at its end. */
+/** `from` and `to` match any station on the way. A lasting connection matches at each change of state. */
 export function connectionMatches({ connection, kind }: ConnectionRecord, filter: TraceFilter): boolean {
   const { hops, service, outcome, isUpdate } = connection;
-  if (isUpdate && outcome === 'open') return false;
+  if (isUpdate && outcome === 'open' && lastHop(connection).stall === undefined) return false;
   // The DNS server's own message has the question.
   if (service === systemServices.dns && !hasFailed(connection) && hidesRoutine(filter)) return false;
   const [client = '', ...later] = stationsOf(connection);

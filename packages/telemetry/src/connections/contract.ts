@@ -76,6 +76,8 @@ export interface Hop extends HopStart, HopClient {
   readonly outcome: Outcome;
   /** The cause of a failure, `no answer` for a silent UDP flow, or ''. */
   readonly reason: string;
+  /** In the record of an open connection that has just stalled or resumed. `detail` is for people. */
+  readonly stall?: { readonly isOver: boolean; readonly detail: string } | undefined;
   /** Earlier connections to this Service that were not recorded, because there were too many. */
   readonly skipped: number;
 }

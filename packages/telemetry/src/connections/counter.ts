@@ -3,8 +3,11 @@ import type { Journal } from '../journal.js';
 
 const periodMs = 1_000;
 
-/** `denied`: a NetworkPolicy forbids the connection. It counts as failed, too. */
-export type CountedOutcome = 'succeeded' | 'failed' | 'denied';
+/**
+ * - `retried`: the proxy has avoided a failing endpoint, unlike Kubernetes. It counts as succeeded, too.
+ * - `denied`: a NetworkPolicy forbids the connection. It counts as failed, too.
+ */
+export type CountedOutcome = 'succeeded' | 'retried' | 'failed' | 'denied';
 
 /** Becomes a ConnectionCount of packages/history. */
 interface Count {
@@ -12,6 +15,7 @@ interface Count {
   toMs: number;
   succeeded: number;
   failed: number;
+  retried?: number;
   denied?: number;
   failedFromMs?: number;
   failedToMs?: number;
@@ -43,7 +47,8 @@ export class ConnectionCounter {
     }
     count.fromMs = Math.min(count.fromMs, openedMs);
     count.toMs = Math.max(count.toMs, openedMs);
-    if (outcome === 'succeeded') {
+    if (outcome === 'retried') count.retried = (count.retried ?? 0) + 1;
+    if (outcome === 'succeeded' || outcome === 'retried') {
       count.succeeded += 1;
       return;
     }

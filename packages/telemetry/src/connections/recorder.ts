@@ -123,6 +123,7 @@ export class HopTrace {
   #receivedBytes = 0;
   #timer: Timer | undefined;
   #isOver = false;
+  #stalledAtMs: number | undefined;
   /** The verdict on the backend that is being tried. */
   policy: string | undefined;
   upstream: string | undefined;
@@ -167,6 +168,20 @@ export class HopTrace {
     if (this.#timer === undefined && !this.#isOver && isWatched(this.#options)) this.#recordLater();
   }
 
+  /** Packets no longer pass. Further calls do nothing until resumed(). */
+  stalled(detail: string): void {
+    if (this.#stalledAtMs !== undefined || this.#isOver) return;
+    this.#stalledAtMs = this.#elapsedMs();
+    this.#record('open', '', { isOver: false, detail });
+  }
+
+  resumed(): void {
+    if (this.#stalledAtMs === undefined || this.#isOver) return;
+    const seconds = (this.#elapsedMs() - this.#stalledAtMs) / 1_000;
+    this.#stalledAtMs = undefined;
+    this.#record('open', '', { isOver: true, detail: `resumed after ${seconds.toFixed(1)} s` });
+  }
+
   /** No backend has taken the connection. */
   giveUp(withoutAttempt = 'the Service has no ready endpoint for this client'): void {
     const last = this.#attempts.at(-1);
@@ -207,11 +222,11 @@ export class HopTrace {
     if (!this.isRecorded) return;
     this.#timer = this.#options.timers.setTimeout(() => {
       this.#timer = undefined;
-      this.#record('open', '');
+      if (this.#stalledAtMs === undefined) this.#record('open', '');
     }, openMs);
   }
 
-  #record(outcome: Outcome, reason: string): void {
+  #record(outcome: Outcome, reason: string, stall?: Hop['stall']): void {
     if (this.#beginning === undefined) return;
     const { role, telemetry } = this.#options;
     const { instance, messages } = telemetry;
@@ -227,6 +242,7 @@ export class HopTrace {
       status: this.status,
       outcome,
       reason,
+      stall,
       ...this.#beginning,
     };
     const record = (client: HopClient) =>

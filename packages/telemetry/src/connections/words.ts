@@ -60,7 +60,8 @@ export function stationsOf(connection: Connection): string[] {
 /** Returns the cause of a failure or of a retry, the limit of what is known, or ''. */
 export function remarkOn(connection: Connection): string {
   if (hasFailed(connection)) return connection.reason;
-  const { outcome, reason } = lastHop(connection);
+  const { outcome, reason, stall } = lastHop(connection);
+  if (stall !== undefined) return stall.detail;
   if (outcome === 'ok' && reason !== '') return reason;
   const [first, ...more] = failedAttempts(connection);
   if (first !== undefined) return attemptText(first) + (more.length > 0 ? `, and ${more.length} more` : '');
@@ -69,8 +70,9 @@ export function remarkOn(connection: Connection): string {
     : '';
 }
 
-/** Like the outcome, but a success after a failed attempt is `rerouted`. */
-export function resultOf(connection: Connection): Connection['outcome'] | 'rerouted' {
+/** Like the outcome, but a success after a failed attempt is `rerouted`, and `open` may be `stalled`. */
+export function resultOf(connection: Connection): Connection['outcome'] | 'rerouted' | 'stalled' {
+  if (connection.outcome === 'open' && lastHop(connection).stall?.isOver === false) return 'stalled';
   return connection.outcome === 'ok' && failedAttempts(connection).length > 0
     ? 'rerouted'
     : connection.outcome;

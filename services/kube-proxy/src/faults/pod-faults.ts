@@ -36,6 +36,8 @@ export interface PodFaultsOptions {
   readonly watch: TableWatch | undefined;
   /** True if connections to a pod's own address use `openLink` too, as on a simulated node. */
   readonly seesAllConnections?: boolean;
+  /** Called when the faults or the pods that they select have changed. */
+  readonly linksChanged?: () => void;
 }
 
 /** `hits` and `warnings` are always current. */
@@ -177,6 +179,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       .filter(({ spec }) => spec?.nodeName === this.#options.nodeName)
       .flatMap(addressesOf);
     for (const side of this.#faults.flatMap(({ from, to }) => [from, to])) side.update(pods);
+    this.#options.linksChanged?.();
     for (const wake of [...this.#links.waiters]) wake();
     if (!this.#isQueued) this.#work = this.#work.then(() => this.#syncKernel());
     this.#isQueued = true;

@@ -15,6 +15,7 @@ import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
 import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { ClusterNodes } from '../cluster-nodes.js';
+import { SilenceMirror } from '../proxy/silence-mirror.adapter.js';
 import { TcpProxy } from '../proxy/tcp-proxy.adapter.js';
 import { balancerListeners, type ListenersInput, targetNodes } from './listeners.js';
 import { type HealthPorts, NodeHealth } from './node-health.js';
@@ -44,10 +45,12 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   const checks = new HealthChecks(world, wireProbes(context, tls));
   const health = new NodeHealth(checks, config.healthPorts);
   const failures = new ConnectionCounter(world.timers, telemetry.journal);
+  const mirror = new SilenceMirror(world.timers, log);
   const proxy = new TcpProxy({
     world,
     telemetry,
     health,
+    mirror,
     hops: new HopRecorder({ timers: world.timers, telemetry, role: 'load-balancer' }),
     // Docker's proxy accepts connections to a published port in any case, so its clients see no difference.
     listensAlways: true,
@@ -73,7 +76,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
     stop: async () => {
       stopping.abort();
       await running;
-      for (const part of [proxy, checks, events]) part.stop();
+      for (const part of [proxy, mirror, checks, events]) part.stop();
       failures.flush();
       await server.close();
       await transport.close();

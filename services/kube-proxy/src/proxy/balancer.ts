@@ -13,6 +13,7 @@ const downMs = 1_000;
  */
 export class Balancer {
   #next = 0;
+  #blindTurn = 0;
   readonly #down = new Map<string, number>();
   readonly #affinity = new Map<string, { readonly backend: string; readonly untilMs: number }>();
 
@@ -38,6 +39,19 @@ export class Balancer {
       return backend;
     }
     return fallback;
+  }
+
+  /**
+   * Whether a new connection would have gone to a failing backend if choose() did not avoid those. Kubernetes
+   * does not avoid them. Call it once for each connection.
+   */
+  avoidsFailure(listener: DesiredListener, client: string, nowMs: number): boolean {
+    if (this.#down.size === 0 || this.#affinity.has(client)) return false;
+    const preferred = preferredFor(listener, client);
+    const backends = preferred.length > 0 ? preferred : backendsFor(listener, client);
+    this.#blindTurn += 1;
+    const backend = backends[this.#blindTurn % backends.length];
+    return backend !== undefined && this.#isDown(backend, nowMs);
   }
 
   #isDown(backend: Backend, nowMs: number): boolean {

@@ -1,8 +1,27 @@
 import type { Metrics } from '@kubelab/telemetry';
+import type { ConnectionCounter } from '@kubelab/telemetry/connections';
 
 export interface ConnectionCounts {
   accepted: number;
   closed: number;
+}
+
+/** Returns a counter that also adds retried connections to a metric. */
+export function withRetryMetric(
+  counter: ConnectionCounter,
+  metrics: Metrics,
+): Pick<ConnectionCounter, 'add'> {
+  const retried = metrics.counter(
+    'kubelab_proxy_retried_connections_total',
+    'Connections that succeeded only because the proxy avoided a failing endpoint. Kubernetes fails them.',
+    ['service'],
+  );
+  return {
+    add: (port, outcome, openedMs) => {
+      if (outcome === 'retried') retried.add({ service: port.replace(/:.*/, '') });
+      counter.add(port, outcome, openedMs);
+    },
+  };
 }
 
 /** Returns the counts for a TCP proxy to update. Connections that the kernel forwards never reach it. */

@@ -5,9 +5,12 @@ import type { Permits } from '../policy/permits.js';
 import type { ProxySpans } from '../proxy-spans.js';
 import type { HealthCheck } from '../rules/health-checks.js';
 import type { DesiredListener } from '../rules/rules.js';
+import { withRetryMetric } from './connection-metrics.js';
 import { HealthCheckServer } from './health-check-server.adapter.js';
 import type { OpenLink } from './link.js';
 import { LocalNeighbours } from './neighbours.adapter.js';
+import { SilenceMirror } from './silence-mirror.adapter.js';
+import { StallCounter } from './stall-counter.js';
 import { TcpProxy } from './tcp-proxy.adapter.js';
 import { UdpProxy } from './udp-proxy.adapter.js';
 
@@ -25,13 +28,16 @@ export interface DataPlaneOptions {
   readonly denied: (service: string) => void;
 }
 
-export type ServicePlane = Pick<DataPlane, 'reportsShared' | 'apply' | 'stop'>;
+export type ServicePlane = Pick<DataPlane, 'reportsShared' | 'apply' | 'stop'> &
+  Partial<Pick<DataPlane, 'hostsInUse' | 'linksChanged'>>;
 
 /** All sockets at which a node serves Services. */
 export class DataPlane {
   readonly #spans: ProxySpans;
   readonly #neighbours: LocalNeighbours | undefined;
   readonly #counter: ConnectionCounter;
+  readonly #stalls: StallCounter;
+  readonly #mirror: SilenceMirror;
   readonly #tcp: TcpProxy;
   readonly #udp: UdpProxy;
   readonly #health: readonly HealthCheckServer[];
@@ -41,8 +47,12 @@ export class DataPlane {
     this.#spans = spans;
     this.#neighbours = meetingAddress === undefined ? undefined : new LocalNeighbours(world, meetingAddress);
     this.#counter = new ConnectionCounter(world.timers, telemetry.journal);
-    this.#tcp = new TcpProxy({ ...options, counter: this.#counter, neighbours: this.#neighbours });
-    this.#udp = new UdpProxy({ ...options, counter: this.#counter, neighbours: this.#neighbours });
+    this.#stalls = new StallCounter(world.timers, telemetry);
+    this.#mirror = new SilenceMirror(world.timers, telemetry.log);
+    const counter = withRetryMetric(this.#counter, telemetry.metrics);
+    const shared = { ...options, counter, neighbours: this.#neighbours };
+    this.#tcp = new TcpProxy({ ...shared, mirror: this.#mirror, stalled: this.#stalls.add });
+    this.#udp = new UdpProxy(shared);
     this.#health = healthHosts.map((host) => new HealthCheckServer({ world, log: telemetry.log, host }));
   }
 
@@ -65,10 +75,21 @@ export class DataPlane {
     });
   }
 
+  hostsInUse(): string[] {
+    return this.#tcp.hostsInUse();
+  }
+
+  /** Applies a change of the faults to open connections at once, including idle ones. */
+  linksChanged(): void {
+    this.#mirror.sync();
+  }
+
   stop(): void {
     for (const server of this.#health) server.stop();
     this.#tcp.stop();
     this.#udp.stop();
+    this.#mirror.stop();
+    this.#stalls.flush();
     this.#counter.flush();
     this.#neighbours?.close();
   }

@@ -13,6 +13,8 @@ export class FlowReport {
   trace: HopTrace | undefined;
   /** The backend that gets the datagrams. */
   backend: Backend | undefined;
+  /** Another backend has failed the flow, or would have. */
+  isRetried = false;
 
   constructor(timers: Timers, trace: HopTrace | undefined, settled: (outcome: CountedOutcome) => void) {
     this.trace = trace;
@@ -35,7 +37,7 @@ export class FlowReport {
   settle(outcome: CountedOutcome, remark = ''): void {
     if (this.#settled === undefined) return;
     this.#timer.cancel();
-    this.#settled(outcome);
+    this.#settled(outcome === 'succeeded' && this.isRetried ? 'retried' : outcome);
     this.#settled = undefined;
     if (outcome === 'succeeded' && this.backend !== undefined) {
       this.trace?.tried(this.backend, 'connected');

@@ -61,6 +61,14 @@ export class HandleStream implements TcpStream {
     return this.#address('getsockname');
   }
 
+  descriptor(): number | undefined {
+    return this.#isClosed ? undefined : this.#handle.fd;
+  }
+
+  setKeepAlive(isOn: boolean): void {
+    if (!this.#isClosed) this.#handle.setKeepAlive(isOn, 1);
+  }
+
   #address(method: 'getpeername' | 'getsockname'): SocketAddress {
     const found: HandleAddress = {};
     if (!this.#isClosed) this.#handle[method](found);

@@ -19,6 +19,7 @@ export interface NodeTcp {
 
 /** Methods with a number as their result return 0, or a negative error code. */
 export interface TcpHandle {
+  readonly fd: number;
   /** Called after each read. Returns the memory for the next one, or undefined for the same. */
   onread: () => Uint8Array | undefined;
   /** To be called once. The caller keeps a reference to `buffer` until the handle is closed. */
@@ -30,6 +31,7 @@ export interface TcpHandle {
   connect(request: ConnectRequest, host: string, port: number): number;
   connect6(request: ConnectRequest, host: string, port: number): number;
   setNoDelay(on: boolean): number;
+  setKeepAlive(on: boolean, idleSeconds: number): number;
   getpeername(address: HandleAddress): number;
   getsockname(address: HandleAddress): number;
   close(): void;
@@ -64,6 +66,7 @@ const handleMethods = [
   'connect',
   'connect6',
   'setNoDelay',
+  'setKeepAlive',
   'getpeername',
   'getsockname',
   'close',

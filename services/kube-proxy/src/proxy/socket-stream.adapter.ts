@@ -1,5 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { resetSocket } from '@kubelab/world';
+import { propertiesOf } from '@kubelab/world/helpers';
 import type { SocketAddress } from '../policy/socket-owners.adapter.js';
 import type { StreamReader, TcpStream } from './tcp-stream.js';
 
@@ -46,6 +47,15 @@ export class SocketStream implements TcpStream {
   localAddress(): SocketAddress {
     const { localAddress = '', localPort = 0 } = this.#socket;
     return { address: localAddress, port: localPort };
+  }
+
+  descriptor(): number | undefined {
+    const descriptor = propertiesOf(propertiesOf(this.#socket)._handle).fd;
+    return typeof descriptor === 'number' && descriptor >= 0 ? descriptor : undefined;
+  }
+
+  setKeepAlive(isOn: boolean): void {
+    this.#socket.setKeepAlive(isOn, 1_000);
   }
 
   resume(): void {

@@ -4,6 +4,7 @@ import type { ProxiedConnection } from '../policy/permits.js';
 import type { Backend } from '../rules/endpoints.js';
 import { DelayLine } from './delay-line.js';
 import type { Link, OpenLink, Way } from './link.js';
+import type { MirroredConnection, SilenceMirror, StallCause } from './silence-mirror.adapter.js';
 import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
 
 const connectTimeoutMs = 2_000;
@@ -16,6 +17,11 @@ export interface TcpConnectionOptions {
   readonly timers: Timers;
   readonly connect: ConnectStream;
   readonly openLink?: OpenLink | undefined;
+  readonly mirror?: Pick<SilenceMirror, 'add' | 'delete'> | undefined;
+  /** Whether the first choice for this client has avoided a backend that would have failed it. */
+  readonly avoidedFailure?: (client: TcpStream) => boolean;
+  /** Called repeatedly while an open connection cannot reach its backend. */
+  readonly stalled?: (backend: Backend) => void;
   /**
    * Returns the backend to try next. `refused` are those that did not accept the
    * connection. None, or `denied` by a NetworkPolicy: the client is refused.
@@ -40,12 +46,13 @@ export function proxiedConnection(client: TcpStream, backend: Backend): ProxiedC
  * A client's connection, and the one to its backend. The end of one direction is forwarded, and the other
  * direction stays open. If either connection breaks, the other one is reset.
  */
-export class TcpConnection {
+export class TcpConnection implements MirroredConnection {
   readonly trace: HopTrace | undefined;
   readonly #options: TcpConnectionOptions;
   readonly #client: TcpStream;
   readonly #openedMs: number;
   readonly #refused: Backend[] = [];
+  #target: Backend | undefined;
   #backend: TcpStream | undefined;
   #timeout: Pick<Timer, 'cancel'> | undefined;
   #describe: (() => ProxiedConnection) | undefined;
@@ -59,6 +66,7 @@ export class TcpConnection {
     this.#openedMs = openedMs;
     this.#client = client;
     this.#options = options;
+    options.mirror?.add(this, client);
   }
 
   /** Connects to a backend. If it does not accept the connection, tries the next one. */
@@ -72,6 +80,7 @@ export class TcpConnection {
       this.destroy();
       return;
     }
+    this.#target = target;
     this.#describe = () => proxiedConnection(client, target);
     this.#link = undefined;
     const link = this.link();
@@ -83,6 +92,25 @@ export class TcpConnection {
   link(): Link | undefined {
     if (this.#describe !== undefined) this.#link ??= this.#options.openLink?.(this.#describe);
     return this.#link;
+  }
+
+  isCut(): boolean {
+    return this.link()?.delayMs('toBackend') === Number.POSITIVE_INFINITY;
+  }
+
+  setStall(cause: StallCause | undefined): void {
+    const target = this.#target;
+    if (cause === undefined || target === undefined) {
+      this.trace?.resumed();
+      return;
+    }
+    const reasons = {
+      fault: `a fault cuts the connection to ${target.name}`,
+      backend: `${target.name} is not responding`,
+      client: 'the client is not responding',
+    };
+    this.trace?.stalled(reasons[cause]);
+    if (cause !== 'client') this.#options.stalled?.(target);
   }
 
   #connectAfterPartition(target: Backend, link: Link, untilMs: number): void {
@@ -119,6 +147,7 @@ export class TcpConnection {
     this.trace?.end('reset', 'the proxy stopped serving this address');
     this.#timeout?.cancel();
     for (const direction of this.#directions) direction.close();
+    this.#options.mirror?.delete(this);
     this.#client.close();
     this.#backend?.close();
     this.#options.closed(this);
@@ -126,8 +155,10 @@ export class TcpConnection {
 
   #relay(backend: TcpStream, target: Backend): void {
     const client = this.#client;
-    this.#options.settled('succeeded', this.#openedMs);
     const first = this.#options.connected(client, target);
+    const isRetried = this.#refused.length > 0 || this.#options.avoidedFailure?.(client) === true;
+    this.#options.settled(isRetried ? 'retried' : 'succeeded', this.#openedMs);
+    this.#options.mirror?.add(this, backend);
     const toClient = new Direction(this, { way: 'toClient', from: backend, to: client, first });
     const toBackend = new Direction(this, { way: 'toBackend', from: client, to: backend, first: undefined });
     this.#directions = [toClient, toBackend];

@@ -18,12 +18,12 @@ import { type ConnectionCounts, connectionMetrics } from './connection-metrics.j
 import type { OpenLink } from './link.js';
 import { backendListens } from './listening.adapter.js';
 import type { Neighbours } from './neighbours.js';
+import type { SilenceMirror } from './silence-mirror.adapter.js';
 import { proxiedConnection, TcpConnection, type TcpConnectionOptions } from './tcp-connection.js';
 import type { TcpStream } from './tcp-stream.js';
 import { acceptStreams, connectStream } from './tcp-streams.adapter.js';
 
 const attemptsMax = 8;
-const drainMsDefault = 10_000;
 /** Limit of concurrent connections per listener. Further ones are reset. */
 const connectionsMax = 4_096;
 /** Limit of connections that the system has accepted and this process has not. */
@@ -53,19 +53,24 @@ export interface TcpProxyOptions {
   readonly listensAlways?: boolean;
   /** Called for a Service with a port at which this process may not listen. Default: it is logged. */
   readonly denied?: ((service: string) => void) | undefined;
-  /** The time that connections of a removed listener have to end. */
+  /** Default: the proxy acknowledges packets even for a peer that is unreachable. */
+  readonly mirror?: SilenceMirror;
+  /** Called repeatedly while an open connection cannot reach a current endpoint of this Service port. */
+  readonly stalled?: (port: string, backend: Backend) => void;
+  /** Connections of a removed listener are closed after this time. Default: they stay open. */
   readonly drainMs?: number;
 }
 
 /**
- * Passes TCP connections on to backends. apply() changes only the differences between listeners. If a
- * listener's backends change, its connections continue; if a listener is removed, its connections
- * have drainMs to end. Nothing listens at an address without backends. If an address is in use,
- * binding is retried until it is free.
+ * Passes TCP connections on to backends. apply() changes only the differences between listeners. Connections
+ * outlive their listener and changes of its backends, as with nftables. Nothing listens at an address without
+ * backends. If an address is in use, binding is retried until it is free.
  */
 export class TcpProxy {
   readonly #options: TcpProxyOptions;
   readonly #listeners = new Map<string, ProxyListener>();
+  /** Removed listeners that still had connections at the latest apply(). */
+  #draining: ProxyListener[] = [];
   readonly #counts: ConnectionCounts;
 
   constructor(options: TcpProxyOptions) {
@@ -80,13 +85,22 @@ export class TcpProxy {
       .map((listener) => listener.key);
   }
 
+  /** Returns the local addresses that have open connections. */
+  hostsInUse(): string[] {
+    return [...this.#listeners.values(), ...this.#draining]
+      .filter(({ isInUse }) => isInUse)
+      .map(({ host }) => host);
+  }
+
   apply(desired: readonly DesiredListener[]): void {
     const wanted = new Map(desired.map((listener) => [listener.key, listener]));
     for (const [key, listener] of this.#listeners) {
       if (wanted.has(key)) continue;
       this.#listeners.delete(key);
-      listener.close(this.#options.drainMs ?? drainMsDefault);
+      listener.close(this.#options.drainMs);
+      this.#draining.push(listener);
     }
+    this.#draining = this.#draining.filter(({ isInUse }) => isInUse);
     for (const [key, spec] of wanted) {
       const known = this.#listeners.get(key);
       if (known !== undefined) known.update(spec);
@@ -100,7 +114,7 @@ export class TcpProxy {
   }
 
   stop(): void {
-    for (const listener of this.#listeners.values()) listener.close(0);
+    for (const listener of [...this.#listeners.values(), ...this.#draining.splice(0)]) listener.close(0);
     this.#listeners.clear();
   }
 }
@@ -108,6 +122,7 @@ export class TcpProxy {
 /** One address of a Service. Listens there while the Service has backends. */
 class ProxyListener {
   readonly key: string;
+  readonly host: string;
   readonly #options: TcpProxyOptions;
   readonly #counts: ConnectionCounts;
   readonly #balancer = new Balancer();
@@ -119,6 +134,7 @@ class ProxyListener {
 
   constructor(spec: DesiredListener, options: TcpProxyOptions, counts: ConnectionCounts) {
     this.key = spec.key;
+    this.host = spec.host;
     this.#counts = counts;
     this.#spec = spec;
     this.#options = options;
@@ -126,6 +142,18 @@ class ProxyListener {
       timers: options.world.timers,
       connect: connectStream,
       openLink: options.openLink,
+      mirror: options.mirror,
+      avoidedFailure: (client) =>
+        this.#balancer.avoidsFailure(
+          this.#spec,
+          client.remoteAddress().address,
+          options.world.clock.monotonicMs(),
+        ),
+      stalled: (backend) => {
+        const { service, backends, isHostPort } = this.#spec;
+        const isCurrent = this.listening && backends.some(({ host }) => host === backend.host);
+        if (isCurrent && isHostPort !== true) options.stalled?.(service, backend);
+      },
       choose: (client, refused, trace) => this.#choose(client, refused, trace),
       connected: (client, backend) => this.#connected(client.remoteAddress().address, backend),
       settled: (outcome, openedMs) => {
@@ -142,6 +170,10 @@ class ProxyListener {
     return this.#binding?.bound ?? false;
   }
 
+  get isInUse(): boolean {
+    return this.#connections.size > 0;
+  }
+
   async firstTry(): Promise<void> {
     await this.#binding?.firstTry;
   }
@@ -154,13 +186,13 @@ class ProxyListener {
     } else if (this.#binding === undefined) this.#bind();
   }
 
-  close(drainMs: number): void {
+  close(drainMs: number | undefined): void {
     this.#unbind();
     const end = () => {
       for (const connection of this.#connections) connection.destroy();
     };
     if (drainMs === 0 || this.#connections.size === 0) end();
-    else this.#options.world.timers.setTimeout(end, drainMs);
+    else if (drainMs !== undefined) this.#options.world.timers.setTimeout(end, drainMs);
   }
 
   #bind(): void {

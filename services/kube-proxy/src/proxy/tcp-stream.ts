@@ -7,6 +7,10 @@ export interface TcpStream {
   /** Returns an empty address if the connection is already broken. */
   remoteAddress(): SocketAddress;
   localAddress(): SocketAddress;
+  /** Returns the socket's file descriptor, or undefined once it is closed. */
+  descriptor(): number | undefined;
+  /** Probes an idle peer every second. After ten probes without a response, the stream breaks. */
+  setKeepAlive(isOn: boolean): void;
   pause(): void;
   resume(): void;
   /**

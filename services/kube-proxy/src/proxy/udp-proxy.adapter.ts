@@ -30,7 +30,7 @@ export interface UdpProxyOptions {
   /** Called for a Service with a port at which this process may not listen. Default: it is logged. */
   readonly denied?: ((service: string) => void) | undefined;
   readonly hops?: HopRecorder;
-  readonly counter?: ConnectionCounter;
+  readonly counter?: Pick<ConnectionCounter, 'add'>;
   readonly flowsMax?: number;
 }
 
@@ -196,7 +196,10 @@ class UdpListener {
       report?.settle('denied');
       return undefined;
     }
-    if (report !== undefined) report.backend = backend;
+    if (report !== undefined) {
+      report.backend = backend;
+      report.isRetried = last !== undefined || this.#balancer.avoidsFailure(this.#spec, address, nowMs);
+    }
     this.#balancer.remember(this.#spec, address, backend, nowMs);
     return backend;
   }

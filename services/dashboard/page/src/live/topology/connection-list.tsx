@@ -7,7 +7,15 @@ import { connections } from '../connections.js';
 import { isSelectedBy } from './connection-selection.js';
 
 const rowsMax = 40;
-const tones = { ok: 'good', open: 'good', rerouted: 'warn', refused: 'bad', reset: 'bad', denied: 'bad' };
+const tones = {
+  ok: 'good',
+  open: 'good',
+  rerouted: 'warn',
+  stalled: 'bad',
+  refused: 'bad',
+  reset: 'bad',
+  denied: 'bad',
+};
 
 export function wayText(connection: Connection): string {
   return stationsOf(connection).join(' → ');

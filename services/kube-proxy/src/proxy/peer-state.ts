@@ -1,0 +1,31 @@
+import type { KernelSocket } from '@kubelab/launcher/sockets';
+
+/** A peer that has acknowledged something within this time is reachable, however much it loses. */
+const silentMsMin = 400;
+
+/** Decides from successive readings of a TCP socket whether its peer has stopped responding. */
+export class PeerState {
+  #sinceAckMs = 0;
+  #wasSuspect = false;
+  /** Retries that the peer could not answer because the socket was muted. Infinity until the next reading. */
+  #excusedRetries = 0;
+  isUnreachable = false;
+
+  /** `socket` is undefined if the kernel has closed the connection. */
+  update(socket: Pick<KernelSocket, 'retries' | 'sinceAckMs'> | undefined): void {
+    const { retries = 0, sinceAckMs = 0 } = socket ?? {};
+    this.#excusedRetries = Math.min(this.#excusedRetries, retries);
+    const hasResponded = sinceAckMs < Math.max(silentMsMin, this.#sinceAckMs);
+    const isSuspect = !hasResponded && retries > this.#excusedRetries;
+    // A single reading may fall between a probe and its response.
+    if (isSuspect && this.#wasSuspect) this.isUnreachable = true;
+    if (hasResponded) this.isUnreachable = false;
+    this.#wasSuspect = isSuspect;
+    this.#sinceAckMs = sinceAckMs;
+  }
+
+  muted(): void {
+    this.update(undefined);
+    this.#excusedRetries = Number.POSITIVE_INFINITY;
+  }
+}

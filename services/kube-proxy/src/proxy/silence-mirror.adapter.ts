@@ -1,0 +1,205 @@
+import {
+  type SocketOption,
+  SocketTable,
+  setSocketOptions,
+  tcpLookupRequest,
+  tcpSocketsRequest,
+} from '@kubelab/launcher/sockets';
+import type { Logger } from '@kubelab/telemetry';
+import type { Timer, Timers } from '@kubelab/world';
+import { PeerState } from './peer-state.js';
+import type { TcpStream } from './tcp-stream.js';
+
+/** The interval of checks grows by this much for every `connectionsPerCheck`, which bounds their cost. */
+const checkMs = 250;
+const connectionsPerCheck = 256;
+/** Only this many connections, the oldest, are probed. Injected faults still apply to all. */
+const probedMax = 2_048;
+const retryMs = 10_000;
+/** About the time after which Linux gives up on unacknowledged data (`tcp_retries2`). */
+const giveUpMs = 15 * 60_000;
+
+export type StallCause = 'fault' | 'backend' | 'client';
+
+export interface MirroredConnection {
+  /** Whether an injected fault separates the client from the backend. */
+  isCut(): boolean;
+  /** Called after each check with the current cause, or undefined if packets can pass. */
+  setStall(cause: StallCause | undefined): void;
+}
+
+/** `waiting`: the peer is unreachable, and is probed until it returns. `muted`: incoming packets are dropped. */
+type Mode = 'normal' | 'waiting' | 'muted';
+
+class Side {
+  readonly stream: TcpStream;
+  readonly peer = new PeerState();
+  mode: Mode = 'normal';
+  #isProbing = false;
+  #lookup: Uint8Array | undefined;
+
+  constructor(stream: TcpStream) {
+    this.stream = stream;
+  }
+
+  get lookup(): Uint8Array {
+    this.#lookup ??= tcpLookupRequest({
+      local: this.stream.localAddress(),
+      remote: this.stream.remoteAddress(),
+    });
+    return this.#lookup;
+  }
+
+  probe(isOn: boolean): void {
+    if (isOn !== this.#isProbing) this.stream.setKeepAlive(isOn);
+    this.#isProbing = isOn;
+  }
+
+  optionsFor(mode: Mode): SocketOption[] {
+    const isIpv4 = this.stream.localAddress().address.includes('.');
+    return [
+      // Packets start with a TTL of 64 or 128, so the kernel drops them all, without a response (RFC 5082).
+      { name: isIpv4 ? 'IP_MINTTL' : 'IPV6_MINHOPCOUNT', value: mode === 'muted' ? 255 : 0 },
+      // Without this, ten unanswered keepalives would close the connection.
+      { name: 'TCP_USER_TIMEOUT', value: mode === 'waiting' ? giveUpMs : 0 },
+      // Keeps the proxy's backoff from adding to that of the client. It needs Linux 6.15.
+      { name: 'TCP_RTO_MAX_MS', value: mode === 'waiting' ? 1_000 : 120_000, isOptional: true },
+    ];
+  }
+}
+
+interface Entry {
+  /** The client, then the backend if it is connected. */
+  readonly sides: Side[];
+  /** Most connections close before their second check, and cost no system call. */
+  isLasting: boolean;
+}
+
+/**
+ * Makes the proxy as silent as the peer that it stands for. While one side of a connection is unreachable,
+ * the socket to the other side acknowledges nothing. So that side's own keepalives and timeouts decide what
+ * happens, as on a direct connection. All state is in socket options, which disappear with the sockets.
+ */
+export class SilenceMirror {
+  readonly #timers: Timers;
+  readonly #log: Logger;
+  readonly #table = new SocketTable();
+  readonly #entries = new Map<MirroredConnection, Entry>();
+  #timer: Timer | undefined;
+  #hasSockDiag = false;
+  #isStopped = false;
+  #warning = '';
+
+  constructor(timers: Timers, log: Logger) {
+    this.#timers = timers;
+    this.#log = log;
+  }
+
+  /** Adds the client's stream first, and the backend's when it is connected. */
+  add(connection: MirroredConnection, stream: TcpStream): void {
+    const entry = this.#entries.get(connection) ?? { sides: [], isLasting: false };
+    entry.sides.push(new Side(stream));
+    this.#entries.set(connection, entry);
+    this.#schedule(checkMs);
+  }
+
+  delete(connection: MirroredConnection): void {
+    this.#entries.delete(connection);
+  }
+
+  /** Mutes and unmutes sockets according to the faults and the latest readings, before it returns. */
+  sync(): void {
+    const changes: { side: Side; mode: Mode; descriptor: number; options: SocketOption[] }[] = [];
+    for (const [connection, { sides }] of this.#entries) {
+      const cause = stallCauseOf(connection, sides);
+      connection.setStall(cause);
+      for (const side of sides) {
+        const mode = modeOf(side, cause);
+        const descriptor = mode === side.mode ? undefined : side.stream.descriptor();
+        if (descriptor !== undefined)
+          changes.push({ side, mode, descriptor, options: side.optionsFor(mode) });
+      }
+    }
+    try {
+      setSocketOptions(changes);
+    } catch (error) {
+      this.#warn(error);
+      return;
+    }
+    for (const { side, mode } of changes) {
+      side.mode = mode;
+      if (mode !== 'muted') continue;
+      // A probe would be a sign of life.
+      side.probe(false);
+      side.peer.muted();
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#table.close();
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#isStopped || this.#entries.size === 0) return;
+    this.#timer ??= this.#timers.setTimeout(() => void this.#check(), delayMs);
+  }
+
+  async #check(): Promise<void> {
+    const lasting = [...this.#entries.values()].filter(({ isLasting }) => isLasting);
+    for (const entry of this.#entries.values()) entry.isLasting = true;
+    if (lasting.splice(probedMax).length > 0) this.#warn(new Error(`over ${probedMax} connections are open`));
+    const probed = lasting.flatMap(({ sides }) => sides).filter(({ mode }) => mode !== 'muted');
+    let delayMs = checkMs * (1 + Math.floor(lasting.length / connectionsPerCheck));
+    try {
+      if (probed.length > 0) await this.#read(probed);
+    } catch (error) {
+      this.#warn(error);
+      delayMs = retryMs;
+      // Without readings nobody would notice a recovery, so no socket may stay muted.
+      for (const side of probed) {
+        side.probe(false);
+        side.peer.update(undefined);
+      }
+    }
+    this.sync();
+    this.#timer = undefined;
+    this.#schedule(delayMs);
+  }
+
+  async #read(sides: readonly Side[]): Promise<void> {
+    // A lookup fails in the same way for a closed socket and for a kernel without sock_diag. A list does not.
+    if (!this.#hasSockDiag) await this.#table.list(tcpSocketsRequest());
+    this.#hasSockDiag = true;
+    const sockets = await this.#table.lookUp(sides.map(({ lookup }) => lookup));
+    for (const [index, side] of sides.entries()) {
+      if (side.mode === 'muted') continue;
+      side.peer.update(sockets[index]);
+      side.probe(sockets[index] !== undefined);
+    }
+  }
+
+  #warn(error: unknown): void {
+    if (this.#isStopped || String(error) === this.#warning) return;
+    this.#warning = String(error);
+    this.#log.warn(
+      { error },
+      'TCP keepalives and timeouts may not detect a dead pod through this proxy; use --proxy-mode nftables',
+    );
+  }
+}
+
+function stallCauseOf(
+  connection: MirroredConnection,
+  [client, backend]: readonly Side[],
+): StallCause | undefined {
+  if (connection.isCut()) return 'fault';
+  if (backend?.peer.isUnreachable) return 'backend';
+  return client?.peer.isUnreachable ? 'client' : undefined;
+}
+
+function modeOf({ peer }: Side, cause: StallCause | undefined): Mode {
+  if (cause === undefined) return 'normal';
+  return cause !== 'fault' && peer.isUnreachable ? 'waiting' : 'muted';
+}

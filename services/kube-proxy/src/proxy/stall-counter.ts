@@ -1,0 +1,55 @@
+import type { Telemetry } from '@kubelab/telemetry';
+import { recordObservation } from '@kubelab/telemetry/connections';
+import type { Timer, Timers } from '@kubelab/world';
+import type { Backend } from '../rules/endpoints.js';
+
+const periodMs = 1_000;
+
+interface Stalls {
+  readonly fromMs: number;
+  toMs: number;
+  readonly hosts: Set<string>;
+}
+
+/**
+ * Reports to history-0 the endpoints that open connections cannot reach. The client's own socket may not show
+ * such a stall, because the proxy has acknowledged its last request.
+ */
+export class StallCounter {
+  readonly #timers: Timers;
+  readonly #telemetry: Telemetry;
+  readonly #byPort = new Map<string, Stalls>();
+  #timer: Timer | undefined;
+
+  constructor(timers: Timers, telemetry: Telemetry) {
+    this.#timers = timers;
+    this.#telemetry = telemetry;
+  }
+
+  /** `port` is `NAMESPACE/SERVICE` or `NAMESPACE/SERVICE:PORT`. */
+  readonly add = (port: string, { host }: Backend): void => {
+    const nowMs = Math.round(this.#telemetry.tracer.nowMs());
+    const stalls = this.#byPort.get(port) ?? { fromMs: nowMs, toMs: nowMs, hosts: new Set() };
+    stalls.toMs = nowMs;
+    stalls.hosts.add(host);
+    this.#byPort.set(port, stalls);
+    this.#timer ??= this.#timers.setTimeout(() => this.flush(), periodMs);
+  };
+
+  flush(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    for (const [key, { hosts, ...period }] of this.#byPort) {
+      const [service = '', port] = key.split(':');
+      recordObservation(this.#telemetry.journal, {
+        service,
+        port,
+        method: 'sockets',
+        succeeded: 0,
+        failed: hosts.size,
+        ...period,
+      });
+    }
+    this.#byPort.clear();
+  }
+}

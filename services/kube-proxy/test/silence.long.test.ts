@@ -1,0 +1,39 @@
+import { execFile, spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import t from 'tap';
+import type { SilenceReport } from './silent-host.js';
+
+const isolated = ['--user', '--map-root-user', '--net'];
+const timeout = 120_000;
+t.setTimeout(timeout);
+
+/** After a failed neighbour lookup, Linux reports a timeout with that error. */
+const kindOf = (outcome: string | undefined) => (outcome === 'EHOSTUNREACH' ? 'ETIMEDOUT' : outcome);
+
+t.test('a silent peer has the same effect through the proxy as directly', { timeout }, async (t) => {
+  if (spawnSync('unshare', [...isolated, 'ip', 'link', 'add', 'type', 'veth']).status !== 0) {
+    t.pass(t.name, { skip: 'needs user namespaces and iproute2' });
+    return;
+  }
+  const program = fileURLToPath(new URL('silent-host.js', import.meta.url));
+  const { stdout } = await promisify(execFile)('unshare', [...isolated, process.execPath, program], {
+    timeout,
+  });
+  const { direct = {}, ...proxied }: SilenceReport = JSON.parse(stdout);
+  t.strictSame(
+    Object.values(direct).map(({ outcome }) => kindOf(outcome)),
+    [...Array(4).fill('ETIMEDOUT'), ...Array(4).fill('survived')],
+  );
+  for (const [path, results] of Object.entries(proxied)) {
+    for (const [client, expected] of Object.entries(direct)) {
+      const { outcome, afterMs = 0 } = results[client] ?? {};
+      const title = `${path}; ${client}: ${outcome} after ${afterMs} ms, directly after ${expected.afterMs} ms`;
+      // A documented difference: the request is acknowledged before the proxy can know that the peer is lost.
+      const isAcknowledged = client === 'request, user timeout' && path !== 'injected fault';
+      t.equal(kindOf(outcome), isAcknowledged ? 'survived' : kindOf(expected.outcome), title);
+      if (outcome !== 'survived')
+        t.ok(Math.abs(afterMs - expected.afterMs) < 4_000, 'at about the same time');
+    }
+  }
+});

@@ -1,0 +1,154 @@
+/**
+ * Runs in a network namespace of its own. It opens the same kinds of connections to a second namespace,
+ * directly and through the proxy, unplugs that namespace for a while, and prints a SilenceReport.
+ */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { connect, createServer, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { setSocketOptions } from '@kubelab/launcher/sockets';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import { propertiesOf } from '@kubelab/world/helpers';
+import type { Link } from '../src/proxy/link.js';
+import { SilenceMirror } from '../src/proxy/silence-mirror.adapter.js';
+import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
+
+interface Result {
+  /** An error code, `closed`, or `survived` if the connection has echoed all bytes after healing. */
+  readonly outcome: string;
+  readonly afterMs: number;
+}
+
+/** By path and by kind of client. */
+export type SilenceReport = Record<string, Record<string, Result>>;
+
+/** Longer than the ten keepalive probes of Node.js. */
+const cutMs = 17_000;
+const near = '10.9.0.1';
+const far = '10.9.0.2';
+const farProgram = `
+  const echo = (socket) => socket.on('error', () => {}).pipe(socket);
+  net.createServer(echo).listen(7000, '::', () => console.log('listening'));
+  readline.createInterface(process.stdin).on('close', process.exit)
+    .on('line', (port) => echo(net.connect(port, '${near}')));`;
+
+const clients: Record<string, { keepAlive?: true; userTimeoutMs?: number; writes?: 'once' | 'often' }> = {
+  idle: {},
+  request: { writes: 'once' },
+  stream: { writes: 'often' },
+  'idle, keepalive': { keepAlive: true },
+  'idle, user timeout': { userTimeoutMs: 4_000 },
+  'stream, user timeout': { writes: 'often', userTimeoutMs: 4_000 },
+  'request, user timeout': { writes: 'once', userTimeoutMs: 4_000 },
+  'request, keepalive and user timeout': { writes: 'once', keepAlive: true, userTimeoutMs: 4_000 },
+};
+
+const farHost = spawn('unshare', ['--net', process.execPath, '-e', farProgram]);
+await once(farHost.stdout, 'data');
+const configure = (pid: number | undefined, ...lines: string[]) =>
+  execFileSync('nsenter', [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'], {
+    input: `${lines.join('\n')}\n`,
+  });
+const plugIn = (pid: number | undefined, host: number) =>
+  configure(
+    pid,
+    'link set lo up',
+    'link set eth0 up',
+    `addr replace 10.9.0.${host}/24 dev eth0`,
+    `addr replace fd09::${host}/64 dev eth0 nodad`,
+  );
+configure(process.pid, `link add eth0 type veth peer name eth0 netns ${farHost.pid}`);
+plugIn(process.pid, 1);
+plugIn(farHost.pid, 2);
+// Neighbour discovery may take longer than the proxy's connect timeout on a new link.
+await once(connect(7000, 'fd09::2').end().resume(), 'close');
+
+let isCut = false;
+const world = createRealWorld({ host: 'near' });
+const telemetry = silentTelemetry(world, 'kube-proxy', 'near');
+const mirror = new SilenceMirror(world.timers, telemetry.log);
+const link: Link = {
+  delayMs: () => (isCut ? Number.POSITIVE_INFINITY : 0),
+  passDatagram: () => false,
+  wait: (_waitMs, then) => world.timers.setTimeout(then, 100),
+  monotonicMs: () => performance.now(),
+};
+const proxy = new TcpProxy({
+  world,
+  telemetry,
+  mirror,
+  openLink: (describe) => (describe().service.port === 7003 ? link : undefined),
+});
+const listener = (host: string, port: number, backend: string) => ({
+  key: `${host}:${port}`,
+  host,
+  port,
+  service: 'default/echo',
+  backends: [{ host: backend, port: 7000, name: 'echo' }],
+  affinityMs: undefined,
+});
+proxy.apply([
+  listener(near, 7001, far),
+  listener('fd09::1', 7002, 'fd09::2'),
+  listener(near, 7003, far),
+  listener(near, 7004, near),
+]);
+await proxy.settled();
+const server = createServer().listen(7000, near);
+
+const paths: Record<string, () => Promise<Socket>> = {
+  direct: async () => connect(7000, far),
+  'lost backend': async () => connect(7001, near),
+  'lost IPv6 backend': async () => connect(7002, 'fd09::1'),
+  'injected fault': async () => connect(7003, near),
+  'lost client': async () => {
+    farHost.stdin.write('7004\n');
+    const [socket] = await once(server, 'connection');
+    return socket;
+  },
+};
+
+async function observe(socket: Socket, writes: string | undefined): Promise<Result> {
+  const startMs = performance.now();
+  if (writes !== undefined) socket.write('a');
+  const writing = setInterval(() => writes === 'often' && isCut && socket.write('a'), 200);
+  const last = setTimeout(() => socket.write('z'), cutMs + 2_000);
+  const outcome = await new Promise<string>((resolve) => {
+    socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
+    socket.on('end', () => resolve('closed'));
+    socket.on('data', () => socket.bytesRead === socket.bytesWritten && resolve('survived'));
+  });
+  clearInterval(writing);
+  clearTimeout(last);
+  return { outcome, afterMs: Math.round(performance.now() - startMs) };
+}
+
+const report: SilenceReport = {};
+const observers: (() => Promise<void>)[] = [];
+for (const [path, open] of Object.entries(paths)) {
+  const results: Record<string, Result> = {};
+  report[path] = results;
+  for (const [name, { keepAlive = false, userTimeoutMs = 0, writes }] of Object.entries(clients)) {
+    const socket = await open();
+    socket.write('a');
+    await once(socket, 'data');
+    socket.setKeepAlive(keepAlive, 1_000);
+    const descriptor = Number(propertiesOf(propertiesOf(socket)._handle).fd);
+    setSocketOptions([{ descriptor, options: [{ name: 'TCP_USER_TIMEOUT', value: userTimeoutMs }] }]);
+    observers.push(async () => {
+      results[name] = await observe(socket, writes);
+    });
+  }
+}
+await sleep(1_500);
+isCut = true;
+mirror.sync();
+configure(farHost.pid, 'link set eth0 down');
+const observed = Promise.all(observers.map((start) => start()));
+await sleep(cutMs);
+plugIn(farHost.pid, 2);
+isCut = false;
+mirror.sync();
+await Promise.race([observed, sleep(50_000)]);
+process.stdout.write(JSON.stringify(report), () => process.exit());

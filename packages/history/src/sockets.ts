@@ -31,15 +31,21 @@ export interface SocketFlow {
   readonly sentBytes: number;
   readonly receivedBytes: number;
   readonly retransmits: number;
+  /** When the last of `receivedBytes` arrived. */
+  readonly lastReceivedMs?: number | undefined;
 }
 
 export interface PodSockets {
   /** `NAMESPACE/NAME` */
   readonly pod: string;
   readonly uid: string;
+  /** Empty with hostNetwork. */
   readonly addresses: readonly string[];
+  /** UDP entries may be 10 s old. */
   readonly listening: readonly ListeningSocket[];
   readonly flows: readonly SocketFlow[];
+  /** The kernel does not report UDP sockets. */
+  readonly lacksUdp?: true | undefined;
   /** A list has reached its limit, so a missing entry proves nothing. */
   readonly isTruncated?: true | undefined;
 }

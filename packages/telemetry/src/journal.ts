@@ -1,13 +1,23 @@
 import type { Clock } from '@kubelab/world';
 
 /** In order of priority, highest first. */
-export const lanes = ['steps', 'connections', 'logs', 'changes', 'spans', 'usage', 'decisions'] as const;
+export const lanes = [
+  'steps',
+  'connections',
+  'sockets',
+  'logs',
+  'changes',
+  'spans',
+  'usage',
+  'decisions',
+] as const;
 export type Lane = (typeof lanes)[number];
 
 /** Beyond these sizes the oldest lines of a lane are dropped. So a flood in one lane spares the others. */
 const laneBytesMax: Readonly<Record<Lane, number>> = {
   steps: 2 ** 20,
   connections: 2 ** 20,
+  sockets: 2 ** 20,
   logs: 2 ** 20,
   changes: 4 * 2 ** 20,
   spans: 2 * 2 ** 20,

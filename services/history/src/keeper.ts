@@ -3,6 +3,7 @@ import type { Lane, Telemetry } from '@kubelab/telemetry';
 import type { ConnectionLoss, WireClient } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { Reader } from './reader.js';
+import type { ObservedSockets } from './sockets/observed-sockets.js';
 import type { BlockHead, Cursor } from './storage/block.js';
 import type { DataFolder } from './storage/data-folder.js';
 import type { Gaps } from './storage/gaps.js';
@@ -51,6 +52,7 @@ export interface KeeperContext {
   readonly folder: DataFolder;
   readonly gaps: Gaps;
   readonly sources: Sources;
+  readonly sockets: ObservedSockets;
   /** The variables OTEL_* of this process. */
   readonly otel: Readonly<Record<string, string | undefined>>;
   /** The kernel forwards connections to cluster IPs, so nobody counts them. */

@@ -18,6 +18,8 @@ import type { Keeper, KeeperContext } from './keeper.js';
 import { keepLogs } from './logs/keeper.js';
 import { readerOf } from './reader.js';
 import { keepServices } from './services/keeper.js';
+import { keepSockets } from './sockets/keeper.js';
+import { ObservedSockets } from './sockets/observed-sockets.js';
 import { DataFolder } from './storage/data-folder.js';
 import { Gaps } from './storage/gaps.js';
 import type { LogLimits } from './storage/segment-log.js';
@@ -26,7 +28,7 @@ import { keepUsage } from './usage/keeper.js';
 const tidyEveryMs = 60_000;
 
 /** The keepers' shares of the disk space add up to less than 1 (docs/history.md). */
-const keepers = [keepLogs, keepDecisions, keepUsage];
+const keepers = [keepLogs, keepDecisions, keepUsage, keepSockets];
 
 export interface HistoryConfig extends ComponentConfig {
   /** The wire addresses of all other components, and of the supervisor if there is one. */
@@ -63,6 +65,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
     folder,
     gaps,
     sources,
+    sockets: new ObservedSockets(telemetry),
     otel,
     compose,
     isProxyInKernel,

@@ -21,8 +21,9 @@ export interface KernelSocket extends SocketPair {
   /** Consecutive retransmissions or probes without a response. */
   readonly retries: number;
   readonly sinceAckMs: number;
+  readonly sinceDataMs: number;
   readonly retransmits: number;
-  /** The kernel counts SYN and FIN as one byte each. */
+  /** Includes one byte for the SYN of a client, and one for a FIN. */
   readonly ackedBytes: number;
   readonly receivedBytes: number;
 }
@@ -95,6 +96,7 @@ export function tcpLookupRequest({ local, remote }: SocketPair): Buffer {
 export function decodeSocket(body: Buffer): KernelSocket {
   const length = body[0] === AF.INET ? 4 : 16;
   const info = tcpInfoOf(body);
+  const finBytes = body[1] === TCP.CLOSE_WAIT ? 1 : 0;
   return {
     local: { address: addressText(body.subarray(8, 8 + length)), port: body.readUInt16BE(4) },
     remote: { address: addressText(body.subarray(24, 24 + length)), port: body.readUInt16BE(6) },
@@ -102,10 +104,11 @@ export function decodeSocket(body: Buffer): KernelSocket {
     cookie: body.readUIntLE(44, 6),
     inode: body.readUInt32LE(68),
     retries: Math.max(info.readUInt8(2), info.readUInt8(3)),
+    sinceDataMs: info.readUInt32LE(52),
     sinceAckMs: info.readUInt32LE(56),
     retransmits: info.readUInt32LE(100),
     ackedBytes: info.readUIntLE(120, 6),
-    receivedBytes: info.readUIntLE(128, 6),
+    receivedBytes: info.readUIntLE(128, 6) - finBytes,
   };
 }
 

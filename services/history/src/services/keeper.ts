@@ -56,9 +56,10 @@ export async function keepServices(
   const connections = new ConnectionSeries(await folder.openLog('connections', connectionsShare), (record) =>
     noteConnections(measurements, record),
   );
-  const feed = new ObjectFeed(context, client, followedKinds, (sighting) =>
-    noteObject(measurements, sighting),
-  );
+  const feed = new ObjectFeed(context, client, followedKinds, (sighting) => {
+    context.sockets.directory.note(sighting);
+    noteObject(measurements, sighting);
+  });
   changes.follow((found) => feed.take(found));
   const feeding = feed.run();
   return {

@@ -9,7 +9,10 @@ import { UsageStore } from './store.js';
 const periodDefaultMs = 15 * 60_000;
 const limitDefault = 10;
 
-export async function keepUsage({ world: { clock }, folder }: KeeperContext): Promise<Keeper> {
+export async function keepUsage({
+  world: { clock },
+  folder,
+}: Pick<KeeperContext, 'world' | 'folder'>): Promise<Keeper> {
   const store = await UsageStore.open(clock, folder);
   const usage = async ({ fields, reader, signal }: Question): Promise<UsageAnswer> => {
     const selection = selectionIn(fields);

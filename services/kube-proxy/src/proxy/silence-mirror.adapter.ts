@@ -28,7 +28,7 @@ export interface MirroredConnection {
   setStall(cause: StallCause | undefined): void;
 }
 
-/** `waiting`: the peer is unreachable, and is probed until it returns. `muted`: incoming packets are dropped. */
+/** `waiting`: the unreachable peer is probed until it returns. `muted`: incoming packets are dropped. */
 type Mode = 'normal' | 'waiting' | 'muted';
 
 class Side {

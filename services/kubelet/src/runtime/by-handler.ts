@@ -13,6 +13,7 @@ import {
 } from './cri.js';
 import type { ContainerStats, PodSandboxStats, StatsRequest } from './cri-stats.js';
 import type { Image } from './process/images.js';
+import type { SocketSource } from './socket-sources.js';
 
 /** A local runtime, with the checks that the kubelet calls every second. */
 export type LocalRuntime = ContainerRuntime & {
@@ -134,6 +135,10 @@ export class RuntimeByHandler implements LocalRuntime {
 
   ListPodSandboxStats(): Promise<PodSandboxStats[]> {
     return this.#all(async (runtime) => (await runtime.ListPodSandboxStats?.()) ?? []);
+  }
+
+  ListSocketSources(): Promise<SocketSource[]> {
+    return this.#all(async (runtime) => (await runtime.ListSocketSources?.()) ?? []);
   }
 
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined> {

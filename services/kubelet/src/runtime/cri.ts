@@ -1,6 +1,7 @@
 import type { TerminalSize } from '@kubelab/world';
 import type { ContainerStats, PodSandboxStats, StatsRequest } from './cri-stats.js';
 import type { Image } from './process/images.js';
+import type { SocketSource } from './socket-sources.js';
 
 /**
  * The container runtime that the kubelet uses, modelled on the Container Runtime Interface (k8s.io/cri-api,
@@ -41,6 +42,8 @@ export interface ContainerRuntime {
   ListContainerStats(request?: StatsRequest): Promise<ContainerStats[]>;
   /** Absent in runtimes whose pods share one network. Rejects with RuntimeError. */
   ListPodSandboxStats?(): Promise<PodSandboxStats[]>;
+  /** Not in CRI, and absent in simulated runtimes. */
+  ListSocketSources?(): Promise<SocketSource[]>;
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined>;
   /**
    * Calls `ended` for containers whose end the runtime notices; others are found by listing

@@ -5,6 +5,7 @@ import type { NetworkMode } from '../runtime/process/network.js';
 import { Cadvisor } from './cadvisor.js';
 import { StatsCollector, type StatsParts } from './collector.js';
 import type { StatsSnapshot } from './snapshot.js';
+import { SocketSampler } from './sockets/socket-sampler.js';
 import { type SamplerParts, UsageSampler } from './usage-sampler.js';
 
 /** Everything that a kubelet measures about its node and its pods. */
@@ -36,15 +37,26 @@ export function nodeStats(
   const collector = new StatsCollector(shared);
   const sampler = new UsageSampler(shared);
   const cadvisor = new Cadvisor(shared);
+  const sockets = new SocketSampler({
+    timers: parts.world.timers,
+    runtime: parts.runtime,
+    telemetry,
+    nodeName,
+  });
   return {
     snapshot: () => collector.snapshot(),
     cadvisorPage: () => cadvisor.page(),
     started: (ids) => void sampler.started(ids),
-    start: () =>
+    start: () => {
+      sockets.start();
       collector.start(
         () => tracer.nowMs(),
         (timeMs, snapshot) => sampler.add(timeMs, snapshot),
-      ),
-    stop: () => collector.stop(),
+      );
+    },
+    stop: () => {
+      sockets.stop();
+      collector.stop();
+    },
   };
 }

@@ -26,9 +26,10 @@ import { attachTo } from '../process/attach.js';
 import { endExecs, execPids } from '../process/exec.js';
 import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
-import { processStats } from '../process/stats.js';
+import { processStats, sharedNetworkPods } from '../process/stats.js';
 import { type SecondFamily, secondAddress } from '../second-family.js';
 import { shimCommand } from '../shim.js';
+import type { SocketSource } from '../socket-sources.js';
 import { Cgroups, unlimited, unlimitedBy } from './cgroups/cgroup.adapter.js';
 import { cgroupStats, sandboxStats } from './cgroups/stats.js';
 import {
@@ -373,6 +374,14 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
     return sandboxStats(this.#known.sandboxes());
+  }
+
+  async ListSocketSources(): Promise<SocketSource[]> {
+    const running = this.#known.running();
+    return this.#known.sandboxes().flatMap((sandbox): SocketSource[] => {
+      if (sandbox.hostNetwork) return sharedNetworkPods([sandbox], running, this.#leaders.bind(this));
+      return sandbox.pause ? [{ sandbox, namespacePath: `/proc/${sandbox.pause.pid}/ns/net` }] : [];
+    });
   }
 
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined> {

@@ -27,6 +27,7 @@ import { LogWriterProcess, logDrained, makePipe } from '../log-writer.js';
 import { endOverMemoryLimit } from '../memory-limits.js';
 import { recordedProcess } from '../recorded.js';
 import { shimCommand } from '../shim.js';
+import type { SocketSource } from '../socket-sources.js';
 import { attachTo } from './attach.js';
 import { endExecs, execArgv, execPids, execSync, startExec } from './exec.js';
 import { readText } from './files.js';
@@ -35,7 +36,7 @@ import { type DnsServers, PodNames } from './names.js';
 import { addPodAddress, deviceOf, type NetworkMode, removePodAddress } from './network.js';
 import { hostPathOf, terminationLogIn } from './paths.js';
 import { refusalOfContainer, refusalOfSandbox } from './refusals.js';
-import { processStats } from './stats.js';
+import { processStats, sharedNetworkPods } from './stats.js';
 import { connectTcp } from './tcp.adapter.js';
 
 const stopPollMs = 50;
@@ -305,6 +306,10 @@ export class ProcessRuntime implements ContainerRuntime {
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
     const running = this.#known.running().filter(([id]) => isRequested(request, id));
     return processStats(running, (id, file) => this.#leaders(id, file), request);
+  }
+
+  async ListSocketSources(): Promise<SocketSource[]> {
+    return sharedNetworkPods(this.#known.sandboxes(), this.#known.running(), this.#leaders.bind(this));
   }
 
   async UpdateContainerResources(

@@ -1,5 +1,6 @@
 import type { ContainerFile } from '../container-file.js';
 import type { ContainerStats, StatsRequest } from '../cri-stats.js';
+import type { SharedNetworkPod } from '../socket-sources.js';
 import { processDetails } from './details.adapter.js';
 import { type ProcessRow, processTable } from './proc.adapter.js';
 
@@ -7,6 +8,19 @@ export interface ProcessUse {
   readonly cpuNanoSeconds: number;
   readonly rssBytes: number;
   readonly processes: number;
+}
+
+/** Returns no entry for a pod without running containers. */
+export function sharedNetworkPods(
+  sandboxes: readonly SharedNetworkPod['sandbox'][],
+  containers: readonly (readonly [id: string, file: ContainerFile])[],
+  leadersOf: (id: string, file: ContainerFile) => Promise<readonly number[]>,
+): SharedNetworkPod[] {
+  return sandboxes.flatMap((sandbox) => {
+    const own = containers.filter(([, { podSandboxId }]) => podSandboxId === sandbox.id);
+    const leaders = async () => (await Promise.all(own.map(([id, file]) => leadersOf(id, file)))).flat();
+    return own.length === 0 ? [] : { sandbox, leaders };
+  });
 }
 
 /** Measures containers without control groups. Returns nothing where there is no /proc. */
@@ -47,7 +61,11 @@ export function useOf(table: readonly ProcessRow[], leaders: readonly number[]):
 
 export function membersOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessRow[] {
   const children = new Map<number, ProcessRow[]>();
-  for (const row of table) children.set(row.parent, [...(children.get(row.parent) ?? []), row]);
+  for (const row of table) {
+    const siblings = children.get(row.parent);
+    if (siblings === undefined) children.set(row.parent, [row]);
+    else siblings.push(row);
+  }
   const mine = new Map<number, ProcessRow>();
   const waiting = table.filter(({ pid, session }) => leaders.includes(pid) || leaders.includes(session));
   for (let row = waiting.pop(); row !== undefined; row = waiting.pop()) {

@@ -286,8 +286,8 @@ export const calls = {
   podSandboxStatus: call(
     'RuntimeService',
     'PodSandboxStatus',
-    sandboxId,
-    message({ status: inner(1, () => sandboxStatus) }),
+    message({ podSandboxId: text(1), verbose: bool(2) }),
+    message({ status: inner(1, () => sandboxStatus), info: pairs(2) }),
   ),
   listPodSandbox: call(
     'RuntimeService',

@@ -18,6 +18,7 @@ import { removeWithMounts } from '../mounts.adapter.js';
 import { podFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
+import type { SocketSource } from '../socket-sources.js';
 import { cgroupParentOf } from './cgroup-parent.js';
 import { containerStatus } from './container-status.js';
 import {
@@ -43,6 +44,7 @@ import {
   toPairs,
 } from './messages.js';
 import { containerMounts } from './mounts.js';
+import { networkNamespaceOf } from './network-namespace.js';
 import { refusalOf } from './refusals.js';
 import { listPodStats, toSandboxStats, toStats } from './stats.js';
 import { openCommand, openPort } from './streams.adapter.js';
@@ -58,6 +60,7 @@ interface KnownPod {
   readonly sandbox: PodSandbox;
   readonly remoteId: string;
   readonly isReady: boolean;
+  readonly namespacePath: string | undefined;
 }
 
 interface KnownContainer {
@@ -195,7 +198,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const before = this.#pods.get(uid);
     if (before?.remoteId === id) return { ...before, isReady };
     const config: PodSandboxConfig = JSON.parse(fromPairs(annotations)[configAnnotation] ?? '{}');
-    const { status } = await this.#call(calls.podSandboxStatus, { podSandboxId: id });
+    const { status, info } = await this.#call(calls.podSandboxStatus, { podSandboxId: id, verbose: true });
     const ip = status?.network?.ip ?? '';
     const sandbox = {
       ...config,
@@ -205,7 +208,7 @@ export class RemoteRuntime implements ContainerRuntime {
       createdAtMs: toMs(createdAt),
       attempt: metadata?.attempt ?? 0,
     };
-    return { sandbox, remoteId: id, isReady };
+    return { sandbox, remoteId: id, isReady, namespacePath: networkNamespaceOf(fromPairs(info).info) };
   }
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
@@ -322,6 +325,12 @@ export class RemoteRuntime implements ContainerRuntime {
     const list = async (uid?: string) =>
       (await this.#call(calls.listPodSandboxStats, { filter: this.#nodeFilter(uid) })).stats;
     return toSandboxStats(await listPodStats(list, [...this.#pods.keys()]), this.#pods);
+  }
+
+  async ListSocketSources(): Promise<SocketSource[]> {
+    return [...this.#pods.values()].flatMap(({ sandbox, isReady, namespacePath }) =>
+      isReady && namespacePath ? { sandbox, namespacePath } : [],
+    );
   }
 
   /** Does nothing. Not every runtime reports exits, so the kubelet finds them by listing containers. */

@@ -1,0 +1,39 @@
+import type { SocketSample, SocketsAnswer } from '@kubelab/history/sockets';
+import type { Keeper, KeeperContext } from '../keeper.js';
+import { textIn } from '../request-fields.js';
+import { type Cursor, parseLines } from '../storage/block.js';
+
+/** Limit of pods, listeners and flows in a response. Further pods are left out. */
+const entriesMax = 15_000;
+
+/** Receives the kubelets' socket samples. */
+export async function keepSockets({ sockets }: KeeperContext): Promise<Keeper> {
+  const cursors = new Map<string, Cursor>();
+  return {
+    lanes: {
+      sockets: {
+        cursor: (source) => cursors.get(source),
+        append: async ({ cursor }, body) => {
+          cursors.set(cursor.source, cursor);
+          for (const sample of parseLines<SocketSample>(body)) sockets.add(sample);
+        },
+      },
+    },
+    methods: {
+      sockets: async ({ fields, reader }): Promise<SocketsAnswer> => {
+        reader.requireOperator('the sockets of pods');
+        const namespace = textIn(fields, 'namespace');
+        const pod = textIn(fields, 'pod');
+        const found = sockets.list(
+          (key) => (!namespace || key.startsWith(`${namespace}/`)) && (!pod || `/${key}`.endsWith(`/${pod}`)),
+        );
+        let entries = 0;
+        const pods = found.filter(({ listening, flows }) => {
+          entries += 1 + listening.length + flows.length;
+          return entries <= entriesMax;
+        });
+        return { pods };
+      },
+    },
+  };
+}

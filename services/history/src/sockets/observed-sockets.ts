@@ -1,0 +1,62 @@
+import { type ObservedPod, type SocketSample, socketSampleAgeMaxMs } from '@kubelab/history/sockets';
+import type { Telemetry } from '@kubelab/telemetry';
+import { recordObservation } from '@kubelab/telemetry/connections';
+import { ServiceDirectory } from './service-directory.js';
+import { observationsOf } from './service-observations.js';
+
+/** Limit of remembered pod addresses. The one that was reported least recently is forgotten. */
+const addressesMax = 20_000;
+
+/** The latest sockets of all pods. They stay in memory; only what they prove about Services is stored. */
+export class ObservedSockets {
+  readonly directory = new ServiceDirectory();
+  readonly #telemetry: Pick<Telemetry, 'journal' | 'tracer'>;
+  readonly #byNode = new Map<string, SocketSample>();
+  /** Outlasts the samples, because stalled connections lead to pods that no longer report. */
+  readonly #podByAddress = new Map<string, string>();
+
+  constructor(telemetry: Pick<Telemetry, 'journal' | 'tracer'>) {
+    this.#telemetry = telemetry;
+  }
+
+  add(sample: SocketSample): void {
+    this.#byNode.set(sample.node, sample);
+    for (const { pod, addresses } of sample.pods) {
+      for (const address of addresses) this.#remember(address, pod);
+    }
+    for (const observation of observationsOf(sample, this.directory)) {
+      recordObservation(this.#telemetry.journal, observation);
+    }
+  }
+
+  /** `key` is `NAMESPACE/NAME`. Returns undefined if the pod is not observed. */
+  pod(key: string): ObservedPod | undefined {
+    return this.list((pod) => pod === key).sort((a, b) => b.timeMs - a.timeMs)[0];
+  }
+
+  list(isWanted: (key: string) => boolean = () => true): ObservedPod[] {
+    const sinceMs = this.#telemetry.tracer.nowMs() - socketSampleAgeMaxMs;
+    return [...this.#byNode.values()]
+      .filter(({ timeMs }) => timeMs >= sinceMs)
+      .flatMap(({ pods, ...moment }) =>
+        pods.filter(({ pod }) => isWanted(pod)).map((pod) => this.#withNames({ ...moment, ...pod })),
+      );
+  }
+
+  #withNames(pod: ObservedPod): ObservedPod {
+    const flows = pod.flows.map((flow) => ({
+      peerPod: this.#podByAddress.get(flow.peerAddress),
+      peerService: this.directory.targetsOf(flow).find(({ isHeadless }) => !isHeadless)?.service,
+      ...flow,
+    }));
+    return { ...pod, flows };
+  }
+
+  #remember(address: string, pod: string): void {
+    this.#podByAddress.delete(address);
+    this.#podByAddress.set(address, pod);
+    if (this.#podByAddress.size <= addressesMax) return;
+    const [oldest = ''] = this.#podByAddress.keys();
+    this.#podByAddress.delete(oldest);
+  }
+}

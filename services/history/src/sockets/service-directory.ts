@@ -1,0 +1,96 @@
+import type { EndpointSlice, KubeObject, Service } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import type { SocketFlow } from '@kubelab/history/sockets';
+import { is } from '../diagnosis/workload-state.js';
+
+/** Limit of Services, and of EndpointSlices. Flows to further ones are not attributed. */
+const objectsMax = 10_000;
+
+type Ports = readonly { readonly name?: string; readonly port?: number; readonly protocol?: string }[];
+
+interface Slice {
+  readonly service: string;
+  readonly ports: Ports;
+  /** The time since which each address is ready. */
+  readonly ready: ReadonlyMap<string, number>;
+}
+
+export interface ServiceTarget {
+  readonly service: string;
+  /** The name of the Service port. */
+  readonly port: string | undefined;
+  /** When the newest endpoint behind the address became ready. Undefined if none is ready. */
+  readonly readySinceMs: number | undefined;
+  readonly isHeadless: boolean;
+}
+
+/**
+ * Finds the Services that a client uses when it connects to an address. A pod's own address stands only for
+ * headless Services, because reaching a pod does not prove that a cluster IP works.
+ */
+export class ServiceDirectory {
+  readonly #services = new Map<string, { readonly clusterIps: readonly string[]; readonly ports: Ports }>();
+  readonly #slices = new Map<string, Slice>();
+  /** By `ADDRESS PORT`. Undefined after a change. */
+  #index: Map<string, ServiceTarget[]> | undefined;
+
+  note({ object, timeMs, isDeleted }: { object: KubeObject; timeMs: number; isDeleted: boolean }): void {
+    if (is('Service', object)) this.#noteService(object, isDeleted);
+    else if (is('EndpointSlice', object)) this.#noteSlice(object, timeMs, isDeleted);
+  }
+
+  targetsOf({ direction, peerAddress, port }: SocketFlow): ServiceTarget[] {
+    if (direction === 'in') return [];
+    this.#index ??= this.#buildIndex();
+    return [port, 'any'].flatMap((number) => this.#index?.get(`${peerAddress} ${number}`) ?? []);
+  }
+
+  #noteService(service: Service, isDeleted: boolean): void {
+    const { clusterIPs: clusterIps = [], ports = [] } = service.spec ?? {};
+    this.#index = undefined;
+    this.#services.delete(keyOf(service));
+    if (!isDeleted && this.#services.size < objectsMax)
+      this.#services.set(keyOf(service), { clusterIps, ports });
+  }
+
+  #noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
+    const before = this.#slices.get(keyOf(slice))?.ready;
+    this.#index = undefined;
+    this.#slices.delete(keyOf(slice));
+    if (isDeleted || this.#slices.size >= objectsMax) return;
+    const { namespace, labels } = slice.metadata;
+    const ready = (slice.endpoints ?? [])
+      .filter(({ conditions }) => conditions?.ready !== false)
+      .flatMap(({ addresses }) => addresses);
+    this.#slices.set(keyOf(slice), {
+      service: `${namespace}/${labels?.['kubernetes.io/service-name']}`,
+      ports: slice.ports ?? [],
+      ready: new Map(ready.map((address) => [address, before?.get(address) ?? timeMs])),
+    });
+  }
+
+  #buildIndex(): Map<string, ServiceTarget[]> {
+    const index = new Map<string, ServiceTarget[]>();
+    const add = (address: string, ports: Ports, target: Omit<ServiceTarget, 'port'>) => {
+      const listed: Ports = ports.length > 0 ? ports : [{}];
+      for (const { name, port = 'any', protocol = 'TCP' } of listed) {
+        const key = `${address} ${port}`;
+        if (protocol === 'TCP') index.set(key, [...(index.get(key) ?? []), { port: name, ...target }]);
+      }
+    };
+    const newestMs = new Map<string, number>();
+    for (const { service, ports, ready } of this.#slices.values()) {
+      const isHeadless = this.#services.get(service)?.clusterIps[0] === 'None';
+      for (const [address, readySinceMs] of ready) {
+        newestMs.set(service, Math.max(readySinceMs, newestMs.get(service) ?? 0));
+        if (isHeadless) add(address, ports, { service, readySinceMs, isHeadless });
+      }
+    }
+    for (const [service, { clusterIps, ports }] of this.#services) {
+      for (const address of clusterIps.filter((ip) => ip !== 'None')) {
+        add(address, ports, { service, readySinceMs: newestMs.get(service), isHeadless: false });
+      }
+    }
+    return index;
+  }
+}

@@ -1,0 +1,36 @@
+import type { SocketSample } from '@kubelab/history/sockets';
+import { type Observation, systemServices } from '@kubelab/telemetry/connections';
+import type { ServiceDirectory } from './service-directory.js';
+
+const ofComponents: readonly string[] = Object.values(systemServices);
+
+/** Returns what the clients in a sample prove about each Service port. Idle connections prove nothing. */
+export function observationsOf(
+  { pods, timeMs, periodMs }: SocketSample,
+  directory: ServiceDirectory,
+): Observation[] {
+  const byPort = new Map<string, Observation>();
+  const fromMs = timeMs - periodMs;
+  for (const flow of pods.flatMap(({ flows }) => flows)) {
+    const { stalled, stalledSinceMs = 0, lastReceivedMs = timeMs } = flow;
+    for (const { service, port, readySinceMs } of directory.targetsOf(flow)) {
+      // An old connection can outlive the endpoints, or still hang after they were replaced.
+      const hasSucceeded = flow.receivedBytes > 0 && stalled < flow.connections && readySinceMs !== undefined;
+      const hasFailed = stalled > 0 && stalledSinceMs >= (readySinceMs ?? 0);
+      if (ofComponents.includes(service) || !(hasSucceeded || hasFailed)) continue;
+      const key = `${service}:${port}`;
+      const { succeeded = 0, failed = 0, toMs = fromMs, failedFromMs } = byPort.get(key) ?? {};
+      byPort.set(key, {
+        service,
+        port,
+        method: 'sockets',
+        fromMs,
+        toMs: Math.max(toMs, hasFailed ? timeMs : lastReceivedMs),
+        succeeded: succeeded + Number(hasSucceeded),
+        failed: failed + (hasFailed ? stalled : 0),
+        failedFromMs: hasFailed ? Math.min(stalledSinceMs, failedFromMs ?? timeMs) : failedFromMs,
+      });
+    }
+  }
+  return [...byPort.values()];
+}

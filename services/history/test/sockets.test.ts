@@ -1,0 +1,72 @@
+import type { KubeObject } from '@kubelab/api';
+import type { SocketFlow } from '@kubelab/history/sockets';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { ObservedSockets } from '../src/sockets/observed-sockets.js';
+import { ServiceDirectory } from '../src/sockets/service-directory.js';
+import { observationsOf } from '../src/sockets/service-observations.js';
+
+const clusterIp = '10.96.0.5';
+const primary = '10.244.1.2';
+
+function serve(directory: ServiceDirectory, addresses: string[], timeMs: number): ServiceDirectory {
+  const ports = [{ name: 'sql', port: 5432 }];
+  const note = <T extends KubeObject>(object: T) => directory.note({ object, timeMs, isDeleted: false });
+  for (const [name, ip] of Object.entries({ db: clusterIp, peers: 'None' })) {
+    const metadata = { namespace: 'shop', name, labels: { 'kubernetes.io/service-name': name } };
+    note({ apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIPs: [ip], ports } });
+    note({
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata,
+      ports,
+      endpoints: [{ addresses }],
+    });
+  }
+  return directory;
+}
+
+function sample(flow: Partial<SocketFlow>, timeMs = 10_000) {
+  const idle = { connections: 1, stalled: 0, sentBytes: 0, receivedBytes: 0, retransmits: 0 };
+  const flows: SocketFlow[] = [{ direction: 'out', peerAddress: clusterIp, port: 5432, ...idle, ...flow }];
+  return {
+    node: 'node-2',
+    timeMs,
+    periodMs: 2_000,
+    pods: [{ pod: 'shop/client', uid: 'u', addresses: [], listening: [], flows }],
+  };
+}
+
+t.test('what a flow proves about a Service', async (t) => {
+  const directory = serve(new ServiceDirectory(), [primary], 1_000);
+  const proof = (flow: Partial<SocketFlow>) =>
+    observationsOf(sample(flow), directory).map(
+      ({ service, port, succeeded, failed }) => `${service}:${port} +${succeeded} -${failed}`,
+    );
+  const stall = { stalled: 1, stalledSinceMs: 5_000 };
+  t.strictSame(proof({ receivedBytes: 9 }), ['shop/db:sql +1 -0']);
+  t.strictSame(proof({ sentBytes: 9 }), [], 'the kernel of a frozen pod still acknowledges');
+  t.strictSame(
+    proof({ receivedBytes: 9, peerAddress: primary }),
+    ['shop/peers:sql +1 -0'],
+    'not the cluster IP',
+  );
+  t.strictSame(proof(stall), ['shop/db:sql +0 -1']);
+  serve(directory, [], 6_000);
+  t.strictSame(proof({ receivedBytes: 9 }), [], 'a connection has outlived the endpoints');
+  serve(directory, ['10.244.2.2'], 7_000);
+  t.strictSame(proof(stall), [], 'a connection to the old primary hangs after the failover');
+  t.strictSame(proof({ ...stall, peerAddress: primary }), []);
+});
+
+t.test('a pod on a silent node is not observed, but keeps its name as a peer', async (t) => {
+  const sockets = new ObservedSockets(
+    silentTelemetry(createRealWorld({ host: 'test' }), 'history', 'history-0'),
+  );
+  const pods = [{ pod: 'shop/db-0', uid: 'd', addresses: [primary], listening: [], flows: [] }];
+  sockets.add({ node: 'node-1', timeMs: Date.now() - 60_000, periodMs: 2_000, pods });
+  sockets.add(sample({ peerAddress: primary }, Date.now()));
+  t.equal(sockets.pod('shop/db-0'), undefined);
+  t.equal(sockets.pod('shop/client')?.flows[0]?.peerPod, 'shop/db-0');
+});

@@ -1,0 +1,130 @@
+import type { ListeningSocket, PodSockets, SocketFlow } from '@kubelab/history/sockets';
+import type { KernelSocket } from '@kubelab/launcher/sockets';
+
+/** Limit of each list of a pod. Stalled flows are kept first. */
+const entriesMax = 64;
+const stallMsMin = 1_000;
+
+export interface SocketLists {
+  readonly tcp: readonly KernelSocket[];
+  readonly udp: readonly KernelSocket[];
+}
+
+interface Tracked {
+  readonly socket: KernelSocket;
+  readonly flow: SocketFlow;
+}
+
+interface Moment {
+  readonly timeMs: number;
+  /** 0 if there is no earlier sample to compare with. */
+  readonly periodMs: number;
+}
+
+/** Turns successive readings of one pod's sockets into flows. */
+export class FlowTracker {
+  #byCookie = new Map<number, Tracked>();
+
+  next({ tcp, udp }: SocketLists, moment: Moment): Pick<PodSockets, 'listening' | 'flows' | 'isTruncated'> {
+    const listeners = tcp.filter(({ state }) => state === 'listening');
+    const serverPorts = new Set(listeners.map(({ local }) => local.port));
+    const earlier = this.#byCookie;
+    const byPeer = new Map<string, SocketFlow>();
+    this.#byCookie = new Map();
+    for (const socket of tcp) {
+      if (!isOpenToOthers(socket, serverPorts)) continue;
+      const before = earlier.get(socket.cookie);
+      // A connection keeps its direction when its listener closes.
+      const direction = before?.flow.direction ?? (serverPorts.has(socket.local.port) ? 'in' : 'out');
+      const flow = flowOf(socket, { direction, before, ...moment });
+      const key = `${direction} ${flow.peerAddress} ${flow.port}`;
+      this.#byCookie.set(socket.cookie, { socket, flow });
+      byPeer.set(key, merged(flow, byPeer.get(key)));
+    }
+    const listening = [...listeningOf('TCP', listeners), ...listeningOf('UDP', udp)];
+    const flows = [...byPeer.values()].sort((a, b) => b.stalled - a.stalled);
+    return {
+      listening: listening.slice(0, entriesMax),
+      flows: flows.slice(0, entriesMax),
+      isTruncated: Math.max(listening.length, flows.length) > entriesMax || undefined,
+    };
+  }
+}
+
+function isOpenToOthers(
+  { state, inode, local, remote }: KernelSocket,
+  serverPorts: ReadonlySet<number>,
+): boolean {
+  const isInternal =
+    local.address === remote.address && (serverPorts.has(local.port) || serverPorts.has(remote.port));
+  return state !== 'listening' && inode !== 0 && !isInternal;
+}
+
+/** With SO_REUSEPORT, several sockets share an address. */
+function listeningOf(
+  protocol: ListeningSocket['protocol'],
+  sockets: readonly KernelSocket[],
+): ListeningSocket[] {
+  const distinct = new Map(
+    sockets.map(({ local }) => [`${local.address} ${local.port}`, { protocol, ...local }]),
+  );
+  return [...distinct.values()].sort((a, b) => a.port - b.port);
+}
+
+function flowOf(
+  socket: KernelSocket,
+  {
+    direction,
+    before,
+    timeMs,
+    periodMs,
+  }: Moment & Pick<SocketFlow, 'direction'> & { before: Tracked | undefined },
+): SocketFlow {
+  const baseline = periodMs === 0 ? socket : before?.socket;
+  const synBytes = direction === 'out' ? 1 : 0;
+  const receivedBytes = socket.receivedBytes - (baseline?.receivedBytes ?? 0);
+  const stalled = isStalled(socket, before?.socket);
+  // The connection may have been idle before the stall, so its last acknowledgement is only a lower bound.
+  const stalledForMs =
+    socket.state === 'connecting' ? stallMsMin : Math.min(socket.sinceAckMs, periodMs + stallMsMin);
+  return {
+    direction,
+    peerAddress: socket.remote.address,
+    port: (direction === 'in' ? socket.local : socket.remote).port,
+    connections: 1,
+    stalled: Number(stalled),
+    stalledSinceMs: stalled ? (before?.flow.stalledSinceMs ?? timeMs - stalledForMs) : undefined,
+    sentBytes: Math.max(0, socket.ackedBytes - Math.max(synBytes, baseline?.ackedBytes ?? 0)),
+    receivedBytes,
+    lastReceivedMs: receivedBytes > 0 ? timeMs - socket.sinceDataMs : undefined,
+    retransmits: Math.max(0, socket.retransmits - (baseline?.retransmits ?? 0)),
+  };
+}
+
+function isStalled({ state, retries, sinceAckMs }: KernelSocket, before: KernelSocket | undefined): boolean {
+  // The first SYN is repeated after a second.
+  if (state === 'connecting') return retries > 0;
+  if (retries === 0 || sinceAckMs < stallMsMin) return false;
+  // A single probe may just be on its way.
+  return (
+    retries > 1 || (before !== undefined && before.retries > 0 && sinceAckMs > before.sinceAckMs + stallMsMin)
+  );
+}
+
+function merged(a: SocketFlow, b: SocketFlow | undefined): SocketFlow {
+  if (b === undefined) return a;
+  const timeOf = (pick: typeof Math.min, field: 'stalledSinceMs' | 'lastReceivedMs') => {
+    const times = [a[field], b[field]].filter((timeMs) => timeMs !== undefined);
+    return times.length === 0 ? undefined : pick(...times);
+  };
+  return {
+    ...a,
+    connections: a.connections + b.connections,
+    stalled: a.stalled + b.stalled,
+    stalledSinceMs: timeOf(Math.min, 'stalledSinceMs'),
+    sentBytes: a.sentBytes + b.sentBytes,
+    receivedBytes: a.receivedBytes + b.receivedBytes,
+    lastReceivedMs: timeOf(Math.max, 'lastReceivedMs'),
+    retransmits: a.retransmits + b.retransmits,
+  };
+}

@@ -1,0 +1,80 @@
+import { readdirSync, readlinkSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
+import type { KernelSocket } from '@kubelab/launcher/sockets';
+import { codeOf } from '@kubelab/world/helpers';
+import { processTable } from '../../runtime/process/proc.adapter.js';
+import { membersOf } from '../../runtime/process/stats.js';
+import type { SharedNetworkPod } from '../../runtime/socket-sources.js';
+import type { SocketLists } from './flow-tracker.js';
+
+/**
+ * Assigns the sockets of the node's network to the pods that share it, by the open files of their processes.
+ * That search is expensive, so it runs only for a new listener, or a connection that lasts for two samples.
+ */
+export class SharedNetwork {
+  /** The sandbox ID of each socket inode. */
+  #owners = new Map<number, string>();
+  /** Pods with a process whose files the kubelet may not list. */
+  #unreadable = new Set<string>();
+  /** The cookies of the sockets at the latest search, and at the previous sample. */
+  #searched = new Set<number>();
+  #seen = new Set<number>();
+
+  /** Returns the sockets of each readable pod by its sandbox ID. */
+  async split(all: SocketLists, pods: readonly SharedNetworkPod[]): Promise<Map<string, SocketLists>> {
+    const sockets = [...all.tcp, ...all.udp].filter(({ inode }) => inode !== 0);
+    const isNew = ({ cookie }: KernelSocket) => !this.#searched.has(cookie);
+    const needsSearch =
+      all.tcp.some((socket) => socket.state === 'listening' && isNew(socket)) ||
+      sockets.some((socket) => this.#seen.has(socket.cookie) && isNew(socket));
+    this.#seen = new Set(sockets.map(({ cookie }) => cookie));
+    if (needsSearch) await this.#search(pods);
+    const byPod = new Map<string, Record<keyof SocketLists, KernelSocket[]>>();
+    for (const { sandbox } of pods) {
+      if (!this.#unreadable.has(sandbox.id)) byPod.set(sandbox.id, { tcp: [], udp: [] });
+    }
+    for (const protocol of ['tcp', 'udp'] as const) {
+      for (const socket of all[protocol])
+        byPod.get(this.#owners.get(socket.inode) ?? '')?.[protocol].push(socket);
+    }
+    return byPod;
+  }
+
+  async #search(pods: readonly SharedNetworkPod[]): Promise<void> {
+    const table = (await processTable()) ?? [];
+    this.#owners = new Map();
+    this.#unreadable = new Set();
+    for (const { sandbox, leaders } of pods) {
+      const members = membersOf(table, await leaders());
+      try {
+        // A zombie has no memory, and only root may list its files.
+        const inodes = members
+          .filter(({ rssBytes }) => rssBytes > 0)
+          .flatMap(({ pid }) => socketInodesOf(pid));
+        for (const inode of inodes) this.#owners.set(inode, sandbox.id);
+      } catch (error) {
+        if (codeOf(error) !== 'EACCES') throw error;
+        this.#unreadable.add(sandbox.id);
+      }
+      await setImmediate();
+    }
+    this.#searched = this.#seen;
+  }
+}
+
+function socketInodesOf(pid: number): number[] {
+  const descriptors = unlessGone(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  return descriptors.flatMap((descriptor) => {
+    const target = unlessGone(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`));
+    return target?.startsWith('socket:[') ? Number.parseInt(target.slice('socket:['.length), 10) : [];
+  });
+}
+
+function unlessGone<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ESRCH') return undefined;
+    throw error;
+  }
+}

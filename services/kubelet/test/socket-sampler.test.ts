@@ -1,0 +1,77 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { setSocketOptions } from '@kubelab/launcher/sockets';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import { propertiesOf } from '@kubelab/world/helpers';
+import t from 'tap';
+import { SocketSampler } from '../src/stats/sockets/socket-sampler.js';
+
+const podIp = '127.96.9.1';
+const peerIp = '127.96.9.2';
+/** Listens on an IPv6 socket, as Java does, and copies its stdin to one connection and back. */
+const program = `
+  const server = net.createServer((socket) => socket.pipe(socket)).listen(0, '::ffff:${podIp}', () => {
+    console.log(String(server.address().port));
+    process.stdin.pipe(net.connect(process.argv[1], '${peerIp}')).pipe(process.stdout);
+  });`;
+
+t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => {
+  const peer = createServer().listen(0, peerIp);
+  await once(peer, 'listening');
+  const peerPort = Number(propertiesOf(peer.address()).port);
+  const pod = spawn(process.execPath, ['-e', program, String(peerPort)]);
+  const [[printed], [outgoing]] = await Promise.all([once(pod.stdout, 'data'), once(peer, 'connection')]);
+  const port = Number(printed);
+  const incoming = connect({ host: podIp, port, localAddress: peerIp });
+  const world = createRealWorld({ host: 'node-1' });
+  const sandbox = { id: 'u', uid: 'u', namespace: 'default', name: 'db', ip: podIp };
+  const sampler = new SocketSampler({
+    timers: world.timers,
+    telemetry: silentTelemetry(world, 'kubelet', 'node-1'),
+    nodeName: 'node-1',
+    runtime: {
+      ListSocketSources: async () => [
+        { sandbox, leaders: async () => [Number(pod.pid)] },
+        { sandbox: { ...sandbox, id: 'gone', name: 'gone' }, namespacePath: '/proc/0/ns/net' },
+      ],
+    },
+  });
+  t.teardown(() => {
+    sampler.stop();
+    for (const socket of [incoming, outgoing]) socket.destroy();
+    peer.close();
+    pod.kill();
+  });
+  const flows = async () => {
+    const { pods } = await sampler.sample();
+    return Object.fromEntries((pods[0]?.flows ?? []).map((flow) => [flow.direction, flow]));
+  };
+  incoming.write('hello');
+  await once(incoming, 'data');
+  t.strictSame(
+    (await sampler.sample()).pods.map(({ pod, listening }) => ({ pod, listening })),
+    [{ pod: 'default/db', listening: [{ protocol: 'TCP', address: podIp, port }] }],
+    'without the sockets of other processes, and without the pod that cannot be read',
+  );
+
+  pod.stdin.write('x'.repeat(300));
+  await once(outgoing, 'data');
+  outgoing.write('y'.repeat(70));
+  await once(pod.stdout, 'data');
+  t.hasStrict(await flows(), {
+    in: { peerAddress: peerIp, port, connections: 1, receivedBytes: 0 },
+    out: { peerAddress: peerIp, port: peerPort, stalled: 0, sentBytes: 300, receivedBytes: 70 },
+  });
+
+  setSocketOptions([{ descriptor: outgoing._handle.fd, options: [{ name: 'IP_MINTTL', value: 255 }] }]);
+  pod.stdin.write('lost');
+  while ((await flows()).out?.stalled !== 1) await sleep(200);
+  t.hasStrict(
+    await flows(),
+    { in: { stalled: 0 }, out: { stalled: 1, sentBytes: 0 } },
+    'idle is not stalled',
+  );
+});

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { failoverMs } from './cluster.js';
+import { cloneCommit, measureFirstStart } from './first-start.js';
 import { measureLibrary } from './library/main.js';
 import { machine } from './machine.js';
 import { median } from './median.js';
@@ -26,11 +27,12 @@ interface Options {
 /** Values by the title of their row. Less is better in all of them. */
 type Figures = ReadonlyMap<string, number>;
 
-/** Builds another commit in a temporary folder, and measures it and this checkout in turns. */
+/** Builds another commit in a temporary folder, and measures it and this checkout in alternating runs. */
 export async function benchAgainst({ root, commit, rounds, json }: Options): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-against-'));
   try {
-    build({ root, commit, folder });
+    cloneCommit({ root, commit, folder });
+    execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: ['ignore', 2, 2] });
     const ours: Figures[] = [];
     const theirs: Figures[] = [];
     const sides = [
@@ -51,14 +53,6 @@ export async function benchAgainst({ root, commit, rounds, json }: Options): Pro
   }
 }
 
-function build({ root, commit, folder }: Record<'root' | 'commit' | 'folder', string>): void {
-  const git = (cwd: string, ...args: string[]) => execFileSync('git', args, { cwd, encoding: 'utf8' }).trim();
-  const hash = git(root, 'rev-parse', '--verify', '--end-of-options', `${commit}^{commit}`);
-  git(root, 'clone', '--quiet', '--shared', '--no-checkout', '.', folder);
-  git(folder, 'checkout', '--quiet', '--detach', hash);
-  execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: ['ignore', 2, 2] });
-}
-
 async function withCluster<T>(
   checkout: string,
   use: (cluster: BenchCluster, startMs: number) => Promise<T>,
@@ -74,6 +68,7 @@ async function withCluster<T>(
 }
 
 function measure(checkout: string): Promise<Figures> {
+  const firstStart = measureFirstStart(checkout);
   const { importMs, coldMs } = measureLibrary(checkout, 'cold');
   return withCluster(checkout, async (cluster, startMs) => {
     await sleep(settleMs);
@@ -81,6 +76,7 @@ function measure(checkout: string): Promise<Figures> {
     const sum = (key: 'proportionalBytes' | 'cpuPercent') =>
       components.reduce((total, figures) => total + figures[key], 0);
     return new Map([
+      ...firstStart,
       ['up to ready, ms', startMs],
       ['idle memory, MiB', sum('proportionalBytes') / 2 ** 20],
       ['idle, % of a processor', sum('cpuPercent')],

@@ -26,7 +26,7 @@ const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 const help = `Runs benchmarks and prints their figures (bench/README.md).
 
 Usage: npm run bench -- BENCHMARK [flags]
-       npm run bench -- --against COMMIT   start, idle cost, failover and library, as ratios to that commit (Linux)
+       npm run bench -- --against COMMIT   first start, start, idle cost, failover and library, as ratios to that commit (Linux)
 
   start       time from "kubelab up" until the cluster is ready
   failover    time from killing the Raft leader to the next acknowledged write of kubectl

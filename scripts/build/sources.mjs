@@ -1,6 +1,6 @@
 // Lets the bundlers read the workspaces' TypeScript sources, so that a build needs no output of tsc.
 import { readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join, posix, relative } from 'node:path';
 import { rolldown } from 'rolldown';
 import { transformSync } from 'rolldown/utils';
 import { root } from '../prepare.mjs';
@@ -33,11 +33,19 @@ const exportedSources = new Map(
   }),
 );
 
+/** Throws instead of letting the bundler fall back to output of tsc, which a new clone lacks. */
+function resolveExport(specifier) {
+  const pattern = exportedSources.get(`${posix.dirname(specifier)}/*`);
+  const path = exportedSources.get(specifier) ?? pattern?.replace('*', posix.basename(specifier));
+  if (path === undefined) throw new Error(`no workspace exports '${specifier}'`);
+  return path;
+}
+
 /** A plugin for Rolldown and Vite. */
 export const workspaceSources = {
   name: 'workspace-sources',
   enforce: 'pre',
-  resolveId: { filter: { id: /^@?kubelab(\/|$)/ }, handler: (id) => exportedSources.get(id) },
+  resolveId: { filter: { id: /^@?kubelab(\/|$)/ }, handler: resolveExport },
 };
 
 /** Matches `verbatimModuleSyntax` of tsconfig.base.json, so that modules load in the same order as in tests. */

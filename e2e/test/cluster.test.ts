@@ -5,6 +5,7 @@ import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { echoManifest, echoUrl, patienceMs, untilPods } from '../src/echo.js';
 import { curl, podsBehind } from '../src/http.js';
+import { clusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 import { kill, underLoad } from '../src/under-load.js';
 
@@ -39,7 +40,7 @@ t.test('a Service distributes connections over its pods, at its ClusterIP and it
   const pods = await untilPods(kubectl, 3);
   const names = new Set(pods.map((pod) => pod.name));
   const service = await kubectl.json('get', 'service', 'echo');
-  const clusterIp = `http://${String(service.at('spec.clusterIP'))}/`;
+  const clusterIp = `http://${String(service.at('spec.clusterIP'))}:${await clusterIpHttpPort()}/`;
   await until('the Service answers', async () => (await curl(clusterIp)).code === 200, {
     timeoutMs: patienceMs,
   });

@@ -15,7 +15,14 @@ const service = (name: string, spec: object) => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name },
-  spec: { selector: labels, ports: [{ name: 'http', port: 8080 }], ...spec },
+  spec: {
+    selector: labels,
+    ports: [
+      { name: 'http', port: 8080 },
+      { name: 'low', port: 80, targetPort: 8080 },
+    ],
+    ...spec,
+  },
 });
 const objects = [
   service('echo', {}),
@@ -61,9 +68,8 @@ t.test('Services and pods have names', async (t) => {
   await t.rejects(names.resolve6(fullName('echo')), { code: 'ENODATA' });
 });
 
-t.test('a Node.js program in a pod finds a Service by its short name', async (t) => {
-  const code =
-    "fetch('http://echo:8080').then(async (answer) => console.log(answer.status, await answer.text()))";
+t.test('a Node.js program in a pod reaches port 80 of a Service by its short name', async (t) => {
+  const code = "fetch('http://echo').then(async (answer) => console.log(answer.status, await answer.text()))";
   const answer = await until(
     'the Service answers',
     async () => {

@@ -1,6 +1,7 @@
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { echoWithoutNodePort, patienceMs, untilPods } from '../src/echo.js';
+import { clusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 
 /**
@@ -28,7 +29,7 @@ const onlyFrom = (app: string) => ({
 });
 /** Tries to get a page of the Service. */
 const request = `require('node:http')
-  .get('http://' + process.env.ECHO_SERVICE_HOST, (answer) => console.log(answer.resume().statusCode))
+  .get({ host: process.env.ECHO_SERVICE_HOST, port: process.env.ECHO_SERVICE_PORT }, (answer) => console.log(answer.resume().statusCode))
   .on('error', (error) => console.log(error.code))`;
 
 t.test('a policy decides which pods reach a Service, and `why` names it', async (t) => {
@@ -41,8 +42,8 @@ t.test('a policy decides which pods reach a Service, and `why` names it', async 
   };
   await apply(client);
   await kubectl('wait', '--for=condition=Ready', 'pod/client', `--timeout=${patienceMs / 1000}s`);
-  const ask = async (...without: readonly string[]) =>
-    (await kubectl('exec', 'client', '--', 'env', ...without, 'node', '-e', request)).trim();
+  const ask = async (...envArguments: readonly string[]) =>
+    (await kubectl('exec', 'client', '--', 'env', ...envArguments, 'node', '-e', request)).trim();
   const becomes = (answer: string) =>
     until(`the answer is ${answer}`, async () => (await ask()) === answer, { timeoutMs: patienceMs });
   const why = () => cluster.kubelabResult('why', 'client', '--to', 'service/echo:80');
@@ -51,7 +52,7 @@ t.test('a policy decides which pods reach a Service, and `why` names it', async 
   await apply(onlyFrom('other'));
   await becomes('ECONNRESET');
   // Like a program that is not written for Node.js, which connects from the machine's address.
-  t.equal(await ask('--unset=NODE_OPTIONS'), 'ECONNRESET');
+  t.equal(await ask('--unset=NODE_OPTIONS', `ECHO_SERVICE_PORT=${await clusterIpHttpPort()}`), 'ECONNRESET');
   const closed = await why();
   t.equal(closed.code, 1);
   t.match(closed.stdout, /blocked by NetworkPolicy default\/echo/);

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
+import { clusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 import { noneFailed, type ServiceLoad, serviceLoad } from '../src/service-load.js';
 
@@ -48,7 +49,8 @@ t.test('eight replicas come up and answer at both addresses', async (t) => {
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=90s');
   t.equal((await kubectl.json('get', 'deployment', 'web')).at('status.readyReplicas'), 8);
   const clusterIp = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIP}');
-  load = serviceLoad([`http://127.0.0.1:${nodePort}/`, `http://${clusterIp}/`], { clients: 2, pauseMs: 30 });
+  const urls = [`http://127.0.0.1:${nodePort}/`, `http://${clusterIp}:${await clusterIpHttpPort()}/`];
+  load = serviceLoad(urls, { clients: 2, pauseMs: 30 });
 });
 
 t.test('a rolling update and its undo', async (t) => {

@@ -63,3 +63,11 @@ export const addressAttemptMs = 2_500;
 export function lowPortsCommand(lowest: number): string {
   return `sudo sysctl -w net.ipv4.ip_unprivileged_port_start=${lowest} | sudo tee -a /etc/sysctl.d/99-kubelab.conf`;
 }
+
+/** Added to a Service port that kube-proxy may not bind. The result is above Linux's ephemeral ports. */
+export const fallbackPortOffset = 61_000;
+
+export const lowPortsAdvice: string =
+  `this user may not listen on ports below 1024, so Services serve such TCP ports ${fallbackPortOffset} higher ` +
+  `(80 on ${fallbackPortOffset + 80}). Node.js pods are redirected, and NodePorts work as usual. ` +
+  `For other clients, run: ${lowPortsCommand(0)}`;

@@ -1,9 +1,7 @@
 import type { Service } from '@kubelab/api';
 import type { EventInput } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
-import { lowPortsCommand } from '@kubelab/world/helpers';
-
-const advice = `kube-proxy may not listen at ports below 1024. Allow it with '${lowPortsCommand(0)}', or use a higher port`;
+import { lowPortsAdvice } from '@kubelab/world/helpers';
 
 /**
  * Reports Services with ports below 1024, at which an ordinary user cannot listen: one log line in total, and
@@ -21,11 +19,12 @@ export class DeniedPorts {
   report(service: string): void {
     const { log, record, find } = this.#options;
     const key = service.split(':')[0] ?? service;
-    if (this.#reported.size === 0) log.warn({ service }, advice);
+    if (this.#reported.size === 0) log.warn({ service }, lowPortsAdvice);
     if (this.#reported.has(key)) return;
     this.#reported.add(key);
     const object = find(key);
-    if (object !== undefined) record(object, { type: 'Warning', reason: 'PortDenied', message: advice });
+    if (object !== undefined)
+      record(object, { type: 'Warning', reason: 'PortDenied', message: lowPortsAdvice });
   }
 }
 

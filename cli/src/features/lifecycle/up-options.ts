@@ -11,6 +11,9 @@ import {
   readCluster,
 } from '@kubelab/supervisor/cluster';
 import { NoSupervisor } from '@kubelab/supervisor/control';
+import { note } from '@kubelab/supervisor/processes';
+import { lowPortsAdvice } from '@kubelab/world/helpers';
+import { lowestAllowedPort } from '@kubelab/world/low-ports';
 import { clusterNameOf } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { waitingVersion } from '../backup/waiting.js';
@@ -99,6 +102,8 @@ export async function clusterOf(
     ...(await runtimeFor(flags, { before, nodes: asked.nodes }, { containers, printNote })),
   };
   if (!flags.prepared) await requireFittingRuntime(world, cluster);
+  const hasProcessPods = cluster.runtime === 'process' && cluster.nodes > 0;
+  if (!flags.prepared && hasProcessPods && lowestAllowedPort() > 80) printNote(`${note}${lowPortsAdvice}`);
   for (const [kind, instances] of Object.entries(flags.described?.instances ?? {}))
     for (const { program } of instances)
       if (program !== undefined) await checkProgram(cluster, kind, program);

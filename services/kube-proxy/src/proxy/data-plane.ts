@@ -1,8 +1,10 @@
 import type { Telemetry } from '@kubelab/telemetry';
 import { ConnectionCounter, type HopRecorder } from '@kubelab/telemetry/connections';
 import type { Address, World } from '@kubelab/world';
+import { lowestAllowedPort } from '@kubelab/world/low-ports';
 import type { Permits } from '../policy/permits.js';
 import type { ProxySpans } from '../proxy-spans.js';
+import { withFallbackPorts } from '../rules/fallback-ports.js';
 import type { HealthCheck } from '../rules/health-checks.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { withRetryMetric } from './connection-metrics.js';
@@ -41,6 +43,7 @@ export class DataPlane {
   readonly #tcp: TcpProxy;
   readonly #udp: UdpProxy;
   readonly #health: readonly HealthCheckServer[];
+  readonly #needsFallbackPorts = lowestAllowedPort() > 0;
 
   constructor({ healthHosts, meetingAddress, ...options }: DataPlaneOptions) {
     const { world, telemetry, spans } = options;
@@ -69,7 +72,8 @@ export class DataPlane {
   ): void {
     for (const server of this.#health) server.apply(checks);
     this.#spans.rules(() => {
-      this.#tcp.apply(listeners.filter(({ protocol }) => protocol !== 'UDP'));
+      const tcp = listeners.filter(({ protocol }) => protocol !== 'UDP');
+      this.#tcp.apply(this.#needsFallbackPorts ? withFallbackPorts(tcp) : tcp);
       this.#udp.apply(listeners.filter(({ protocol }) => protocol === 'UDP'));
       return applyKernelRules?.();
     });

@@ -4,6 +4,7 @@ import { packetFilterCondition } from '@kubelab/network-policy';
 import type { Logger } from '@kubelab/telemetry';
 import type { OciRuntimeName, RuntimeName } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
+import { lowestAllowedPort } from '@kubelab/world/low-ports';
 import type { Machine } from '../machine/machine.adapter.js';
 import { userIdCount } from '../machine/user-ids.adapter.js';
 import { type LocalRuntime, RuntimeByHandler } from './by-handler.js';
@@ -143,7 +144,11 @@ function hasRecursiveReadOnlyMounts({ kernelVersion }: Machine): boolean {
 function openProcesses(
   options: RuntimeOptions & Pick<ProcessRuntimeOptions, 'shared' | 'addressDevice' | 'noRegistries'>,
 ): Promise<ProcessRuntime> {
-  const preloadPath = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
+  const preloadPath = fileURLToPath(
+    lowestAllowedPort() > 0
+      ? new URL('../../../assets/fallback-ports.cjs', import.meta.url)
+      : new URL('../../../assets/bind-pod-address.cjs', import.meta.url),
+  );
   const { path, nodePath } = options.machine;
   return ProcessRuntime.open({ ...options, path, nodePath, preloadPath });
 }

@@ -1,0 +1,17 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { codeOf } from '@kubelab/world/helpers';
+
+/** Returns the port on which this user reaches port 80 of a ClusterIP (docs/networking.md). */
+export async function clusterIpHttpPort(): Promise<number> {
+  const server = createServer().listen(80, '127.0.0.1');
+  try {
+    await once(server, 'listening');
+  } catch (error) {
+    if (codeOf(error) === 'EACCES') return 61_080;
+    if (codeOf(error) !== 'EADDRINUSE') throw error;
+  } finally {
+    server.close();
+  }
+  return 80;
+}

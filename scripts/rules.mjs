@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cliBreaches } from './cli-rules.mjs';
+import { emptyPatternLines } from './empty-patterns.mjs';
 import { importCircles } from './import-circles.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -135,6 +136,7 @@ function checkPlace(place) {
     checkImports(place, name, lines);
     checkLayers(name, lines);
     checkWords(name, lines);
+    if (name.endsWith('.ts')) checkAssertions(name, lines);
     if (name.includes('/generated/')) continue;
     checkSizes(name, lines);
     if (!mayReachOutside(place, name)) checkWorld(name, lines);
@@ -279,6 +281,12 @@ function checkWords(name, lines) {
     if (copiedHelper.test(line) && name !== helpersFile)
       report(name, index + 1, 'repeats a function of @kubelab/world/helpers: import it');
   });
+}
+
+function checkAssertions(name, lines) {
+  for (const line of emptyPatternLines(lines.join('\n'))) {
+    report(name, line, 'has [] in a pattern, where it matches any array: use t.strictSame, or { length: 0 }');
+  }
 }
 
 function checkSizes(name, lines) {

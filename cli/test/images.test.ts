@@ -80,7 +80,7 @@ t.test('pull with the credentials of docker login', async (t) => {
   t.match(await kubelab('image', 'pull', name), { code: 0, text: `Pulled image: ${name}` });
   t.match(JSON.parse((await kubelab('images', '-o', 'json')).text), {
     images: [{ name, manifest: { mediaType: manifestType } }],
-    pulls: [],
+    pulls: { length: 0 },
   });
   const helper = `#!/bin/sh
 [ "$1 $(cat)" = "get ${registry.host}" ] && echo '{"Username": "me", "Secret": "secret"}'`;

@@ -132,7 +132,7 @@ t.test('Ctrl-C ends a followed verdict with code 0, and says that checks continu
   t.equal(outcome.progress, "the verdict continues in the background; 'kubelab verdict stop' ends it");
 });
 
-t.test('Ctrl-C ends a lab with code 0, and explains the clean-up', async (t) => {
+t.test('Ctrl-C ends a lab with code 130, and explains the clean-up', async (t) => {
   const outcome = await interrupted((host, engine) =>
     runScenario(host, '/none', { scenario: 'leader-failover', output: 'text', ...engine }),
   );

@@ -141,7 +141,7 @@ t.test('packets that are not requests, are broken or are of another kind', async
   t.match(readQuery(good.subarray(0, -1)), broken(rcodes.formatError), 'an incomplete question');
   t.match(readQuery(changed(good.length - 2, 3)), broken(rcodes.refused), 'the class CHAOS');
   const error = decode(writeError({ id: 7, flags: 0, rcode: rcodes.formatError }));
-  t.match(error, { id: 7, flag_qr: true, rcode: 'FORMERR', questions: [] });
+  t.match(error, { id: 7, flag_qr: true, rcode: 'FORMERR', questions: { length: 0 } });
 });
 
 t.test('a DNS label that contains a dot stays one label', async (t) => {

@@ -97,9 +97,13 @@ t.test('cluster names by UDP and TCP', async (t) => {
   t.match(answer, { id: 1, flag_aa: true, rcode: 'NOERROR' });
   t.same(dataOf(answer), ['10.96.0.20']);
   const missing = await byUdp(address, question('webb.shop.svc.ZONE'));
-  t.match(missing, { rcode: 'NXDOMAIN', answers: [], authorities: [{ type: 'SOA', ttl: 5 }] });
+  t.match(missing, { rcode: 'NXDOMAIN', answers: { length: 0 }, authorities: [{ type: 'SOA', ttl: 5 }] });
   const other = await byUdp(address, question('web.shop.svc.ZONE', 'AAAA'));
-  t.match(other, { rcode: 'NOERROR', answers: [], authorities: [{ type: 'SOA', data: { minimum: 5 } }] });
+  t.match(other, {
+    rcode: 'NOERROR',
+    answers: { length: 0 },
+    authorities: [{ type: 'SOA', data: { minimum: 5 } }],
+  });
   t.equal(telemetry.messages.recent().at(-1)?.key, 'web.shop.svc.cluster.local NODATA');
   const pipelined = [
     question('web.shop.svc.ZONE', 'A', 1),

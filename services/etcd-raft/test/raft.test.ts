@@ -297,7 +297,10 @@ t.test('a leader answers reads without heartbeats until its lease ends', async (
   t.same([ready.readStates, ready.messages], [[{ context: 1, index: 1 }], []]);
   nowMs += 1;
   a.readIndex(2);
-  t.match(a.takeReady(true), { readStates: [], messages: [{ type: 'heartbeat' }, { type: 'heartbeat' }] });
+  t.match(a.takeReady(true), {
+    readStates: { length: 0 },
+    messages: [{ type: 'heartbeat' }, { type: 'heartbeat' }],
+  });
 });
 
 t.test('followers answer only heartbeats whose replies are needed', async (t) => {

@@ -43,7 +43,11 @@ t.test('any member grants and renews leases; their keys are deleted with them in
     t.equal(kvs.length, 1);
     t.equal(after.revision, header.revision + 1);
     t.equal((await server.leaseKeepAlive(id, caller())).ttl, 0);
-    t.match(await server.leaseTimeToLive({ id, keys: true }, caller()), { ttl: -1, grantedTtl: 0, keys: [] });
+    t.match(await server.leaseTimeToLive({ id, keys: true }, caller()), {
+      ttl: -1,
+      grantedTtl: 0,
+      keys: { length: 0 },
+    });
   });
 });
 

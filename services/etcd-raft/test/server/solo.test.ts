@@ -70,10 +70,10 @@ t.test('a watch without a start revision first reports the current one, and repo
   await write(store, put('b'));
   const watch = store.watch({ ...all, progressNotify: true });
   const responses = watch[Symbol.asyncIterator]();
-  t.match((await responses.next()).value, { header: { revision: 2 }, events: [] });
+  t.match((await responses.next()).value, { header: { revision: 2 }, events: { length: 0 } });
   await write(store, put('zz'));
   watch.requestProgress();
-  t.match((await responses.next()).value, { header: { revision: 3 }, events: [] });
+  t.match((await responses.next()).value, { header: { revision: 3 }, events: { length: 0 } });
   const ended = responses.next();
   watch.close();
   t.equal((await ended).done, true);

@@ -7,6 +7,7 @@ import { prepare, root } from './prepare.mjs';
 const bin = (name) => join(root, 'node_modules/.bin', name);
 const steps = [
   { name: 'types', command: bin('tsc'), args: ['-b'] },
+  { name: 'types of the test runner', command: bin('tsc'), args: ['-p', 'scripts/test-runner'] },
   { name: 'format and lint', command: bin('biome'), args: ['check', '--diagnostic-level=warn', '.'] },
   { name: 'rules', command: process.execPath, args: [join(root, 'scripts/rules.mjs')] },
   {

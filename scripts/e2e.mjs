@@ -4,16 +4,22 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepare, root } from './prepare.mjs';
-import { runTests, testEnvironment } from './tests.mjs';
+import { runTests, testEnvironment } from './test-runner/run-tests.mjs';
 
 const usage = `usage: npm run e2e -- containers           the cluster in docker compose; needs a Docker engine
        npm run e2e -- swarm                the Swarm stack on three engines of its own; needs root and a Docker engine
        npm run e2e -- systems [NAME...]    on other Linux systems (e2e/systems/table.ts); needs root and debootstrap
+       npm run e2e -- vm [NAME...]         in a VM with cgroup v2, systemd and AppArmor; needs root, debootstrap and Docker
 
 The cluster as processes is part of npm test.`;
 
 const [suite, ...names] = process.argv.slice(2);
-const environments = { containers: prepareContainers, swarm: prepareSwarm, systems: prepareSystems };
+const environments = {
+  containers: prepareContainers,
+  swarm: prepareSwarm,
+  systems: prepareSystems,
+  vm: () => ({ ...prepareSwarm(), KUBELAB_SCENARIOS: names.join(' ') }),
+};
 if (!Object.hasOwn(environments, suite)) fail(usage, 2);
 prepare();
 const file = `e2e/dist/${suite}/${suite}.test.js`;

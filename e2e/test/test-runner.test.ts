@@ -1,13 +1,17 @@
-import { writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import t from 'tap';
 import { root } from '../src/cluster.js';
-import { mustRun, run } from '../src/run.js';
+import { mustRun, run, until } from '../src/run.js';
 
-const runner = new URL('../../../scripts/tests.mjs', import.meta.url);
-const { FileGraph } = await import(new URL('../../../scripts/file-graph.mjs', import.meta.url).href);
+const runner = new URL('../../../scripts/test-runner/run-tests.mjs', import.meta.url);
+const { FileGraph } = await import(
+  new URL('../../../scripts/test-runner/file-graph.mjs', import.meta.url).href
+);
 const { changedFiles, testsForChange } = await import(
-  new URL('../../../scripts/changed-tests.mjs', import.meta.url).href
+  new URL('../../../scripts/test-runner/changed-tests.mjs', import.meta.url).href
 );
 
 const project = {
@@ -66,40 +70,107 @@ t.test('changes include new files, and both names of a moved file', async (t) =>
   t.throws(() => changedFiles(cwd, 'typo'), /cannot list the changes since typo/);
 });
 
-t.test('a skipped test is counted with its reason, and fails where skips are forbidden', async (t) => {
-  const folder = t.testdir({
-    'a.mjs': "import t from 'tap'; t.test('a', async (t) => void t.pass(t.name, { skip: 'needs a moon' }));",
-  });
+/** Returns the arguments of Node.js that run `files` as one group. */
+function runnerArguments(folder: string, ...files: string[]): string[] {
   const script = `const { runTests } = await import('${runner}');
-    process.exitCode = (await runTests([process.argv[1]], { jobs: 1, limitSeconds: 60 })).length;`;
-  const runWith = (KUBELAB_NO_SKIPS: string) =>
-    run(process.execPath, ['--input-type=module', '-e', script, join(folder, 'a.mjs')], {
-      env: { KUBELAB_NO_SKIPS },
-    });
-  const allowed = await runWith('');
-  t.match(allowed, { code: 0, stdout: /a\.mjs: needs a moon\n.*: 0 assertions passed, 0 failed, 1 skipped/ });
-  t.match(await runWith('1'), { code: 1, stdout: 'no test may be skipped here: needs a moon' });
-});
+    const options = { jobs: 1, limitSeconds: 60, env: process.env, groupOf: () => 'all' };
+    process.exitCode = (await runTests(process.argv.slice(1), options)).length;`;
+  return ['--input-type=module', '-e', script, ...files.map((name) => relative(root, join(folder, name)))];
+}
 
-t.test('a file that fails and leaves a timer open does not fail the next one', async (t) => {
-  const { runGroup } = await import(new URL('../../../scripts/test-process.mjs', import.meta.url).href);
+t.test(
+  'skipped tests and files are listed with their reason, and fail where skips are forbidden',
+  async (t) => {
+    const folder = t.testdir({
+      'test.mjs':
+        "import t from 'tap'; t.test('a', async (t) => void t.pass(t.name, { skip: 'needs a moon' }));",
+      'file.mjs': "import { skipFileIf } from '@kubelab/world/needs'; skipFileIf('needs a moon'); throw 1;",
+    });
+    for (const file of ['test.mjs', 'file.mjs']) {
+      const runAllowing = (KUBELAB_ALLOWED_SKIP: string) =>
+        run(process.execPath, runnerArguments(folder, file), {
+          env: { KUBELAB_NO_SKIPS: '1', KUBELAB_ALLOWED_SKIP },
+        });
+      t.match(await runAllowing('needs a moon'), {
+        code: 0,
+        // .ci/run reads the file names in this format.
+        stdout: /# Skipped: needs a moon\n# {3}\S+\.mjs\n.*: 0 assertions passed, 0 failed, 1 skipped/,
+      });
+      t.match(await runAllowing('needs a sun'), {
+        code: 1,
+        stdout: 'no test may be skipped here: needs a moon',
+      });
+    }
+  },
+);
+
+t.test('a file that fails, or exits its shared process, does not fail the next one', async (t) => {
   const folder = t.testdir({
     'a.mjs': "import t from 'tap'; t.test('a', async (t) => { setInterval(() => {}, 1000); t.fail('a'); });",
-    'b.mjs': "import t from 'tap'; t.pass('b');",
+    'b.mjs': 'process.exit(0);',
+    'c.mjs': "import t from 'tap'; t.pass('c');",
   });
-  const [failing, next] = ['a.mjs', 'b.mjs'].map((name) => relative(root, join(folder, name)));
-  const results: unknown[] = [];
-  const options = {
-    limitSeconds: 60,
-    env: process.env,
-    daemons: { watch: () => undefined, secondsOf: () => 0 },
-    onResult: ({ file, ok }: { file: string; ok: boolean }) => results.push({ file, ok }),
-  };
-  const rest = await runGroup([failing, next], options);
-  t.same(rest, [next]);
-  await runGroup(rest, options);
-  t.same(results, [
-    { file: failing, ok: false },
-    { file: next, ok: true },
-  ]);
+  const { code, stdout } = await run(process.execPath, runnerArguments(folder, 'a.mjs', 'b.mjs', 'c.mjs'));
+  t.equal(code, 2);
+  t.strictSame(stdout.match(/^(not )?ok \d(?= .*, CPU )/gm), ['not ok 1', 'not ok 2', 'ok 3']);
+});
+
+t.test('Ctrl-C stops a test, its child and its detached child, and starts no other test', async (t) => {
+  const folder = t.testdir({
+    'a.mjs': `import { spawn } from 'node:child_process';
+      import { writeFileSync } from 'node:fs';
+      const pids = [false, true].map((detached) => spawn('sleep', ['100'], { detached }).pid);
+      writeFileSync(new URL('pids', import.meta.url), JSON.stringify([process.pid, ...pids]));
+      await new Promise(() => {});`,
+    'b.mjs': "import { writeFileSync } from 'node:fs'; writeFileSync(new URL('ran', import.meta.url), '');",
+  });
+  const child = spawn(process.execPath, runnerArguments(folder, 'a.mjs', 'b.mjs'), { stdio: 'ignore' });
+  const readPids = async (): Promise<number[]> => JSON.parse(readFileSync(join(folder, 'pids'), 'utf8'));
+  const pids = await until('the test runs', readPids, { timeoutMs: 60_000 });
+  // A zombie has no executable.
+  const running = () => pids.filter((pid) => existsSync(`/proc/${pid}/exe`));
+  t.equal(running().length, 3);
+  child.kill('SIGINT');
+  t.strictSame(await once(child, 'exit'), [130, null]);
+  t.strictSame(running(), []);
+  t.notOk(existsSync(join(folder, 'ran')));
+});
+
+t.test("tap's command line runs a TypeScript test, and reports failures", async (t) => {
+  const failing = join(t.testdir({ 'a.mjs': "import t from 'tap'; t.fail('planted');" }), 'a.mjs');
+  const args = ['--reporter=tap', 'packages/api/test/values/quantity.test.ts', failing];
+  const { code, stdout } = await run(join(root, 'node_modules/.bin/tap'), args, {
+    cwd: root,
+    timeoutMs: 180_000,
+  });
+  t.equal(code, 1);
+  t.match(stdout, /^ +ok \d+ - binary quantities/m);
+  t.match(stdout, /^ok \d - .*quantity\.test\.ts/m);
+  t.match(stdout, 'not ok 1 - planted');
+});
+
+t.test('on macOS and Windows, npm test says what can run instead', async (t) => {
+  for (const [platform, advice] of Object.entries({ darwin: 'npm test -- packages/api', win32: 'WSL 2' })) {
+    const pretend = `data:text/javascript,Object.defineProperty(process, 'platform', { value: '${platform}' })`;
+    const result = await run(process.execPath, [
+      '--import',
+      pretend,
+      join(root, 'scripts/test-runner/main.mjs'),
+    ]);
+    t.match(result, { code: 1, stdout: /^$/, stderr: new RegExp(`needs Linux.*${advice}.*docker run`, 's') });
+  }
+});
+
+t.test('the check finds empty arrays in patterns, which match any array', async (t) => {
+  const { emptyPatternLines } = await import(
+    new URL('../../../scripts/empty-patterns.mjs', import.meta.url).href
+  );
+  const source = [
+    't.match(result, { failed: [] });',
+    't.hasStrict(result, [{ nested: { failed: [] } }]);',
+    't.match(select([]), { failed: [1] });',
+    't.strictSame(result, { failed: [] });',
+    't.match(result, { count: countOf([]) });',
+  ];
+  t.strictSame(emptyPatternLines(source.join('\n')), [1, 2]);
 });

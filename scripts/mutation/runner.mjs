@@ -3,9 +3,8 @@
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
 import { root } from '../prepare.mjs';
-import { secondsOfProcess } from '../processor-time.mjs';
-import { signalGroup } from '../test-process.mjs';
-import { testEnvironment } from '../tests.mjs';
+import { secondsOfProcess, sendSignal } from '../test-runner/process-tree.mjs';
+import { testEnvironment } from '../test-runner/run-tests.mjs';
 
 const checkEveryMs = 100;
 const idleMsMax = 15_000;
@@ -15,7 +14,7 @@ export class Runner {
   #child = fork(new URL('./runner-main.mjs', import.meta.url), {
     cwd: root,
     env: { ...testEnvironment(), TAP_TIMEOUT: '0' },
-    execArgv: ['--require', join(root, 'scripts/no-async-hooks.cjs')],
+    execArgv: ['--require', join(root, 'scripts/test-runner/no-async-hooks.cjs')],
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     detached: true,
   });
@@ -52,7 +51,7 @@ export class Runner {
 
   /** Ends the process and its children. A pending request gets `outcome`. */
   stop(outcome) {
-    if (this.isAlive) signalGroup(this.#child.pid, 'SIGKILL');
+    if (this.isAlive) sendSignal(-this.#child.pid, 'SIGKILL');
     this.isAlive = false;
     this.#answer({ outcome });
   }

@@ -1,12 +1,13 @@
-// Runs test files in one process, one after the other: `node test-group.mjs LIMIT_SECONDS FILE...`. Starting
-// Node.js, loading the modules and compiling them to machine code takes most of a small file's processor
+// @ts-check
+// Runs test files in one process, one after the other: `node group-main.mjs LIMIT_SECONDS FILE...`. Starting
+// Node.js, loading the modules and compiling them to machine code takes most of a small file's CPU
 // time, and happens once for all of them. Each file is a subtest of tap's root, and gets a line
 // `# end of file {...}`.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { root } from './prepare.mjs';
-import { secondsOfProcess } from './processor-time.mjs';
+import { root } from '../prepare.mjs';
+import { secondsOfProcess } from './process-tree.mjs';
 
 /** Connections, processes and files that a test has just closed need a moment to end. */
 const closingMs = 20_000;
@@ -19,7 +20,8 @@ const ownMethods = Object.getPrototypeOf(t);
 const open = openResources();
 let usedSeconds = 0;
 for (const file of files) {
-  let test;
+  /** @type {import('tap').Test} */
+  let test = t;
   await t.test(file, { timeout: Number(limitSeconds) * 1000 }, async (t) => {
     test = t;
     actAs(t);
@@ -27,11 +29,11 @@ for (const file of files) {
   });
   Object.setPrototypeOf(t, ownMethods);
   const left = test.passing() ? await leftOpen() : [];
+  if (left.length > 0) process.stdout.write(`\nnot ok - the file left handles open: ${left.join(', ')}\n`);
   const seconds = secondsOfProcess(process.pid);
   const { pass: passed, fail: failed } = test.counts;
   const result = {
     ok: test.passing() && left.length === 0,
-    left,
     passed,
     failed,
     cpuSeconds: seconds - usedSeconds,
@@ -45,14 +47,23 @@ for (const file of files) {
   }
 }
 
-/** Redirects tap's root object, which test files import, to the subtest `test`. */
+/**
+ * Redirects tap's root object, which test files import, to a subtest.
+ * @param {import('tap').Test} test
+ */
 function actAs(test) {
-  const get = (_, name) => (typeof test[name] === 'function' ? test[name].bind(test) : test[name]);
-  const set = (_, name, value) => {
-    test[name] = value;
-    return true;
+  /** @type {ProxyHandler<object>} */
+  const handler = {
+    get: (_, name) => {
+      const value = Reflect.get(test, name);
+      return typeof value === 'function' ? value.bind(test) : value;
+    },
+    set: (_, name, value) => {
+      Object.assign(test, { [name]: value });
+      return true;
+    },
   };
-  Object.setPrototypeOf(t, new Proxy({}, { get, set }));
+  Object.setPrototypeOf(t, new Proxy({}, handler));
 }
 
 /**

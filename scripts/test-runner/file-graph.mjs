@@ -1,3 +1,4 @@
+// @ts-check
 // Finds the files that each source file uses when it runs: those that it imports, and those that it names in a
 // string, such as a program that it starts or a folder of samples. All paths begin at the project's root.
 import { readdirSync, readFileSync } from 'node:fs';
@@ -113,7 +114,7 @@ function sourcesOf(path) {
  */
 function importedPaths(file, text, exported) {
   const imports = /^(?:import|export) (?!type )[\w\s{},*$]*from '([^']+)'|\bimport[ (]\s*'([^']+)'/gm;
-  return [...text.matchAll(imports)].flatMap(([, fixed, name = fixed]) => {
+  return [...text.matchAll(imports)].flatMap(([, fixed = '', name = fixed]) => {
     if (name.startsWith('.')) return [join(dirname(file), name)];
     for (const [pattern, target] of exported) {
       if (pattern === name) return [target];
@@ -134,7 +135,7 @@ function namedPaths(file, text) {
   const [strings, bases] = isTestCode(file)
     ? [/(?<!from )(?:['`]|\}\/| )([\w.-]*[./][\w./-]*)(?=['` $])/g, [own, workspaceOf(file), '']]
     : [/new URL\(['`]([\w./-]+)/g, [own]];
-  const paths = [...text.matchAll(strings)].flatMap(([, name]) =>
+  const paths = [...text.matchAll(strings)].flatMap(([, name = '']) =>
     bases.map((base) => join(base, name).replace(/\/$/, '')),
   );
   const needsBundles =

@@ -1,3 +1,4 @@
+// @ts-check
 // `npm test`: set up, then run the compiled tap tests; `npm run test:long`: those named *.long.test.ts.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -5,11 +6,13 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { compile, root } from '../prepare.mjs';
 import { changedFiles, isLong, testsForChange, testsOf } from './changed-tests.mjs';
+import { fetchEtcd, pathWithEtcd } from './fetch-etcd.mjs';
 import { bundles, compiledOf, FileGraph, workspaceOf } from './file-graph.mjs';
-import { compile, root } from './prepare.mjs';
-import { pathWithTestPrograms } from './test-programs.mjs';
-import { runTests, testEnvironment } from './tests.mjs';
+import { platformAdvice } from './platform.mjs';
+import { isRedundant } from './redundant-tests.mjs';
+import { runTests, testEnvironment } from './run-tests.mjs';
 
 const usage = `usage: npm test [-- [FLAG...] [WORD...]]
        npm test -- --changed [COMMIT]
@@ -20,23 +23,21 @@ Runs all tests but the long ones, or those whose path has one of the words.
   --long      the long tests (*.long.test.ts) instead: browser, faults, older kubectls. A word with ".long"
               selects them too
   --list      print the files, and run nothing
-  --jobs=N    processes at a time; by default one for each processor, if there are 2 GiB of memory for each
+  --isolate   run each file in its own process, with an unmodified tap; slower
+  --jobs=N    processes at a time; by default one for each CPU, if there are 2 GiB of memory for each
   --again=N   run up to N failing files once more, alone, and name those that pass then as flaky
 
   npm test -- --changed main            after some commits on a branch
   npm test -- services/scheduler wire   one service, and the files with "wire" in their path`;
 
-/** These repeat other tests with further versions of kubectl, other OCI runtimes, etcd, or real processes. */
-const repeats =
-  /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd|outage-labs|(exercises-level|chapters)-\d)\.long\.test|^conformance\/.*\.long/;
-/** These repeat, with processes, kinds of faults and changes that the test of docker compose has too. */
-const repeatsOfCompose = /^e2e\/test\/(kills|chaos-objects|reshape|disruption)\.long/;
 /** These compute for minutes on one thread. They run together: beside whole clusters they would starve. */
 const simulations = /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
 /** A job may have two clusters, or a cluster and a browser. */
 const jobBytes = 2 * 1024 ** 3;
 
 const { values, positionals: words } = argumentsOrUsage();
+const advice = platformAdvice(process.platform, words.length > 0 || values.changed);
+if (advice !== undefined && !values.list) fail(advice, 1);
 const changed = values.changed ? changesSince(words[0] ?? 'HEAD') : undefined;
 const graph = new FileGraph(root, changed);
 const { tests, notes } = changed === undefined ? selectByWords() : selectByChange(changed);
@@ -53,15 +54,18 @@ async function run(tests) {
   const needBundles = new Set(tests.filter((test) => users.has(test)).map(compiledOf));
   const bundled = needBundles.size > 0 ? bundle() : undefined;
   const ordered = new Set([...tests.filter((test) => simulations.test(test)), ...tests]);
+  const etcdUsers = graph.usersOf(['packages/store/test/etcd-process.ts', 'e2e/src/etcd.ts']);
+  if (tests.some((test) => etcdUsers.has(test))) fetchEtcd();
   return runTests([...ordered].map(compiledOf), {
     jobs: Number(values.jobs),
     again: Number(values.again),
+    isolate: values.isolate,
     limitSeconds: 480,
     // End-to-end tests mostly wait for their cluster, so unit tests run beside them.
     waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
     groupOf: partOf,
     setUpOf: (file) => (needBundles.has(file) ? bundled : undefined),
-    env: { ...testEnvironment(), PATH: pathWithTestPrograms(process.env.PATH) },
+    env: { ...testEnvironment(), PATH: pathWithEtcd },
   });
 }
 
@@ -75,9 +79,8 @@ async function bundle() {
 /** @type {() => { tests: string[], notes: string[] }} */
 function selectByWords() {
   const all = testsOf(graph);
-  const isRightLength = (test) => isLong(test) === values.long;
-  const isLeftOut = (test) =>
-    process.env.KUBELAB_BRIEF === '1' && (repeats.test(test) || repeatsOfCompose.test(test));
+  const isRightLength = (/** @type {string} */ test) => isLong(test) === values.long;
+  const isLeftOut = (/** @type {string} */ test) => process.env.KUBELAB_BRIEF === '1' && isRedundant(test);
   if (words.length === 0)
     return { tests: all.filter((test) => isRightLength(test) && !isLeftOut(test)), notes: [] };
   const selected = words.flatMap((word) => {
@@ -120,7 +123,7 @@ function changesSince(commit) {
   try {
     return changedFiles(root, commit);
   } catch (error) {
-    return fail(error.message, 2);
+    return fail(messageOf(error), 2);
   }
 }
 
@@ -130,17 +133,23 @@ function fail(message, code) {
   process.exit(code);
 }
 
+/** @param {unknown} error */
+function messageOf(error) {
+  return error instanceof Error ? error.message : String(error);
+}
+
 function argumentsOrUsage() {
   const jobs = Math.max(1, Math.min(availableParallelism(), Math.round(totalmem() / jobBytes)));
-  const flag = { type: 'boolean', default: false };
-  const options = {
+  const flag = /** @type {const} */ ({ type: 'boolean', default: false });
+  const options = /** @type {const} */ ({
     jobs: { type: 'string', default: String(jobs) },
     again: { type: 'string', default: '0' },
     changed: flag,
     long: flag,
     list: flag,
+    isolate: flag,
     help: flag,
-  };
+  });
   const args = process.argv.slice(2).flatMap((word) => /^(--changed)=(.*)/.exec(word)?.slice(1) ?? word);
   try {
     const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
@@ -151,7 +160,7 @@ function argumentsOrUsage() {
     console.log(usage);
     process.exit(0);
   } catch (error) {
-    fail(`${error.message}\n\n${usage}`, 2);
+    return fail(`${messageOf(error)}\n\n${usage}`, 2);
   }
 }
 
@@ -159,9 +168,10 @@ function argumentsOrUsage() {
  * The tests of a package or service share a process, except those of the kubelet's runtime suite. A file gets
  * its own process if it has a comment like this:
  *     // Own process: it measures memory.
+ * @param {string} file
  */
 function partOf(file) {
-  const [, part, path] =
+  const [, part, path = ''] =
     /^((?:packages|services)\/[^/]+|kubectl|library|supervisor|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(
       file,
     ) ?? [];

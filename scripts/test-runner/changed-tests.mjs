@@ -1,10 +1,10 @@
+// @ts-check
 // Selects the tests for `npm test -- --changed`, and finds the tests and steps of CI that it leaves out.
 import { spawnSync } from 'node:child_process';
 import { bundles, workspaceOf } from './file-graph.mjs';
 
 /** A change to one of these can break any test. */
-const common =
-  /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test|prepare|no-async-hooks|processor-time).*)$/;
+const common = /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
 
 /** The files with which the steps of .ci/run begin, besides those that run on every change and the tests. */
 const stepEntries = {

@@ -1,0 +1,33 @@
+/** The result of one test file. */
+export interface FileResult {
+  /** The compiled file, relative to the repository root. */
+  readonly file: string;
+  readonly ok: boolean;
+  /** The file's stdout and stderr. */
+  readonly output: string;
+  readonly tookMs: number;
+  readonly cpuSeconds: number;
+  /** Assertion counts. */
+  readonly passed: number;
+  readonly failed: number;
+}
+
+export interface ProcessOptions {
+  /** The timeout for each file. */
+  readonly limitSeconds: number;
+  readonly env: NodeJS.ProcessEnv;
+  /** Runs each file in its own process, with an unmodified tap. */
+  readonly isolate?: boolean;
+}
+
+export interface RunOptions extends ProcessOptions {
+  readonly jobs: number;
+  /** If at most this many files fail, each is retried alone. */
+  readonly again?: number;
+  /** Selects files that mostly wait. `jobs` of them run in parallel with `jobs` other files. */
+  readonly waitsMuch?: (file: string) => boolean;
+  /** Files in the same group share a process. */
+  readonly groupOf?: (file: string) => string | undefined;
+  /** Returns a promise that the file waits for. The file fails if the promise resolves to false. */
+  readonly setUpOf?: (file: string) => Promise<boolean> | undefined;
+}

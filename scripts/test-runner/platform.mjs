@@ -1,0 +1,16 @@
+// @ts-check
+const inDocker = `With Docker, run this in the checkout to test the last commit:
+  docker run --rm --init --volume .:/src:ro node:22 sh -c "git config --global safe.directory '*' && git clone /src /kubelab && cd /kubelab && npm test"`;
+
+/**
+ * Returns what to do instead if the tests cannot run on `platform`. Other Unix systems may run a selection.
+ * @type {(platform: NodeJS.Platform, hasSelection: boolean) => string | undefined}
+ */
+export function platformAdvice(platform, hasSelection) {
+  if (platform === 'linux' || (platform !== 'win32' && hasSelection)) return undefined;
+  const here =
+    platform === 'win32'
+      ? 'On Windows, clone the repository in WSL 2, and run npm test there.'
+      : 'Tests that start no pods can be selected by path:\n  npm test -- packages/api services/scheduler';
+  return ['The test suite needs Linux, because it starts pods.', here, inDocker].join('\n\n');
+}

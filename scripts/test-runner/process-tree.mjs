@@ -1,0 +1,136 @@
+// @ts-check
+// Tracks the runner's descendants, including daemons such as the supervisor of `kubelab up --detach`, to
+// measure their CPU time and to stop them on Ctrl-C. Without /proc, only process groups are tracked.
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { constants } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const sampleMs = 500;
+const ticksPerSecond = 100;
+/** The time between SIGTERM and SIGKILL, in which a cluster removes its pods. */
+const graceMs = 15_000;
+const stopSignals = /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']);
+
+export class ProcessTree {
+  /** True after a signal. The runner is about to exit, and must start no more tests. */
+  isInterrupted = false;
+  /** @type {Map<number, number | undefined>} From each pid to the runner's child that it descends from. */
+  #ancestors = new Map();
+  /** @type {Map<number, Map<number, number>>} CPU seconds of daemons, by group leader and pid. */
+  #groups = new Map();
+  #timer = setInterval(() => this.#sample(), sampleMs);
+
+  constructor() {
+    for (const signal of stopSignals) process.on(signal, this.#interrupt);
+  }
+
+  /** @param {number} leader */
+  addGroup(leader) {
+    this.#groups.set(leader, new Map());
+  }
+
+  /**
+   * Stops the group's remaining processes. Returns the CPU seconds of the daemons that the group started.
+   * @param {number} leader
+   */
+  async stopGroup(leader) {
+    await terminate(() => (sendSignal(-leader, 0) ? [-leader] : []));
+    const seconds = [...(this.#groups.get(leader)?.values() ?? [])];
+    this.#groups.delete(leader);
+    return seconds.reduce((sum, used) => sum + used, 0);
+  }
+
+  close() {
+    clearInterval(this.#timer);
+    for (const signal of stopSignals) process.off(signal, this.#interrupt);
+  }
+
+  /** @param {NodeJS.Signals} signal */
+  #interrupt = async (signal) => {
+    // One Ctrl-C can arrive twice: from the terminal and from npm.
+    if (this.isInterrupted) return;
+    this.isInterrupted = true;
+    if (signal === 'SIGINT') console.error('\nStopping the tests ...');
+    await terminate(() => this.#running());
+    process.exit(128 + constants.signals[signal]);
+  };
+
+  #running() {
+    if (process.platform !== 'linux') return [...this.#groups.keys()].map((leader) => -leader);
+    this.#sample();
+    return [...this.#ancestors].flatMap(([pid, ancestor]) => (ancestor === undefined ? [] : [pid]));
+  }
+
+  #sample() {
+    const previous = this.#ancestors;
+    this.#ancestors = new Map();
+    // A parent has a lower pid than its children, except when pids wrap around.
+    for (const pid of allPids()) {
+      const isUnrelated = previous.has(pid) && previous.get(pid) === undefined;
+      const stat = isUnrelated ? undefined : statOf(pid);
+      this.#ancestors.set(pid, undefined);
+      if (stat === undefined || stat.isZombie) continue;
+      const inherited = previous.get(pid) ?? this.#ancestors.get(stat.parent) ?? previous.get(stat.parent);
+      const ownGroup = this.#groups.has(stat.group) ? stat.group : undefined;
+      const ancestor = stat.parent === process.pid ? pid : (inherited ?? ownGroup);
+      this.#ancestors.set(pid, ancestor);
+      if (ancestor !== undefined && stat.parent === 1) this.#groups.get(ancestor)?.set(pid, stat.seconds);
+    }
+  }
+}
+
+/** @param {() => number[]} running Returns the remaining targets for sendSignal(). */
+async function terminate(running) {
+  const untilMs = performance.now() + graceMs;
+  // Processes that start later are part of a cleanup, and get no SIGTERM.
+  for (const target of running()) sendSignal(target, 'SIGTERM');
+  while (running().length > 0 && performance.now() < untilMs) await sleep(100);
+  for (const target of running()) sendSignal(target, 'SIGKILL');
+}
+
+/**
+ * Signals a process, or a process group if `target` is negative. Returns false if the target has exited.
+ * @type {(target: number, signal: NodeJS.Signals | 0) => boolean}
+ */
+export function sendSignal(target, signal) {
+  try {
+    return process.kill(target, signal);
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * The CPU time of a process and of the children that it waited for; 0 outside Linux.
+ * @param {number} pid
+ */
+export const secondsOfProcess = (pid) => statOf(pid)?.seconds ?? 0;
+
+function allPids() {
+  const names = existsSync('/proc') ? readdirSync('/proc') : [];
+  return names
+    .map(Number)
+    .filter(Number.isInteger)
+    .sort((a, b) => a - b);
+}
+
+/**
+ * Returns undefined if the process has exited. proc_pid_stat(5) lists the fields.
+ * @param {number} pid
+ */
+function statOf(pid) {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
+    const [state, parent, group] = fields;
+    return {
+      isZombie: state === 'Z',
+      parent: Number(parent),
+      group: Number(group),
+      seconds: ticks / ticksPerSecond,
+    };
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,128 @@
+// @ts-check
+// Schedules compiled test files on several processes.
+import { ProcessTree } from './process-tree.mjs';
+import { printResult, printSummary, skipsOf } from './report.mjs';
+import { runFile, runGroup } from './test-process.mjs';
+
+/** @import { FileResult, RunOptions } from './contract.js' */
+
+/** Returns this process's environment, changed so that the thousands of commands in tests start cheaply. */
+export function testEnvironment() {
+  // Each start of Node.js would read these certificates, for 60 ms or more. Only npm needs them (e2e/src/npm.ts).
+  const { NODE_EXTRA_CA_CERTS, ...rest } = process.env;
+  const forNpm = NODE_EXTRA_CA_CERTS === undefined ? {} : { KUBELAB_NPM_CA_CERTS: NODE_EXTRA_CA_CERTS };
+  // With fewer garbage collections, kubectl, etcdctl and docker need less CPU time.
+  return { GOGC: '400', ...rest, ...forNpm };
+}
+
+/**
+ * Runs `files` and prints their results. The output of a single file is streamed. After SIGINT, SIGTERM or
+ * SIGHUP, stops all child processes and exits. Returns the files that failed.
+ * @type {(files: string[], options: RunOptions) => Promise<string[]>}
+ */
+export async function runTests(files, options) {
+  const { again = 0 } = options;
+  const startedMs = performance.now();
+  console.log(`TAP version 14\n1..${files.length}`);
+  /** @type {FileResult[]} */
+  const results = [];
+  const tree = new ProcessTree();
+  /** @type {(groups: string[][], mayRetry: boolean) => Promise<string[]>} */
+  const failuresOf = async (groups, mayRetry) => {
+    const first = results.length;
+    await runGroups(groups, { ...options, tree, live: files.length === 1 }, (reported) => {
+      if (tree.isInterrupted) return;
+      const result = applySkipPolicy(reported, options.env);
+      results.push(result);
+      printResult(result, results.length, mayRetry);
+    });
+    // ProcessTree exits the runner when the last child has stopped.
+    if (tree.isInterrupted) await new Promise(() => {});
+    return results.slice(first).flatMap(({ ok, file }) => (ok ? [] : [file]));
+  };
+  const failed = new Set(await failuresOf(grouped(files, options), again > 0));
+  const retries = failed.size <= again;
+  for (const file of again > 0 ? failed : []) {
+    if (!retries) {
+      console.log(`not ok - ${file}, see above: too many files failed to retry them`);
+    } else if ((await failuresOf([[file]], false)).length === 0) {
+      console.log(`# FLAKY: ${file} failed, and then passed alone`);
+      failed.delete(file);
+    }
+  }
+  tree.close();
+  printSummary(results, performance.now() - startedMs);
+  if (failed.size > 0) console.log(`# To rerun the failed files: npm test -- ${[...failed].join(' ')}`);
+  return [...failed];
+}
+
+/**
+ * @param {string[][]} groups
+ * @param {RunOptions & { tree: ProcessTree, live: boolean }} options
+ * @param {(result: FileResult) => void} onResult
+ */
+async function runGroups(groups, options, onResult) {
+  const { jobs, tree, waitsMuch = () => false, setUpOf = () => undefined } = options;
+  const drain = async (/** @type {string[][]} */ queue) => {
+    for (let group = queue.shift(); group?.[0] !== undefined; group = queue.shift()) {
+      const setUps = await Promise.all(group.map(setUpOf));
+      if (tree.isInterrupted) return;
+      if (setUps.includes(false)) {
+        for (const file of group) onResult(notSetUp(file));
+      } else if (group.length === 1) {
+        onResult(await runFile(group[0], options));
+      } else {
+        const rest = await runGroup(group, options, onResult);
+        if (rest.length > 0) queue.unshift(rest);
+      }
+    }
+  };
+  const waiting = groups.filter((group) => group.some(waitsMuch));
+  const cpuBound = groups.filter((group) => !group.some(waitsMuch));
+  await Promise.all([
+    ...Array.from({ length: jobs }, () => drain(waiting)),
+    ...Array.from({ length: jobs }, async (_, worker) => {
+      await drain(cpuBound);
+      if (worker === 0 && jobs > 1) await drain(waiting);
+    }),
+  ]);
+}
+
+/** @type {(file: string) => FileResult} */
+function notSetUp(file) {
+  const output = 'not ok - the programs could not be built';
+  return { file, ok: false, output, tookMs: 0, cpuSeconds: 0, passed: 0, failed: 1 };
+}
+
+/**
+ * With KUBELAB_NO_SKIPS=1, a skipped test fails its file, unless its reason equals KUBELAB_ALLOWED_SKIP.
+ * @type {(result: FileResult, env: NodeJS.ProcessEnv) => FileResult}
+ */
+function applySkipPolicy(result, env) {
+  const reasons = skipsOf(result).filter((reason) => reason !== env.KUBELAB_ALLOWED_SKIP);
+  if (env.KUBELAB_NO_SKIPS !== '1' || reasons.length === 0) return result;
+  const failures = reasons.map((reason) => `    not ok - no test may be skipped here: ${reason}`);
+  return { ...result, ok: false, output: [result.output, ...failures].join('\n') };
+}
+
+/**
+ * Splits groups that exceed one job's share of the files. The largest groups come first, because a long group
+ * at the end would run alone.
+ * @type {(files: string[], options: RunOptions) => string[][]}
+ */
+function grouped(files, { groupOf, setUpOf = () => undefined, isolate, jobs }) {
+  /** @type {Map<string, string[]>} */
+  const groups = new Map();
+  for (const file of files) {
+    const key = isolate ? file : (groupOf?.(file) ?? file);
+    groups.set(key, [...(groups.get(key) ?? []), file]);
+  }
+  const split = [...groups.values()].flatMap((group) => {
+    const parts = Math.ceil(group.length / Math.ceil(files.length / jobs));
+    return Array.from({ length: parts }, (_, part) => group.filter((_, index) => index % parts === part));
+  });
+  split.sort((a, b) => b.length - a.length);
+  // The first jobs start immediately, with groups that need no setup.
+  const first = split.filter((group) => !group.some(setUpOf)).slice(0, jobs);
+  return [...new Set([...first, ...split])];
+}

@@ -1,0 +1,141 @@
+// @ts-check
+// Runs one test file, or a group of files (group-main.mjs), in a new process group. A file that hangs fails
+// alone, and the processes that it started are stopped.
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { root } from '../prepare.mjs';
+import { sendSignal } from './process-tree.mjs';
+
+/** @import { FileResult, ProcessOptions } from './contract.js' */
+/** @typedef {ProcessOptions & { tree: import('./process-tree.mjs').ProcessTree }} Options */
+
+/** After a timeout, tap lists the open handles within this time. */
+const timeoutReportMs = 10_000;
+const speedFlags = [
+  // Most test code runs too briefly to repay its optimization. Later versions of Node.js lack this flag.
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=1000000'] : []),
+  '--require',
+  join(root, 'scripts/test-runner/no-async-hooks.cjs'),
+];
+/** Fewer garbage collections. Not for a short file with its own process, which may measure memory. */
+const largeYoungHeap = '--max-semi-space-size=64';
+const outputCharactersMax = 50_000_000;
+/** group-main.mjs prints this after each file. */
+const endOfFile = /^# end of file (\{.*\})\n/m;
+/** Shell arguments that run a command, and then write its CPU time to file descriptor 3. */
+const timed = ['-c', '"$@" 3>&-; code=$?; times >&3; exit "$code"', 'sh'];
+
+/**
+ * With `live`, the file's output is also printed as it arrives.
+ * @type {(file: string, options: Options & { live: boolean }) => Promise<FileResult>}
+ */
+export async function runFile(file, options) {
+  const { limitSeconds, live } = options;
+  const startedMs = performance.now();
+  let output = '';
+  const child = startNode(file.includes('.long.') ? [largeYoungHeap, file] : [file], options, (text) => {
+    if (output.length < outputCharactersMax) output += text;
+    if (live) process.stdout.write(text);
+  });
+  const { code, cpuSeconds, timedOut } = await child.exited;
+  if (timedOut) output += `\nnot ok - ${file} timed out after ${limitSeconds} s\n`;
+  const countOf = (/** @type {string} */ kind) =>
+    Number(output.match(new RegExp(`^# \\{ .*${kind}: (\\d+).*\\}$`, 'm'))?.[1] ?? 0);
+  const tookMs = performance.now() - startedMs;
+  // Checks the output too: tap exits with 0 if `t.before()` fails while several tests wait for it.
+  const ok = code === 0 && !/^not ok /m.test(output);
+  return { file, ok, output, tookMs, cpuSeconds, passed: countOf('pass'), failed: countOf('fail') };
+}
+
+/**
+ * Runs files in one process, and calls `onResult` for each. The process exits after a file that fails, hangs
+ * or leaks a handle. Returns the files that have not run.
+ * @type {(files: string[], options: Options, onResult: (result: FileResult) => void) => Promise<string[]>}
+ */
+export async function runGroup(files, options, onResult) {
+  const { limitSeconds } = options;
+  /** @type {FileResult[]} */
+  const results = [];
+  let output = '';
+  let startedMs = performance.now();
+  /** @param {Omit<FileResult, 'file' | 'tookMs'>} outcome */
+  const finishFile = (outcome) => {
+    const result = { file: files[results.length] ?? '', tookMs: performance.now() - startedMs, ...outcome };
+    startedMs = performance.now();
+    results.push(result);
+    // The last result also depends on how the process exits.
+    if (results.length < files.length) onResult(result);
+  };
+  const args = [largeYoungHeap, 'scripts/test-runner/group-main.mjs', String(limitSeconds), ...files];
+  const child = startNode(args, { ...options, fileCount: files.length }, (text) => {
+    output += text;
+    for (let end = endOfFile.exec(output); end !== null; end = endOfFile.exec(output)) {
+      child.restartTimeout();
+      finishFile({ output: output.slice(0, end.index), ...JSON.parse(end[1] ?? '') });
+      output = output.slice(end.index + end[0].length);
+    }
+    // If a file prints too much, the end of its output is the more useful part.
+    if (output.length > outputCharactersMax) output = output.slice(-outputCharactersMax / 2);
+  });
+  const { code, timedOut } = await child.exited;
+  const problem = timedOut ? `timed out after ${limitSeconds} s` : `exited with code ${code}`;
+  if (results.length < files.length && results.every(({ ok }) => ok)) {
+    output += `\nnot ok - the process ${problem}\n`;
+    finishFile({ ok: false, output, cpuSeconds: 0, passed: 0, failed: 1 });
+  }
+  const last = results[files.length - 1];
+  if (last?.ok && code !== 0) {
+    output += `\nnot ok - all files passed, but then their process ${problem}; --isolate finds the file\n`;
+    onResult({ ...last, ok: false, output: last.output + output });
+  } else if (last !== undefined) {
+    onResult(last);
+  }
+  return files.slice(results.length);
+}
+
+/**
+ * `exited` resolves when the whole process group has exited.
+ * @param {string[]} args
+ * @param {Options & { fileCount?: number }} options
+ * @param {(text: string) => void} onText
+ */
+function startNode(args, { env, limitSeconds, fileCount = 1, isolate, tree }, onText) {
+  const node = [process.execPath, '--enable-source-maps', ...(isolate ? [] : speedFlags)];
+  const child = spawn('/bin/sh', [...timed, ...node, ...args], {
+    cwd: root,
+    env: { ...env, TAP_TIMEOUT: String(limitSeconds * fileCount) },
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+  });
+  const leader = child.pid;
+  if (leader === undefined) throw new Error('could not start /bin/sh');
+  tree.addGroup(leader);
+  let timedOut = false;
+  const kill = () => {
+    timedOut = true;
+    sendSignal(-leader, 'SIGKILL');
+  };
+  const timeout = setTimeout(kill, limitSeconds * 1000 + timeoutReportMs);
+  let times = '';
+  child.stdio[3]?.on('data', (data) => {
+    times += data;
+  });
+  for (const stream of [child.stdout, child.stderr]) stream?.setEncoding('utf8').on('data', onText);
+  const closed = new Promise((resolve) => child.on('close', resolve));
+  const waitForExit = async () => {
+    /** @type {number | null} */
+    const code = await new Promise((resolve) => child.on('exit', resolve));
+    const daemonSeconds = await tree.stopGroup(leader);
+    await Promise.race([closed, sleep(1_000)]);
+    clearTimeout(timeout);
+    return { code, timedOut, cpuSeconds: secondsOf(times) + daemonSeconds };
+  };
+  return { exited: waitForExit(), restartTimeout: () => timeout.refresh() };
+}
+
+/** @param {string} times The output of the shell's `times`, such as `0m1.20s 0m0.10s`. */
+function secondsOf(times) {
+  const parts = [...times.matchAll(/(\d+)m([\d.]+)s/g)];
+  return parts.reduce((sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds), 0);
+}

@@ -1,11 +1,14 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { lowPortsCommand } from '@kubelab/world/helpers';
+import { missingPrograms } from '@kubelab/world/needs';
 import t from 'tap';
 
 const preflight = fileURLToPath(new URL('../../../services/kubelet/assets/preflight.sh', import.meta.url));
 
 t.test('the advised settings apply at once, and again after a boot', async (t) => {
+  const skip = missingPrograms('sysctl', 'ip');
+  if (skip !== undefined) return void t.pass(t.name, { skip });
   const folder = t.testdir();
   /** Runs a script with a new network and its own /etc/sysctl.d, whose settings it loads as a boot does. */
   const afterBoot = (script: string) => {
@@ -17,7 +20,7 @@ t.test('the advised settings apply at once, and again after a boot', async (t) =
     const command = ['sh', '-ec', `${boot}\n${script}`, preflight, folder];
     return spawnSync('unshare', ['--map-root-user', '--net', '--mount', ...command], { encoding: 'utf8' });
   };
-  if (afterBoot('').status !== 0) return void t.pass(t.name, { skip: 'needs user namespaces and sysctl' });
+  if (afterBoot('').status !== 0) return void t.pass(t.name, { skip: 'needs user namespaces' });
   const check = 'sh "$0" machine-network; sysctl -n net.ipv4.ip_unprivileged_port_start';
   const [, advice] = /^forwarding between pods \((.*); docker/.exec(afterBoot(check).stdout) ?? [];
   t.equal(afterBoot(`{ ${advice}; ${lowPortsCommand(80)}; } >&2; ${check}`).stdout, '80\n');

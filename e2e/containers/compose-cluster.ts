@@ -119,10 +119,15 @@ interface Program {
 async function composeProgram(version: ComposeOptions['version'], scratch: string): Promise<Program> {
   if (version === '1.29') {
     const own = await run('sh', ['-c', 'docker-compose version --short']);
-    const path = own.stdout.startsWith('1.29')
-      ? 'docker-compose'
-      : join(await fetchFromCondaForge('docker-compose=1.29'), 'bin/docker-compose');
-    return { env: {}, executable: { executablePath: path, standalone: true } };
+    if (!own.stdout.startsWith('1.29')) {
+      const program = join(await fetchFromCondaForge('docker-compose=1.29'), 'bin/docker-compose');
+      symlinkSync(program, join(scratch, 'docker-compose'));
+    }
+    // kubelab prefers the Compose plugin. An invalid plugin of the user hides that of the system.
+    mkdirSync(join(scratch, 'cli-plugins'));
+    symlinkSync('/bin/false', join(scratch, 'cli-plugins/docker-compose'));
+    const env = { DOCKER_CONFIG: scratch, PATH: `${scratch}:${process.env.PATH}` };
+    return { env, executable: { executablePath: 'docker-compose', standalone: true } };
   }
   const executable = { executablePath: 'docker' };
   if ((await run('docker', ['compose', 'version'])).code === 0) return { env: {}, executable };

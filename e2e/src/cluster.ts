@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { withoutDockerHub } from '@kubelab/registry/mock';
-import { createKubectl, findKubectls, type Kubectl } from './kubectl.js';
+import { createKubectl, defaultKubectl, type Kubectl } from './kubectl.js';
 import { type Background, mustRun, type Result, run, runInBackground, sleep, until } from './run.js';
 import { untilSubnetIsFree } from './turns.js';
 
@@ -40,7 +40,7 @@ export interface TestCluster {
   /** Finds a component by kind and role, such as the Raft leader or the active scheduler. */
   withRole(kind: string, role: string): Promise<ComponentState>;
   untilReady(timeoutMs?: number): Promise<void>;
-  /** Uses the newest kubectl on this machine, or the one at `path`. */
+  /** Uses the kubectl at `path`. Default: the newest installed one, or else the built-in one. */
   kubectl(path?: string): Kubectl;
   /**
    * Starts the cluster, or restarts it with the same data directory. Pods are processes, unless
@@ -100,9 +100,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       const ready = async () => (await kubelabResult('status')).code === 0;
       await until('the cluster is ready', ready, { timeoutMs });
     },
-    kubectl: (path = findKubectls().at(-1)) => {
-      if (path === undefined)
-        throw new Error('no kubectl is on this machine; install one (apt-get install kubernetes-client)');
+    kubectl: (path = defaultKubectl()) => {
       return createKubectl(path, { kubeconfig, cacheDirectory: join(dataDirectory, 'kubectl-cache') });
     },
     up: async (...flags) => {

@@ -1,48 +1,67 @@
-import { accessSync, constants, existsSync, readdirSync, realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { spawnSync } from 'node:child_process';
+import { accessSync, constants, readdirSync, realpathSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { mustRun, type Result, run, runInBackground } from './run.js';
 
-/**
- * Finds every kubectl on this machine: on PATH, in KUBECTL_DIRS, and next to the
- * target of a symbolic link on PATH.
- */
-export function findKubectls(): string[] {
-  const folders = [
-    ...(process.env.PATH ?? '').split(':'),
-    ...(process.env.KUBECTL_DIRS ?? '').split(':'),
-  ].filter(Boolean);
-  const beside = folders
-    .map((folder) => join(folder, 'kubectl'))
-    .filter((path) => existsSync(path))
-    .map((path) => dirname(realpathSync(path)));
-  const found = new Map<string, string>();
-  for (const folder of [...folders, ...beside, '/usr/lib/google-cloud-sdk/bin']) {
-    if (!existsSync(folder)) continue;
-    for (const name of readdirSync(folder)) {
-      if (!/^kubectl(\.\d+\.\d+)?$/.test(name)) continue;
-      const path = join(folder, name);
-      if (isExecutable(path)) found.set(realpathSync(path), path);
-    }
-  }
-  return [...found.values()].sort();
+/** Older versions, such as Debian 12's 1.20, lack commands that the tests use. */
+const oldestMinor = 27;
+/** A wrapper for dist/kubelab.mjs that behaves like a kubectl program. */
+const builtInPath = fileURLToPath(new URL('../../bin/kubectl', import.meta.url));
+const versionedName = /^kubectl\.1\.(\d+)$/;
+const minors = new Map<string, number>();
+
+/** Asks a kubectl for its minor version, unless its file name has it. NaN: the program does not work. */
+export function kubectlMinor(path: string): number {
+  const ask = () => {
+    const { stdout } = spawnSync(path, ['version', '--client', '-o', 'json'], { timeout: 30_000 });
+    return /"gitVersion": "v1\.(\d+)/.exec(String(stdout));
+  };
+  const minor = minors.get(path) ?? Number((versionedName.exec(basename(path)) ?? ask())?.[1]);
+  minors.set(path, minor);
+  return minor;
 }
 
-/**
- * Returns the oldest and the newest kubectl, which tests use. With KUBELAB_KUBECTLS=all, returns every one
- * (e2e/test/every-kubectl.long.test.ts).
- */
+/** Finds the supported stock kubectls on PATH and in KUBECTL_DIRS: one for each version, oldest first. */
+export function findKubectls(): string[] {
+  const folders = `${process.env.PATH ?? ''}:${process.env.KUBECTL_DIRS ?? ''}`.split(':');
+  const byMinor = new Map(folders.flatMap(kubectlsIn).map((path) => [kubectlMinor(path), path]));
+  return [...byMinor]
+    .filter(([minor]) => minor >= oldestMinor)
+    .sort(([a], [b]) => a - b)
+    .map(([, path]) => path);
+}
+
+/** In Google's Cloud SDK, `kubectl` links to a dispatcher, and the versions are next to it. */
+function kubectlsIn(folder: string): string[] {
+  if (!isAbsolute(folder) || !isExecutable(folder)) return [];
+  const plain = join(folder, 'kubectl');
+  const home = isExecutable(plain) ? dirname(realpathSync(plain)) : folder;
+  const versioned = readdirSync(home).filter((name) => versionedName.test(name));
+  return (versioned.length > 0 ? versioned.map((name) => join(home, name)) : [plain]).filter(isExecutable);
+}
+
+/** Returns the path of the newest stock kubectl, or else of the built-in one. */
+export function defaultKubectl(): string {
+  return findKubectls().at(-1) ?? builtInPath;
+}
+
+/** Returns a reason to skip a test of the stock kubectl, or undefined if one is installed. */
+export function missingKubectl(): string | undefined {
+  if (findKubectls().length > 0) return undefined;
+  return `needs kubectl 1.${oldestMinor} or newer (https://kubernetes.io/docs/tasks/tools/)`;
+}
+
+/** Returns the oldest and the newest kubectl, or the built-in one. KUBELAB_KUBECTLS=all selects every one. */
 export function kubectlsToTest(): string[] {
-  const all = findKubectls();
-  if (process.env.KUBELAB_KUBECTLS === 'all') return all;
-  const versioned = all.filter((path) => !path.endsWith('/kubectl'));
-  const known = versioned.length > 0 ? versioned : all;
-  return [...new Set([known[0], known.at(-1)])].flatMap((path) => path ?? []);
+  const older = findKubectls().slice(0, -1);
+  return [...(process.env.KUBELAB_KUBECTLS === 'all' ? older : older.slice(0, 1)), defaultKubectl()];
 }
 
 function isExecutable(path: string): boolean {
   try {
-    accessSync(path, constants.X_OK);
+    accessSync(path, constants.R_OK | constants.X_OK);
     return true;
   } catch {
     return false;

@@ -1,13 +1,11 @@
+import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { embeddedCluster } from './embedded-cluster.js';
-import { findKubectls } from './kubectl.js';
-import { kubectlMinor, transcriptShell } from './transcript-shell.js';
+import { findKubectls, kubectlMinor, missingKubectl } from './kubectl.js';
+import { transcriptShell } from './transcript-shell.js';
 
-/** Every kubectl with a version in its file name, from oldest to newest. */
-function versioned(): string[] {
-  const paths = findKubectls().filter((path) => !Number.isNaN(kubectlMinor(path)));
-  return paths.sort((a, b) => kubectlMinor(a) - kubectlMinor(b));
-}
+/** The newest kubectl whose output the transcripts record. Each release rewords some of it. */
+const newestMinor = 35;
 
 /**
  * Starts one cluster and runs each transcript in its own namespace, with the newest kubectl or with every
@@ -19,16 +17,15 @@ export async function proveTranscripts(options: {
   readonly kubectls: 'newest' | 'older';
 }): Promise<void> {
   const { transcripts, kubectls } = options;
-  const cluster = embeddedCluster({ nodes: 2 });
-  t.teardown(() => cluster.remove());
-  const all = versioned();
+  const all = findKubectls().filter((path) => kubectlMinor(path) <= newestMinor);
   const older = all.slice(0, -1).filter((_, at) => at % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
   const chosen = kubectls === 'newest' ? all.slice(-1) : older;
-  await t.test('a kubectl is installed, and the cluster starts', async (t) => {
-    if (chosen.length === 0)
-      t.fail('no kubectl.1.NN is on this machine: add a folder that has one to KUBECTL_DIRS');
-    await cluster.up();
-  });
+  const wanted = kubectls === 'newest' ? `kubectl 1.${newestMinor} or older` : 'two versions of kubectl';
+  skipFileIf(missingKubectl());
+  skipFileIf(chosen.length === 0 ? `needs ${wanted} on PATH or in KUBECTL_DIRS` : undefined);
+  const cluster = embeddedCluster({ nodes: 2 });
+  t.teardown(() => cluster.remove());
+  await t.test('the cluster starts', () => cluster.up());
   if (kubectls === 'older') t.jobs = 2;
   for (const name of transcripts)
     for (const path of chosen)

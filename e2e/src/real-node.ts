@@ -13,18 +13,19 @@ const plugins = '/usr/lib/cni';
 /** Files that the node needs, with the Debian package or the feature that brings each. */
 const needed = {
   '/usr/bin/containerd': 'containerd',
-  '/usr/sbin/runc': 'runc',
   '/usr/sbin/iptables': 'iptables',
   [`${plugins}/ptp`]: 'containernetworking-plugins',
   [busybox]: 'busybox-static',
-  '/sys/fs/cgroup/memory/tasks': 'control groups of version 1',
+  '/sys/fs/cgroup/memory/tasks': 'cgroup v1',
 };
 
 /** The only image of the node. It also serves as the sandbox, because no registry is used. */
 export const nodeImage = 'kubelab.test/busybox:1';
 
 export function missingForRealNode(): string[] {
-  return Object.entries(needed).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
+  const missing = Object.entries(needed).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
+  // Both folders are on the node's PATH.
+  return ['/usr/sbin/runc', '/usr/bin/runc'].some(existsSync) ? missing : [...missing, 'runc'];
 }
 
 /** A sandboxed node with containerd and Kubernetes' programs. It cannot change the host (e2e/real-node). */

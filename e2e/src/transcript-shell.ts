@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from './cluster.js';
+import { kubectlMinor } from './kubectl.js';
 import { run, until } from './run.js';
 import { mismatch, parseTranscript, printedLines, type Step } from './transcript.js';
 
@@ -23,10 +24,6 @@ export interface TranscriptShell {
   /** Runs all steps for this version of kubectl in order, even if some of them fail. */
   play(name: string): AsyncGenerator<Outcome>;
   close(): void;
-}
-
-export function kubectlMinor(path: string): number {
-  return Number(/(\d+)$/.exec(path)?.[1] ?? Number.NaN);
 }
 
 export function transcriptShell(options: {

@@ -14,7 +14,7 @@
  * Within a line, placeholders match what differs between runs: `<age>`, `<ip>`, `<uid>`, `<hash>` (of a pod
  * template or a generated name), `<time>`, `<n>` (a number) and `<*>` (any text). `<ns>` is the
  * transcript's namespace. Two or more spaces match any number of spaces from two on, because the width of
- * columns depends on their contents.
+ * columns depends on their contents. `<from>` is the namespace that kubectl 1.34 added to "deleted".
  */
 export interface Step {
   readonly line: number;
@@ -32,6 +32,7 @@ const placeholders: Readonly<Record<string, string>> = {
   hash: '[a-z0-9]+(?:-[a-z0-9]+)?',
   time: String.raw`(?:\d{4}-\d\d-\d\dT[0-9:.]+Z|\w{3}, \d\d \w{3} \d{4} [0-9:]+ [+-]\d{4})`,
   n: String.raw`\d+`,
+  from: String.raw`(?: from \S+ namespace)?`,
   '*': '.*',
 };
 
@@ -119,7 +120,7 @@ function linePattern(line: string, namespace: string): RegExp {
   const source = squeezed(line.replaceAll('<ns>', namespace))
     .replace(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`)
     .replace(
-      /<(age|ip|uid|hash|time|n|\\\*)>/g,
+      /<(age|ip|uid|hash|time|n|from|\\\*)>/g,
       (_, name: string) => placeholders[name.replace('\\', '')] ?? '',
     );
   return new RegExp(`^${source}$`);

@@ -1,9 +1,11 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { createKubectl, type Kubectl, kubectlsToTest } from '../src/kubectl.js';
+import { answerTo, type HttpAnswer } from '../src/http.js';
+import { createKubectl, type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
 /**
@@ -36,6 +38,12 @@ current-context: x
     { mode: 0o600 },
   );
   return createKubectl(newest.path, { kubeconfig, cacheDirectory: join(folder, 'cache') });
+}
+
+function listPodsWith(token: string): Promise<HttpAnswer> {
+  const url = `https://127.0.0.1:${cluster.port}/api/v1/pods`;
+  const headers = { authorization: `Bearer ${token}` };
+  return answerTo(get(url, { ca: cluster.certificate('admin').ca, headers, agent: false }), url);
 }
 
 const apply = (manifest: string) => newest.applyText(manifest);
@@ -97,9 +105,11 @@ subjects: [{ kind: User, name: bob, apiGroup: rbac.authorization.k8s.io }]
 t.test('the cluster starts', async (t) => {
   await cluster.up();
   await cluster.untilReady();
+  await newest('create', 'serviceaccount', 'robot');
 
   t.test('a token of kubectl create token is valid until its account is deleted', async (t) => {
-    await newest('create', 'serviceaccount', 'robot');
+    const skip = missingKubectl();
+    if (skip !== undefined) return void t.pass(t.name, { skip });
     const robot = withToken((await newest('create', 'token', 'robot')).trim());
     const me = await robot('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
     t.equal(me, 'system:serviceaccount:default:robot');
@@ -142,14 +152,13 @@ type: kubernetes.io/service-account-token
     const data = async () => (await newest.json('get', 'secret', 'kept')).at('data.token');
     const filled = await until('the Secret has a token', data, { timeoutMs: patienceMs });
     const token = Buffer.from(String(filled), 'base64').toString();
-    const me = await withToken(token)('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
-    t.equal(me, 'system:serviceaccount:default:robot');
+    t.match(await listPodsWith(token), { code: 403, body: 'system:serviceaccount:default:robot' });
     const names = async () => newest('get', 'secrets', '-o', 'name');
     await until('the Secret without an account is deleted', async () => !(await names()).includes('orphan'), {
       timeoutMs: patienceMs,
     });
     await newest('delete', 'secret', 'kept');
-    const gone = async () => (await withToken(token).result(['get', 'pods'])).stderr.includes('logged in');
+    const gone = async () => (await listPodsWith(token)).code === 401;
     await until('the token of the deleted Secret is rejected', gone, { timeoutMs: patienceMs });
   });
 
@@ -173,6 +182,8 @@ stringData:
   });
 
   t.test('all versions of kubectl create, bind, check and reconcile roles', async (t) => {
+    const skip = missingKubectl();
+    if (skip !== undefined) return void t.pass(t.name, { skip });
     for (const path of kubectlsToTest()) {
       const kubectl = cluster.kubectl(path);
       const title = path.split('/').at(-1) ?? path;

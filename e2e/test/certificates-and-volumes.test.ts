@@ -1,7 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { missingPrograms } from '@kubelab/world/needs';
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
+import { missingKubectl } from '../src/kubectl.js';
 import { mustRun, until } from '../src/run.js';
 
 /** Controllers for certificates and for volumes that outlive their pods. */
@@ -13,6 +15,8 @@ t.before(async () => {
 });
 
 t.test('a certificate request that kubectl approves results in a working certificate', async (t) => {
+  const skip = missingKubectl() ?? missingPrograms('openssl');
+  if (skip !== undefined) return void t.pass(t.name, { skip });
   const kubectl = cluster.kubectl();
   const at = (name: string) => join(cluster.directory, name);
   const subject = ['-subj', '/O=testers/CN=jane'];

@@ -1,10 +1,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { kubectlsToTest } from '../src/kubectl.js';
+import { kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
+
+skipFileIf(missingKubectl());
 
 /**
  * CustomResourceDefinitions with the oldest and the newest kubectl that use OpenAPI v3 for `kubectl

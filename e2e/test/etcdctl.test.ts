@@ -1,8 +1,11 @@
 import { join } from 'node:path';
+import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { createEtcdctl, type Etcdctl, pkiFiles, startMember } from '../src/etcd.js';
 import { run, runInBackground, until } from '../src/run.js';
+
+skipFileIf(missingPrograms('etcdctl'));
 
 /**
  * Runs Debian's unmodified etcdctl (etcd-client, 3.4) against the members of a cluster. The expected output
@@ -31,10 +34,6 @@ interface EndpointStatus {
 }
 
 t.before(async () => {
-  if ((await run('etcdctl', ['version'])).code !== 0)
-    throw new Error(
-      "there is no etcdctl on this machine; install Debian's etcd-client: apt-get install etcd-client",
-    );
   await cluster.up();
   const exports = await cluster.kubelab('env', 'etcdctl');
   etcdctl = createEtcdctl(

@@ -1,9 +1,12 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { root } from '../src/cluster.js';
-import { freePorts, memberPki, requireEtcd, startMember } from '../src/etcd.js';
+import { freePorts, memberPki, startMember } from '../src/etcd.js';
+
+skipFileIf(missingPrograms('etcdctl'));
 
 /**
  * Opens `fixtures/format-1`, which commit faf4f41 wrote: the first release of the file
@@ -12,7 +15,6 @@ import { freePorts, memberPki, requireEtcd, startMember } from '../src/etcd.js';
  */
 const released = join(root, 'e2e/fixtures/format-1');
 const scratch = mkdtempSync(join(tmpdir(), 'kubelab-format-1-'));
-t.before(requireEtcd);
 t.teardown(() => rmSync(scratch, { recursive: true, force: true }));
 
 for (const [folder, backend] of [

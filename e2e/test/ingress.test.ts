@@ -4,6 +4,7 @@ import { request as secureRequest } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
+import { missingPrograms } from '@kubelab/world/needs';
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { mustRun, until } from '../src/run.js';
@@ -140,6 +141,8 @@ t.test(
 );
 
 t.test('a TLS Secret that is created later is used for its host', async (t) => {
+  const skip = missingPrograms('openssl');
+  if (skip !== undefined) return void t.pass(t.name, { skip });
   const file = (name: string) => join(cluster.directory, name);
   const pair = ['-keyout', file('tls.key'), '-out', file('tls.crt')];
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];

@@ -1,8 +1,11 @@
+import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { echoWithoutNodePort, patienceMs, readyPods, untilPods } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { kubectlsToTest } from '../src/kubectl.js';
+import { kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
+
+skipFileIf(missingKubectl());
 
 /** The example of README with unmodified kubectls. */
 const cluster = embeddedCluster({ nodes: 2 });

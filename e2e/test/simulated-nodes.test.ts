@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { startCluster } from 'kubelab';
 import t from 'tap';
-import { createKubectl, findKubectls } from '../src/kubectl.js';
+import { createKubectl, defaultKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
 const labels = { app: 'db' };
@@ -49,7 +49,7 @@ const cluster = await startCluster({
 });
 t.teardown(() => cluster.stop());
 const directory = dirname(cluster.kubeconfig.path);
-const client = createKubectl(findKubectls().at(-1) ?? 'kubectl', {
+const client = createKubectl(defaultKubectl(), {
   kubeconfig: cluster.kubeconfig.path,
   cacheDirectory: join(directory, 'cache'),
 });

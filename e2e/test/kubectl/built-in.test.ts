@@ -6,6 +6,7 @@ import t from 'tap';
 import { serverOf, startBuiltIn } from '../../src/built-in-kubectl.js';
 import { root } from '../../src/cluster.js';
 import { embeddedCluster } from '../../src/embedded-cluster.js';
+import { missingKubectl } from '../../src/kubectl.js';
 import { flagCases } from '../../src/kubectl-compared/flag-cases.js';
 import { until } from '../../src/run.js';
 import { mismatch, parseTranscript, printedLines } from '../../src/transcript.js';
@@ -123,6 +124,8 @@ t.test('apply removes nulls and dropped keys, whoever applied or changed them', 
   t.equal(await apply('own', '{ a: a, b: b, c: null }'), '{"a":"a","b":"b"}');
   await kubectl('patch cm own -p {"data":{"b":"patched","z":"z"}}');
   t.equal(await apply('own', '{ a: null }'), '{"z":"z"}');
+  const skip = missingKubectl();
+  if (skip !== undefined) return void t.pass('objects that the stock kubectl applied', { skip });
   const released = ['--server-side', '--field-manager=kubelab-kubectl'];
   for (const [name, flags] of Object.entries({ stock: [], released })) {
     const { code } = await cluster

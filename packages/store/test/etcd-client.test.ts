@@ -1,4 +1,7 @@
+// Own process: it exits if etcd is missing.
+
 import { createRealWorld } from '@kubelab/world';
+import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import type { Store, StoreWatch, WatchResponse } from '../src/contract.js';
 import { connectEtcd } from '../src/etcd/index.js';
@@ -11,6 +14,8 @@ const text = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toStrin
 
 let etcd: EtcdCluster;
 let store: Store;
+
+skipFileIf(missingPrograms('etcd'));
 
 t.before(async () => {
   etcd = await startEtcd();

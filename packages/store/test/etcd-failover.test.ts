@@ -1,6 +1,9 @@
+// Own process: it exits if etcd is missing.
+
 import { ensurePki } from '@kubelab/pki';
 import { loadTls } from '@kubelab/pki/load';
 import { createRealWorld } from '@kubelab/world';
+import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { type Store, StoreError, type WatchResponse } from '../src/contract.js';
 import { connectEtcd } from '../src/etcd/index.js';
@@ -31,6 +34,8 @@ function connect(options: Parameters<typeof connectEtcd>[1]): Store {
   stores.push(made);
   return made;
 }
+
+skipFileIf(missingPrograms('etcd'));
 
 t.before(async () => {
   const directory = t.testdir();

@@ -7,10 +7,8 @@ t.test('a process group outlives its leader, and gets signals if its record is o
   const seconds = `${1_000 + random.int(8_000)}.25`;
   const sleeps = async () => {
     const options = { env: {}, workingDirectory: '/', timeoutMs: 5_000, outputBytesMax: 1_000 };
-    return (
-      (await processes.run({ ...options, command: 'pgrep', args: ['-f', `^sleep ${seconds}`] })).exitCode ===
-      0
-    );
+    const args = ['-c', `grep -qszxFe${seconds} /proc/[0-9]*/cmdline`];
+    return (await processes.run({ ...options, command: '/bin/sh', args })).exitCode === 0;
   };
   const leader = await processes.spawn({
     command: '/bin/sh',

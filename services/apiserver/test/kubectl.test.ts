@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
@@ -21,10 +21,17 @@ function findKubectls(): string[] {
     for (const name of readdirSync(folder)) {
       if (!/^kubectl(\.\d+\.\d+)?$/.test(name)) continue;
       const path = realpathSync(join(folder, name));
-      if (isExecutable(path)) found.add(path);
+      if (isExecutable(path) && isSupported(path)) found.add(path);
     }
   }
   return [...found].sort();
+}
+
+/** Debian 12's kubectl 1.20 lacks commands of the script. Google's Cloud SDK has only recent versions. */
+function isSupported(path: string): boolean {
+  if (path.includes('google-cloud-sdk')) return true;
+  const { stdout } = spawnSync(path, ['version', '--client', '-o', 'json'], { timeout: commandTimeoutMs });
+  return Number(/"gitVersion": "v1\.(\d+)/.exec(String(stdout))?.[1]) >= 27;
 }
 
 function isExecutable(path: string): boolean {
@@ -124,7 +131,10 @@ t.test('stock kubectl', async (t) => {
   const all = findKubectls();
   // Normally only the first kubectl runs. e2e/test/kubectl covers the newest, and the long tests cover all.
   const kubectls = process.env.KUBELAB_TEST_STORE === 'etcd' ? all : all.slice(0, 1);
-  if (kubectls.length === 0) return void t.pass(t.name, { skip: 'needs kubectl' });
+  if (kubectls.length === 0)
+    return void t.pass(t.name, {
+      skip: 'needs kubectl 1.27 or newer (https://kubernetes.io/docs/tasks/tools/)',
+    });
   const server = await readyServer();
   t.teardown(() => server.stop());
   const kubeconfig = server.kubeconfig('admin');

@@ -5,6 +5,7 @@ import { startEtcd } from '@kubelab/store/etcd-process';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld, identityOf, type TlsMaterial } from '@kubelab/world';
+import { missingPrograms } from '@kubelab/world/needs';
 import t from 'tap';
 import { startApiserver } from '../../src/start.js';
 import { readStoreFlags, type StoreFlags } from '../../src/store-config.js';
@@ -68,6 +69,8 @@ t.test('flags of the store', async (t) => {
 });
 
 t.test('an apiserver uses an etcd with certificates of another CA', async (t) => {
+  const skip = missingPrograms('etcd');
+  if (skip !== undefined) return void t.pass(t.name, { skip });
   const directory = t.testdir();
   const client = await certificate(`${directory}/etcd`, 'client');
   const etcd = await startEtcd({ tls: await certificate(`${directory}/etcd`, 'server') });

@@ -13,6 +13,7 @@ import {
 import { connectEtcd } from '@kubelab/store/etcd';
 import { startEtcd } from '@kubelab/store/etcd-process';
 import { createRealWorld, createSimulation, type Random } from '@kubelab/world';
+import { missingPrograms } from '@kubelab/world/needs';
 import t from 'tap';
 import { openMemoryStore } from '../test-store.js';
 
@@ -165,6 +166,8 @@ async function eventsOf(store: Store, request: WatchRequest, through: number): P
 }
 
 t.test('the solo store gives the same responses as etcd', async (t) => {
+  const skip = missingPrograms('etcd');
+  if (skip !== undefined) return void t.pass(t.name, { skip });
   const etcd = await startEtcd();
   const real = connectEtcd({ world }, { endpoints: etcd.endpoints, plain: true });
   const memory = openMemoryStore(world);

@@ -151,5 +151,5 @@ t.test('a log writer ends when its node was removed', async (t) => {
 });
 
 function isZombie(pid: number): boolean {
-  return execFileSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).startsWith('Z');
+  return /^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
 }

@@ -10,6 +10,8 @@ export interface Behaviour {
    */
   readonly not?: Partial<Record<RuntimeUnderTest, string>>;
   readonly refused?: Partial<Record<RuntimeUnderTest, RegExp>>;
+  /** The first version of containerd to which `refused` does not apply. */
+  readonly sinceContainerd?: string;
   /** Rejects if the runtime behaves differently. */
   readonly run: (node: Node) => Promise<void>;
   /** A pod that the runtime rejects; for behaviours with `refused`. */

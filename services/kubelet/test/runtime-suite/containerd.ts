@@ -2,6 +2,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { missingPrograms } from '@kubelab/world/needs';
 import { writeAppImage } from './app-image.js';
 import { writeOciLayout } from './oci-layout.js';
 
@@ -11,14 +12,21 @@ const busybox = '/bin/busybox';
 /** Programs that the test needs, by their packages of Debian. */
 const needed = {
   '/usr/bin/containerd': 'containerd',
-  '/usr/sbin/runc': 'runc',
   [`${plugins}/ptp`]: 'containernetworking-plugins',
   [busybox]: 'busybox-static',
 };
 
 export function missingForContainerd(): string[] {
   const packages = Object.entries(needed).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
+  if (missingPrograms('runc') !== undefined) packages.push('runc');
   return process.getuid?.() === 0 ? packages : ['root', ...packages];
+}
+
+/** Whether the installed containerd has at least this version, such as `2.2`. */
+export function hasContainerd(version: string): boolean {
+  const [installed = ''] =
+    /\d+\.\d+/.exec(execFileSync('containerd', ['--version'], { encoding: 'utf8' })) ?? [];
+  return installed.localeCompare(version, 'en', { numeric: true }) >= 0;
 }
 
 export interface Containerd {

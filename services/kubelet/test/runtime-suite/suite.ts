@@ -16,6 +16,7 @@ import { owners } from './behaviours/owners.js';
 import { processes } from './behaviours/processes.js';
 import { settings } from './behaviours/settings.js';
 import { usage } from './behaviours/usage.js';
+import { hasContainerd } from './containerd.js';
 import { Node, type RuntimeUnderTest, world } from './harness.js';
 import { nodeServices } from './node-services.js';
 import { withoutCgroups } from './without-cgroups.js';
@@ -78,7 +79,9 @@ export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise
 
 async function look(behaviour: Behaviour, node: Node): Promise<void> {
   const refusal = behaviour.refused?.[node.name];
-  if (refusal === undefined) return behaviour.run(node);
+  const { sinceContainerd } = behaviour;
+  const isSupported = node.name === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);
+  if (refusal === undefined || isSupported) return behaviour.run(node);
   const name = `refused-${behaviours.indexOf(behaviour)}`;
   const pod = behaviour.refusedPod?.(node, name);
   assert.ok(pod, `${behaviour.name} needs a refusedPod`);

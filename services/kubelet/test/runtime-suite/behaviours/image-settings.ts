@@ -24,6 +24,7 @@ const withImageVolume = (node: Node, name: string, reference: string, container:
 export const imageSettings: readonly Behaviour[] = [
   {
     name: 'an image volume shows an image or a folder of it, read-only (containerd: from 2.2 on)',
+    sinceContainerd: '2.2',
     not,
     refused: { cri: /image volumes need containerd 2\.1/ },
     refusedPod: (node, name) => withImageVolume(node, name, 'app', script('true')),

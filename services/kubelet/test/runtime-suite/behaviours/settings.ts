@@ -100,6 +100,7 @@ export const settings: readonly Behaviour[] = [
   },
   {
     name: 'recursiveReadOnly: mounts below a volume are read-only too (containerd from version 2 on)',
+    sinceContainerd: '2.0',
     refused: { process: /recursiveReadOnly/, cri: /recursiveReadOnly/ },
     refusedPod: (node, name) => recursivelyReadOnly(node, name, 'Enabled'),
     run: async (node) => {

@@ -20,8 +20,9 @@ jobs:
       names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v5
+      # These runners already have what the VM provides.
       - id: list
-        run: .ci/run --list | jq -Rnr '"names=\([inputs | split(" ")[0]])"' >>"$GITHUB_OUTPUT"
+        run: .ci/run --list | jq -Rnr '"names=\([inputs | split(" ")[0]] - ["vm"])"' >>"$GITHUB_OUTPUT"
 
   step:
     name: ${{ matrix.step }}
@@ -36,20 +37,20 @@ jobs:
       STEP: ${{ matrix.step }}
       KUBELAB_CHROMIUM: /usr/bin/google-chrome
       KUBELAB_FIREFOX: firefox
+      # The sandbox for Kubernetes' own kubelet (e2e/real-node) cannot run here.
+      KUBELAB_ALLOWED_SKIP: needs cgroup v1
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 22
       - uses: mamba-org/setup-micromamba@v2
         with:
-          environment-name: kubectl
-          create-args: kubernetes-client=1.34.3
           init-shell: none
-      - name: Give kubectl the name by which the tests know its version
-        run: sudo cp "$(micromamba run --name kubectl which kubectl)" /usr/local/bin/kubectl.1.34
+      - name: Remove the runner's kubectl, so that .ci/run installs its own version
+        run: type -aP kubectl | sudo xargs rm -f || true
       - name: Allow user namespaces, for the clusters of ordinary users
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo --preserve-env --set-home env "PATH=$PATH" .ci/run "$STEP"

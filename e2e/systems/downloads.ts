@@ -8,7 +8,7 @@ const debootstrapMs = 1_800_000;
 const common = ['libstdc++6', 'iproute2', 'nftables', 'uidmap', 'crun', 'runc'];
 const releases = {
   12: { suite: 'bookworm', packages: common },
-  13: { suite: 'trixie', packages: [...common, 'rust-coreutils'] },
+  13: { suite: 'trixie', packages: [...common, 'rust-coreutils', 'git'] },
 };
 
 /** Returns the folder of a minimal Debian. Callers must not change it. */

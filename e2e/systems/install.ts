@@ -12,23 +12,20 @@ import { join } from 'node:path';
 import { mustRun } from '../src/run.js';
 import { fetchDebian, fetchNode } from './downloads.js';
 import { programsFolder } from './paths.js';
-import type { System } from './table.js';
+import type { RootFileSystem, System } from './table.js';
 
 const ordinaryUser = { name: 'ann', id: 1_234, home: '/home/ann' };
-export const accountOf = ({ user }: System) =>
+export const accountOf = ({ user }: RootFileSystem) =>
   user === 'root' ? { name: 'root', id: 0, home: '/root' } : ordinaryUser;
 
 /**
  * Makes the files of a system in the new folder `root`. Except in /etc, they are hard links to those of the
  * cache: replace them, and never write to them.
  */
-export async function install(system: System, root: string): Promise<void> {
-  const [debian, node] = await Promise.all([fetchDebian(system.debian), fetchNode(system.node)]);
+export async function installDebian(system: RootFileSystem, root: string): Promise<void> {
+  const debian = await fetchDebian(system.debian);
   await mustRun('cp', ['--archive', '--link', debian, root]);
   await mustRun('cp', ['--archive', '--remove-destination', join(debian, 'etc'), root]);
-  const prefix = join(root, system.nodePrefix);
-  mkdirSync(prefix, { recursive: true });
-  await mustRun('cp', ['--archive', '--link', ...readdirSync(node).map((name) => join(node, name)), prefix]);
   writeFileSync(join(root, 'etc/hosts'), '127.0.0.1 localhost\n');
   writeFileSync(join(root, 'etc/resolv.conf'), 'nameserver 127.0.0.1\n');
   addUser(system, root);
@@ -48,7 +45,15 @@ export async function install(system: System, root: string): Promise<void> {
   }
 }
 
-function addUser({ user }: System, root: string): void {
+export async function install(system: System, root: string): Promise<void> {
+  await installDebian(system, root);
+  const node = await fetchNode(system.node);
+  const prefix = join(root, system.nodePrefix);
+  mkdirSync(prefix, { recursive: true });
+  await mustRun('cp', ['--archive', '--link', ...readdirSync(node).map((name) => join(node, name)), prefix]);
+}
+
+function addUser({ user }: RootFileSystem, root: string): void {
   const { name, id, home } = ordinaryUser;
   appendFileSync(join(root, 'etc/passwd'), `${name}:x:${id}:${id}::${home}:/bin/bash\n`);
   appendFileSync(join(root, 'etc/group'), `${name}:x:${id}:\n`);

@@ -2,7 +2,7 @@
 export interface System {
   readonly name: string;
   readonly debian: 12 | 13;
-  readonly node: 20 | 22 | 24;
+  readonly node: 20 | 22 | 24 | 26;
   /** The folder of Node.js, above `bin/node`. */
   readonly nodePrefix: string;
   /** An ordinary user has a range of ids in /etc/subuid and `newuidmap`, or neither. */
@@ -17,6 +17,8 @@ export interface System {
   /** Whether the user also runs nginx, postgres and a client of the API. */
   readonly hasApplications?: true;
 }
+
+export type RootFileSystem = Pick<System, 'debian' | 'user' | 'traits' | 'without'>;
 
 export type Trait =
   | 'bash-as-sh'
@@ -97,7 +99,7 @@ export const systems: readonly System[] = [
     ...usual,
     name: 'no-runtime',
     debian: 13,
-    node: 24,
+    node: 26,
     nodePrefix: '/opt/node',
     user: 'with ids',
     traits: ['rust-coreutils', 'mounts-below-usr', 'umask-077'],
@@ -126,6 +128,14 @@ export const systems: readonly System[] = [
     runtime: 'built-in',
   },
 ];
+
+/** The system on which CI runs `npm test` (bare-main.ts). It has the Node.js of this machine. */
+export const bareSystem: RootFileSystem = {
+  debian: 13,
+  user: 'without ids',
+  traits: [],
+  without: ['crun', 'runc', 'nft', 'ip', 'ss', 'tc', 'bridge'],
+};
 
 /** Together these systems cover each version of Debian and Node.js, each kind of user and each runtime. */
 export const briefNames: readonly string[] = ['applications', 'like-wsl', 'like-ubuntu', 'without-cgroups'];

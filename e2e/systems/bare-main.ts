@@ -1,0 +1,63 @@
+// Runs a command in a copy of the checkout, on a Debian 13 with only Node.js, npm and git, as an ordinary
+// user and without a network. Needs root.
+//   usage: node e2e/dist/systems/bare-main.js COMMAND...
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { root as checkout } from '../src/cluster.js';
+import { cacheFolder } from '../src/foreign-clients.js';
+import { mustRun } from '../src/run.js';
+import { accountOf, installDebian } from './install.js';
+import { bareSystem } from './table.js';
+
+const copyMs = 600_000;
+const { name, id, home } = accountOf(bareSystem);
+
+/** Keeps modification times, so that the copy is not compiled again. */
+async function copyEntries(from: string, to: string, excluded: RegExp): Promise<void> {
+  mkdirSync(to, { recursive: true });
+  const entries = readdirSync(from).filter((entry) => !excluded.test(entry));
+  await mustRun('cp', ['--archive', '--', ...entries, to], { cwd: from, timeoutMs: copyMs });
+}
+
+async function installNodeAndCheckout(root: string): Promise<void> {
+  // node_modules was installed for this exact version of Node.js.
+  await mustRun('install', [process.execPath, join(root, 'usr/local/bin/node')]);
+  const npmCli = (await mustRun('sh', ['-c', 'readlink -f "$(command -v npm)"'])).trim();
+  await copyEntries(join(npmCli, '../..'), join(root, 'usr/local/lib/node_modules/npm'), /^(docs|man)$/);
+  for (const program of ['npm', 'npx']) {
+    symlinkSync(`../lib/node_modules/npm/bin/${program}-cli.js`, join(root, 'usr/local/bin', program));
+  }
+  const copy = join(root, home, 'kubelab');
+  await copyEntries(checkout, copy, /^(node_modules|coverage|\.tap|\.env|\.compose|\.kubelab.*)$/);
+  await copyEntries(join(checkout, 'node_modules'), join(copy, 'node_modules'), /^\.cache$/);
+  await mustRun('chown', ['--recursive', `${id}:${id}`, copy], { timeoutMs: copyMs });
+}
+
+// In the cache, because hard links do not cross file systems.
+mkdirSync(cacheFolder, { recursive: true });
+const directory = mkdtempSync(join(cacheFolder, 'bare-'));
+try {
+  const root = join(directory, 'root');
+  const supplies = join(directory, 'supplies');
+  mkdirSync(supplies);
+  await installDebian(bareSystem, root);
+  await installNodeAndCheckout(root);
+  const enter = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, supplies, String(id), home, ''];
+  const env = [
+    'env',
+    '-i',
+    '--chdir=kubelab',
+    `HOME=${home}`,
+    `USER=${name}`,
+    'PATH=/usr/local/bin:/usr/bin',
+  ];
+  const child = spawn('bash', [...enter, ...env, ...process.argv.slice(2)], { stdio: 'inherit' });
+  // The pid namespace and all its processes exit with this child.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill('SIGKILL'));
+  const [code] = await once(child, 'exit');
+  process.exitCode = code ?? 1;
+} finally {
+  rmSync(directory, { recursive: true, force: true });
+}

@@ -65,6 +65,7 @@ class NodeReader {
   readonly #anchors = new Map<string, YamlNode>();
   readonly #lineEnds: readonly number[];
   #next = 0;
+  #nextScalar = 0;
   #line = 1;
 
   constructor(text: string) {
@@ -75,8 +76,7 @@ class NodeReader {
 
   documents(): YamlNode[] {
     const documents: YamlNode[] = [];
-    for (let event = this.#take(); event !== undefined; event = this.#take())
-      documents.push(...this.#children(event));
+    while (this.#take() !== undefined) documents.push(...this.#children());
     return documents;
   }
 
@@ -86,12 +86,12 @@ class NodeReader {
   }
 
   /** Reads nodes up to the end of the open document, list or map. */
-  #children(document: Event): YamlNode[] {
+  #children(): YamlNode[] {
     const nodes: YamlNode[] = [];
     for (let event = this.#take(); event !== undefined && event.type !== EVENT_POP; event = this.#take()) {
       if (event.type === EVENT_DOCUMENT) throw new Error('a YAML document begins within another');
       const anchor = this.#text.slice(event.anchorStart, event.anchorEnd);
-      const node = event.type === EVENT_ALIAS ? this.#anchors.get(anchor) : this.#node(document, event);
+      const node = event.type === EVENT_ALIAS ? this.#anchors.get(anchor) : this.#node(event);
       if (node === undefined) throw new Error(`the YAML parser has accepted the unknown anchor ${anchor}`);
       if (anchor !== '') this.#anchors.set(anchor, node);
       nodes.push(node);
@@ -99,21 +99,22 @@ class NodeReader {
     return nodes;
   }
 
-  #node(document: Event, event: Extract<Event, { tagStart: number }>): YamlNode {
-    if (event.type === EVENT_SCALAR) return this.#scalar(document, event);
+  #node(event: Extract<Event, { tagStart: number }>): YamlNode {
+    if (event.type === EVENT_SCALAR) return this.#scalar(event);
     const line = this.#advanceTo(event.start);
-    const items = this.#children(document);
+    const items = this.#children();
     return event.type === EVENT_SEQUENCE
       ? { is: 'list', line, items }
       : { is: 'map', line, fields: fieldsOf(items) };
   }
 
-  #scalar(document: Event, event: ScalarEvent): YamlScalar {
+  #scalar(event: ScalarEvent): YamlScalar {
     const { style, valueStart, valueEnd } = event;
     const isBlock = style === SCALAR_STYLE_LITERAL_BLOCK || style === SCALAR_STYLE_FOLDED_BLOCK;
     // The line of a block is that of its `|` or `>`.
     const line = this.#advanceTo(isBlock ? valueStart - 1 : valueStart);
-    const value = this.#parsed.scalarValue(document, event);
+    const value = this.#parsed.scalarValues[this.#nextScalar];
+    this.#nextScalar += 1;
     const spelling = typeof value === 'string' ? '' : getScalarValue(this.#text, event);
     const isWord = /^(y|yes|n|no|on|off)$/i.test(spelling) || /_|^[-+]?0[bBOX]|^[-+]0[ox]/.test(spelling);
     const afterValue = /[ \t]+#(.*)/y;

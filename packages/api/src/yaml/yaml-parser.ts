@@ -8,7 +8,9 @@ import {
   defineScalarTag,
   defineSequenceTag,
   EVENT_ALIAS,
+  EVENT_DOCUMENT,
   EVENT_POP,
+  EVENT_SCALAR,
   type Event,
   floatCoreTag,
   mapTag,
@@ -58,7 +60,7 @@ export function parseDocuments(text: string, duplicates?: string[]): unknown[] {
 }
 
 /**
- * Returns the parser's events for a valid text, and a function for the value of a scalar among them. The keys
+ * Returns the parser's events for a valid text, and the values of its scalars in their order. The keys
  * `y` and `on` do not count as repeated here, although both mean true.
  */
 export function checkedEvents(text: string) {
@@ -70,15 +72,24 @@ export function checkedEvents(text: string) {
     );
     return parsed;
   });
+  return { source, events, scalarValues: scalarValuesOf({ source, events }) };
+}
+
+/** Resolves each scalar as a document of its own, all in one call: a call costs far more than a scalar. */
+function scalarValuesOf({ source, events }: Parsed): unknown[] {
   const schema = new Schema([...scalarTags, seqTag, mapTag, ...unknownTags]);
-  const scalarValue = (document: Event, scalar: Event): unknown => {
-    try {
-      return constructFromEvents([document, scalar, { type: EVENT_POP }], { source, schema })[0];
-    } catch (error) {
-      throw error instanceof YAMLException ? refusal(error) : error;
-    }
-  };
-  return { source, events, scalarValue };
+  const end: Event = { type: EVENT_POP };
+  const documents: Event[] = [];
+  let document: Event | undefined;
+  for (const event of events) {
+    if (event.type === EVENT_DOCUMENT) document = event;
+    if (event.type === EVENT_SCALAR && document !== undefined) documents.push(document, event, end);
+  }
+  try {
+    return constructFromEvents(documents, { source, schema });
+  } catch (error) {
+    throw error instanceof YAMLException ? refusal(error) : error;
+  }
 }
 
 /** Events refer to positions in `source`, which has the lines of the original text. */

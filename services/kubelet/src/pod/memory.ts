@@ -56,6 +56,12 @@ export interface ContainerMemory {
   /** The latest failed pull. The next attempt waits for its back-off, however often the pod is reconciled. */
   pullFailed?: { readonly atMs: number; readonly message: string };
   pull?: RunningPull;
+  /** A lookup of the image that is still running. */
+  inspection?: {
+    readonly image: string;
+    readonly result: Promise<Image | undefined>;
+    readonly waits: number;
+  };
   /** The image volumes that are ready for the next start. */
   pulledVolumes?: readonly string[] | undefined;
   run?: ProbeRun | undefined;

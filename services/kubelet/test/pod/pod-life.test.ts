@@ -369,3 +369,16 @@ t.test('the resources of a pod and of an init container are resized if the node 
     t.has(conditionOf(kubelet.pod(name), 'PodResizePending'), { reason: 'Infeasible' });
   kubelet.stop();
 });
+
+t.test('a pod reports that its image is being unpacked', async (t) => {
+  const kubelet = virtualKubelet();
+  const { runtime, world } = kubelet;
+  const image = await runtime.PullImage('web');
+  runtime.ImageStatus = () => world.timers.sleep(20_000).then(() => image);
+  kubelet.add('web', {});
+  await kubelet.pass(3_000);
+  t.equal(main(kubelet.pod('web'))?.state?.waiting?.reason, 'ContainerCreating');
+  await kubelet.pass(19_000);
+  t.equal(kubelet.pod('web')?.status?.phase, 'Running');
+  t.equal(kubelet.events().filter((line) => line.includes('Unpacking image')).length, 1);
+});

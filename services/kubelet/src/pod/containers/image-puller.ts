@@ -27,6 +27,9 @@ const neverPullRetryMs = 10_000;
  * handled, such as its deletion.
  */
 const pullWaitMs = 2_000;
+/** The status is written after the first wait for an image to be unpacked, and an Event after the third. */
+const unpackWaitMs = 2_000;
+const silentUnpackWaits = 2;
 /** The times after the start of a pull at which events report its progress. */
 const progressAtMs = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_200_000];
 
@@ -58,6 +61,7 @@ export async function ensureImage(
   const reference = checkName(parts, image, own);
   if (reference === undefined) return neverPullRetryMs;
   const presence = await presenceOf(parts, image, own, policy);
+  if (presence === 'unpacking') return 1;
   if (presence === 'damaged') return unmetRetryMs * 5;
   if (presence === 'present' && policy !== 'Always') {
     event('Normal', 'Pulled', `Container image "${image}" already present on machine`);
@@ -138,10 +142,11 @@ async function presenceOf(
   image: string,
   own: ContainerMemory,
   policy: string,
-): Promise<'present' | 'standIn' | 'absent' | 'damaged'> {
-  const { runtime, event, runtimeHandler } = parts;
+): Promise<'present' | 'standIn' | 'absent' | 'damaged' | 'unpacking'> {
+  const { event } = parts;
   try {
-    const found = await runtime.ImageStatus(image, runtimeHandler);
+    const found = await inspect(parts, image, own);
+    if (found === 'unpacking') return found;
     if (found === undefined) return 'absent';
     if (policy !== 'Always' && !(await mayUse(parts, image, found))) return 'absent';
     return found.isStandIn === true ? 'standIn' : 'present';
@@ -155,6 +160,28 @@ async function presenceOf(
     own.waiting = { reason: 'ImageInspectError', message };
     return 'damaged';
   }
+}
+
+/** The first use of a loaded image unpacks it. That runs beside the pod's worker, which reports the wait. */
+async function inspect(
+  parts: ImagePullerParts,
+  image: string,
+  own: ContainerMemory,
+): Promise<Image | undefined | 'unpacking'> {
+  const { world, runtime, runtimeHandler, event } = parts;
+  const { result, waits } =
+    own.inspection?.image === image
+      ? own.inspection
+      : { result: runtime.ImageStatus(image, runtimeHandler), waits: 0 };
+  own.inspection = undefined;
+  const found = await new Promise<Image | undefined | 'unpacking'>((resolve, reject) => {
+    const timer = world.timers.setTimeout(() => resolve('unpacking'), unpackWaitMs);
+    result.then(resolve, reject).finally(() => timer.cancel());
+  });
+  if (found !== 'unpacking') return found;
+  own.inspection = { image, result, waits: waits + 1 };
+  if (waits === silentUnpackWaits) event('Normal', 'Unpacking', `Unpacking image "${image}"`);
+  return found;
 }
 
 /** Without the credentials of an earlier pull, a pod has to prove its access at the registry (KEP-2535). */

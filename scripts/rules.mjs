@@ -68,6 +68,7 @@ const layers = {
     'runtime',
     'stats',
     'probes',
+    'faults',
     'pod',
     'csi',
     'node',

@@ -1,9 +1,22 @@
 import type { Fault, FaultOptions } from '@kubelab/chaos';
 import t from 'tap';
-import { faultOf } from '../src/features/faults/chaos-arguments.js';
+import { faultOf, ignoredFlags } from '../src/features/faults/chaos-arguments.js';
 
 const rows: readonly (readonly [string, FaultOptions, Fault])[] = [
   ['kill leader', {}, { kind: 'kill', target: 'leader' }],
+  ['power-off node-of/shop/role=primary', {}, { kind: 'powerOff', target: 'node-of/shop/role=primary' }],
+  ['kill zone=a', {}, { kind: 'kill', target: 'zone=a', wholeNode: true }],
+  ['isolate pod/db-0', { from: 'api' }, { kind: 'isolate', target: 'pod/db-0', from: 'api' }],
+  [
+    'partition node-3,node-of/app=db,role=primary / *',
+    {},
+    { kind: 'partition', groups: [['node-3', 'node-of/app=db,role=primary'], ['*']], wholeNode: true },
+  ],
+  [
+    'pod-delay * *',
+    { loss: '10%' },
+    { kind: 'podLink', from: { namespace: 'default' }, to: { namespace: 'default' }, lossRate: 0.1 },
+  ],
   ['stop active scheduler', {}, { kind: 'stop', target: 'active scheduler' }],
   ['pause node-1', { duration: '5s' }, { kind: 'pause', target: 'node-1', durationMs: 5_000 }],
   ['kill node-2', { wholeNode: true }, { kind: 'kill', target: 'node-2', wholeNode: true }],
@@ -96,4 +109,15 @@ t.test('a wrong argument gives an error with the expected value, and exit code 2
   ];
   for (const [words, options, message] of wrong)
     t.throws(() => faultOf(words.split(' '), options), { message, exitCode: 2 }, words);
+});
+
+t.test('a flag that does not apply is a warning for released forms, and an error for new ones', async (t) => {
+  t.strictSame(ignoredFlags(['disk', 'node-1'], { full: true, wholeNode: true, duration: '1s' }), [
+    '--whole-node',
+  ]);
+  t.strictSame(ignoredFlags(['link', 'leader', '*'], { block: true, drop: ['AppendEntries'] }), []);
+  t.strictSame(ignoredFlags(['power-off', 'node-1'], { wholeNode: true }), []);
+  t.throws(() => ignoredFlags(['power-off', 'node-1'], { oneWay: true }), /--one-way does not apply/);
+  t.throws(() => ignoredFlags(['isolate', 'pod/db-0'], { wholeNode: true }), /--whole-node does not apply/);
+  t.throws(() => ignoredFlags(['pod-partition', 'a', 'b'], { from: 'api' }), /--from does not apply/);
 });

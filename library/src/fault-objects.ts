@@ -1,4 +1,3 @@
-import type { TrafficFault } from '@kubelab/chaos';
 import { EmbeddedEngine, FaultController, type FaultObject, faultKind } from '@kubelab/chaos-engine/embedded';
 import type { Telemetry } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
@@ -23,7 +22,7 @@ export function startFaultObjects(
   injector: FaultInjector,
 ): FaultObjects {
   let isStopped = false;
-  const engine = new EmbeddedEngine(world, async (fault: TrafficFault) => {
+  const engine = new EmbeddedEngine(world, async (fault) => {
     if (isStopped) throw new WireError('unavailable', 'the cluster is stopping');
     try {
       return await injector.inject(fault);

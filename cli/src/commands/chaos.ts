@@ -1,7 +1,7 @@
 import { type FaultOptions, faultTypes, hyphenated } from '@kubelab/chaos';
 import type { Command } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
-import { faultOf } from '../features/faults/chaos-arguments.js';
+import { faultOf, ignoredFlags } from '../features/faults/chaos-arguments.js';
 import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { withEngineOptions } from '../flags/engine-options.js';
@@ -63,7 +63,7 @@ function addInject(command: Command, host: ActionHost, data: () => string): void
     .description(`${kinds.slice(0, -1).join(', ')} or ${kinds.at(-1)} (docs/chaos.md)`)
     .argument(
       '<what...>',
-      'kind and targets: an instance, a kind, leader, or active scheduler. After api the effect: fail, lose-answer, delay, hold-watch, lag-watch or stale-list',
+      'kind and targets: an instance, a kind, leader, active scheduler, pod/db-0, role=primary, node-of/role=primary or zone=a. After api the effect: fail, lose-answer, delay, hold-watch, lag-watch or stale-list',
     )
     .option('--duration <time>', 'repair it after this time: 500ms, 30s, 5m');
   for (const [flags, help, value] of commands.flatMap(({ options = [] }) => options)) {
@@ -78,7 +78,7 @@ function addInject(command: Command, host: ActionHost, data: () => string): void
       const { engine, kubeconfig, output, reason, ...ofFault } = options;
       const fault = faultOf(what, ofFault);
       const { chaosInject } = host.actions ?? (await import('../actions/faults/chaos.js'));
-      await chaosInject(host, data(), { ...options, fault });
+      await chaosInject(host, data(), { ...options, fault, ignoredFlags: ignoredFlags(what, ofFault) });
     });
 }
 

@@ -1,3 +1,5 @@
+import type { PinnedEnds } from './pod-fault.js';
+
 /*
  * Faults for clients of the API (docs/client-faults.md). They do only what Kubernetes itself may do, so a
  * client that fails under them can fail in any cluster.
@@ -88,6 +90,8 @@ export const apiFaultExemptions: { readonly users: readonly string[]; readonly a
 export interface DesiredFault<F> {
   readonly id: string;
   readonly fault: F;
+  /** For a fault between pods whose ends were resolved at the injection. */
+  readonly ends?: PinnedEnds | undefined;
 }
 
 /** A fault that a component has. */

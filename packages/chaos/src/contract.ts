@@ -1,3 +1,4 @@
+import type { FaultPod } from './effect.js';
 import type { Fault } from './faults.js';
 import type { Stage } from './stage.js';
 
@@ -41,13 +42,20 @@ export interface FaultRecord {
   readonly state: FaultState;
   /** The affected instances, to which `leader` or `apiserver` was resolved at the injection. */
   readonly targets: readonly string[];
+  /** For pod faults and podLink: the pods that matched at the injection. */
+  readonly pods?: readonly FaultPod[];
+  /** The nodes that the fault hits together with their pods. */
+  readonly nodes?: readonly string[];
   /** For faults from an API object: its uid and the number of the injection, as `UID/0`. */
   readonly object?: string;
   readonly injectedAtMs: number;
   readonly healedAtMs?: number;
   /** Why the fault could not be injected, or is not healed yet. */
   readonly error?: string;
-  /** For faults of API clients and between pods: the sum of the hits that components have reported. */
+  /**
+   * For isolated pods, and faults of API clients and between pods: the sum of the hits that components have
+   * reported.
+   */
   readonly hits?: number;
   /** Sentences about requests or pods that the fault cannot affect. */
   readonly warnings?: readonly string[];
@@ -56,7 +64,7 @@ export interface FaultRecord {
 
 /** Wire methods of chaos-0. Heads are JSON. */
 export const chaosMethods = {
-  /** { fault, reason?, origin? } -> { id } */
+  /** { fault, reason?, origin?, ignoredFlags? } -> { id }. Each ignored flag becomes a warning. */
   inject: 'chaos.inject',
   /**
    * { id? } -> HealAnswer. Without an id it heals everything, including faults

@@ -1,3 +1,6 @@
+import type { NodeDisturbance, NodeFacts, Peer } from './node-fault.js';
+import type { PinnedEnds } from './pod-fault.js';
+
 /**
  * The effects of a fault on specific instances. They are stored with the fault, so that a fault of `leader`
  * does not move to the next leader.
@@ -13,13 +16,21 @@ export type Effect =
   | { readonly kind: 'clock'; readonly at: string; readonly skewMs: number }
   | { readonly kind: 'dns'; readonly at: string; readonly fault: DnsDisturbance }
   /** The component gets the whole fault, and selects the requests or packets itself. */
-  | { readonly kind: 'traffic'; readonly at: string }
+  | { readonly kind: 'traffic'; readonly at: string; readonly ends?: PinnedEnds }
+  /** A kubelet drops packets or freezes containers. */
+  | { readonly kind: 'node'; readonly at: string; readonly fault: NodeDisturbance }
+  /** A kube-proxy holds the connections that cross a cut. The fault does not wait for one that is down. */
+  | { readonly kind: 'proxyCut'; readonly at: string; readonly ends: PinnedEnds; readonly oneWay: boolean }
+  /** Executed once: a kubelet kills the containers of the pods with these UIDs. */
+  | { readonly kind: 'crash'; readonly at: string; readonly pods: readonly string[] }
   /** The process stays down or asleep while the fault lasts. `killed`: it gets no time to shut down. */
   | {
       readonly kind: 'down' | 'asleep';
       readonly at: string;
       readonly wholeNode: boolean;
       readonly killed: boolean;
+      /** In a power-off: the kubelet that has to cut the network before the process dies. */
+      readonly silencedBy?: string;
     }
   /** Set once. The fault ends when the component has a valid certificate again. */
   | { readonly kind: 'certificate'; readonly at: string }
@@ -40,7 +51,41 @@ export interface Resolver {
   /** Resolves the field `target`, and refuses an instance that is needed to heal the fault. */
   healable(target: string): readonly string[];
   /** Keeps the links that can have faults. */
-  links(candidates: readonly Link[], field: string): readonly Link[];
+  links(
+    candidates: readonly Link[],
+    field: string,
+    options?: { readonly mayBeEmpty: boolean },
+  ): readonly Link[];
+  /** The results of the fault's lookups. */
+  readonly site?: Site | undefined;
+}
+
+export interface FaultPod {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly node: string;
+}
+
+export type ClusterService = 'api' | 'dns';
+
+/** What chaos-0 has to look up before it derives a fault's effects. */
+export interface Lookups {
+  readonly targets: readonly string[];
+  /** Whether the targets' kubelets are asked for their NodeFacts. */
+  readonly inspects: boolean;
+  readonly services?: readonly ClusterService[] | undefined;
+}
+
+export interface Site {
+  /** The pods that a target selects. Never empty. */
+  pods(target: string): readonly FaultPod[];
+  /** The nodes of `zone=` or `node-of/`. Never empty. */
+  nodes(target: string): readonly string[];
+  /** A text says why the node could not be asked. */
+  facts(node: string): NodeFacts | string;
+  /** The addresses of the Service and its endpoints. Empty if they could not be read. */
+  peers(service: ClusterService): readonly Peer[];
 }
 
 export interface LinkDisturbance {

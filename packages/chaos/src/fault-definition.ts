@@ -22,7 +22,9 @@ const spec = {
   ],
   properties: {
     kind: { type: 'string', enum: [...faultKinds], description: 'The kind of fault.' },
-    target: text('An instance (etcd-raft-1, node-2), a kind (apiserver), leader, or active scheduler.'),
+    target: text(
+      'An instance (etcd-raft-1, node-2), a kind (apiserver), leader, active scheduler, pods (pod/db-0, role=primary), their nodes (node-of/role=primary), or a zone (zone=a).',
+    ),
     duration: time('The fault heals after this time. Examples:'),
     reason: text('A note that is stored with the fault.'),
     ...Object.fromEntries(faultTypes.flatMap(({ properties = {} }) => Object.entries(properties))),
@@ -53,6 +55,8 @@ const status = {
     healedAt: { type: 'string', format: 'date-time' },
     id: { type: 'string' },
     hits: whole(0, 'The requests, or packets and connections, that the last injection has hit.'),
+    pods: { type: 'array', items: text('NAMESPACE/NAME of a pod that the last injection selected.') },
+    nodes: { type: 'array', items: text('A node that the last injection hit together with its pods.') },
     conditions: list(
       {
         type: 'object',

@@ -31,6 +31,9 @@ export interface FaultObjectStatus {
   readonly id?: string;
   /** The hits of the last injection, for faults of API clients and between pods. */
   readonly hits?: number;
+  /** The pods (`NAMESPACE/NAME`) and the whole nodes that the last injection selected. */
+  readonly pods?: readonly string[];
+  readonly nodes?: readonly string[];
   /** `Injected` stays true after the fault has ended, so a client that waits for it misses no short fault. */
   readonly conditions?: readonly {
     readonly type: 'Injected';

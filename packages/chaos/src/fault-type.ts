@@ -1,5 +1,5 @@
 import type { FaultArguments } from './arguments.js';
-import type { Effect, Resolver } from './effect.js';
+import type { Effect, Lookups, Resolver } from './effect.js';
 import type { Fields } from './fields.js';
 import type { FaultForm } from './form.js';
 
@@ -18,6 +18,10 @@ export interface FaultType<F extends { readonly kind: string }> {
   describe(fault: F): string;
   /** Throws FaultError if the cluster cannot have this fault. */
   effects(fault: F, cluster: Resolver): readonly Effect[];
+  /** Undefined if the effects need no `Resolver.site`. */
+  lookups?(fault: F): Lookups | undefined;
+  /** Says where the fault does less than its name suggests. */
+  warnings?(fault: F, cluster: Resolver): readonly string[];
   /** Required of a fault that has no field `target`. */
   readonly scope?: {
     /** The column Target of Fault objects. */

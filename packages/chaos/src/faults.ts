@@ -13,11 +13,15 @@ import { certificate } from './kinds/certificate.js';
 import { clock } from './kinds/clock.js';
 import { disk } from './kinds/disk.js';
 import { dns } from './kinds/dns.js';
+import { isolate } from './kinds/isolate.js';
 import { link } from './kinds/link.js';
 import { partition } from './kinds/partition.js';
 import { podKill } from './kinds/pod-kill.js';
+import { podLink } from './kinds/pod-link.js';
 import { podDelay, podPartition } from './kinds/pod-network.js';
+import { powerOff } from './kinds/power-off.js';
 import { processType } from './kinds/process.js';
+import { placeOf } from './place.js';
 import { formatDuration } from './quantities.js';
 
 /** All types of faults, in the order in which users see them. */
@@ -26,6 +30,8 @@ const listed = [
   processType('stop'),
   processType('pause'),
   processType('restart'),
+  powerOff,
+  isolate,
   partition,
   link,
   disk,
@@ -35,6 +41,7 @@ const listed = [
   podKill,
   podPartition,
   podDelay,
+  podLink,
   api,
 ] as const;
 
@@ -79,6 +86,19 @@ export function describeHits({ hits }: { readonly hits?: number }): string | und
 
 /** Returns the instances, kinds and roles that a cluster must have for this fault. */
 export function neededTargets(fault: Fault): readonly string[] {
+  return namedTargets(fault).filter((target) => placeOf(target) === undefined);
+}
+
+/**
+ * Whether the fault fails if a part of it cannot be carried out. The other forms predate this rule, and
+ * continue with a warning so that existing scripts keep working.
+ */
+export function isStrict(fault: Fault): boolean {
+  const hasPlace = namedTargets(fault).some((target) => placeOf(target) !== undefined);
+  return hasPlace || ['powerOff', 'isolate', 'podLink'].includes(fault.kind);
+}
+
+function namedTargets(fault: Fault): readonly string[] {
   return 'target' in fault ? [fault.target] : (faultTypeOf(fault.kind).scope?.needs(fault) ?? []);
 }
 

@@ -181,7 +181,7 @@ export class Fields {
   }
 }
 
-export function requireTarget(value: unknown, path: string, orElse = ''): string {
+function requireTarget(value: unknown, path: string, orElse = ''): string {
   if (typeof value === 'string' && isTarget(value)) return value;
   throw new FaultError(path, `must be ${targetForms}${orElse}, not ${show(value)}`);
 }

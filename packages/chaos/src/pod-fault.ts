@@ -34,7 +34,28 @@ export interface PodDelayFault extends BetweenPods {
   readonly oneWay?: boolean;
 }
 
-export type PodNetworkFault = PodPartitionFault | PodDelayFault;
+/** A bad link between the pods that `from` and `to` select at the injection. Later pods are not affected. */
+export interface PodLinkFault extends BetweenPods {
+  readonly kind: 'podLink';
+  readonly delayMs?: number;
+  /** A random delay in addition to delayMs, uniform in [0, jitterMs). */
+  readonly jitterMs?: number;
+  /** The probability that a packet is lost, from 0 to 1. */
+  readonly lossRate?: number;
+  /** The limit for each pair of pods and each direction. */
+  readonly bandwidthBytesPerSecond?: number;
+  /** Resets a TCP connection when it sends data. */
+  readonly reset?: boolean;
+  /** Affects only the packets that `from` sends. */
+  readonly oneWay?: boolean;
+}
+
+export type PodNetworkFault = PodPartitionFault | PodDelayFault | PodLinkFault;
+
+/** Replaces a PodSet with the result of a lookup. Ranges apply only to proxied connections. */
+export type PinnedEnd = { readonly uids: readonly string[] } | { readonly ranges: readonly string[] };
+
+export type PinnedEnds = Readonly<Record<'from' | 'to', PinnedEnd>>;
 
 /**
  * Wire methods of each kube-proxy, for members of `kubelab:operators`. All kube-proxies need the same list,

@@ -1,7 +1,7 @@
 import { type ApiFault, apiFaultMethods } from './api-fault.js';
 import { kindOf } from './components.js';
 import type { Effect } from './effect.js';
-import { type PodNetworkFault, podFaultMethods } from './pod-fault.js';
+import { type PinnedEnds, type PodNetworkFault, podFaultMethods } from './pod-fault.js';
 
 /** A fault that selects traffic instead of components. All instances of one kind apply it and count hits. */
 export type TrafficFault = ApiFault | PodNetworkFault;
@@ -15,6 +15,7 @@ interface Carrier {
 export const trafficCarriers: Readonly<Record<TrafficFault['kind'], Carrier>> = {
   api: { component: 'apiserver', methods: apiFaultMethods },
   podPartition: { component: 'kube-proxy', methods: podFaultMethods },
+  podLink: { component: 'kube-proxy', methods: podFaultMethods },
   podDelay: { component: 'kube-proxy', methods: podFaultMethods },
 };
 
@@ -22,7 +23,9 @@ export function isTrafficFault(fault: { readonly kind: string }): fault is Traff
   return fault.kind in trafficCarriers;
 }
 
-export function trafficEffects(fault: TrafficFault, names: readonly string[]): Effect[] {
+export function trafficEffects(fault: TrafficFault, names: readonly string[], ends?: PinnedEnds): Effect[] {
   const { component } = trafficCarriers[fault.kind];
-  return names.filter((name) => kindOf(name) === component).map((at) => ({ kind: 'traffic', at }));
+  return names
+    .filter((name) => kindOf(name) === component)
+    .map((at) => ({ kind: 'traffic', at, ...(ends && { ends }) }));
 }

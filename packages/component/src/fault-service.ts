@@ -4,17 +4,21 @@ import {
   type Fault,
   type FaultActivity,
   FaultError,
+  type PinnedEnd,
   parseFault,
 } from '@kubelab/chaos';
 import { noBytes, WireError, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { requireOperator } from './contract.js';
 
+/** Limit of the pods and addresses in one fault. */
+const listLengthMax = 10_000;
+
 /** Faults that a component applies to its own work. */
 export interface FaultList<F> {
   /** Replaces the list: known ids keep their state. Throws FaultError, and then changes nothing. */
   set(faults: readonly DesiredFault<F>[]): Promise<void> | void;
-  list(): readonly FaultActivity[];
+  list(): Promise<readonly FaultActivity[]> | readonly FaultActivity[];
 }
 
 /** Serves `apiFaultMethods` or `podFaultMethods` of packages/chaos. */
@@ -23,8 +27,22 @@ export function faultService<F extends Fault>(
   accepts: (fault: Fault) => fault is F,
   faults: FaultList<F>,
 ): WireService {
-  const list = () => ({
-    head: { faults: faults.list().map(({ id, hits, warnings }) => ({ id, hits, warnings })) },
+  const parse = (value: unknown, path: string) => {
+    const fault = parseFault(value, path);
+    if (accepts(fault)) return fault;
+    throw new FaultError(`${path}.kind`, `this component has no faults of kind ${fault.kind}`);
+  };
+  return faultListService(methods, parse, faults);
+}
+
+/** `parse` throws FaultError. */
+export function faultListService<F>(
+  methods: { readonly set: string; readonly list: string },
+  parse: (value: unknown, path: string) => F,
+  faults: FaultList<F>,
+): WireService {
+  const list = async () => ({
+    head: { faults: (await faults.list()).map(({ id, hits, warnings }) => ({ id, hits, warnings })) },
     payload: noBytes,
   });
   return {
@@ -33,7 +51,7 @@ export function faultService<F extends Fault>(
       [methods.list]: list,
       [methods.set]: async ({ head }) => {
         try {
-          await faults.set(desiredFaults(head, accepts));
+          await faults.set(desiredFaults(head, parse));
         } catch (error) {
           throw error instanceof FaultError ? new WireError('invalidArgument', error.message) : error;
         }
@@ -43,19 +61,31 @@ export function faultService<F extends Fault>(
   };
 }
 
-function desiredFaults<F extends Fault>(
-  head: unknown,
-  accepts: (fault: Fault) => fault is F,
-): DesiredFault<F>[] {
+function desiredFaults<F>(head: unknown, parse: (value: unknown, path: string) => F): DesiredFault<F>[] {
   const entries = propertiesOf(head).faults;
   if (!Array.isArray(entries) || entries.length > desiredFaultsMax)
     throw new FaultError('faults', `must be a list of at most ${desiredFaultsMax} { id, fault }`);
   return entries.map((entry: unknown, index) => {
-    const { id } = propertiesOf(entry);
+    const { id, ends } = propertiesOf(entry);
     if (typeof id !== 'string' || !/^[\w-]{1,64}$/.test(id))
       throw new FaultError(`faults[${index}].id`, 'must have 1 to 64 letters, digits and hyphens');
-    const fault = parseFault(propertiesOf(entry).fault, `faults[${index}].fault`);
-    if (accepts(fault)) return { id, fault };
-    throw new FaultError(`faults[${index}].fault.kind`, `this component has no faults of kind ${fault.kind}`);
+    const fault = parse(propertiesOf(entry).fault, `faults[${index}].fault`);
+    if (ends === undefined) return { id, fault };
+    const { from, to } = propertiesOf(ends);
+    return { id, fault, ends: { from: pinnedEnd(from), to: pinnedEnd(to) } };
   });
+}
+
+function pinnedEnd(value: unknown): PinnedEnd {
+  const { uids, ranges } = propertiesOf(value);
+  return uids === undefined ? { ranges: textsOf(ranges, 'ends') } : { uids: textsOf(uids, 'ends') };
+}
+
+export function listOf(value: unknown, path: string): unknown[] {
+  if (Array.isArray(value) && value.length <= listLengthMax) return value;
+  throw new FaultError(path, `must be a list of at most ${listLengthMax} entries`);
+}
+
+export function textsOf(value: unknown, path: string): string[] {
+  return listOf(value, path).map(String);
 }

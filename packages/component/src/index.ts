@@ -8,6 +8,7 @@ export { FlagError, type FlagSpec, type Flags, helpText, parseFlags } from './fl
 export { keepHealthFiles } from './health-files.adapter.js';
 export { type JournalHead, journalMethod, journalStream } from './journal-service.js';
 export { recordCrash, withLifeSteps } from './life-steps.js';
+export * from './node-fault-service.js';
 export { PackedBytes } from './packed-bytes.js';
 export { type ComponentDefinition, commonFlags, runComponent } from './run.adapter.js';
 export { expiredFile, holdPortOffset } from './self-control.adapter.js';

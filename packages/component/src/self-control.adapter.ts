@@ -41,7 +41,7 @@ export interface SelfControlOptions {
  *   `holdPortOffset` for `debug.process` { action: 'start' }, then exits to be restarted. With
  *   wholeNode, a kubelet's pods end too.
  * - pause: a helper process (sleep-main.ts) stops it with SIGSTOP, and waits at the same
- *   address for { action: 'resume' }.
+ *   address for { action: 'resume' }. With wholeNode, a kubelet's pods are frozen too.
  * - expire: ends the component's work, and runs it in a second process with the expired certificate beside
  *   its own (`NAME.expired.crt`). Nobody can connect to the second process, so this process waits at the same
  *   address for { action: 'renew' }. Then both end, to be restarted.
@@ -86,11 +86,29 @@ async function carryOut(options: SelfControlOptions, action: SelfAction, wholeNo
       return;
     case 'pause':
       requireInit(options.name, 'SIGSTOP');
-      await startHelper(options);
+      await (wholeNode ? pauseWithMachine(options) : startHelper(options));
       return;
     default:
       action satisfies never;
   }
+}
+
+async function pauseWithMachine(options: SelfControlOptions): Promise<void> {
+  const component = options.running();
+  const resume = () =>
+    component
+      ?.pauseMachine?.(false)
+      .catch((error: unknown) =>
+        options.context.telemetry.log.error({ error }, 'the pods could not be resumed'),
+      );
+  try {
+    await component?.pauseMachine?.(true);
+    await startHelper(options);
+  } catch (error) {
+    await resume();
+    throw error;
+  }
+  process.once('SIGCONT', () => void resume());
 }
 
 /** The kernel does not deliver these signals to process 1 of a container, even if it sends them itself. */

@@ -10,6 +10,7 @@ const origins: readonly FaultOrigin[] = ['command', 'page', 'object', 'scenario'
  * disconnected and has to start again.
  */
 const heldMax = 10_000;
+const flagsMax = 64;
 
 /** Serves chaosMethods (packages/chaos), only to members of kubelab:operators. */
 export function chaosService(engine: ChaosEngine): WireService {
@@ -18,10 +19,11 @@ export function chaosService(engine: ChaosEngine): WireService {
     authorize: requireOperator,
     unary: {
       [chaosMethods.inject]: async ({ head }) => {
-        const { fault, reason, origin } = isRecord(head) ? head : {};
+        const { fault, reason, origin, ignoredFlags } = isRecord(head) ? head : {};
         const record = await engine.inject(fault, {
           origin: origins.find((known) => known === origin) ?? 'command',
           ...(typeof reason === 'string' ? { reason } : {}),
+          ignoredFlags: Array.isArray(ignoredFlags) ? ignoredFlags.slice(0, flagsMax).map(String) : [],
         });
         return answer({ id: record.id });
       },

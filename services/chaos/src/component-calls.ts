@@ -92,3 +92,9 @@ export class ComponentCalls {
 function isFaults(head: unknown): head is ComponentFaults {
   return isRecord(head) && isRecord(head.links) && typeof head.skewMs === 'number';
 }
+
+/** A handler for `catch` that treats a failed call as a missing answer. */
+export function ignoreWireError(error: unknown): undefined {
+  if (!(error instanceof WireError)) throw error;
+  return undefined;
+}

@@ -8,11 +8,13 @@ export interface Desired {
   readonly process: 'running' | 'down' | 'asleep';
   readonly wholeNode: boolean;
   readonly killed: boolean;
+  /** See Effect. */
+  readonly silencedBy?: string;
   readonly links: ReadonlyMap<string, readonly WireFault[]>;
   readonly disk: DiskFault | undefined;
   readonly skewMs: number;
   readonly dns: readonly DnsFault[];
-  /** Whether the component has faults of API clients or between pods (traffic.ts). */
+  /** Whether the component has a list of faults for requests, packets or pods (traffic.ts). */
   readonly traffic: boolean;
 }
 
@@ -27,6 +29,7 @@ export function desiredOf(name: string, effects: readonly Effect[]): Desired {
   let traffic = false;
   const dns: DnsFault[] = [];
   const held = { process: 'running' as Desired['process'], wholeNode: false, killed: false };
+  let silencedBy: string | undefined;
   for (const effect of effects) {
     if (effect.at !== name) continue;
     switch (effect.kind) {
@@ -43,6 +46,8 @@ export function desiredOf(name: string, effects: readonly Effect[]): Desired {
         dns.push(effect.fault);
         break;
       case 'traffic':
+      case 'node':
+      case 'proxyCut':
         traffic = true;
         break;
       case 'down':
@@ -50,17 +55,19 @@ export function desiredOf(name: string, effects: readonly Effect[]): Desired {
         if (held.process !== 'down') held.process = effect.kind;
         held.wholeNode ||= effect.wholeNode;
         held.killed ||= effect.killed;
+        silencedBy ??= effect.silencedBy;
         break;
       case 'kill':
       case 'restart':
       case 'certificate':
+      case 'crash':
       case 'pods':
         break; // These are executed once, at the injection.
       default:
         effect satisfies never;
     }
   }
-  return { ...held, links, disk, skewMs, dns, traffic };
+  return { ...held, ...(silencedBy && { silencedBy }), links, disk, skewMs, dns, traffic };
 }
 
 function worse(fault: DiskFault | undefined, other: DiskFault): DiskFault {

@@ -8,7 +8,9 @@ import {
   isTrafficFault,
   kindOf,
   type Link,
+  type Resolver,
   roleOf,
+  type Site,
   type TrafficFault,
   trafficCarriers,
 } from '@kubelab/chaos';
@@ -25,6 +27,7 @@ export interface Surroundings {
    */
   readonly leader?: string | undefined;
   readonly active: ReadonlyMap<string, string>;
+  readonly site?: Site | undefined;
 }
 
 /**
@@ -32,12 +35,7 @@ export interface Surroundings {
  * `unavailable` if there is no leader at the moment. Pure.
  */
 export function effectsOf(fault: Fault, surroundings: Surroundings): readonly Effect[] {
-  const effects = faultTypeOf(fault.kind).effects(fault, {
-    names: surroundings.names,
-    instances: (target, field) => targets(target, field, surroundings),
-    healable: (target) => targetsExceptEngine(target, surroundings),
-    links: requireLinks,
-  });
+  const effects = faultTypeOf(fault.kind).effects(fault, resolverOf(surroundings));
   if (!isTrafficFault(fault)) return effects;
   requireSelectors(fault);
   if (effects.length > 0) return effects;
@@ -45,6 +43,21 @@ export function effectsOf(fault: Fault, surroundings: Surroundings): readonly Ef
     'fault.kind',
     `${fault.kind} needs a ${trafficCarriers[fault.kind].component}, and this cluster has none`,
   );
+}
+
+/** Says where a fault does less than its name suggests. Call it after effectsOf(). Pure. */
+export function warningsOf(fault: Fault, surroundings: Surroundings): readonly string[] {
+  return faultTypeOf(fault.kind).warnings?.(fault, resolverOf(surroundings)) ?? [];
+}
+
+function resolverOf(surroundings: Surroundings): Resolver {
+  return {
+    names: surroundings.names,
+    site: surroundings.site,
+    instances: (target, field) => targets(target, field, surroundings),
+    healable: (target) => targetsExceptEngine(target, surroundings),
+    links: requireLinks,
+  };
 }
 
 /** Rejects an invalid selector early: a component would refuse its whole list of faults because of it. */
@@ -60,10 +73,10 @@ function requireSelectors(fault: TrafficFault): void {
   }
 }
 
-function requireLinks(pairs: readonly Link[], field: string): readonly Link[] {
+function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = false } = {}): readonly Link[] {
   const linked = pairs.filter(({ from, to }) => areLinked(from, to));
   const [first] = pairs;
-  if (linked.length === 0)
+  if (linked.length === 0 && !mayBeEmpty)
     throw new FaultError(
       `fault.${field}`,
       first === undefined ? 'there is no link between these' : whyNotLinked(first.from, first.to),

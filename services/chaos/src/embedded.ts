@@ -7,7 +7,6 @@ import {
   isTrafficFault,
   parseFault,
   type TrafficFault,
-  trafficCarriers,
 } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import type { Timer, World } from '@kubelab/world';
@@ -31,7 +30,9 @@ export interface AppliedFault {
  * Resolves when the fault is in effect. Rejects with WireError if it is impossible, or if there are too many
  * faults.
  */
-export type ApplyFault = (fault: TrafficFault) => Promise<AppliedFault>;
+export type ApplyFault = (
+  fault: Exclude<TrafficFault, { readonly kind: 'podLink' }>,
+) => Promise<AppliedFault>;
 
 /** The engine for components in this process. They never restart, so it saves and repeats nothing. */
 export class EmbeddedEngine implements FaultEngine {
@@ -58,10 +59,10 @@ export class EmbeddedEngine implements FaultEngine {
 
   async inject(value: unknown, options: InjectOptions): Promise<FaultRecord> {
     const fault = parseFault(value);
-    if (!isTrafficFault(fault))
+    if (!isTrafficFault(fault) || fault.kind === 'podLink')
       throw new WireError(
         'unimplemented',
-        `${fault.kind} needs a cluster of 'kubelab up'; a test cluster has the kinds ${Object.keys(trafficCarriers).join(', ')}`,
+        `${fault.kind} needs a cluster of 'kubelab up'; a test cluster has the kinds api, podPartition, podDelay`,
       );
     const { clock, timers } = this.#world;
     const { durationMs, ...withoutDuration } = fault;

@@ -1,26 +1,23 @@
 import {
   describeFault,
   type Effect,
-  electedKinds,
-  type Fault,
   type FaultActivity,
-  FaultError,
   type FaultOrigin,
   type FaultRecord,
   type HealAnswer,
-  kindOf,
+  isStrict,
+  nodeFaultMethods,
   type PodSelection,
-  parseFault,
 } from '@kubelab/chaos';
 import type { Logger } from '@kubelab/telemetry';
 import { onChange, WireError } from '@kubelab/wire';
 import type { Timer, World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import type { ComponentCalls } from './component-calls.js';
-import { effectsOf, type Surroundings } from './effects.js';
+import { ignoreWireError } from './component-calls.js';
 import { isLasting, Keeper } from './keeper.js';
 import type { ProcessControl } from './process-control.js';
 import { reshaped } from './reshape.js';
+import { instancesOf, type ResolveParts, readFault, resolveFault } from './resolve.js';
 import type { Entry, StateFile } from './state-file.js';
 import { sweep } from './sweep.js';
 import { withActivity } from './traffic.js';
@@ -33,13 +30,13 @@ const endedMax = 200;
 const activeMax = 100;
 /** heal() reports components that are not healed within this time. The engine continues to heal them. */
 const healTimeoutMs = 20_000;
+const crashDeadlineMs = 20_000;
 
-export interface EngineParts {
+export interface EngineParts extends ResolveParts {
   readonly world: World;
   readonly log: Logger;
   /** The engine's own instance name. */
   readonly name: string;
-  readonly calls: ComponentCalls;
   readonly processes: ProcessControl;
   readonly file: StateFile;
   /** Deletes pods and returns their names. */
@@ -51,6 +48,8 @@ export interface InjectOptions {
   readonly reason?: string | undefined;
   /** The value of FaultRecord.object. */
   readonly object?: string;
+  /** Flags of the command that do not apply to the fault. */
+  readonly ignoredFlags?: readonly string[];
 }
 
 /**
@@ -131,11 +130,13 @@ export class ChaosEngine {
    * Resolves when the fault is active. Rejects with WireError if it cannot be injected; it is then undone.
    */
   async inject(value: unknown, options: InjectOptions): Promise<FaultRecord> {
-    const { origin, reason, object } = options;
+    const { origin, reason, object, ignoredFlags = [] } = options;
     const fault = readFault(value);
     if ([...this.#entries.values()].filter(isActive).length >= activeMax)
       throw new WireError('resourceExhausted', `${activeMax} faults are active: heal some`);
-    const effects = await this.#effects(fault);
+    const { effects, selected, ...resolved } = await resolveFault(this.#parts, fault);
+    const ignored = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
+    const warnings = [...ignored, ...resolved.warnings];
     await this.#beforeFault();
     const record: FaultRecord = {
       id: `f${this.#next}`,
@@ -145,11 +146,12 @@ export class ChaosEngine {
       ...(reason === undefined ? {} : { reason }),
       ...(object === undefined ? {} : { object }),
       state: 'injecting',
-      targets: [...new Set(effects.map(({ at }) => at))],
+      ...selected,
+      ...(warnings.length === 0 ? {} : { warnings }),
       injectedAtMs: this.#parts.world.clock.nowMs(),
     };
     this.#next += 1;
-    this.#entries.set(record.id, { record, effects, ending: false });
+    this.#entries.set(record.id, { record, effects, warnings, ending: false });
     this.#forgetOldest();
     await this.#save();
     this.#announce(record);
@@ -171,11 +173,13 @@ export class ChaosEngine {
     for (const { record } of chosen) await this.#end(record.id);
     const { world } = this.#parts;
     const untilMs = world.clock.monotonicMs() + healTimeoutMs;
+    const resetList = (name: string) => this.#keeper.setList(name);
     const mended = new Set<string>();
     for (;;) {
       await this.#look();
       const left = chosen.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
-      const swept = id === undefined && left.length === 0 ? await sweep(this.#parts, mended) : [];
+      const swept =
+        id === undefined && left.length === 0 ? await sweep({ ...this.#parts, resetList }, mended) : [];
       if ((left.length === 0 && swept.length === 0) || world.clock.monotonicMs() > untilMs)
         return {
           healed: [
@@ -196,44 +200,13 @@ export class ChaosEngine {
 
   /* ------------------------------------------------------------ injecting */
 
-  async #effects(fault: Fault): Promise<readonly Effect[]> {
-    const { calls } = this.#parts;
-    const asked = JSON.stringify(fault);
-    const active = new Map<string, string>();
-    const leader = asked.includes('"leader"')
-      ? await this.#instanceWithRole('etcd-raft', 'leader')
-      : undefined;
-    for (const kind of electedKinds.filter((name) => asked.includes(`"active ${name}"`))) {
-      const name = await this.#instanceWithRole(kind, 'active');
-      if (name !== undefined) active.set(kind, name);
-    }
-    const surroundings: Surroundings = { names: calls.names, leader, active };
-    return refusedAsWireError(() => effectsOf(fault, surroundings));
-  }
-
-  /**
-   * Returns the instance that reports this role. If several do (a former leader may not have noticed the
-   * change yet), returns the first.
-   */
-  async #instanceWithRole(kind: string, role: string): Promise<string | undefined> {
-    const { calls } = this.#parts;
-    const names = calls.names.filter((name) => kindOf(name) === kind);
-    const states = await Promise.all(names.map((name) => calls.state(name).catch(ignoreWireError)));
-    return names.find((_, index) => states[index]?.role === role);
-  }
-
   async #carryOut(id: string): Promise<void> {
     const entry = this.#entries.get(id);
     if (entry === undefined) return;
     try {
       const targets = await this.#runOneTimeEffects(entry);
-      const names = [...new Set(entry.effects.filter(isLasting).map(({ at }) => at))];
-      const problems = (await Promise.all(names.map((name) => this.#keeper.keep(name)))).filter(
-        (problem) => problem !== undefined,
-      );
-      if (names.length > 0 && problems.length === names.length)
-        throw new WireError('unavailable', problems.join('; '));
-      const isOver = entry.effects.every(({ kind }) => kind === 'pods');
+      const problems = await this.#applyLastingEffects(entry);
+      const isOver = entry.effects.every(({ kind }) => kind === 'pods' || kind === 'crash');
       await this.#change(id, {
         state: isOver ? 'healed' : 'active',
         ...(targets === undefined ? {} : { targets }),
@@ -250,8 +223,31 @@ export class ChaosEngine {
     }
   }
 
+  /** Returns the problems of a partial injection. Rejects if the fault has failed. */
+  async #applyLastingEffects({ record, effects }: Entry): Promise<string[]> {
+    const keep = (names: readonly string[]) => Promise.all(names.map((name) => this.#keeper.keep(name)));
+    const names = instancesOf(effects.filter(isLasting).filter(isEssential));
+    // The kube-proxies come first, so that they acknowledge nothing for a pod that is already cut off.
+    await keep(
+      instancesOf(effects.filter((effect) => !isEssential(effect))).filter((name) => !names.includes(name)),
+    );
+    const results = await keep(names);
+    const problems = results.filter((problem) => problem !== undefined);
+    const isRequired = (name: string | undefined) =>
+      isStrict(record.fault) &&
+      effects.some(({ kind, at }) => at === name && kind !== 'link' && kind !== 'proxyCut');
+    const hasFailed = results.some((problem, index) => problem !== undefined && isRequired(names[index]));
+    if (hasFailed || (names.length > 0 && problems.length === names.length))
+      throw new WireError('unavailable', problems.join('; '));
+    return problems;
+  }
+
   async #runOneTimeEffects({ effects }: Entry): Promise<readonly string[] | undefined> {
-    const { processes, killPods } = this.#parts;
+    const { calls, processes, killPods } = this.#parts;
+    const crashes = effects.filter((effect) => effect.kind === 'crash');
+    await Promise.all(
+      crashes.map(({ at, pods }) => calls.call(at, nodeFaultMethods.crash, { pods }, crashDeadlineMs)),
+    );
     let pods: readonly string[] | undefined;
     for (const effect of effects) {
       if (effect.kind === 'kill') await processes.kill(effect.at);
@@ -364,9 +360,10 @@ export class ChaosEngine {
    * fault's effects have been undone.
    */
   async #judge(entry: Entry, problems: ReadonlyMap<string, string>): Promise<void> {
-    const { record, effects, ending } = entry;
+    const { record, ending } = entry;
+    const effects = entry.effects.filter(isEssential);
     if (record.state === 'injecting' && !ending) return;
-    const own = [...new Set(effects.map(({ at }) => at))].flatMap((name) => problems.get(name) ?? []);
+    const own = instancesOf(effects).flatMap((name) => problems.get(name) ?? []);
     const error = own.length === 0 ? undefined : own.join('; ');
     const waits = effects.filter((effect) => !isLasting(effect) || ending);
     const lasts = !ending && effects.some(isLasting);
@@ -386,7 +383,7 @@ export class ChaosEngine {
    * Returns whether the component responds and, if it was killed or restarted,
    * whether it has started since then.
    */
-  async #isBack(effect: Effect, { record: { injectedAtMs }, ending }: Entry): Promise<boolean> {
+  async #isBack(effect: Effect, { record: { id, injectedAtMs }, ending }: Entry): Promise<boolean> {
     if (effect.kind === 'pods') return true;
     const { calls, world, processes } = this.#parts;
     // A traffic fault applies to all instances, so its end must not wait for an instance that another fault
@@ -397,6 +394,8 @@ export class ChaosEngine {
     const state = await calls.state(effect.at).catch(ignoreWireError);
     if (state === undefined) return false;
     const once = effect.kind === 'kill' || effect.kind === 'restart';
+    // A kubelet keeps its faults over a restart, so it must have reported that this one is gone.
+    if (effect.kind === 'node') return this.#entries.get(id)?.activities?.[effect.at] === undefined;
     return !once || (state.ready && world.clock.nowMs() - state.uptimeMs >= injectedAtMs);
   }
 
@@ -448,20 +447,6 @@ function isUnfinished({ record }: Entry): boolean {
   return record.state === 'injecting' || record.state === 'active';
 }
 
-function readFault(value: unknown): Fault {
-  return refusedAsWireError(() => parseFault(value));
-}
-
-function refusedAsWireError<T>(work: () => T): T {
-  try {
-    return work();
-  } catch (error) {
-    if (error instanceof FaultError) throw new WireError('invalidArgument', error.message, { cause: error });
-    throw error;
-  }
-}
-
-function ignoreWireError(error: unknown): undefined {
-  if (!(error instanceof WireError)) throw error;
-  return undefined;
+function isEssential({ kind }: Effect): boolean {
+  return kind !== 'proxyCut';
 }

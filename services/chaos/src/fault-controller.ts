@@ -17,8 +17,10 @@ import {
   faultFinalizer,
   faultGroup,
   faultVersion,
+  isStrict,
   isTrafficFault,
   parseFaultSpec,
+  podKey,
   targetText,
 } from '@kubelab/chaos';
 import {
@@ -187,6 +189,15 @@ export class FaultController {
       records: this.#recordsOf(object),
       nowMs: world.clock.nowMs(),
     });
+    // A refused fault must not strike later, when a pod happens to match.
+    const { phase: lastPhase, injections } = object.status ?? {};
+    if (
+      lastPhase === 'Failed' &&
+      injections === undefined &&
+      isStrict(intent.fault) &&
+      intent.schedule.everyMs === undefined
+    )
+      return undefined;
     const { inject } = planObject(situation());
     let refusal: WireError | undefined;
     if (inject !== undefined) {
@@ -206,7 +217,8 @@ export class FaultController {
         phase: isTemporary ? 'Pending' : 'Failed',
         message: refusal.message,
       });
-      return isTemporary ? { requeueAfterMs: retryMs } : undefined;
+      const requeueAfterMs = isTemporary ? retryMs : intent.schedule.everyMs;
+      return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
     }
     const { record, phase, message } = status;
     const target = targetText(intent.fault);
@@ -221,11 +233,13 @@ export class FaultController {
   }
 
   #statusOf(record: FaultRecord): FaultObjectStatus {
-    const { id, object = '', injectedAtMs, healedAtMs, targets, fault, hits } = record;
+    const { id, object = '', injectedAtMs, healedAtMs, targets, fault, hits, pods, nodes } = record;
     return {
       id,
       ...(targets.length === 1 && !isTrafficFault(fault) ? { target: targets.join() } : {}),
       ...(hits === undefined ? {} : { hits }),
+      ...(pods && { pods: pods.map(podKey) }),
+      ...(nodes && { nodes }),
       injections: Number(object.slice(object.lastIndexOf('/') + 1)) + 1,
       injectedAt: timestamp(injectedAtMs),
       ...(healedAtMs === undefined ? {} : { healedAt: timestamp(healedAtMs) }),

@@ -1,4 +1,4 @@
-import { describeHits, type FaultRecord, isTrafficFault } from '@kubelab/chaos';
+import { describeHits, type FaultRecord, isTrafficFault, podKey } from '@kubelab/chaos';
 import type { Tracer } from '@kubelab/telemetry';
 
 /** Returns a listener of the engine that records faults for the stories of incidents. */
@@ -8,18 +8,23 @@ export function faultSteps(tracer: Tracer): (record: FaultRecord) => void {
    * injection must be recorded only once.
    */
   const begun = new Map<string, number>();
-  return ({ id, fault, text, state, targets, error, report, hits }) => {
+  return ({ id, fault, text, state, targets, error, report, hits, pods, nodes }) => {
     const subject = `fault/${id}`;
     const causes = [{ kind: 'fault.injected', subject } as const];
     if (state === 'injecting' && !begun.has(id)) {
       begun.set(id, tracer.nowMs());
-      const sendsSignals = ['kill', 'stop', 'pause', 'restart', 'certificate'].includes(fault.kind);
+      const sendsSignals = ['powerOff', 'kill', 'stop', 'pause', 'restart', 'certificate'].includes(
+        fault.kind,
+      );
       tracer.step({
         kind: 'fault.injected',
         subject,
         text: `injects fault ${id}: ${text}`,
         // A traffic fault has no targets: the components that apply it are not affected themselves.
-        targets: isTrafficFault(fault) ? [] : targets,
+        targets: isTrafficFault(fault) || pods !== undefined ? [] : targets,
+        title: `fault ${id}: ${text}`,
+        ...(pods && { pods: pods.map(podKey) }),
+        ...(nodes && { includesPods: true }),
         sendsSignals,
       });
     }

@@ -59,6 +59,11 @@ export class Keeper {
     return now;
   }
 
+  /** Replaces the component's list of faults (traffic.ts). Rejects with WireError. */
+  setList(name: string, faults = trafficAt(name, this.#parts.active())): Promise<void> {
+    return keepTraffic(this.#parts.calls, name, faults, (activities) => this.#parts.count(name, activities));
+  }
+
   #effects(): readonly Effect[] {
     return this.#parts.active().flatMap(({ effects }) => effects);
   }
@@ -72,13 +77,11 @@ export class Keeper {
     try {
       const desired = desiredOf(name, this.#effects());
       const traffic = trafficAt(name, this.#parts.active());
+      const setTraffic = () => this.setList(name, traffic);
       await this.#own(name, desired);
-      if (!(await this.#keepProcess(name, desired))) return undefined;
+      if (!(await this.#keepProcess(name, desired, setTraffic))) return undefined;
       await this.#keepFaults(name, desired);
-      if (this.#owned.get(name)?.traffic === true)
-        await keepTraffic(this.#parts.calls, name, traffic, (activities) =>
-          this.#parts.count(name, activities),
-        );
+      if (this.#owned.get(name)?.traffic === true) await setTraffic();
       await this.#disown(name, desired);
       return undefined;
     } catch (error) {
@@ -100,7 +103,7 @@ export class Keeper {
       links: [...links, ...more],
       world: world || worldToo,
       traffic: traffic || desired.traffic,
-      process: held ? { wholeNode: desired.wholeNode } : process,
+      process: process ?? (held ? { wholeNode: desired.wholeNode } : null),
     });
     try {
       await this.#parts.save();
@@ -116,7 +119,7 @@ export class Keeper {
    * Puts the process into the desired state. Returns whether it runs, which is
    * required for setting other faults.
    */
-  async #keepProcess(name: string, desired: Desired): Promise<boolean> {
+  async #keepProcess(name: string, desired: Desired, setTraffic: () => Promise<void>): Promise<boolean> {
     const { processes, log } = this.#parts;
     const held = this.#owned.get(name)?.process ?? null;
     if (held === null) return true;
@@ -125,14 +128,28 @@ export class Keeper {
       if (state !== 'running') await processes.running({ name, wholeNode: held.wholeNode });
       return true;
     }
-    if (state !== desired.process) {
+    // A pause has to be repeated when it grows to the whole node, or shrinks to the kubelet.
+    const hasOtherScope = state === 'asleep' && held.wholeNode !== desired.wholeNode;
+    if (state !== desired.process || hasOtherScope) {
       log.info({ name, state, wanted: desired.process }, 'a component is stopped or paused');
-      const { wholeNode, killed } = desired;
+      const { wholeNode, killed, silencedBy } = desired;
       if (state === 'asleep') await processes.running({ name, wholeNode });
-      if (desired.process === 'down') await processes.down({ name, wholeNode, killed });
-      else await processes.asleep({ name, wholeNode });
+      if (silencedBy === name) await setTraffic();
+      else if (silencedBy !== undefined) await this.#requireKept(silencedBy);
+      const scope = { name, wholeNode, ...(silencedBy === name ? { sparesProxy: true } : {}) };
+      if (desired.process === 'down') await processes.down({ ...scope, killed });
+      else await processes.asleep(scope);
+      if (hasOtherScope) {
+        this.#owned.set(name, { ...(this.#owned.get(name) ?? nothing), process: { wholeNode } });
+        await this.#parts.save();
+      }
     }
     return false;
+  }
+
+  async #requireKept(name: string): Promise<void> {
+    const problem = await this.keep(name);
+    if (problem !== undefined) throw new WireError('unavailable', `waits for ${problem}`);
   }
 
   async #keepFaults(name: string, desired: Desired): Promise<void> {
@@ -174,5 +191,5 @@ export class Keeper {
 
 /** Whether the effect lasts as long as its fault is active. */
 export function isLasting(effect: Effect): boolean {
-  return !['kill', 'restart', 'certificate', 'pods'].includes(effect.kind);
+  return !['kill', 'restart', 'certificate', 'pods', 'crash'].includes(effect.kind);
 }

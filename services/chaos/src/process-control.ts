@@ -7,6 +7,8 @@ export type ProcessState = 'running' | 'down' | 'asleep' | 'unknown';
 export interface ProcessRequest {
   readonly name: string;
   readonly wholeNode: boolean;
+  /** With wholeNode: affects only the kubelet and its pods. */
+  readonly sparesProxy?: boolean;
 }
 
 /**
@@ -49,8 +51,8 @@ export function supervisorControl(
     });
     return asking;
   };
-  const control = async (action: string, { name, wholeNode }: ProcessRequest) => {
-    await ask('supervisor.control', { name, action, wholeNode });
+  const control = async (action: string, request: ProcessRequest) => {
+    await ask('supervisor.control', { action, ...request });
   };
   /** Concurrent calls for one component share a restart. */
   const renewals = new Map<string, Promise<void>>();

@@ -9,7 +9,8 @@ import type { Entry } from './state-file.js';
 export function reshaped(entry: Entry, names: readonly string[]): Entry | undefined {
   const { record, effects, ending } = entry;
   if (isTrafficFault(record.fault) && !ending) {
-    const current = trafficEffects(record.fault, names);
+    const ends = effects.find((effect) => effect.kind === 'traffic')?.ends;
+    const current = trafficEffects(record.fault, names, ends);
     const targets = current.map(({ at }) => at);
     if (targets.join() === record.targets.join()) return undefined;
     return { ...entry, effects: current, record: { ...record, targets } };
@@ -17,5 +18,7 @@ export function reshaped(entry: Entry, names: readonly string[]): Entry | undefi
   const remains = (effect: Effect) =>
     effect.kind === 'pods' ||
     (names.includes(effect.at) && (effect.kind !== 'link' || names.includes(effect.to)));
-  return effects.every(remains) ? undefined : { ...entry, effects: effects.filter(remains) };
+  if (effects.every(remains)) return undefined;
+  const left = effects.filter(remains);
+  return { ...entry, effects: left.every(({ kind }) => kind === 'proxyCut') ? [] : left };
 }

@@ -77,7 +77,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     kill: (name) => requestAction(name, 'kill'),
     restart: (name) => requestAction(name, 'restart'),
     down: ({ name, wholeNode }) => requestAction(name, 'stop', wholeNode),
-    asleep: ({ name }) => requestAction(name, 'pause'),
+    asleep: ({ name, wholeNode }) => requestAction(name, 'pause', wholeNode),
     running: async ({ name }) => {
       const now = await state(name);
       if (now === 'down') await askHeld(name, 'debug.process', { action: 'start' });

@@ -14,6 +14,7 @@ import { FaultController } from './fault-controller.js';
 import { faultSteps } from './fault-steps.js';
 import { killPods } from './kill-pods.js';
 import { startLive } from './live.js';
+import { lookUp } from './look-up.js';
 import { supervisorControl } from './process-control.js';
 import { certify } from './scenario/certificates.js';
 import type { ScenarioParts } from './scenario/parts.js';
@@ -65,6 +66,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     calls,
     processes,
     file,
+    lookUp: (lookups) => lookUp(client, calls, lookups),
     killPods: (fault) => killPods(world, client, fault),
   });
   engine.follow(faultSteps(telemetry.tracer));

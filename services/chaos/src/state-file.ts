@@ -8,6 +8,8 @@ export interface Entry {
   readonly record: FaultRecord;
   readonly effects: readonly Effect[];
   readonly ending: boolean;
+  /** The warnings from the injection. The record also has those that components report. */
+  readonly warnings?: readonly string[];
   /** For faults of traffic: the last report of each component, whose hits the record includes. */
   readonly activities?: Readonly<Record<string, FaultActivity>>;
 }
@@ -18,7 +20,7 @@ export interface Owned {
   readonly links: readonly string[];
   /** Whether the disk, the clock or DNS has a fault. */
   readonly world: boolean;
-  /** Whether the component has faults of API clients or between pods. */
+  /** Whether the component has a list of faults for requests, packets or pods. */
   readonly traffic?: boolean;
   /** Set if the process was stopped or paused. */
   readonly process: { readonly wholeNode: boolean } | null;

@@ -1,3 +1,4 @@
+import { kindOf } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
 import type { ProcessControl } from './process-control.js';
@@ -5,6 +6,8 @@ import type { ProcessControl } from './process-control.js';
 interface SweepParts {
   readonly calls: ComponentCalls;
   readonly processes: ProcessControl;
+  /** Removes faults that a kubelet has stored and the engine does not know. */
+  readonly resetList: (name: string) => Promise<void>;
   /** The engine's own instance, which is left out. */
   readonly name: string;
 }
@@ -30,6 +33,7 @@ export async function sweep(parts: SweepParts, mended: Set<string>): Promise<{ i
       if (disk !== undefined) await calls.call(name, 'debug.disk.set', {});
       if (skewMs !== 0) await calls.call(name, 'debug.clock.set', { skewMs: 0 });
       if (dns !== undefined) await calls.call(name, 'debug.dns.set', { faults: [] });
+      if (kindOf(name) === 'kubelet') await parts.resetList(name).catch(ignoreUnimplemented);
       // A component that is merely starting had no fault, so it is not reported as healed.
       const isHeld = state === 'down' || state === 'asleep';
       if (isHeld || isCut || disk !== undefined || skewMs !== 0 || dns !== undefined) mended.add(name);
@@ -40,4 +44,9 @@ export async function sweep(parts: SweepParts, mended: Set<string>): Promise<{ i
     }
   };
   return (await Promise.all(calls.names.filter((name) => name !== self).map(mend))).flat();
+}
+
+/** A kubelet of an earlier release stores no faults. */
+function ignoreUnimplemented(error: unknown): void {
+  if (!(error instanceof WireError) || error.code !== 'unimplemented') throw error;
 }

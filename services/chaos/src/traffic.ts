@@ -1,10 +1,12 @@
-// Faults of API clients and between pods: how they are set on a component, and how their hits add up.
+// The fault lists of apiservers, kube-proxies and kubelets: how they are set, and how their hits add up.
 import {
   type DesiredFault,
   type Fault,
   type FaultActivity,
   isTrafficFault,
   kindOf,
+  type NodeDisturbance,
+  nodeFaultMethods,
   trafficCarriers,
 } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
@@ -18,11 +20,31 @@ import type { Entry } from './state-file.js';
  */
 const setDeadlineMs = 20_000;
 
+type ListedFault = DesiredFault<Fault | NodeDisturbance>;
+
+const carriers = [...Object.values(trafficCarriers), { component: 'kubelet', methods: nodeFaultMethods }];
+/** A placeholder in faults whose `ends` replace both sets of pods. */
+const pinned = { namespace: 'default' };
+
 /** Returns the faults of these entries that the component should have. Pure. */
-export function trafficAt(name: string, entries: readonly Entry[]): DesiredFault<Fault>[] {
-  return entries
-    .filter(({ effects }) => effects.some(({ kind, at }) => kind === 'traffic' && at === name))
-    .map(({ record: { id, fault } }) => ({ id, fault }));
+export function trafficAt(name: string, entries: readonly Entry[]): ListedFault[] {
+  return entries.flatMap(({ record: { id, fault }, effects }) =>
+    effects
+      .filter(({ at }) => at === name)
+      .flatMap((effect, index): ListedFault[] => {
+        if (effect.kind === 'traffic') return [{ id, fault, ...(effect.ends && { ends: effect.ends }) }];
+        if (effect.kind === 'node') return [{ id, fault: effect.fault }];
+        if (effect.kind !== 'proxyCut') return [];
+        const { ends, oneWay } = effect;
+        return [
+          {
+            id: `${id}_${index}`,
+            ends,
+            fault: { kind: 'podLink', from: pinned, to: pinned, lossRate: 1, oneWay },
+          },
+        ];
+      }),
+  );
 }
 
 /**
@@ -33,10 +55,10 @@ export function trafficAt(name: string, entries: readonly Entry[]): DesiredFault
 export async function keepTraffic(
   calls: ComponentCalls,
   name: string,
-  faults: readonly DesiredFault<Fault>[],
+  faults: readonly ListedFault[],
   report: (activities: readonly FaultActivity[]) => Promise<void>,
 ): Promise<void> {
-  const carrier = Object.values(trafficCarriers).find(({ component }) => component === kindOf(name));
+  const carrier = carriers.find(({ component }) => component === kindOf(name));
   if (carrier === undefined) throw new Error(`${name} cannot have faults of traffic`);
   const call = async (method: string, head: object, withinMs?: number): Promise<readonly FaultActivity[]> => {
     const answer = await calls.call(name, method, head, withinMs);
@@ -54,13 +76,16 @@ export function withActivity(
   reported: readonly FaultActivity[],
 ): Entry | undefined {
   const { record } = entry;
-  if (!isTrafficFault(record.fault)) return undefined;
   const { [name]: before, ...others } = entry.activities ?? {};
   const current = reported.find(({ id }) => id === record.id);
   if (JSON.stringify(current) === JSON.stringify(before)) return undefined;
   if (current === undefined) return { ...entry, activities: others };
   const activities = { ...entry.activities, [name]: current };
   const hits = (record.hits ?? 0) + Math.max(0, current.hits - (before?.hits ?? 0));
-  const warnings = [...new Set(entry.effects.flatMap(({ at }) => activities[at]?.warnings ?? []))].sort();
-  return { ...entry, activities, record: { ...record, hits, warnings } };
+  const ofComponents = [...new Set(entry.effects.flatMap(({ at }) => activities[at]?.warnings ?? []))].sort();
+  const warnings = [...(entry.warnings ?? []), ...ofComponents];
+  // A node fault also stops the kubelet's messages, so its dropped packets do not tell whether it had an
+  // effect.
+  const countsHits = isTrafficFault(record.fault) || (record.fault.kind === 'isolate' && 'pods' in record);
+  return { ...entry, activities, record: { ...record, ...(countsHits ? { hits } : {}), warnings } };
 }

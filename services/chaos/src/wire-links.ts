@@ -21,6 +21,6 @@ export function whyNotLinked(from: string, to: string): string {
   }
   const kinds = [kindOf(from), kindOf(to)];
   if (kinds.every((kind) => kind === 'kube-proxy' || kind === 'kubelet' || kind === 'load-balancer'))
-    return `${pair} carry pods' TCP between them, which link faults do not reach: use podPartition or podDelay, kill pods, or pause, stop or kill either`;
+    return `${pair} carry pods' TCP between them, which link faults do not reach: use partition with --whole-node, podPartition or podDelay, kill pods, or pause, stop or kill either`;
   return `${pair} do not talk to each other: components talk to apiservers, apiservers to etcd-raft members and to nodes`;
 }

@@ -1,4 +1,4 @@
-import { apiFaultMethods, podFaultMethods } from '@kubelab/chaos';
+import { apiFaultMethods, nodeFaultMethods, podFaultMethods } from '@kubelab/chaos';
 import { debugService, faultyWorld, type WorldFaults } from '@kubelab/component';
 import { silentTelemetry } from '@kubelab/telemetry';
 import {
@@ -22,6 +22,7 @@ import { ComponentCalls } from '../src/component-calls.js';
 import { ChaosEngine } from '../src/engine.js';
 import type { ProcessControl, ProcessState } from '../src/process-control.js';
 import { StateFile } from '../src/state-file.js';
+import { testSite } from './site.js';
 
 const port = 1;
 const tls: TlsMaterial = {
@@ -43,9 +44,10 @@ interface Component {
   role: string;
 }
 
-/** Stands in for the list of faults of an apiserver or a kube-proxy. */
+/** Stands in for the list of faults of an apiserver, a kubelet or a kube-proxy. */
 function trafficService(name: string, hits: Map<string, number>): WireService {
-  const methods = name.startsWith('apiserver') ? apiFaultMethods : podFaultMethods;
+  const ofNodes = name.startsWith('node-') ? nodeFaultMethods : podFaultMethods;
+  const methods = name.startsWith('apiserver') ? apiFaultMethods : ofNodes;
   const warnings = methods === podFaultMethods ? ['no pod matches'] : [];
   const list = () => ({
     head: { faults: [...hits].map(([id, count]) => ({ id, hits: count, warnings })) },
@@ -75,6 +77,7 @@ export class SimulatedCluster {
   readonly killedPods: string[] = [];
   /** The faults of the engine's own machine. */
   engineFaults: WorldFaults = { disk: undefined, skewMs: 0 };
+  beforeDown: ((name: string) => void) | undefined;
   #names: readonly string[] = [];
   #addresses: Changing<Record<string, Address>> | undefined;
   #engine: ChaosEngine | undefined;
@@ -149,6 +152,7 @@ export class SimulatedCluster {
       calls,
       file,
       processes: this.#processes(),
+      lookUp: async () => testSite({ sharesNetwork: false }),
       killPods: async ({ namespace, name = '' }) => {
         if (name === 'absent') throw new WireError('notFound', 'there is no such pod');
         this.killedPods.push(`${namespace}/${name}`);
@@ -186,8 +190,8 @@ export class SimulatedCluster {
     return new Promise((resolve) => this.simulation.schedule(ms, resolve));
   }
 
-  async until(holds: () => boolean): Promise<void> {
-    while (!holds()) await this.wait(50);
+  async until(holds: () => boolean, everyMs = 50): Promise<void> {
+    while (!holds()) await this.wait(everyMs);
   }
 
   /** Simulates a supervisor. */
@@ -208,6 +212,7 @@ export class SimulatedCluster {
         await back(name);
       },
       down: async ({ name }) => {
+        this.beforeDown?.(name);
         this.crash(name);
         this.states.set(name, 'down');
       },

@@ -133,7 +133,7 @@ t.test('a restarted component gets its faults again', async (t) => {
     await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
     await cluster.until(() => cluster.of('etcd-raft-0').faults.disk !== undefined);
     await cluster.until(() => cluster.engine.list().every(({ error }) => error === undefined));
-    t.match(await cluster.engine.heal(), { healed: ['f1', 'f2'], notHealed: [] });
+    t.strictSame(await cluster.engine.heal(), { healed: ['f1', 'f2'], notHealed: [] });
     t.ok(whole(cluster));
   });
 });
@@ -154,7 +154,7 @@ t.test('a disk fault is active even if the component crashes before confirming i
     t.notOk(cluster.components.has('etcd-raft-0'));
     await cluster.start('etcd-raft-0');
     await cluster.until(isFull);
-    t.match(await cluster.engine.heal(), { healed: ['f1'], notHealed: [] });
+    t.strictSame(await cluster.engine.heal(), { healed: ['f1'], notHealed: [] });
     t.ok(whole(cluster));
   });
 });
@@ -175,7 +175,7 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
       const next = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson);
       t.equal(next.id, 'f3', 'ids continue');
-      t.match(await cluster.engine.heal(), { notHealed: [] });
+      t.strictSame((await cluster.engine.heal()).notHealed, []);
       t.ok(whole(cluster));
     }, seed);
   }
@@ -217,7 +217,9 @@ t.test('heal without an id also heals faults of others, and names unreachable co
     t.same(await cluster.engine.heal(), { healed: [], notHealed: [] });
     const { id } = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson);
     cluster.crash('node-1');
-    t.match(await cluster.engine.heal(id), { healed: [], notHealed: [{ id, why: /node-1/ }] });
+    const attempt = await cluster.engine.heal(id);
+    t.strictSame(attempt.healed, []);
+    t.match(attempt.notHealed, [{ id, why: /node-1/ }]);
     t.equal(cluster.engine.find(id)?.state, 'active', 'the fault stays active');
     await cluster.start('node-1');
     await cluster.until(() => cluster.engine.find(id)?.state === 'healed');
@@ -232,7 +234,7 @@ t.test('the chaos engine continues when it can save its state again', async (t) 
     await t.rejects(cluster.engine.heal(), { code: 'noSpace' });
     await cluster.wait(2_000);
     cluster.engineFaults.disk = undefined;
-    t.match(await cluster.engine.heal(), { notHealed: [] });
+    t.strictSame((await cluster.engine.heal()).notHealed, []);
     t.ok(whole(cluster));
     const again = await cluster.engine.inject(clock, byPerson);
     t.equal(stateOf(cluster, again), 'active');

@@ -151,6 +151,9 @@ t.test('a UDP flow reports a removed endpoint, silence at its end, and a partiti
     };
     const link = {
       passDatagram,
+      isClear: () => false,
+      holdMs: () => 0,
+      resets: () => false,
       delayMs: () => 0,
       monotonicMs: () => 0,
       wait: () => ({ cancel: () => undefined }),

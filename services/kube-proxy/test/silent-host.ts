@@ -70,6 +70,11 @@ const telemetry = silentTelemetry(world, 'kube-proxy', 'near');
 const mirror = new SilenceMirror(world.timers, telemetry.log);
 const link: Link = {
   delayMs: () => (isCut ? Number.POSITIVE_INFINITY : 0),
+  isClear(way) {
+    return this.delayMs(way) === 0;
+  },
+  holdMs: () => 0,
+  resets: () => false,
   passDatagram: () => false,
   wait: (_waitMs, then) => world.timers.setTimeout(then, 100),
   monotonicMs: () => performance.now(),

@@ -1,13 +1,18 @@
 import { DiskError, type ProcessReference, type World } from '@kubelab/world';
+import { messageOf } from '@kubelab/world/helpers';
 import { releaseGuards } from './csi/disk-guard.adapter.js';
 import { csiPaths } from './csi/paths.js';
+import { silence, stopResets } from './faults/dead-node.js';
+import { faultFileOf, readFaultFile } from './faults/fault-file.js';
+import { Freezer } from './faults/freezer.js';
+import { removeCuts } from './faults/packet-cuts.js';
 import { removeMemoryVolumes } from './pod/volumes/empty-dir.adapter.js';
 import { interruptedFile } from './runtime/container-file.js';
 import type { PodSandbox } from './runtime/cri.js';
 import { endLogWriter } from './runtime/log-writer.js';
 import { unmountBelow } from './runtime/mounts.adapter.js';
 import { endNamespaceNode, endPod } from './runtime/namespace/end-node.js';
-import { readRecord, writeRecord } from './runtime/process/files.js';
+import { namesIn, readRecord, writeRecord } from './runtime/process/files.js';
 import { deviceOf, removePodAddress } from './runtime/process/network.js';
 import { recordedProcess } from './runtime/recorded.js';
 import { endRemoteNode, endRemotePod } from './runtime/remote/node.js';
@@ -17,18 +22,56 @@ const killedPollMs = 5;
 /** How long to wait after SIGKILL. A process that is still there by then is stuck in the kernel. */
 const killedWaitMs = 5_000;
 
+interface StopOptions {
+  readonly dataDirectory: string;
+  readonly network?: 'loopback' | 'interface';
+  /** The rest of the cluster keeps running, so a node that is cut off has to stay silent. */
+  readonly keepsCuts?: boolean;
+}
+
 /**
  * Kills every container that a kubelet recorded below its data directory. For use after the kubelet has
  * stopped for good. Resolves when the processes are gone, with a message if some may be left. Idempotent.
  */
-export async function stopAllPods(
+export async function stopAllPods(world: World, options: StopOptions): Promise<string | undefined> {
+  const { dataDirectory, keepsCuts = false } = options;
+  const faults = await readFaultFile(world, dataDirectory);
+  const hasCuts = faults?.hasCuts === true;
+  const keepsNetwork = keepsCuts && faults?.faults.some(({ fault }) => !('pods' in fault)) === true;
+  const problems: string[] = [];
+  // The pods must die even if the network cannot be changed, as when a rootless cluster's namespaces are
+  // gone.
+  const note = (error: unknown) => {
+    if (!/not permitted/i.test(messageOf(error))) problems.push(messageOf(error));
+  };
+  await stopResets(world, dataDirectory);
+  if (keepsNetwork) await silence(world, dataDirectory, 'route').catch(note);
+  if (hasCuts && (keepsNetwork || !keepsCuts)) await silence(world, dataDirectory, 'unplug').catch(note);
+  const leftover = await killAllPods(world, options, keepsNetwork);
+  await new Freezer(world, dataDirectory).thaw(() => true);
+  if (faults !== undefined && !keepsCuts) {
+    if (hasCuts) await removeCuts(world, dataDirectory).catch(note);
+    if (problems.length === 0) await world.disk.remove(faultFileOf(dataDirectory));
+  }
+  return [leftover, ...problems].filter(Boolean).join('; ') || undefined;
+}
+
+/** Completes a power-off that was interrupted between cutting the network and killing the pods. */
+export async function finishPowerOff(world: World, options: StopOptions): Promise<string | undefined> {
+  const file = await readFaultFile(world, options.dataDirectory);
+  if (!file?.faults.some(({ fault }) => fault.action === 'powerOff')) return undefined;
+  return stopAllPods(world, { ...options, keepsCuts: true });
+}
+
+async function killAllPods(
   world: World,
-  options: { readonly dataDirectory: string; readonly network?: 'loopback' | 'interface' },
+  options: StopOptions,
+  keepsNetwork: boolean,
 ): Promise<string | undefined> {
   const { disk } = world;
   const pods = `${options.dataDirectory}/pods`;
   await markInterrupted(world, pods);
-  await endNamespaceNode(world, options.dataDirectory);
+  await endNamespaceNode(world, options.dataDirectory, { keepsNetwork });
   const leftoverWarning = await endRemoteNode(world, options.dataDirectory);
   if (!(await disk.exists(pods))) return leftoverWarning;
   const device = deviceOf(options.network ?? 'loopback');
@@ -98,16 +141,6 @@ async function markInterrupted(world: World, pods: string): Promise<void> {
         if (!(error instanceof DiskError) || error.code !== 'notFound') throw error;
       }
     }
-  }
-}
-
-/** Returns no names for a missing folder: an exiting kubelet may have just removed the pod. */
-async function namesIn({ disk }: World, folder: string): Promise<readonly string[]> {
-  try {
-    return await disk.list(folder);
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'notFound') return [];
-    throw error;
   }
 }
 

@@ -1,4 +1,5 @@
 export { stopAllPods } from './cleanup.js';
+export { Freezer } from './faults/freezer.js';
 export { imageService } from './image-service.js';
 export { parseTaint } from './node/taints.js';
 export { type NodeAbilities, proveContainers } from './proof.js';

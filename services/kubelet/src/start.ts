@@ -3,6 +3,7 @@ import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
 import {
   type ComponentConfig,
   monitoringGroup,
+  nodeFaultService,
   type RunningComponent,
   withDataDirectory,
 } from '@kubelab/component';
@@ -20,8 +21,10 @@ import {
 } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { volumeBackupService } from './backup/service.js';
-import { stopAllPods } from './cleanup.js';
+import { finishPowerOff, stopAllPods } from './cleanup.js';
 import { LazyVolumes } from './csi/lazy-volumes.js';
+import type { NodeFaults } from './faults/node-faults.js';
+import { openNodeFaults } from './faults/open.js';
 import { imageService } from './image-service.js';
 import { watchOnce } from './log/watch.adapter.js';
 import { type Machine, readMachine } from './machine/machine.adapter.js';
@@ -133,7 +136,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const { log, tracer } = telemetry;
   const context = { world, telemetry, links };
   const machine = readMachine();
-  const { runtime, podNetwork, ...runtimeInfo } = await openNodeRuntime(world, config, machine);
+  const { runtime, podNetwork, faults, ...runtimeInfo } = await openNodeRuntime(world, config, machine);
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: nodeName });
@@ -141,12 +144,13 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const backoff = new Backoff(config.containerRestartBackoffMs);
   const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.traits?.capacity };
   const metrics = new KubeletMetrics();
-  const logs = logsForHistory(world, config, runtime, (key) => pods.pod(key));
+  const logs = logsForHistory(world, config, faults.runtime, (key) => pods.pod(key));
   const csi = new LazyVolumes({ ...config, ...shared, events, wake: (key) => pods.wake(key) });
   const pods: PodSyncLoop = new PodSyncLoop({
     ...shared,
     tracer,
     runtime: logs.runtime,
+    probeClient: faults.probeClient,
     events,
     backoff,
     allocatable,
@@ -166,9 +170,9 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     { world, runtime, machine, allocatable, pods: () => pods.pods() },
     config,
   );
-  const service = kubeletService({ world, runtime, waitingOf, stats, metrics, pods });
+  const service = kubeletService({ world, runtime: faults.runtime, waitingOf, stats, metrics, pods });
   const services = [service, config.debug, ...logs.services, ...imageServices(world, config, machine)];
-  services.push(pods.inspection());
+  services.push(nodeFaultService(faults), pods.inspection());
   services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const kubeletPort = server.address.port;
@@ -205,16 +209,34 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
       await server.close();
       await Promise.all([transport.close(), logs.close()]);
     },
-    endMachine: async () => {
-      const problem = await stopAllPods(world, { dataDirectory, network: config.network });
-      if (problem !== undefined) log.warn({ dataDirectory }, problem);
-    },
+    ...machineControl(world, config, faults),
   };
 }
 
-function openNodeRuntime(world: World, config: KubeletConfig, machine: Machine): Promise<OpenRuntime> {
+function machineControl(
+  world: World,
+  config: KubeletConfig,
+  { freezer }: NodeFaults,
+): Pick<RunningComponent, 'endMachine' | 'pauseMachine'> {
+  const { dataDirectory, network, telemetry } = config;
+  return {
+    endMachine: async () => {
+      const problem = await stopAllPods(world, { dataDirectory, network, keepsCuts: true });
+      if (problem !== undefined) telemetry.log.warn({ dataDirectory }, problem);
+    },
+    pauseMachine: (isPaused) => (isPaused ? freezer.pauseNode() : freezer.resumeNode()),
+  };
+}
+
+async function openNodeRuntime(
+  world: World,
+  config: KubeletConfig,
+  machine: Machine,
+): Promise<OpenRuntime & { readonly faults: NodeFaults }> {
+  const problem = await finishPowerOff(world, config);
+  if (problem !== undefined) config.telemetry.log.warn({}, problem);
   const { runtime = 'process', serviceCidr = '', clusterDns = noClusterDns } = config;
-  return openRuntime({
+  const opened = await openRuntime({
     ...config,
     world,
     log: config.telemetry.log,
@@ -224,6 +246,7 @@ function openNodeRuntime(world: World, config: KubeletConfig, machine: Machine):
     dns: { service: clusterDns.servers, endpoints: clusterDns.endpoints },
     separateNode: config.network === 'interface' ? config.nodeName : undefined,
   });
+  return { ...opened, faults: await openNodeFaults(world, config, opened.runtime) };
 }
 
 async function dnsOf(world: World, config: KubeletConfig, pod: Pod) {

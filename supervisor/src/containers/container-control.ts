@@ -91,7 +91,9 @@ class ContainerControl {
       case 'stop':
         return this.#stop({ isStopped, wholeNode });
       case 'pause':
-        if (!isStopped && !isPaused) await this.#pause();
+        // Only a running kubelet can freeze its pods.
+        if (isPaused && wholeNode) await this.#sendToHoldPort('resume');
+        if (!isStopped && (!isPaused || wholeNode)) await this.#pause(wholeNode);
         return;
       case 'resume':
         return;
@@ -122,8 +124,8 @@ class ContainerControl {
     await this.#end('stop', wholeNode);
   }
 
-  async #pause(): Promise<void> {
-    await this.#send('pause', false);
+  async #pause(wholeNode: boolean): Promise<void> {
+    await this.#send('pause', wholeNode);
     await this.#parts.context.world.timers.sleep(effectMs);
   }
 

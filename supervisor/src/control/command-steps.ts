@@ -30,7 +30,7 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
   const isMending = action === 'start' || action === 'resume' || action === 'renew';
   const isFault = caller?.commonName.startsWith('kubelab:chaos-') === true;
   const asker = isFault ? 'chaos-0' : caller?.commonName;
-  const withPods = wholeNode && (action === 'kill' || action === 'stop');
+  const withPods = wholeNode && (action === 'kill' || action === 'stop' || action === 'pause');
   const names = [...targets, ...(withPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
   const causeOf = (name: string): StepCause =>
     isFault && !isMending ? { kind: 'fault.injected', subject: `process/${name}` } : failureOf(name);
@@ -39,6 +39,7 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
     subject: `command/${action}`,
     text: `${phrases[action](names)}${asker === undefined ? '' : `, as ${asker} asks`}`,
     targets,
+    ...(withPods ? { includesPods: true } : {}),
     causes: isFault || isMending ? targets.map(causeOf) : [],
   });
 }

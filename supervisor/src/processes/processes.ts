@@ -1,4 +1,4 @@
-import { stopAllPods } from '@kubelab/kubelet';
+import { Freezer, stopAllPods } from '@kubelab/kubelet';
 import { writeCluster } from '../cluster/cluster-file.js';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { prepareComponents } from '../cluster/cluster-pki.js';
@@ -96,11 +96,17 @@ export class Processes implements Machinery {
   }
 
   /** Kills a kubelet's pods, which keep running when it stops, as in Kubernetes. Ignores other components. */
-  async endPodsOf({ spec }: ManagedProcess): Promise<void> {
+  async endPodsOf({ spec }: ManagedProcess, { keepsCuts = false } = {}): Promise<void> {
     if (spec.kind !== 'kubelet') return;
     const dataDirectory = `${this.#cluster.dataDirectory}/${spec.name}`;
-    const problem = await stopAllPods(this.#host.world, { dataDirectory });
+    const problem = await stopAllPods(this.#host.world, { dataDirectory, keepsCuts });
     if (problem !== undefined) this.#host.log.warn({ dataDirectory }, problem);
+  }
+
+  /** Returns undefined for components without pods. */
+  freezerOf({ spec }: ManagedProcess): Freezer | undefined {
+    if (spec.kind !== 'kubelet') return undefined;
+    return new Freezer(this.#host.world, `${this.#cluster.dataDirectory}/${spec.name}`);
   }
 
   #follow(specs: readonly ComponentSpec[]): void {

@@ -147,8 +147,10 @@ async function control(
         break;
       case 'pause':
         managed.pause();
+        if (wholeNode) await parts.processes.freezerOf(managed)?.pauseNode();
         break;
       case 'resume':
+        await parts.processes.freezerOf(managed)?.resumeNode();
         managed.resume();
         break;
       case 'restart':
@@ -171,7 +173,7 @@ async function control(
   }
   // Stopping a whole node also kills its pods. Stopping only the kubelet does not.
   if (!wholeNode || (action !== 'kill' && action !== 'stop')) return;
-  for (const managed of targets) await parts.processes.endPodsOf(managed);
+  for (const managed of targets) await parts.processes.endPodsOf(managed, { keepsCuts: true });
 }
 
 /**

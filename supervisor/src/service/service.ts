@@ -60,7 +60,9 @@ type Controlled = Pick<Supervised, 'status' | 'control'> & {
 export function controlHandler(tracer: Tracer, cluster: Controlled): UnaryHandler {
   return async (request, { peer }) => {
     const { name, action, wholeNode } = controlRequest(request.head);
-    const names = await affected(cluster, name, wholeNode);
+    // In a power-off, chaos-0 decides whether the node's kube-proxy dies too.
+    const sparesProxy = isRecord(request.head) && request.head.sparesProxy === true;
+    const names = await affected(cluster, name, wholeNode && !sparesProxy);
     recordCommand(tracer, { action, targets: names, wholeNode, caller: peer });
     const states = await cluster.control(names, action, wholeNode);
     return { head: { names, states }, payload: noBytes };

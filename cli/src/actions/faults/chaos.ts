@@ -5,6 +5,7 @@ import {
   formatDuration,
   type HealAnswer,
   isTrafficFault,
+  podKey,
 } from '@kubelab/chaos';
 import { columns, styled, UsageError } from '@kubelab/terminal';
 import { ask, type EngineOptions, lasts, withEngine } from '../../features/faults/engine.js';
@@ -15,15 +16,17 @@ export async function chaosInject(
   dataDirectory: string,
   options: EngineOptions & {
     readonly fault: Fault;
+    readonly ignoredFlags?: readonly string[];
     readonly reason?: string;
     readonly output: 'table' | 'json';
   },
 ): Promise<void> {
   await withEngine(host, dataDirectory, options, async (client) => {
-    const { fault, reason } = options;
+    const { fault, reason, ignoredFlags } = options;
     const { id } = await ask<{ id: string }>(client, chaosMethods.inject, {
       fault,
       reason,
+      ignoredFlags,
       origin: 'command',
     });
     const { faults } = await ask<{ faults: FaultRecord[] }>(client, chaosMethods.list, {});
@@ -105,7 +108,10 @@ export async function chaosHeal(
 }
 
 /** Names the components that a fault hit, for example the one that was `leader` at that time. */
-function targetsSuffix({ text, targets, fault }: FaultRecord): string {
+function targetsSuffix({ text, targets, fault, pods, nodes }: FaultRecord): string {
+  if (pods !== undefined) return ` [${pods.map(podKey).join(', ')}]`;
+  if (fault.kind === 'partition' && nodes?.some((node) => !text.includes(node)))
+    return ` [${nodes.join(', ')}]`;
   if (fault.kind === 'link' || isTrafficFault(fault)) return '';
   if (fault.kind === 'partition') {
     // The targets have the same order as the groups. A role, such as `leader`, is one instance.

@@ -7,8 +7,10 @@ import {
   faultTypeOf,
   faultTypes,
   hyphenated,
+  isStrict,
   nameAmong,
   parseFault,
+  placeOf,
 } from '@kubelab/chaos';
 import { UsageError } from '@kubelab/terminal';
 
@@ -21,7 +23,7 @@ export function faultOf(words: readonly string[], options: FaultOptions): Fault 
   const kind = nameAmong(faultKinds, first);
   if (kind !== 'api') refuseApiOptions(options);
   try {
-    const type = faultTypes.find(({ command }) => command.word === first) ?? faultTypeOf(kind);
+    const type = typeNamed(first);
     const fields = { kind: type.kind, ...type.command.fields(rest, options), duration: options.duration };
     const given = Object.entries(fields).filter(([, value]) => value !== undefined);
     return parseFault(Object.fromEntries(given), type.kind === kind ? kind : 'fault');
@@ -29,6 +31,30 @@ export function faultOf(words: readonly string[], options: FaultOptions): Fault 
     if (!(error instanceof FaultError || error instanceof ArgumentError)) throw error;
     throw new UsageError(error.message, 2);
   }
+}
+
+/**
+ * Returns the flags that have no effect on the fault. Throws UsageError instead, unless old scripts may use
+ * them.
+ */
+export function ignoredFlags(words: readonly string[], options: FaultOptions): string[] {
+  const [first = '', ...rest] = words;
+  const fault = faultOf(words, options);
+  const { command } = typeNamed(first);
+  const isolatesNodes = fault.kind === 'isolate' && placeOf(fault.target)?.is !== 'pods';
+  const implied = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
+  const fieldsWith = (given: FaultOptions) => JSON.stringify(command.fields(rest, given));
+  const flags = Object.entries(options)
+    .filter(([name, value]) => value !== undefined && !implied.includes(name))
+    .filter(([name, value]) => fieldsWith({ [name]: value }) === fieldsWith({}))
+    .map(([name]) => `--${hyphenated(name)}`);
+  const refused = flags.find((flag) => isStrict(fault) || flag === '--from' || flag === '--reset');
+  if (refused !== undefined) throw new UsageError(`${refused} does not apply to ${words.join(' ')}`, 2);
+  return flags;
+}
+
+function typeNamed(word: string) {
+  return faultTypes.find(({ command }) => command.word === word) ?? faultTypeOf(nameAmong(faultKinds, word));
 }
 
 /** Refuses API options for other kinds of faults. Ignoring them would affect more than the user meant. */

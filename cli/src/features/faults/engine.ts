@@ -21,7 +21,7 @@ export interface EngineOptions {
 
 /** Reports whether the fault lasts until it is healed. */
 export function lasts(fault: Fault): boolean {
-  return faultTypeOf(fault.kind).isInstant !== true;
+  return faultTypeOf(fault.kind).isInstant !== true || (fault.kind === 'kill' && fault.wholeNode === true);
 }
 
 /** Connects to the cluster's chaos-0 and runs the function. Errors from chaos-0 become one-line messages. */

@@ -1,3 +1,4 @@
+import { kindOf } from '../components.js';
 import type { FaultType, Lasting } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
@@ -29,6 +30,10 @@ export const clock: FaultType<ClockFault> = {
   },
   effects: ({ kind, target, skewMs }, cluster) =>
     cluster.healable(target).map((at) => ({ kind, at, skewMs })),
+  warnings: ({ target }) =>
+    (kindOf(target) ?? target) === 'kubelet'
+      ? ["only the kubelet's clock is wrong: pods keep the correct time"]
+      : [],
   properties: {
     skew: time('For a clock: sets it ahead by this time, or behind if the time begins with -. Examples:'),
   },

@@ -1,3 +1,4 @@
+import { kindOf } from '../components.js';
 import type { DiskDisturbance } from '../effect.js';
 import type { FaultType, Lasting } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
@@ -30,6 +31,10 @@ export const disk: FaultType<DiskFault> = {
   },
   effects: ({ kind, target, durationMs, ...fault }, cluster) =>
     cluster.healable(target).map((at) => ({ kind, at, fault })),
+  warnings: ({ target }) =>
+    (kindOf(target) ?? target) === 'kubelet'
+      ? ["only the kubelet's own writes are affected: disk faults do not reach pod volumes"]
+      : [],
   properties: {
     fsyncDelay: time('For a disk: each sync takes this much longer. Examples:'),
     full: flag('For a disk: no space is left.'),

@@ -59,15 +59,17 @@ export const link: FaultType<LinkFault> = {
   scope: { text: ({ from, to }) => `${from} -> ${to}`, needs: ({ from, to }) => [from, to] },
   properties: {
     from: text(
-      "For a link: the sender; '*' means every component. Between pods: db-0, shop/app=db or shop/*.",
+      "For a link: the sender; '*' means every component. Between pods: db-0, shop/app=db or shop/*. For isolate: api.",
     ),
     to: text("For a link: the receiver; '*' means every component. Between pods: the other pods."),
-    delay: time('For link, dns, podDelay and api: the delay of each message, answer or request. Examples:'),
-    jitter: time('For a link: a random delay in addition, up to this time. Examples:'),
-    lossRate: rate('For a link: the share of lost messages, from 0 to 1.'),
+    delay: time(
+      'For link, dns, podDelay, podLink and api: the delay of each message, answer or request. Examples:',
+    ),
+    jitter: time('For link and podLink: a random delay in addition, up to this time. Examples:'),
+    lossRate: rate('For link and podLink: the share of lost messages or packets, from 0 to 1.'),
     duplicateRate: rate('For a link: the share of datagrams, from 0 to 1.'),
     reorderRate: rate('For a link: the share of datagrams, from 0 to 1.'),
-    bandwidth: text('For a link: the limit, such as 64KB/s or 1MiB/s.'),
+    bandwidth: text('For link and podLink: the limit, such as 64KB/s or 1MiB/s.'),
     blocked: flag('For a link: all messages are lost, or those listed in `messages`.'),
     messages: list(
       { type: 'string' },
@@ -83,12 +85,15 @@ export const link: FaultType<LinkFault> = {
       ['--drop <kinds>', 'link: lose messages of these kinds: AppendEntries', 'list'],
       ['--messages <kinds>', 'link: apply the other options to these kinds only: "watch pods"', 'list'],
       ['--block', 'link: lose all messages'],
-      ['--delay <time>', 'link, dns, pod-delay, api: delay messages, answers or requests by this time'],
-      ['--jitter <time>', 'link: add a random delay of up to this time'],
-      ['--loss <rate>', 'link: share of lost messages: 5% or 0.05'],
+      [
+        '--delay <time>',
+        'link, dns, pod-delay, pod-link, api: delay messages, answers or requests by this time',
+      ],
+      ['--jitter <time>', 'link, pod-link: add a random delay of up to this time'],
+      ['--loss <rate>', 'link, pod-link: share of lost messages or packets: 5% or 0.05'],
       ['--duplicate <rate>', 'link: share of datagrams (Raft) that arrive twice'],
       ['--reorder <rate>', 'link: share of datagrams that arrive late, after others'],
-      ['--bandwidth <rate>', 'link: limit, for example 64KB/s'],
+      ['--bandwidth <rate>', 'link, pod-link: limit, for example 64KB/s'],
     ],
     examples: [
       "link etcd-raft-0 '*' --drop AppendEntries",

@@ -1,8 +1,13 @@
 import { commaList, splitTargets } from '../arguments.js';
+import { isObserver, kindOf } from '../components.js';
+import type { Effect, Resolver } from '../effect.js';
 import type { FaultType, Lasting } from '../fault-type.js';
-import { FaultError, faultLimits, requireTarget } from '../fields.js';
+import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
+import { placeOf, requirePlace } from '../place.js';
 import { flag, list } from '../schema.js';
+import { componentsBehind, componentsOn, instancesAt, requireAbility } from '../site.js';
+import { nodesAmong, podCuts, podCutWarnings } from './partition-pods.js';
 
 /** Blocks all messages between members of different groups. */
 export interface PartitionFault extends Lasting {
@@ -10,6 +15,8 @@ export interface PartitionFault extends Lasting {
   readonly groups: readonly (readonly string[])[];
   /** Blocks only messages from the first group to the others, not those in the other direction. */
   readonly oneWay?: boolean;
+  /** A node in a group includes its kube-proxy and its pods. */
+  readonly wholeNode?: boolean;
 }
 
 export const partition: FaultType<PartitionFault> = {
@@ -23,37 +30,56 @@ export const partition: FaultType<PartitionFault> = {
     const named = groups.map((group: unknown, index) => {
       if (!Array.isArray(group) || group.length === 0 || group.length > faultLimits.namesMax)
         throw new FaultError(`${path}[${index}]`, `must have 1 to ${faultLimits.namesMax} components`);
-      return group.map((name: unknown, place) => requireTarget(name, `${path}[${index}][${place}]`));
+      return group.map((name: unknown, place) =>
+        name === '*' ? name : requirePlace(name, `${path}[${index}][${place}]`, ['components', 'nodes']),
+      );
     });
     const all = named.flat();
     const twice = all.find((name, index) => all.indexOf(name) !== index);
     if (twice !== undefined) throw new FaultError(path, `${twice} is in two groups`);
     const oneWay = fields.flag('oneWay');
-    return { kind: 'partition', groups: named, ...(oneWay ? { oneWay } : {}) };
+    const wholeNode = fields.flag('wholeNode') || all.some(isPlace);
+    return {
+      kind: 'partition',
+      groups: named,
+      ...(oneWay ? { oneWay } : {}),
+      ...(wholeNode ? { wholeNode } : {}),
+    };
   },
   describe(fault) {
     const groups = fault.groups.map((names) => names.join(', '));
-    return `partition ${groups.join(fault.oneWay === true ? ' -x-> ' : ' | ')}`;
+    const suffix = fault.wholeNode === true ? ' (whole nodes)' : '';
+    return `partition ${groups.join(fault.oneWay === true ? ' -x-> ' : ' | ')}${suffix}`;
   },
+  lookups: ({ groups, wholeNode }) =>
+    wholeNode === true ? { targets: groups.flat(), inspects: true, services: ['api', 'dns'] } : undefined,
   /** Blocks sending at both ends, so that the partition is complete even if only one end can be reached. */
-  effects({ groups, oneWay = false }, cluster) {
-    // A name belongs to the first group that contains it, so `leader | etcd-raft` separates the
-    // leader from the other members.
-    const seen = new Set<string>();
-    const resolved = groups.map((group) => {
-      const names = group.flatMap((name) => cluster.instances(name, 'groups'));
-      const own = [...new Set(names)].filter((name) => !seen.has(name));
-      for (const name of own) seen.add(name);
-      return own;
-    });
+  effects(fault, cluster) {
+    const { groups, oneWay = false, wholeNode = false } = fault;
+    const resolved = resolveGroups(fault, cluster);
+    const nodes = wholeNode ? nodesAmong(resolved.flat()) : [];
+    if (nodes.length > 0 && groups.flat().some((name) => name === '*' || isPlace(name))) {
+      for (const node of nodes) requireAbility(cluster, node, 'cut');
+    }
     const pairs = resolved.flatMap((group, index) =>
       resolved
         .flatMap((other, at) => (at === index || (oneWay && index !== 0) ? [] : other))
         .flatMap((to) => group.map((from) => ({ from, to }))),
     );
-    return cluster
-      .links(pairs, 'groups')
-      .map(({ from, to }) => ({ kind: 'link', at: from, to, fault: { blocked: true } }));
+    const cuts = wholeNode ? podCuts(resolved, oneWay, cluster) : [];
+    const cutsPods = cuts.some(
+      (cut) => cut.kind === 'node' && cut.fault.action === 'cut' && cut.fault.peers?.length,
+    );
+    const links = cluster
+      .links(pairs, 'groups', { mayBeEmpty: cutsPods })
+      .map(({ from, to }): Effect => ({ kind: 'link', at: from, to, fault: { blocked: true } }));
+    return [...links, ...cuts];
+  },
+  warnings(fault, cluster) {
+    const resolved = resolveGroups(fault, cluster);
+    if (fault.wholeNode === true) return podCutWarnings(resolved, fault.oneWay === true, cluster);
+    const namesNode = fault.groups.flat().some((name) => (kindOf(name) ?? name) === 'kubelet');
+    return namesNode ? ['pods keep their connections: add --whole-node to cut them too'] : [];
   },
   scope: {
     text: ({ groups }) => groups.map((names) => names.join(',')).join(' / '),
@@ -71,13 +97,11 @@ export const partition: FaultType<PartitionFault> = {
   },
   rules: [{ rule: "self.kind != 'partition' || has(self.groups)", message: 'a partition has groups' }],
   command: {
-    options: [['--one-way', 'partition, pod-partition, pod-delay: only from the first group to the others']],
-    examples: ['partition leader / etcd-raft --duration 10s'],
-    /** Groups are written as `a,b / c` or `a,b c`. */
-    fields(words, { oneWay }) {
-      const line = words.join(' ').replace(/\s+/g, ' ');
-      return { groups: (line.includes('/') ? line.split('/') : splitTargets(line)).map(commaList), oneWay };
-    },
+    options: [
+      ['--one-way', 'partition, isolate, faults between pods: only traffic that the first side sends'],
+    ],
+    examples: ['partition leader / etcd-raft --duration 10s', "partition zone=a / '*'"],
+    fields: (words, { oneWay, wholeNode }) => ({ groups: parseGroups(words.join(' ')), oneWay, wholeNode }),
   },
   form: {
     title: 'Partition',
@@ -90,10 +114,53 @@ export const partition: FaultType<PartitionFault> = {
           'commas between names, / between groups',
           'etcd-raft-0 / etcd-raft-1, etcd-raft-2',
         ),
-        read: (typed) => ({ groups: typed.split('/').map(commaList) }),
+        read: (typed) => ({ groups: splitAtSlashes(typed).map(parseGroup) }),
       },
       input.flag('oneWay', 'Only messages from the first group'),
+      input.flag('wholeNode', 'Whole nodes, with their pods'),
     ],
     submitText: () => 'Separate the groups',
   },
 };
+
+const isPlace = (name: string) => placeOf(name) !== undefined;
+
+/** Groups are written as `a,b / c` or `a,b c`. */
+function parseGroups(line: string): string[][] {
+  const groups = splitAtSlashes(line.replace(/\s+/g, ' '));
+  return (groups.length > 1 ? groups : splitTargets(line)).map(parseGroup);
+}
+
+/** `node-of/` extends to the next space, because a selector may contain slashes and commas. */
+function splitAtSlashes(line: string): string[] {
+  return line.split(/(?<!node-of\S*)\//);
+}
+
+function parseGroup(text: string): string[] {
+  return text
+    .split(/(node-of\/\S*[^\s,])/)
+    .flatMap((part) => (part.startsWith('node-of/') ? part : commaList(part)));
+}
+
+/**
+ * An instance belongs to the first group that names it, so `leader | etcd-raft` separates the leader from the
+ * other members. `*` stands for the instances that no group names.
+ */
+function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: Resolver): string[][] {
+  const seen = new Set<string>();
+  const claim = (names: readonly string[]) => {
+    const own = [...new Set(names)].filter((name) => !seen.has(name));
+    for (const name of own) seen.add(name);
+    return own;
+  };
+  const named = groups.map((group) => {
+    const own = claim(group.flatMap((name) => (name === '*' ? [] : instancesAt(cluster, name, 'groups'))));
+    const nodes = wholeNode ? nodesAmong(own) : [];
+    const behind = claim(nodes.flatMap((node) => componentsBehind(cluster, node)));
+    // A kube-proxy on a shared network stays outside the partition.
+    claim(nodes.flatMap((node) => componentsOn(cluster, node)));
+    return [...own, ...behind];
+  });
+  const rest = claim(cluster.names.filter((name) => !isObserver(name)));
+  return named.map((names, index) => (groups[index]?.includes('*') ? [...names, ...rest] : names));
+}

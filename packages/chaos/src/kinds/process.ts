@@ -1,9 +1,18 @@
-import { kindOf } from '../components.js';
-import type { Effect } from '../effect.js';
+import type { Effect, Resolver } from '../effect.js';
 import type { FaultType, Lasting } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { input } from '../form.js';
+import { placeOf, requirePlace, selectsNodes, selectsPods } from '../place.js';
 import { flag } from '../schema.js';
+import {
+  componentsBehind,
+  componentsOn,
+  instancesAt,
+  podsByNode,
+  problemOf,
+  requireAbility,
+  siteOf,
+} from '../site.js';
 
 /** kill and restart end when the process is back. stop and pause last until they are healed. */
 export interface ProcessFault extends Lasting {
@@ -32,7 +41,7 @@ const forms = {
   pause: {
     title: 'Pause',
     about: 'The process stays, but does not answer until you heal the fault.',
-    fields: [input.target('active scheduler')],
+    fields: [input.target('active scheduler'), wholeNodeInput],
   },
   restart: {
     title: 'Restart',
@@ -42,8 +51,14 @@ const forms = {
 };
 
 const command: FaultType<ProcessFault>['command'] = {
-  options: [['--whole-node', 'process faults: kubelet, kube-proxy and pods of node-N']],
-  examples: ['kill leader', 'pause node-1 --duration 5s', 'stop active scheduler'],
+  options: [['--whole-node', 'process faults, partition: kubelet, kube-proxy and pods of node-N']],
+  examples: [
+    'kill leader',
+    'pause node-1 --duration 5s',
+    'stop active scheduler',
+    'pause pod/db-0',
+    'kill role=primary',
+  ],
   fields: (words, { wholeNode }) => ({ target: words.join(' '), wholeNode }),
 };
 
@@ -51,31 +66,81 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
   kind,
   isInstant: kind === 'kill' || kind === 'restart',
   parse(fields) {
-    const whole = fields.flag('wholeNode');
-    const target = fields.target('target');
-    if (whole && kindOf(target) !== 'kubelet')
+    const takesPods = kind === 'kill' || kind === 'pause';
+    const target =
+      kind === 'restart'
+        ? fields.target('target')
+        : requirePlace(
+            fields.take('target'),
+            fields.path('target'),
+            takesPods ? ['components', 'nodes', 'pods'] : ['components', 'nodes'],
+          );
+    const whole = fields.flag('wholeNode') || (placeOf(target) !== undefined && selectsNodes(target));
+    if (whole && !selectsNodes(target))
       throw new FaultError(fields.path('wholeNode'), `is only for a node (node-1), not for ${target}`);
     return { kind, target, ...(whole ? { wholeNode: true } : {}) };
   },
   describe: ({ target, wholeNode }) => `${kind} ${target}${wholeNode === true ? ' (whole node)' : ''}`,
+  lookups({ target, wholeNode }) {
+    const inspects = selectsPods(target) || (kind === 'pause' && wholeNode === true);
+    return inspects || placeOf(target) !== undefined ? { targets: [target], inspects } : undefined;
+  },
   effects(fault, cluster) {
-    const staysAway = kind === 'stop' || kind === 'pause';
-    const names = staysAway ? cluster.healable(fault.target) : cluster.instances(fault.target, 'target');
-    // A cluster may run without kube-proxies.
-    return names.flatMap((name) =>
-      effectsAt(name, fault).filter(({ at }) => at === name || cluster.names.includes(at)),
-    );
+    const { target } = fault;
+    if (selectsPods(target)) return podEffects(fault, cluster);
+    const needsHealing = (kind === 'stop' || kind === 'pause') && placeOf(target) === undefined;
+    const names = needsHealing ? cluster.healable(target) : instancesAt(cluster, target);
+    return names.flatMap((name) => effectsAt(name, fault, cluster));
+  },
+  warnings({ target, wholeNode, durationMs }, cluster) {
+    if (kind === 'kill' && wholeNode !== true && durationMs !== undefined)
+      return ['a duration does not delay the restart: use stop or pause'];
+    if (wholeNode !== true) return [];
+    if (kind === 'restart')
+      return ['the pods keep running: to reboot the node, use power-off with a duration'];
+    return kind === 'pause'
+      ? instancesAt(cluster, target).flatMap((node) => pauseWarnings(node, cluster))
+      : [];
   },
   properties: {
-    wholeNode: flag('For processes: affects the kubelet, the kube-proxy and the pods of the node.'),
+    wholeNode: flag(
+      'For processes and partitions: affects the kubelet, the kube-proxy and the pods of the node.',
+    ),
   },
   command,
   form: { ...forms[kind], submitText: ({ target }) => `${forms[kind].title} ${target}` },
 });
 
+function podEffects({ kind, target, durationMs }: ProcessFault, cluster: Resolver): Effect[] {
+  if (kind === 'kill' && durationMs !== undefined)
+    throw new FaultError(
+      'fault.duration',
+      'does not apply to killing a pod, because its kubelet restarts it',
+    );
+  const selected = siteOf(cluster).pods(target);
+  return podsByNode(cluster, selected, kind === 'kill' ? 'crash' : 'freeze').map(([at, pods]) =>
+    kind === 'kill' ? { kind: 'crash', at, pods } : { kind: 'node', at, fault: { action: 'freeze', pods } },
+  );
+}
+
+function pauseWarnings(node: string, cluster: Resolver): string[] {
+  const problem = problemOf(cluster, node, 'freeze');
+  const exclusive = componentsBehind(cluster, node);
+  const shared = componentsOn(cluster, node).filter((name) => !exclusive.includes(name));
+  return [
+    ...(problem === undefined ? [] : [`the pods may keep running: ${problem}`]),
+    ...shared.map((name) => `${name} is paused too, and Service addresses that it holds hang for all nodes`),
+  ];
+}
+
 /** A fault of a whole node affects its kube-proxy too. */
-function effectsAt(name: string, { kind, wholeNode = false }: ProcessFault): Effect[] {
-  const names = wholeNode ? [name, name.replace(/^node-/, 'kube-proxy-')] : [name];
+function effectsAt(
+  name: string,
+  { kind, target, wholeNode = false }: ProcessFault,
+  cluster: Resolver,
+): Effect[] {
+  if (kind === 'pause' && placeOf(target) !== undefined) requireAbility(cluster, name, 'freeze');
+  const names = wholeNode ? [...new Set([name, ...componentsOn(cluster, name)])] : [name];
   if (kind === 'restart' || (kind === 'kill' && !wholeNode)) return names.map((at) => ({ kind, at }));
   return names.map((at) => ({
     kind: kind === 'pause' ? 'asleep' : 'down',

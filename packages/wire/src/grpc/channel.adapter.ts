@@ -6,17 +6,19 @@ import { type Call, framed, GrpcError, grpcCode, headBytes, messageBytesMax } fr
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
+type Target = string | (Address & { readonly localAddress?: string | undefined });
+
 /** The longest timer delay that Node.js supports. */
 const timerMsMax = 2 ** 31 - 1;
 
 /** Calls gRPC methods with one request and one response over a Unix socket or plain TCP. */
 export class GrpcChannel {
-  readonly #target: string | Address;
+  readonly #target: Target;
   readonly #answerBytesMax: number;
   #session: ClientHttp2Session | undefined;
 
   /** A string `target` is the path of a Unix socket. */
-  constructor(target: string | Address, answerBytesMax = messageBytesMax) {
+  constructor(target: Target, answerBytesMax = messageBytesMax) {
     this.#target = target;
     this.#answerBytesMax = answerBytesMax;
   }
@@ -94,7 +96,7 @@ export class GrpcChannel {
     const session =
       typeof target === 'string'
         ? connect('http://localhost', { createConnection: () => socketTo(target) })
-        : connect(`http://${name}`);
+        : connect(`http://${name}`, { createConnection: () => connectSocket(target) });
     session.on('error', (error) => fail(grpcCode.unavailable, `${name}: ${error.message}`));
     session.on('close', () => {
       if (this.#session === session) this.#session = undefined;

@@ -5,6 +5,7 @@ import type { ActivePodFault } from './selected-pods.js';
 /** The bit of a packet's mark that routes it to the relay. The bits of `slotMask` name its fault. */
 export const delayMark = 0x2000;
 export const slotMask = 0xff;
+const lossScale = 1_000_000;
 
 const families = [
   { version: 4, ip: 'ip', type: 'ipv4_addr' },
@@ -19,7 +20,8 @@ export interface RelayPorts {
 }
 
 export interface FaultTableInput {
-  readonly partitions: readonly ActivePodFault[];
+  /** The faults that drop or reject packets. */
+  readonly filters: readonly ActivePodFault[];
   /** The delay faults, by slot. */
   readonly delays: ReadonlyMap<number, ActivePodFault>;
   /** Undefined without delays. */
@@ -41,7 +43,7 @@ export function chainOf({ id }: ActivePodFault): string {
  * run between DNAT and SNAT, so they see pod addresses in both directions. Pure.
  */
 export function faultTable(input: FaultTableInput): NftTable {
-  const { partitions, delays, ports, localPods, interfaces } = input;
+  const { filters, delays, ports, localPods, interfaces } = input;
   const sets = new Map<string, NftSet>();
   const chains = new Map<string, readonly string[]>();
   const hooks = new Map<string, string>();
@@ -62,17 +64,17 @@ export function faultTable(input: FaultTableInput): NftTable {
       ofFamily(localPods).map((address) => `${address} . ${address}`),
       `${type} . ${type}`,
     );
-    for (const active of [...partitions, ...delays.values()])
+    for (const active of [...filters, ...delays.values()])
       for (const side of ['from', 'to'] as const)
         addSet(`${chainOf(active)}${side}`, ofFamily(active[side].addresses));
   }
-  for (const active of partitions)
+  for (const active of filters)
     chains.set(
       chainOf(active),
-      families.flatMap((family) => partitionRules(active, family, input.podCidrs)),
+      families.flatMap((family) => filterRules(active, family, input.podCidrs)),
     );
   const itself = families.map(({ ip, version }) => `${ip} saddr . ${ip} daddr @itself${version} accept`);
-  addHook('forward', [...itself, ...partitions.map((active) => `jump ${chainOf(active)}`)]);
+  addHook('forward', [...itself, ...filters.map((active) => `jump ${chainOf(active)}`)]);
   if (ports === undefined) return { sets, chains, hooks };
   const longestFirst = [...delays].sort(([, a], [, b]) => b.delayMs - a.delayMs);
   addHook('prerouting', [...itself, ...longestFirst.flatMap(([slot, active]) => delayRules(active, slot))]);
@@ -86,10 +88,11 @@ function directions(active: ActivePodFault, { ip, version }: Family): [forth: st
   return [`${ip} saddr ${from} ${ip} daddr ${to}`, `${ip} saddr ${to} ${ip} daddr ${from}`];
 }
 
-function partitionRules(active: ActivePodFault, family: Family, podCidrs: readonly string[]): string[] {
+function filterRules(active: ActivePodFault, family: Family, podCidrs: readonly string[]): string[] {
   const { ip, version } = family;
   const podCidr = podCidrs.find((cidr) => cidr.includes(':') === (version === 6));
   if (podCidr === undefined) return [];
+  if (active.fault.kind === 'podLink') return linkRules(active, family, podCidr);
   const [forth, back] = directions(active, family);
   const blocked =
     active.fault.oneWay === true
@@ -108,6 +111,22 @@ function partitionRules(active: ActivePodFault, family: Family, podCidrs: readon
   // too.
   const local = ['saddr', 'daddr'].map((end) => `${ip} ${end} != ${podCidr}`).join(' ');
   return [`${local} return`, ...blocked.map((match) => `${match} counter drop`), ...unknown];
+}
+
+/** Only the node of the sending pod judges a packet, so that the loss rate applies once. */
+function linkRules(active: ActivePodFault, family: Family, podCidr: string): string[] {
+  const { lossRate = 0, reset = false } = active.quality;
+  const lost = Math.ceil(lossRate * lossScale);
+  const sample = lost < lossScale ? `numgen random mod ${lossScale} < ${lost} ` : '';
+  const verdicts = [
+    ...(lost > 0 ? [`${sample}counter drop`] : []),
+    ...(reset ? ['tcp flags & psh != 0 counter reject with tcp reset'] : []),
+  ];
+  const [forth, back] = directions(active, family);
+  // A packet between two pods that are on both sides matches in both directions, hence the return.
+  return (active.fault.oneWay === true ? [forth] : [forth, back]).flatMap((match) =>
+    [...verdicts, 'return'].map((verdict) => `${family.ip} saddr ${podCidr} ${match} ${verdict}`),
+  );
 }
 
 /** Only the node of the receiving pod delays a packet. */

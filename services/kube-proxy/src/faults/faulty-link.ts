@@ -4,6 +4,7 @@ import type { SocketOwners } from '../policy/socket-owners.adapter.js';
 import type { Link, Way } from '../proxy/link.js';
 import type { LateDatagrams } from './late-datagrams.js';
 import type { ActivePodFault } from './selected-pods.js';
+import type { Transfer } from './shaper.js';
 
 /**
  * A pod may connect before the API has its address. So while a selected pod starts, connections of unknown
@@ -47,14 +48,34 @@ export class FaultyLink implements Link {
 
   delayMs(way: Way): number {
     this.#unknownMs = this.#unknownForMs();
-    return this.#faultOf(way)?.delayMs ?? (this.#unknownMs > 0 ? Number.POSITIVE_INFINITY : 0);
+    return this.#faultsOf(way)[0]?.delayMs ?? (this.#unknownMs > 0 ? Number.POSITIVE_INFINITY : 0);
+  }
+
+  isClear(way: Way): boolean {
+    return this.delayMs(way) === 0 && this.#faultsOf(way).length === 0;
+  }
+
+  holdMs(way: Way, bytes: number): number {
+    const degrading = this.#faultsOf(way).filter(({ delayMs }) => Number.isFinite(delayMs));
+    return Math.max(
+      0,
+      ...degrading.map(({ shaper }) => shaper.streamMs(this.#parts.world, this.#transfer(way, bytes))),
+    );
+  }
+
+  resets(way: Way): boolean {
+    return this.#faultsOf(way).some(({ quality }) => quality.reset === true);
   }
 
   passDatagram(way: Way, bytes: number, send: () => void): boolean {
-    const active = this.#faultOf(way);
-    if (active === undefined) send();
-    else if (active.fault.kind === 'podDelay') this.#parts.datagrams.add(active, bytes, send);
-    return active?.fault.kind !== 'podPartition';
+    const { world, datagrams } = this.#parts;
+    const faults = this.#faultsOf(way);
+    if (faults[0]?.delayMs === Number.POSITIVE_INFINITY) return false;
+    if (faults.some(({ quality: { lossRate } }) => lossRate && world.random.next() < lossRate)) return true;
+    const holder = faults.find(({ holdsPackets }) => holdsPackets);
+    if (holder === undefined) send();
+    else datagrams.add(holder, this.#transfer(way, bytes), send);
+    return true;
   }
 
   wait(waitMs: number, then: () => void): { cancel(): void } {
@@ -75,20 +96,38 @@ export class FaultyLink implements Link {
     return { cancel };
   }
 
-  /** Returns the fault with the longest delay in this direction. */
-  #faultOf(way: Way): ActivePodFault | undefined {
+  /** Returns the faults in this direction, with the longest delay first. */
+  #faultsOf(way: Way): ActivePodFault[] {
+    const found = this.#parts.faults().filter((active) => this.#isAffected(active, way));
+    // Of several partitions and delays, only the first has an effect.
+    const effective = found.filter(({ fault }, index) => index === 0 || fault.kind === 'podLink');
+    for (const active of effective.filter((candidate) => !this.#hitBy.has(candidate))) {
+      this.#hitBy.add(active);
+      this.#parts.hit(active, this.#connection);
+    }
+    return effective;
+  }
+
+  #isAffected(active: ActivePodFault, way: Way): boolean {
     const { backend, protocol } = this.#connection;
-    const found = this.#parts.faults().find((active) => {
-      if (!active.from.addresses.has(backend.host) && !active.to.addresses.has(backend.host)) return false;
-      // A partition stops both directions of a TCP connection, or neither.
-      const isForward = way === 'toBackend' || (protocol === 'TCP' && active.fault.kind === 'podPartition');
-      const [source, target] = isForward ? [this.#client, backend.host] : [backend.host, this.#client];
-      return active.affects({ source, target });
-    });
-    if (found === undefined || this.#hitBy.has(found)) return found;
-    this.#hitBy.add(found);
-    this.#parts.hit(found, this.#connection);
-    return found;
+    if (!active.from.has(backend.host) && !active.to.has(backend.host)) return false;
+    if (protocol !== 'TCP' || Number.isFinite(active.delayMs)) return active.affects(this.#ends(way));
+    // A TCP connection stops in both directions. A one-way podPartition selects it by the side that opened
+    // it.
+    if (active.affects(this.#ends('toBackend'))) return true;
+    return active.fault.kind === 'podLink' && active.affects(this.#ends('toClient'));
+  }
+
+  #ends(way: Way): { readonly source: string; readonly target: string } {
+    const { host } = this.#connection.backend;
+    return way === 'toBackend'
+      ? { source: this.#client, target: host }
+      : { source: host, target: this.#client };
+  }
+
+  #transfer(way: Way, bytes: number): Transfer {
+    const { source, target } = this.#ends(way);
+    return { path: `${source} ${target}`, bytes };
   }
 
   /** The address of the client's pod. The search for a local client's process is slow, and is done once. */

@@ -1,5 +1,6 @@
-import type { Timer, Timers } from '@kubelab/world';
+import type { Timer, World } from '@kubelab/world';
 import type { ActivePodFault } from './selected-pods.js';
+import type { Transfer } from './shaper.js';
 
 /** Beyond these limits, packets and datagrams are dropped, as by a router whose queue is full. */
 const waitingMax = 20_000;
@@ -14,17 +15,20 @@ interface Waiting {
 
 /** The packets and datagrams of a node that wait for the end of their delay. */
 export class LateDatagrams {
-  readonly #timers: Timers;
+  readonly #world: World;
   readonly #waiting = new Set<Waiting>();
   #bytes = 0;
 
-  constructor(timers: Timers) {
-    this.#timers = timers;
+  constructor(world: World) {
+    this.#world = world;
   }
 
-  add(fault: ActivePodFault, bytes: number, send: () => void): void {
+  add(fault: ActivePodFault, transfer: Transfer, send: () => void): void {
+    const { bytes } = transfer;
     if (this.#waiting.size >= waitingMax || this.#bytes + bytes > waitingBytesMax) return;
-    const timer = this.#timers.setTimeout(() => this.#send(waiting), fault.delayMs);
+    const extraMs = fault.shaper.packetMs(this.#world, transfer);
+    if (extraMs === undefined) return;
+    const timer = this.#world.timers.setTimeout(() => this.#send(waiting), fault.delayMs + extraMs);
     const waiting: Waiting = { fault, bytes, send, timer };
     this.#waiting.add(waiting);
     this.#bytes += bytes;

@@ -16,9 +16,9 @@ export interface PacketFaultsOptions extends LossNotice {
 }
 
 /**
- * Applies faults to the packets that the kernel forwards between pods. nftables drops those of partitions.
- * Delays cannot use netem, which some kernels lack, or NAT to a proxy, which would miss established
- * connections. So delayed packets make a detour through this process:
+ * Applies faults to the packets that the kernel forwards between pods. nftables drops those of partitions
+ * and lossy links. Delays cannot use netem, which some kernels lack, or NAT to a proxy, which would miss
+ * established connections. So delayed packets make a detour through this process:
  *
  *     mark -> route -> VXLAN device -> UDP -> relay, which waits -> UDP -> VXLAN device -> pod's interface
  */
@@ -47,14 +47,14 @@ export class PacketFaults {
 
   /** Makes the kernel apply exactly these faults, and updates their hits. Calls must not overlap. */
   async apply(faults: readonly ActivePodFault[], localPods: readonly string[]): Promise<void> {
-    const partitions = faults.filter(({ fault }) => fault.kind === 'podPartition');
-    const delays = this.#assignSlots(faults.filter(({ fault }) => fault.kind === 'podDelay'));
+    const filters = faults.filter(({ fault }) => fault.kind !== 'podDelay');
+    const delays = this.#assignSlots(faults.filter(({ holdsPackets }) => holdsPackets));
     const interfaces = delays.size === 0 ? new Map<string, number>() : await this.#prepareDetour();
     const { podCidrs } = this.#options;
-    const input = { partitions, delays, ports: this.#relay?.ports, podCidrs, localPods, interfaces };
+    const input = { filters, delays, ports: this.#relay?.ports, podCidrs, localPods, interfaces };
     await this.#table.write(faults.length === 0 ? undefined : faultTable(input));
     if (delays.size === 0) await this.#removeDetour();
-    if (partitions.length > 0) await this.#countDrops(partitions);
+    if (filters.length > 0) await this.#countDrops(filters);
   }
 
   #assignSlots(faults: readonly ActivePodFault[]): ReadonlyMap<number, ActivePodFault> {
@@ -86,11 +86,11 @@ export class PacketFaults {
   async #createDetour(): Promise<void> {
     const { log, datagrams } = this.#options;
     await this.#removeDetour();
-    this.#relay = await openPacketRelay(log, ({ slot, bytes }, send) => {
-      const active = this.#delays.get(slot);
+    this.#relay = await openPacketRelay(log, (packet, send) => {
+      const active = this.#delays.get(packet.slot);
       if (active === undefined || active.isHealed) return send();
       active.hits += 1;
-      datagrams.add(active, bytes, send);
+      datagrams.add(active, packet, send);
     });
     this.#mayHaveDevice = true;
     await this.#device.create(this.#relay.ports);
@@ -104,10 +104,10 @@ export class PacketFaults {
     this.#mayHaveDevice = false;
   }
 
-  async #countDrops(partitions: readonly ActivePodFault[]): Promise<void> {
+  async #countDrops(filters: readonly ActivePodFault[]): Promise<void> {
     const args = ['--terse', 'list', 'table', 'inet', this.#device.name];
     const chains = (await networkCommand(this.#options.world, 'nft', args)).split('\tchain ');
-    for (const active of partitions) {
+    for (const active of filters) {
       const rules = chains.find((text) => text.startsWith(chainOf(active))) ?? '';
       const dropped = [...rules.matchAll(/counter packets (\d+)/g)].reduce(
         (sum, [, count]) => sum + Number(count),

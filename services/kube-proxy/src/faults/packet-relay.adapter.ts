@@ -2,6 +2,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import type { Logger } from '@kubelab/telemetry';
 import { type RelayPorts, slotMask } from './fault-tables.js';
+import type { Transfer } from './shaper.js';
 
 /**
  * The broadcast address of the loopback interface. For an ordinary local address, the kernel would look for
@@ -18,6 +19,7 @@ const receiveBufferBytes = 8 * 2 ** 20;
 const markOffset = 2;
 const plainFlags = 0x0800_0000;
 const sourceMacEnd = 19;
+const ipOffset = 22;
 
 export interface PacketRelay {
   readonly ports: RelayPorts;
@@ -27,7 +29,7 @@ export interface PacketRelay {
 /** Receives the packets of a VXLAN device, and returns each to it when `hold` calls `send`. */
 export async function openPacketRelay(
   log: Logger,
-  hold: (packet: { readonly slot: number; readonly bytes: number }, send: () => void) => void,
+  hold: (packet: Transfer & { readonly slot: number }, send: () => void) => void,
 ): Promise<PacketRelay> {
   // Finds a free port for the device. The relay's own port is taken on all addresses, so that no other
   // program can send from it.
@@ -42,7 +44,10 @@ export async function openPacketRelay(
     data.writeUInt32BE(plainFlags);
     // Change the source MAC address, because the device drops frames that come from its own address.
     data.writeUInt8(data.readUInt8(sourceMacEnd) ^ 1, sourceMacEnd);
-    hold({ slot, bytes: data.byteLength }, () => isClosed || socket.send(data, device, loopback));
+    hold(
+      { slot, ...transferOf(data.subarray(ipOffset)) },
+      () => isClosed || socket.send(data, device, loopback),
+    );
   });
   return {
     ports: { device, relay: socket.address().port },
@@ -50,6 +55,15 @@ export async function openPacketRelay(
       isClosed = true;
       socket.close();
     },
+  };
+}
+
+/** The source and destination addresses are adjacent in the headers of IPv4 and IPv6. */
+function transferOf(packet: Buffer): Transfer {
+  const isIpv6 = (packet[0] ?? 0) >> 4 === 6;
+  return {
+    path: isIpv6 ? packet.toString('hex', 8, 40) : packet.toString('hex', 12, 20),
+    bytes: packet.byteLength,
   };
 }
 

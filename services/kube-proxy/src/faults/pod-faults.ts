@@ -75,7 +75,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       faults: () => this.#faults,
       isPod: (address) => this.#addresses.has(address),
       owners: new SocketOwners(world.clock),
-      datagrams: new LateDatagrams(world.timers),
+      datagrams: new LateDatagrams(world),
       waiters: new Set(),
       hit: (active, connection) => this.#record(active, connection),
     };
@@ -113,7 +113,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   service(): WireService {
     return faultService(
       podFaultMethods,
-      (fault) => fault.kind === 'podPartition' || fault.kind === 'podDelay',
+      (fault) => fault.kind === 'podPartition' || fault.kind === 'podDelay' || fault.kind === 'podLink',
       this,
     );
   }
@@ -139,7 +139,8 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       this.#pods?.stop();
       this.#pods = undefined;
     }
-    this.#changed = added.length === 0 ? this.#sync() : this.#whenPodsKnown().then(() => this.#sync());
+    const needsPods = added.some(({ from }) => from.ranges === undefined);
+    this.#changed = needsPods ? this.#whenPodsKnown().then(() => this.#sync()) : this.#sync();
     return this.#changed;
   }
 
@@ -204,7 +205,10 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       });
     if (this.#packets === undefined) return;
     try {
-      await this.#packets.apply(this.#faults, this.#localAddresses);
+      await this.#packets.apply(
+        this.#faults.filter(({ isProxyOnly }) => !isProxyOnly),
+        this.#localAddresses,
+      );
       this.#packetError = undefined;
     } catch (error) {
       if (String(error) !== String(this.#packetError))
@@ -217,7 +221,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   }
 
   #handleOf(active: ActivePodFault): PodFaultHandle {
-    const warnings = () => (active.isHealed ? [] : this.#warnings(active));
+    const warnings = () => (active.isHealed || active.isProxyOnly ? [] : this.#warnings(active));
     return {
       id: active.id,
       get hits() {
@@ -230,7 +234,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     };
   }
 
-  #warnings({ fault, from, to }: ActivePodFault): string[] {
+  #warnings({ holdsPackets, from, to }: ActivePodFault): string[] {
     const { nodeName, proxyMode } = this.#options;
     if (this.#pods?.synced !== true)
       return [`nothing is affected on ${nodeName} until its kube-proxy can list the pods`];
@@ -240,7 +244,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       proxyMode === 'nftables'
         ? 'nothing is affected'
         : "only connections through Services are affected, not those to a pod's own address (headless Services)";
-    const error = this.#packetError ?? (fault.kind === 'podDelay' ? this.#packets?.delayError : undefined);
+    const error = this.#packetError ?? (holdsPackets ? this.#packets?.delayError : undefined);
     if (this.#packets === undefined)
       warnings.add(`${affected}: that needs the runtime namespace and nftables`);
     else if (error !== undefined)
@@ -250,14 +254,16 @@ export class PodFaults implements FaultList<PodNetworkFault> {
 
   #record(active: ActivePodFault, { client, backend, protocol }: ProxiedConnection): void {
     const { messages } = this.#options.telemetry;
+    const verb = Number.isFinite(active.delayMs) ? 'delayed' : 'blocked';
     active.hits += 1;
     messages.record({
       timeMs: messages.nowMs(),
       direction: 'send',
       from: client.address,
       to: backend.host,
-      kind: `${protocol.toLowerCase()} ${active.fault.kind === 'podDelay' ? 'delayed' : 'blocked'} by a fault`,
-      key: active.id,
+      kind: `${protocol.toLowerCase()} ${active.quality.reset ? 'reset' : verb} by a fault`,
+      // chaos-0 numbers the cuts of one fault as `f3_0`, `f3_1`.
+      key: active.id.replace(/_\d+$/, ''),
       bytes: 0,
       trace: undefined,
     });

@@ -1,19 +1,46 @@
-import { ApiError, matchesAll, type Pod, parseLabelSelector } from '@kubelab/api';
-import { type DesiredFault, FaultError, type PodNetworkFault, type PodSet } from '@kubelab/chaos';
+import {
+  ApiError,
+  type Cidr,
+  containsIp,
+  matchesAll,
+  type Pod,
+  parseCidr,
+  parseIp,
+  parseLabelSelector,
+} from '@kubelab/api';
+import {
+  type DesiredFault,
+  FaultError,
+  type PinnedEnd,
+  type PodLinkFault,
+  type PodNetworkFault,
+  type PodSet,
+} from '@kubelab/chaos';
 import { addressesOf, hasOwnNetwork } from '@kubelab/network-policy';
+import { Shaper } from './shaper.js';
 
 /** One side of a fault, with the pods that it selects at the moment. */
 export class SelectedPods {
   readonly #set: PodSet;
   readonly #selects: (pod: Pod) => boolean;
+  readonly #isPinned: boolean;
+  /** Set if this side consists of address ranges instead of pods. */
+  readonly ranges: readonly Cidr[] | undefined;
   #pods: readonly Pod[] = [];
   addresses: ReadonlySet<string> = new Set();
   /** A selected pod has a node, but its address is not known yet. */
   hasStartingPod = false;
 
   /** Throws FaultError if the selector is invalid. `path` is its place in the fault. */
-  constructor(set: PodSet, path: string) {
+  constructor(set: PodSet, path: string, pinned?: PinnedEnd) {
     this.#set = set;
+    this.#isPinned = pinned !== undefined;
+    if (pinned !== undefined) {
+      const uids = new Set('uids' in pinned ? pinned.uids : []);
+      this.ranges = 'ranges' in pinned ? pinned.ranges.flatMap((range) => parseCidr(range) ?? []) : undefined;
+      this.#selects = ({ metadata }) => uids.has(metadata.uid ?? '');
+      return;
+    }
     try {
       const requirements = parseLabelSelector(set.selector ?? '');
       this.#selects = ({ metadata: { namespace, name, labels } }) =>
@@ -33,8 +60,16 @@ export class SelectedPods {
     );
   }
 
+  has(address: string): boolean {
+    if (this.ranges === undefined) return this.addresses.has(address);
+    const ip = parseIp(address);
+    return ip !== undefined && this.ranges.some((range) => containsIp(range, ip));
+  }
+
   warnings(): string[] {
     const { namespace, name, selector } = this.#set;
+    if (this.#isPinned && this.#pods.length === 0)
+      return ['the selected pods were deleted, and the fault does not affect their replacements'];
     if (this.#pods.length === 0)
       return [`no pod matches ${namespace}/${name ?? selector ?? '*'} at the moment`];
     const warnings: string[] = [];
@@ -54,25 +89,41 @@ export class ActivePodFault {
   readonly fault: PodNetworkFault;
   readonly from: SelectedPods;
   readonly to: SelectedPods;
+  /** The kubelets drop this fault's packets, so only proxied connections are left to kube-proxy. */
+  readonly isProxyOnly: boolean;
+  readonly quality: Pick<PodLinkFault, 'jitterMs' | 'lossRate' | 'bandwidthBytesPerSecond' | 'reset'>;
+  readonly shaper: Shaper;
   hits = 0;
   isHealed = false;
 
-  constructor({ id, fault }: DesiredFault<PodNetworkFault>) {
+  constructor({ id, fault, ends }: DesiredFault<PodNetworkFault>) {
     this.id = id;
     this.fault = fault;
-    this.from = new SelectedPods(fault.from, 'fault.from');
-    this.to = new SelectedPods(fault.to, 'fault.to');
+    this.from = new SelectedPods(fault.from, 'fault.from', ends?.from);
+    this.to = new SelectedPods(fault.to, 'fault.to', ends?.to);
+    this.isProxyOnly = this.to.ranges !== undefined;
+    this.quality = fault.kind === 'podLink' ? fault : {};
+    this.shaper = new Shaper(this.quality);
   }
 
   /** A partition is an endless delay. */
   get delayMs(): number {
-    return this.fault.kind === 'podDelay' ? this.fault.delayMs : Number.POSITIVE_INFINITY;
+    if (this.fault.kind === 'podPartition' || this.quality.lossRate === 1) return Number.POSITIVE_INFINITY;
+    return this.fault.delayMs ?? 0;
+  }
+
+  /** Whether packets have to wait in the relay. */
+  get holdsPackets(): boolean {
+    const { jitterMs, bandwidthBytesPerSecond } = this.quality;
+    return Number.isFinite(this.delayMs) && Boolean(this.delayMs || jitterMs || bandwidthBytesPerSecond);
   }
 
   /** Whether the fault affects traffic between two addresses in this direction. */
   affects({ source, target }: { readonly source: string; readonly target: string }): boolean {
     if (source === target) return false;
-    if (this.from.addresses.has(source) && this.to.addresses.has(target)) return true;
-    return this.fault.oneWay !== true && this.to.addresses.has(source) && this.from.addresses.has(target);
+    // Traffic within an isolated node crosses no cut.
+    if (this.from.ranges !== undefined && this.from.has(source) && this.from.has(target)) return false;
+    if (this.from.has(source) && this.to.has(target)) return true;
+    return this.fault.oneWay !== true && this.to.has(source) && this.from.has(target);
   }
 }

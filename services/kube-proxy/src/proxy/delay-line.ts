@@ -16,7 +16,11 @@ export interface DelayLineOptions extends Pick<StreamReader, 'ended' | 'broken'>
 export class DelayLine implements StreamReader {
   readonly #options: DelayLineOptions;
   /** An entry without bytes marks the end of the stream. */
-  readonly #waiting: { readonly arrivedMs: number; readonly bytes: Uint8Array | undefined }[] = [];
+  readonly #waiting: {
+    readonly arrivedMs: number;
+    readonly holdMs?: number;
+    readonly bytes: Uint8Array | undefined;
+  }[] = [];
   #waitingBytes = 0;
   #brokenAtMs: number | undefined;
   #wait: ReturnType<Link['wait']> | undefined;
@@ -31,8 +35,16 @@ export class DelayLine implements StreamReader {
   }
 
   data(bytes: Uint8Array): void {
+    const { link, way, from, broken } = this.#options;
+    if (link.resets(way)) {
+      this.close();
+      from.reset();
+      broken();
+      return;
+    }
+    const holdMs = link.holdMs(way, bytes.byteLength);
     // A copy, because the stream uses its buffer again.
-    this.#waiting.push({ arrivedMs: this.#options.link.monotonicMs(), bytes: Buffer.from(bytes) });
+    this.#waiting.push({ arrivedMs: link.monotonicMs(), holdMs, bytes: Buffer.from(bytes) });
     this.#waitingBytes += bytes.byteLength;
     this.#flush();
   }
@@ -62,7 +74,8 @@ export class DelayLine implements StreamReader {
       const next = this.#isWriting ? undefined : this.#waiting[0];
       const arrivedMs = next?.arrivedMs ?? this.#brokenAtMs;
       if (arrivedMs === undefined) break;
-      const leftMs = arrivedMs + link.delayMs(way) - link.monotonicMs();
+      const holdMs = next?.holdMs && !link.isClear(way) ? next.holdMs : 0;
+      const leftMs = arrivedMs + holdMs + link.delayMs(way) - link.monotonicMs();
       if (leftMs > 0) {
         this.#wait = link.wait(leftMs, () => this.#flush());
         break;

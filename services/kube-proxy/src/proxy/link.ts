@@ -6,6 +6,12 @@ export type Way = 'toBackend' | 'toClient';
 export interface Link {
   /** The current delay: 0 without a fault, Infinity while nothing may pass. */
   delayMs(way: Way): number;
+  /** Whether no fault affects this direction. */
+  isClear(way: Way): boolean;
+  /** The time that jitter, loss and a bandwidth limit add to the delay. Call it once for each chunk. */
+  holdMs(way: Way, bytes: number): number;
+  /** Whether data in this direction resets the connection. */
+  resets(way: Way): boolean;
   /** Calls `send` at once, later or never. Returns false if a partition drops the datagram. */
   passDatagram(way: Way, bytes: number, send: () => void): boolean;
   /** Calls `then` once, later: after `waitMs` (may be Infinity), or earlier if the delay may have changed. */

@@ -265,7 +265,7 @@ class Direction implements StreamReader {
   #delayLine(): DelayLine | undefined {
     if (this.#line !== undefined) return this.#line;
     const link = this.#connection.link();
-    if (link === undefined || link.delayMs(this.#way) === 0) return undefined;
+    if (link === undefined || link.isClear(this.#way)) return undefined;
     this.#line = new DelayLine({
       link,
       way: this.#way,

@@ -17,10 +17,20 @@ const check = {
 
 /** Calls the health service without TLS, like Kubernetes' gRPC probe. Only SERVING counts as healthy. */
 export function grpcProbe(
-  { host, port, service }: { readonly host: string; readonly port: number; readonly service: string },
+  {
+    host,
+    port,
+    service,
+    localAddress,
+  }: {
+    readonly host: string;
+    readonly port: number;
+    readonly localAddress?: string;
+    readonly service: string;
+  },
   timeoutMs: number,
 ): Promise<ProbeResult> {
-  const channel = new GrpcChannel({ host, port }, answerBytesMax);
+  const channel = new GrpcChannel({ host, port, localAddress }, answerBytesMax);
   return new Promise((resolve) => {
     const done = (ok: boolean, output: string) => {
       cancel();

@@ -30,6 +30,7 @@ export interface HttpTarget {
   readonly isSecure: boolean;
   readonly host: string;
   readonly port: number;
+  readonly localAddress?: string;
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -66,7 +67,12 @@ async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<Pr
     const port = Number(url.port) || (url.protocol === 'https:' ? 443 : 80);
     const where = `${url.protocol}//${url.hostname}:${port}${path}`;
     try {
-      const { code, location } = await getOnce(url, { path, headers: target.headers, signal });
+      const { code, location } = await getOnce(url, {
+        path,
+        headers: target.headers,
+        localAddress: target.localAddress,
+        signal,
+      });
       const isRedirect = code >= 300 && code < 400 && location !== undefined;
       const next = isRedirect && URL.canParse(location, where) ? new URL(location, where) : undefined;
       if (next?.hostname !== first.hostname || !/^https?:$/.test(next.protocol)) {
@@ -90,6 +96,7 @@ function getOnce(
   options: {
     readonly path: string;
     readonly headers: HttpTarget['headers'];
+    readonly localAddress: string | undefined;
     readonly signal: AbortSignal;
   },
 ): Promise<{ readonly code: number; readonly location: string | undefined }> {
@@ -108,7 +115,7 @@ function getOnce(
         answer.destroy();
       });
     };
-    const requestOptions = { path: options.path, headers, agent: false, signal: options.signal } as const;
+    const requestOptions = { ...options, headers, agent: false } as const;
     const call =
       url.protocol === 'https:'
         ? requestSecure(url, { ...requestOptions, rejectUnauthorized: false }, answered)
@@ -125,7 +132,10 @@ function dialText(target: { host: string; port: number }, error: Error): string 
   return `dial tcp ${target.host}:${target.port}: connect: connection refused`;
 }
 
-export function tcpProbe(target: { host: string; port: number }, timeoutMs: number): Promise<ProbeResult> {
+export function tcpProbe(
+  target: { host: string; port: number; localAddress?: string },
+  timeoutMs: number,
+): Promise<ProbeResult> {
   return new Promise((resolve) => {
     const socket = connect(target);
     const done = (result: ProbeResult) => {

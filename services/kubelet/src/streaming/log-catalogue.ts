@@ -4,9 +4,9 @@ import type { Pod } from '@kubelab/api';
 import type { ContainerOrigin } from '@kubelab/history/container-logs';
 import type { Logger } from '@kubelab/telemetry';
 import { DiskError, type World } from '@kubelab/world';
-import { propertiesOf } from '@kubelab/world/helpers';
 import { type ContainerRuntime, type ContainerStatus, RuntimeError } from '../runtime/cri.js';
 import { readRecord, writeRecord } from '../runtime/process/files.js';
+import { withCalls } from '../runtime/with-calls.js';
 import { describePod } from './log-origin.js';
 import { type ContainerLog, originPath, RemovedLogs } from './removed-logs.js';
 
@@ -189,14 +189,4 @@ export class LogCatalogue {
       this.#options.log.warn({ error }, 'a log could not be kept for history-0');
     }
   }
-}
-
-/** Returns the runtime with some of its calls replaced. */
-function withCalls(runtime: ContainerRuntime, calls: Partial<ContainerRuntime>): ContainerRuntime {
-  return new Proxy(runtime, {
-    get: (target, name) => {
-      const value: unknown = propertiesOf(calls)[String(name)] ?? Reflect.get(target, name);
-      return typeof value === 'function' ? value.bind(target) : value;
-    },
-  });
 }

@@ -1,5 +1,5 @@
 import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
-import type { ComponentConfig, RunningComponent } from '@kubelab/component';
+import { type ComponentConfig, nodeFaultService, type RunningComponent } from '@kubelab/component';
 import { type MayChange, noBytes, serveWire, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { Backoff } from '../../pod/containers/backoff.js';
@@ -54,6 +54,7 @@ export async function startKubeletOn(
   });
   const logs = memoryLogShipment({ world, runtime, podOf: (key) => pods.pod(key) });
   const services = [kubeletService(world, machine, pods), pods.inspection(), logs, config.debug];
+  if (machine.faults !== undefined) services.push(nodeFaultService(machine.faults));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const wheel = new TimingWheel(world);
   const heartbeat = new HollowNodes({

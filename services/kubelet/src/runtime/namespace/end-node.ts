@@ -13,7 +13,11 @@ import { endRecorded } from './started.js';
  * with them namespaces, mounts and veth pairs), control groups, the node's interface and routes. For use
  * after the kubelet has stopped for good. Does nothing for nodes of another runtime. Idempotent.
  */
-export async function endNamespaceNode(world: World, dataDirectory: string): Promise<void> {
+export async function endNamespaceNode(
+  world: World,
+  dataDirectory: string,
+  { keepsNetwork = false } = {},
+): Promise<void> {
   const { disk } = world;
   const node = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
   if (node === undefined) return;
@@ -26,6 +30,7 @@ export async function endNamespaceNode(world: World, dataDirectory: string): Pro
     sleep: (ms) => world.timers.sleep(ms),
   });
   if (typeof cgroups !== 'string') await cgroups.removeAll();
+  if (keepsNetwork) return;
   await removePodNetwork(world, node.bridge);
   await disk.remove(`${dataDirectory}/${nodeFileName}`);
 }

@@ -73,3 +73,13 @@ export async function writeScratch(
     await file.close();
   }
 }
+
+/** Returns no names for a missing folder: an exiting kubelet may have just removed the pod. */
+export async function namesIn({ disk }: World, folder: string): Promise<readonly string[]> {
+  try {
+    return await disk.list(folder);
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'notFound') return [];
+    throw error;
+  }
+}

@@ -1,0 +1,104 @@
+import { kindOf } from '../components.js';
+import type { Effect, Resolver } from '../effect.js';
+import type { FaultType, Lasting } from '../fault-type.js';
+import { FaultError } from '../fields.js';
+import { input } from '../form.js';
+import type { NetworkCut } from '../node-fault.js';
+import { requirePlace, selectsPods } from '../place.js';
+import {
+  componentsBehind,
+  everywhere,
+  instancesAt,
+  podsByNode,
+  proxyCuts,
+  requireAbility,
+  siteOf,
+  uncutPodWarnings,
+} from '../site.js';
+
+/** Each selected node or pod keeps running, but no traffic enters or leaves it. */
+export interface IsolateFault extends Lasting {
+  readonly kind: 'isolate';
+  readonly target: string;
+  /** Cuts only the access to the Kubernetes API. */
+  readonly from?: 'api';
+  /** Drops only the packets that the target sends. */
+  readonly oneWay?: boolean;
+}
+
+export const isolate: FaultType<IsolateFault> = {
+  kind: 'isolate',
+  parse: (fields) => ({
+    kind: 'isolate',
+    target: requirePlace(fields.take('target'), fields.path('target'), ['nodes', 'pods']),
+    ...(fields.take('from') === undefined ? {} : { from: fields.choice('from', ['api'] as const) }),
+    ...(fields.flag('oneWay') ? { oneWay: true } : {}),
+  }),
+  describe: ({ target, from, oneWay }) =>
+    `isolate ${target}${from === 'api' ? ' from the API' : ''}${oneWay === true ? ' (outgoing only)' : ''}`,
+  lookups: ({ target, from }) => ({ targets: [target], inspects: true, services: from && [from] }),
+  effects(fault, cluster) {
+    const cut: NetworkCut = {
+      action: 'cut',
+      direction: fault.oneWay === true ? 'out' : 'both',
+      ...(fault.from && { peers: siteOf(cluster).peers(fault.from) }),
+    };
+    if (cut.peers?.length === 0)
+      throw new FaultError('fault.from', 'the Service kubernetes cannot be read at the moment');
+    return selectsPods(fault.target) ? podEffects(fault, cut, cluster) : nodeEffects(fault, cut, cluster);
+  },
+  warnings: ({ target }, cluster) =>
+    selectsPods(target)
+      ? []
+      : instancesAt(cluster, target).flatMap((node) => uncutPodWarnings(cluster, node)),
+  command: {
+    options: [['--from <peer>', "isolate: 'api' cuts only the access to the Kubernetes API"]],
+    examples: ['isolate node-1', 'isolate role=primary --from api'],
+    fields: (words, { from, oneWay }) => ({ target: words.join(' '), from, oneWay }),
+  },
+  form: {
+    title: 'Isolate',
+    about: 'The node or pod keeps running, but no traffic enters or leaves it.',
+    fields: [
+      input.text('target', 'Node or pods', 'node-1, zone=a, pod/db-0 or role=primary', 'node-1'),
+      { ...input.flag('fromApi', 'Only from the API'), read: () => ({ from: 'api' }) },
+      input.flag('oneWay', 'Only outgoing packets'),
+    ],
+    submitText: ({ target }) => `Isolate ${target}`,
+  },
+};
+
+function podEffects(
+  { target, from, oneWay = false }: IsolateFault,
+  cut: NetworkCut,
+  cluster: Resolver,
+): Effect[] {
+  const selected = siteOf(cluster).pods(target);
+  const byNode = podsByNode(cluster, selected, 'cut');
+  const ends = { from: { uids: selected.map(({ uid }) => uid) }, to: everywhere };
+  return [
+    ...byNode.map(([at, pods]): Effect => ({ kind: 'node', at, fault: { ...cut, pods } })),
+    ...(from === undefined ? proxyCuts(cluster, ends, oneWay) : []),
+  ];
+}
+
+function nodeEffects(
+  { target, from, oneWay = false }: IsolateFault,
+  cut: NetworkCut,
+  cluster: Resolver,
+): Effect[] {
+  const nodes = instancesAt(cluster, target);
+  const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
+  // The packet filter leaves the components' ports open for healing, so their messages need link faults.
+  const peerKinds = from === undefined ? ['apiserver', 'load-balancer'] : ['apiserver'];
+  const peers = cluster.names.filter((name) => peerKinds.includes(kindOf(name) ?? ''));
+  const block = (at: string, to: string): Effect => ({ kind: 'link', at, to, fault: { blocked: true } });
+  const links = nodes
+    .flatMap((node) => componentsBehind(cluster, node))
+    .flatMap((own) => peers.flatMap((peer) => [block(own, peer), ...(oneWay ? [] : [block(peer, own)])]));
+  return [
+    ...nodes.map((at): Effect => ({ kind: 'node', at, fault: cut })),
+    ...links,
+    ...(from === undefined ? proxyCuts(cluster, { from: { ranges }, to: everywhere }, oneWay) : []),
+  ];
+}

@@ -1,0 +1,53 @@
+import type { Effect } from '../effect.js';
+import type { FaultType, Lasting } from '../fault-type.js';
+import { input } from '../form.js';
+import { requirePlace } from '../place.js';
+import {
+  componentsBehind,
+  everywhere,
+  instancesAt,
+  proxyCuts,
+  requireAbility,
+  uncutPodWarnings,
+} from '../site.js';
+
+/** The node goes silent, and then its processes die. Healing boots it. */
+export interface PowerOffFault extends Lasting {
+  readonly kind: 'powerOff';
+  readonly target: string;
+}
+
+export const powerOff: FaultType<PowerOffFault> = {
+  kind: 'powerOff',
+  parse: (fields) => ({
+    kind: 'powerOff',
+    target: requirePlace(fields.take('target'), fields.path('target'), ['nodes']),
+  }),
+  describe: ({ target }) => `power off ${target}`,
+  lookups: ({ target }) => ({ targets: [target], inspects: true }),
+  effects({ target }, cluster) {
+    const nodes = instancesAt(cluster, target);
+    const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
+    const effectsOn = (node: string): Effect[] => [
+      { kind: 'node', at: node, fault: { action: 'powerOff' } },
+      ...componentsBehind(cluster, node).map(
+        (at): Effect => ({ kind: 'down', at, wholeNode: at === node, killed: true, silencedBy: node }),
+      ),
+    ];
+    return [...nodes.flatMap(effectsOn), ...proxyCuts(cluster, { from: { ranges }, to: everywhere }, false)];
+  },
+  warnings: ({ target }, cluster) => [
+    'writes that were not synced to disk survive, unlike in a real power loss',
+    ...instancesAt(cluster, target).flatMap((node) => uncutPodWarnings(cluster, node)),
+  ],
+  command: {
+    examples: ['power-off node-of/role=primary --duration 1m', 'power-off zone=a'],
+    fields: (words) => ({ target: words.join(' ') }),
+  },
+  form: {
+    title: 'Power off',
+    about: 'The node goes silent without closing its connections, and its pods die. Healing boots it.',
+    fields: [input.text('target', 'Node', 'node-1, node-of/role=primary or zone=a', 'node-1')],
+    submitText: ({ target }) => `Power off ${target}`,
+  },
+};

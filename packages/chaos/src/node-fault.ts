@@ -1,0 +1,58 @@
+/*
+ * The kubelet's part of node faults and pod faults: it drops packets, and freezes or kills containers.
+ * chaos-0 resolves all targets first, so a kubelet needs no API access to apply or heal a fault.
+ */
+
+/** An address or CIDR. With `port`, only this TCP or UDP port. */
+export interface Peer {
+  readonly range: string;
+  readonly port?: number;
+}
+
+/** Drops packets without a response. */
+export interface NetworkCut {
+  readonly action: 'cut';
+  /** Pod UIDs. Absent: the node and all its pods. */
+  readonly pods?: readonly string[];
+  /** Absent: everything outside the pod or node. */
+  readonly peers?: readonly Peer[];
+  readonly direction: 'both' | 'out' | 'in';
+}
+
+export type NodeDisturbance =
+  | NetworkCut
+  /** Freezes the containers that run at the injection. */
+  | { readonly action: 'freeze'; readonly pods: readonly string[] }
+  /** Cuts the node off and freezes its pods, before the node is killed. The next kubelet start ends it. */
+  | { readonly action: 'powerOff' };
+
+/** What a node can do at the moment. */
+export interface NodeFacts {
+  /** The node's addresses and pod CIDRs. */
+  readonly ranges: readonly string[];
+  /** All nodes use one network namespace, so each kube-proxy also serves the pods of other nodes. */
+  readonly sharesNetwork: boolean;
+  /** Why the node cannot drop packets. */
+  readonly cutProblem?: string | undefined;
+  /** Why the node cannot freeze containers. */
+  readonly freezeProblem?: string | undefined;
+  readonly pods: readonly {
+    readonly uid: string;
+    /** `NAMESPACE/NAME` */
+    readonly key: string;
+    readonly hasOwnNetwork: boolean;
+    readonly isRunning: boolean;
+  }[];
+}
+
+/** Wire methods of each kubelet, for members of `kubelab:operators`. Hits are dropped packets. */
+export const nodeFaultMethods = {
+  /** { faults: DesiredFault<NodeDisturbance>[] } -> { faults: FaultActivity[] }, like apiFaultMethods.set. */
+  set: 'debug.nodeFaults.set',
+  /** {} -> { faults: FaultActivity[] } */
+  list: 'debug.nodeFaults.list',
+  /** {} -> NodeFacts */
+  inspect: 'debug.nodeFaults.inspect',
+  /** { pods: UID[] } -> {}: sends SIGKILL to the pods' containers. */
+  crash: 'debug.nodeFaults.crash',
+} as const;

@@ -1,0 +1,45 @@
+// Targets that follow the application: pods, the nodes that run them, and zones.
+import { isTarget, kindOf, targetForms } from './components.js';
+import { FaultError, faultLimits, show } from './fields.js';
+import type { PodSet } from './pod-fault.js';
+import { expandPodSet, parsePodSet } from './pod-set.js';
+
+export type Place =
+  | { readonly is: 'pods' | 'nodesOfPods'; readonly pods: PodSet }
+  | { readonly is: 'zone'; readonly zone: string };
+
+const nodeForms = 'a node (node-1), the node of a pod (node-of/role=primary) or a zone (zone=a)';
+const podForms = 'pods (pod/db-0, pod/shop/db-0, role=primary)';
+
+/** Returns undefined for any other target, such as a component. */
+export function placeOf(target: string): Place | undefined {
+  const [, zone] = /^zone=([-\w.]+)$/.exec(target) ?? [];
+  if (zone !== undefined) return { is: 'zone', zone };
+  const [, prefix, pods] = /^(pod|node-of)\/(.+)$/s.exec(target) ?? [];
+  if (pods !== undefined) return { is: prefix === 'pod' ? 'pods' : 'nodesOfPods', pods: expandPodSet(pods) };
+  return target.includes('=') ? { is: 'pods', pods: expandPodSet(target) } : undefined;
+}
+
+export function selectsPods(target: string): boolean {
+  return placeOf(target)?.is === 'pods';
+}
+
+export function selectsNodes(target: string): boolean {
+  return kindOf(target) === 'kubelet' || (placeOf(target) !== undefined && !selectsPods(target));
+}
+
+type Accepted = 'components' | 'nodes' | 'pods';
+
+/** Throws FaultError unless the value is a target of an accepted sort. */
+export function requirePlace(value: unknown, path: string, accepted: readonly Accepted[]): string {
+  const target = typeof value === 'string' && value.length <= faultLimits.textLengthMax ? value : '';
+  const tests = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
+  if (!accepted.some((sort) => tests[sort](target))) {
+    const forms = { components: targetForms, nodes: nodeForms, pods: podForms };
+    const wanted = accepted.map((sort) => forms[sort]).join('; or ');
+    throw new FaultError(path, `must be ${wanted}, not ${show(value)}`);
+  }
+  const place = placeOf(target);
+  if (place !== undefined && 'pods' in place) parsePodSet(place.pods, path);
+  return target;
+}

@@ -1,0 +1,37 @@
+import { isRecord } from '@kubelab/world/helpers';
+import { FaultError, Fields, namespaceForm, podNameForm, show } from './fields.js';
+import type { PodSet } from './pod-fault.js';
+
+/** Reads a PodSet, or its short form: `db-0`, `app=db`, `shop/db-0`, `shop/app=db`, `shop/*`. */
+export function parsePodSet(given: unknown, path: string): PodSet {
+  const value = typeof given === 'string' && given !== '' ? expandPodSet(given) : given;
+  if (!isRecord(value))
+    throw new FaultError(
+      path,
+      `must be a pod (db-0), a selector (shop/app=db) or all pods of a namespace (shop/*), not ${show(given)}`,
+    );
+  const other = Object.keys(value).find((field) => !['namespace', 'selector', 'name'].includes(field));
+  if (other !== undefined)
+    throw new FaultError(`${path}.${other}`, 'pods are chosen by namespace, and selector or name');
+  const fields = new Fields(value, path, 'pods');
+  const pods: PodSet = {
+    namespace: 'default',
+    ...fields.filter('namespace', 'the name of a namespace', namespaceForm),
+    ...fields.filter('selector', 'a label selector such as app=db', /\S/),
+    ...fields.filter('name', 'the name of a pod', podNameForm),
+  };
+  if (pods.name !== undefined && pods.selector !== undefined)
+    throw new FaultError(fields.path('selector'), 'set either a selector (app=db) or a name');
+  return pods;
+}
+
+/** A namespace has no dots, so the slash in `app.kubernetes.io/name=db` belongs to the label. */
+export function expandPodSet(text: string): PodSet {
+  const [, namespace = 'default', pods = ''] = /^(?:([-\w]+)\/)?(.*)$/s.exec(text) ?? [];
+  if (pods === '*') return { namespace };
+  return podNameForm.test(pods) ? { namespace, name: pods } : { namespace, selector: pods };
+}
+
+export function describePodSet({ namespace, name, selector }: PodSet): string {
+  return `${namespace}/${name ?? selector ?? '*'}`;
+}

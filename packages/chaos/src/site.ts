@@ -1,0 +1,95 @@
+// What a fault needs to know about pods and nodes. chaos-0 looks it up once, at the injection.
+import { instanceNamed, namesOnNode } from '@kubelab/topology';
+import { kindOf } from './components.js';
+import type { Effect, FaultPod, Resolver, Site } from './effect.js';
+import { FaultError } from './fields.js';
+import type { NodeFacts } from './node-fault.js';
+import { placeOf } from './place.js';
+import type { PinnedEnds } from './pod-fault.js';
+
+export const everywhere = { ranges: ['0.0.0.0/0', '::/0'] };
+
+export const podKey = ({ namespace, name }: FaultPod): string => `${namespace}/${name}`;
+
+export function siteOf({ site }: Resolver): Site {
+  if (site === undefined) throw new FaultError('fault.target', 'this cluster cannot look up pods or nodes');
+  return site;
+}
+
+/** Resolves components, and also `zone=` and `node-of/`. */
+export function instancesAt(cluster: Resolver, target: string, field = 'target'): readonly string[] {
+  return placeOf(target) === undefined ? cluster.instances(target, field) : siteOf(cluster).nodes(target);
+}
+
+/** The node's kubelet and, if the cluster has one, its kube-proxy. */
+export function componentsOn({ names }: Resolver, node: string): string[] {
+  return namesOnNode(instanceNamed(node)?.index ?? 0).filter((name) => names.includes(name));
+}
+
+/**
+ * The components that fail with the node's network. A kube-proxy on a shared network is left out, because it
+ * carries the connections of other nodes' pods.
+ */
+export function componentsBehind(cluster: Resolver, node: string): string[] {
+  const facts = siteOf(cluster).facts(node);
+  return typeof facts !== 'string' && facts.sharesNetwork ? [node] : componentsOn(cluster, node);
+}
+
+type Ability = 'cut' | 'freeze' | 'crash';
+
+/** Returns why the node lacks the ability, or undefined if it has it. */
+export function problemOf(cluster: Resolver, node: string, ability: Ability): string | undefined {
+  const facts = siteOf(cluster).facts(node);
+  if (typeof facts === 'string') return facts;
+  if (ability === 'cut') return facts.cutProblem && `${node} cannot drop packets: ${facts.cutProblem}`;
+  if (ability === 'crash') return undefined;
+  return facts.freezeProblem && `${node} cannot freeze pods: ${facts.freezeProblem}`;
+}
+
+/** Throws FaultError if the node lacks the ability. */
+export function requireAbility(cluster: Resolver, node: string, ability: Ability): NodeFacts {
+  const facts = siteOf(cluster).facts(node);
+  if (typeof facts === 'string') throw new FaultError('fault.target', facts);
+  const problem = problemOf(cluster, node, ability);
+  if (problem !== undefined) throw new FaultError('fault.target', problem);
+  return facts;
+}
+
+/** Groups the pods' UIDs by node. Throws FaultError unless the fault can reach every pod. */
+export function podsByNode(
+  cluster: Resolver,
+  pods: readonly FaultPod[],
+  ability: Ability,
+): [node: string, uids: string[]][] {
+  const byNode = new Map<string, string[]>();
+  for (const pod of pods) {
+    const known = requireAbility(cluster, pod.node, ability).pods;
+    // A static pod has another UID on its node than in the API.
+    const found = known.find(({ uid }) => uid === pod.uid) ?? known.find(({ key }) => key === podKey(pod));
+    if (found === undefined || (ability !== 'cut' && !found.isRunning)) {
+      throw new FaultError('fault.target', `pod ${podKey(pod)} has no running container`);
+    }
+    if (ability === 'cut' && !found.hasOwnNetwork) {
+      const problem = `pod ${podKey(pod)} has no network of its own: it uses hostNetwork or the process runtime`;
+      throw new FaultError('fault.target', problem);
+    }
+    byNode.set(pod.node, [...(byNode.get(pod.node) ?? []), found.uid]);
+  }
+  return [...byNode];
+}
+
+/** Names the pods whose packets cannot be told from those of the machine. */
+export function uncutPodWarnings(cluster: Resolver, node: string): string[] {
+  const facts = siteOf(cluster).facts(node);
+  if (typeof facts === 'string' || !facts.sharesNetwork) return [];
+  return facts.pods
+    .filter(({ isRunning, hasOwnNetwork }) => isRunning && !hasOwnNetwork)
+    .map(({ key }) => `pod ${key} uses the network of this machine, so its outgoing connections are not cut`);
+}
+
+/** Tells all kube-proxies about a cut, so that they do not acknowledge data for the other side. */
+export function proxyCuts({ names }: Resolver, ends: PinnedEnds, oneWay: boolean): Effect[] {
+  return names
+    .filter((name) => kindOf(name) === 'kube-proxy')
+    .map((at) => ({ kind: 'proxyCut', at, ends, oneWay }));
+}

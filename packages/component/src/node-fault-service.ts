@@ -1,0 +1,64 @@
+import {
+  type DesiredFault,
+  type FaultActivity,
+  FaultError,
+  type NodeDisturbance,
+  type NodeFacts,
+  nodeFaultMethods,
+  type Peer,
+} from '@kubelab/chaos';
+import { noBytes, type WireService } from '@kubelab/wire';
+import { propertiesOf } from '@kubelab/world/helpers';
+import { type FaultList, faultListService, listOf, textsOf } from './fault-service.js';
+
+export type { FaultActivity, NodeFacts, Peer };
+export type NodeFault = DesiredFault<NodeDisturbance>;
+
+/** A real or simulated node that applies faults to its pods. */
+export interface FaultableNode extends FaultList<NodeDisturbance> {
+  inspect(): Promise<NodeFacts>;
+  crash(podUids: readonly string[]): Promise<void>;
+}
+
+/** Serves `nodeFaultMethods` of packages/chaos. */
+export function nodeFaultService(node: FaultableNode): WireService {
+  const service = faultListService(nodeFaultMethods, parseDisturbance, node);
+  return {
+    ...service,
+    unary: {
+      ...service.unary,
+      [nodeFaultMethods.inspect]: async () => ({ head: await node.inspect(), payload: noBytes }),
+      [nodeFaultMethods.crash]: async ({ head }) => {
+        await node.crash(textsOf(propertiesOf(head).pods, 'pods'));
+        return { head: {}, payload: noBytes };
+      },
+    },
+  };
+}
+
+function parseDisturbance(value: unknown, path: string): NodeDisturbance {
+  const { action, pods, peers, direction } = propertiesOf(value);
+  if (action === 'powerOff') return { action };
+  if (action === 'freeze') return { action, pods: textsOf(pods, `${path}.pods`) };
+  if (action !== 'cut' || (direction !== 'both' && direction !== 'in' && direction !== 'out')) {
+    throw new FaultError(path, 'must be a powerOff, a freeze, or a cut with a direction');
+  }
+  return {
+    action,
+    direction,
+    ...(pods === undefined ? {} : { pods: textsOf(pods, `${path}.pods`) }),
+    ...(peers === undefined
+      ? {}
+      : { peers: listOf(peers, `${path}.peers`).map((peer) => parsePeer(peer, path)) }),
+  };
+}
+
+/** The values become part of nftables rules, so nothing but addresses and numbers may pass. */
+function parsePeer(value: unknown, path: string): Peer {
+  const { range, port } = propertiesOf(value);
+  if (typeof range === 'string' && /^(\d+(\.\d+){3}|[\da-f]*:[\da-f:]+)(\/\d+)?$/i.test(range)) {
+    if (port === undefined) return { range };
+    if (typeof port === 'number' && Number.isInteger(port)) return { range, port };
+  }
+  throw new FaultError(`${path}.peers`, 'must be addresses or CIDRs, each with an optional port');
+}

@@ -1,0 +1,161 @@
+import {
+  ApiError,
+  type EndpointSlice,
+  endpointSliceKind,
+  isIP,
+  type Node,
+  nodeKind,
+  type Pod,
+  podKind,
+  type Service,
+  serviceKind,
+} from '@kubelab/api';
+import {
+  type ClusterService,
+  describePodSet,
+  type FaultPod,
+  kindOf,
+  type Lookups,
+  type NodeFacts,
+  nodeFaultMethods,
+  type Peer,
+  type PodSet,
+  placeOf,
+  type Site,
+} from '@kubelab/chaos';
+import type { Client } from '@kubelab/client';
+import { WireError } from '@kubelab/wire';
+import { propertiesOf } from '@kubelab/world/helpers';
+import type { ComponentCalls } from './component-calls.js';
+
+const services = {
+  api: { namespace: 'default', name: 'kubernetes' },
+  dns: { namespace: 'kube-system', name: 'kube-dns' },
+} as const;
+
+/**
+ * Resolves a fault's pods, zones and nodes at this moment. Rejects with WireError if a target matches
+ * nothing.
+ */
+export async function lookUp(client: Client, calls: ComponentCalls, lookups: Lookups): Promise<Site> {
+  const kubelets = calls.names.filter((name) => kindOf(name) === 'kubelet');
+  const pods = new Map<string, readonly FaultPod[]>();
+  const nodes = new Map<string, readonly string[]>();
+  for (const target of lookups.targets) {
+    const found = await find(client, target, kubelets).catch((error: unknown) => refuse(target, error));
+    const foreign = found.nodes.find((node) => !kubelets.includes(node));
+    if (foreign !== undefined) {
+      const problem = `${target} includes ${foreign}, a hollow or joined node that chaos-0 does not control`;
+      throw new WireError('invalidArgument', problem);
+    }
+    pods.set(target, found.pods);
+    nodes.set(target, found.nodes);
+  }
+  const inspected = lookups.inspects ? [...new Set([...nodes.values()].flat())] : [];
+  const facts = new Map(
+    await Promise.all(inspected.map(async (node) => [node, await inspect(calls, node)] as const)),
+  );
+  const peers = new Map(
+    await Promise.all(
+      (lookups.services ?? []).map(async (name) => [name, await peersOf(client, name)] as const),
+    ),
+  );
+  return {
+    pods: (target) => pods.get(target) ?? [],
+    nodes: (target) => nodes.get(target) ?? [],
+    facts: (node) => facts.get(node) ?? `${node} was not inspected`,
+    peers: (service) => peers.get(service) ?? [],
+  };
+}
+
+/** A node's name needs no API, so nodes can fail during an outage of the control plane. */
+async function find(
+  client: Client,
+  target: string,
+  kubelets: readonly string[],
+): Promise<{ pods: FaultPod[]; nodes: string[] }> {
+  const place = placeOf(target);
+  if (place === undefined) {
+    return { pods: [], nodes: kubelets.filter((name) => [name, 'kubelet', '*'].includes(target)) };
+  }
+  if (place.is !== 'zone') {
+    const pods = await findPods(client, place.pods);
+    return { pods: place.is === 'pods' ? pods : [], nodes: [...new Set(pods.map(({ node }) => node))] };
+  }
+  const labelSelector = `topology.kubernetes.io/zone=${place.zone}`;
+  const { items } = await client.for<Node>(nodeKind).list({ labelSelector });
+  if (items.length === 0) throw new WireError('invalidArgument', `no node has the label ${labelSelector}`);
+  return { pods: [], nodes: items.map(({ metadata }) => metadata.name) };
+}
+
+async function findPods(client: Client, set: PodSet): Promise<FaultPod[]> {
+  const { namespace, name, selector = '' } = set;
+  const filter =
+    name === undefined ? { labelSelector: selector } : { fieldSelector: `metadata.name=${name}` };
+  const { items } = await client.for<Pod>(podKind).list({ namespace, ...filter });
+  const placed = items.filter(
+    ({ spec, status }) => spec?.nodeName && !['Succeeded', 'Failed'].includes(status?.phase ?? ''),
+  );
+  // A former primary on a lost node keeps its labels while it is terminating.
+  const current = placed.filter(
+    ({ metadata }) => name !== undefined || metadata.deletionTimestamp === undefined,
+  );
+  if (current.length === 0) {
+    const others = items.length === 0 ? '' : ', except unscheduled, finished or terminating ones';
+    throw new WireError('invalidArgument', `no pod matches ${describePodSet(set)}${others}`);
+  }
+  return current.map(({ metadata, spec }) => ({
+    namespace,
+    name: metadata.name,
+    uid: metadata.uid ?? '',
+    node: spec?.nodeName ?? '',
+  }));
+}
+
+async function inspect(calls: ComponentCalls, node: string): Promise<NodeFacts | string> {
+  try {
+    const answer = await calls.call(node, nodeFaultMethods.inspect, {});
+    return isFacts(answer) ? answer : `the kubelet of ${node} did not describe its node`;
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    return `the kubelet of ${node} has to apply this fault, but does not respond: ${error.message}`;
+  }
+}
+
+function isFacts(value: unknown): value is NodeFacts {
+  const { ranges, pods } = propertiesOf(value);
+  return Array.isArray(ranges) && Array.isArray(pods);
+}
+
+/** Returns no peers if the Service cannot be read. The fault's type turns that into an error or a warning. */
+async function peersOf(client: Client, service: ClusterService): Promise<Peer[]> {
+  const { namespace, name } = services[service];
+  const pairs = (addresses: readonly string[] = [], ports: readonly { readonly port: number }[] = []) =>
+    addresses
+      .filter((range) => isIP(range) !== 0)
+      .flatMap((range) => ports.map(({ port }) => ({ range, port })));
+  try {
+    const { spec } = await client.for<Service>(serviceKind).get(namespace, name);
+    const { items } = await client
+      .for<EndpointSlice>(endpointSliceKind)
+      .list({ namespace, labelSelector: `kubernetes.io/service-name=${name}` });
+    return [
+      ...pairs(spec?.clusterIPs, spec?.ports),
+      ...items.flatMap(({ endpoints, ports }) =>
+        pairs(
+          endpoints?.flatMap(({ addresses }) => addresses),
+          ports?.flatMap(({ port }) => (port ? { port } : [])),
+        ),
+      ),
+    ];
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return [];
+  }
+}
+
+function refuse(target: string, error: unknown): never {
+  if (!(error instanceof ApiError)) throw error;
+  const code = error.code === 400 ? 'invalidArgument' : 'unavailable';
+  throw new WireError(code, `${target} could not be looked up: ${error.message}`, { cause: error });
+}

@@ -1,0 +1,103 @@
+import {
+  type Effect,
+  electedKinds,
+  type Fault,
+  FaultError,
+  type FaultRecord,
+  faultTypeOf,
+  isTrafficFault,
+  kindOf,
+  type Lookups,
+  parseFault,
+  podKey,
+  type Site,
+} from '@kubelab/chaos';
+import { WireError } from '@kubelab/wire';
+import { type ComponentCalls, ignoreWireError } from './component-calls.js';
+import { effectsOf, type Surroundings, warningsOf } from './effects.js';
+
+export interface ResolveParts {
+  readonly calls: ComponentCalls;
+  readonly lookUp: (lookups: Lookups) => Promise<Site>;
+}
+
+interface Resolved {
+  readonly effects: readonly Effect[];
+  readonly selected: Pick<FaultRecord, 'targets' | 'pods' | 'nodes'>;
+  readonly warnings: readonly string[];
+}
+
+/** Throws WireError. */
+export function readFault(value: unknown): Fault {
+  return refusedAsWireError(() => parseFault(value));
+}
+
+/** Binds a fault to the components, nodes and pods that its targets mean at this moment. */
+export async function resolveFault({ calls, lookUp }: ResolveParts, fault: Fault): Promise<Resolved> {
+  const lookups = faultTypeOf(fault.kind).lookups?.(fault);
+  const site = lookups && (await lookUp(lookups));
+  const roles = await rolesFor(calls, fault);
+  const surroundings: Surroundings = { names: calls.names, site, ...roles };
+  const effects = refusedAsWireError(() => effectsOf(fault, surroundings));
+  const matched = lookups?.targets.flatMap((target) => site?.pods(target) ?? []) ?? [];
+  const pods = [...new Map(matched.map((pod) => [pod.uid, pod])).values()];
+  const nodes = instancesOf(effects.filter(hitsWholeNode));
+  // The other ends of an isolated node's links only help to apply the fault.
+  const isHelper = ({ kind, at }: Effect) =>
+    kind === 'proxyCut' ||
+    (fault.kind === 'isolate' && !['kubelet', 'kube-proxy'].includes(kindOf(at) ?? ''));
+  const components = instancesOf(effects.filter((effect) => !isHelper(effect)));
+  return {
+    effects,
+    selected: {
+      targets: pods.length > 0 && !isTrafficFault(fault) ? pods.map(podKey) : components,
+      ...(pods.length > 0 ? { pods } : {}),
+      ...(nodes.length > 0 ? { nodes } : {}),
+    },
+    warnings: warningsOf(fault, surroundings),
+  };
+}
+
+export function instancesOf(effects: readonly Effect[]): string[] {
+  return [...new Set(effects.map(({ at }) => at))];
+}
+
+function hitsWholeNode(effect: Effect): boolean {
+  return effect.kind === 'node' ? !('pods' in effect.fault) : 'wholeNode' in effect && effect.wholeNode;
+}
+
+async function rolesFor(
+  calls: ComponentCalls,
+  fault: Fault,
+): Promise<Pick<Surroundings, 'leader' | 'active'>> {
+  const asked = JSON.stringify(fault);
+  const active = new Map<string, string>();
+  const leader = asked.includes('"leader"')
+    ? await instanceWithRole(calls, 'etcd-raft', 'leader')
+    : undefined;
+  for (const kind of electedKinds.filter((name) => asked.includes(`"active ${name}"`))) {
+    const name = await instanceWithRole(calls, kind, 'active');
+    if (name !== undefined) active.set(kind, name);
+  }
+  return { leader, active };
+}
+
+/** Returns the first instance that reports this role. A former leader may not have noticed the change yet. */
+async function instanceWithRole(
+  calls: ComponentCalls,
+  kind: string,
+  role: string,
+): Promise<string | undefined> {
+  const names = calls.names.filter((name) => kindOf(name) === kind);
+  const states = await Promise.all(names.map((name) => calls.state(name).catch(ignoreWireError)));
+  return names.find((_, index) => states[index]?.role === role);
+}
+
+function refusedAsWireError<T>(work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof FaultError) throw new WireError('invalidArgument', error.message, { cause: error });
+    throw error;
+  }
+}

@@ -1,0 +1,100 @@
+import { type NodeFacts, parseFault } from '@kubelab/chaos';
+import t from 'tap';
+import { effectsOf, warningsOf } from '../src/effects.js';
+import { SimulatedCluster } from './cluster.js';
+import { testSite } from './site.js';
+
+const names = ['apiserver-0', 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
+const powerOff = { kind: 'powerOff', target: 'node-1' };
+const byPerson = { origin: 'command' } as const;
+
+function resolve(given: object, facts: Partial<NodeFacts> = {}) {
+  const fault = parseFault(given);
+  const surroundings = { names, active: new Map(), site: testSite(facts) };
+  return { effects: effectsOf(fault, surroundings), warnings: warningsOf(fault, surroundings) };
+}
+
+t.test('a power-off spares a kube-proxy that serves other nodes', async (t) => {
+  const killed = (sharesNetwork: boolean) =>
+    resolve(powerOff, { sharesNetwork }).effects.flatMap(({ kind, at }) => (kind === 'down' ? at : []));
+  t.strictSame(killed(false), ['node-1', 'kube-proxy-1']);
+  t.strictSame(killed(true), ['node-1']);
+});
+
+t.test('a one-way partition drops what the first group sends, at both ends', async (t) => {
+  const { effects } = resolve({ kind: 'partition', groups: [['zone=a'], ['*']], oneWay: true });
+  t.strictSame(
+    effects.flatMap((effect) => (effect.kind === 'node' ? { [effect.at]: effect.fault } : [])),
+    [
+      {
+        'node-1': {
+          action: 'cut',
+          direction: 'out',
+          peers: [{ range: '10.244.2.0/24' }, { range: '10.96.0.1', port: 443 }],
+        },
+      },
+      { 'node-2': { action: 'cut', direction: 'in', peers: [{ range: '10.244.1.0/24' }] } },
+    ],
+  );
+});
+
+t.test('where the runtime cannot apply a fault, new forms fail and released forms warn', async (t) => {
+  const unable = { cutProblem: 'no means', freezeProblem: 'no means' };
+  for (const fault of [
+    powerOff,
+    { kind: 'isolate', target: 'node-1' },
+    { kind: 'isolate', target: 'pod/db-0', from: 'api' },
+    { kind: 'pause', target: 'pod/db-0' },
+    { kind: 'pause', target: 'zone=a' },
+    { kind: 'partition', groups: [['zone=a'], ['apiserver']] },
+    { kind: 'podLink', from: 'db-0', to: '*', reset: true },
+  ]) {
+    t.throws(() => resolve(fault, unable), /no means/, JSON.stringify(fault));
+  }
+  for (const fault of [
+    { kind: 'pause', target: 'node-1' },
+    { kind: 'partition', groups: [['node-1'], ['apiserver']] },
+  ]) {
+    t.match(resolve({ ...fault, wholeNode: true }, unable).warnings.join(), 'no means', fault.kind);
+  }
+});
+
+t.test('no process dies before the network is cut, whenever the engine is killed', async (t) => {
+  for (let crashAtMs = 0; crashAtMs <= 60; crashAtMs += 3) {
+    const cluster = new SimulatedCluster(crashAtMs + 1, names);
+    await cluster.run(async () => {
+      await cluster.startAll();
+      const { hits: onNode } = cluster.of('node-1');
+      const deaths: string[] = [];
+      cluster.beforeDown = (name) => deaths.push(`${name} ${onNode.has('f1') ? 'silent' : 'connected'}`);
+      void cluster.engine.inject(powerOff, byPerson);
+      await cluster.until(() => cluster.engine.list().length > 0, 1);
+      await cluster.wait(crashAtMs);
+      cluster.crashEngine();
+      await cluster.startEngine();
+      if (cluster.engine.list().length === 0) await cluster.engine.inject(powerOff, byPerson);
+      t.strictSame(deaths, ['node-1 silent', 'kube-proxy-1 silent'], `killed after ${crashAtMs} ms`);
+      t.strictSame(await cluster.engine.heal('f1'), { healed: ['f1'], notHealed: [] });
+      t.strictSame(
+        names.flatMap((name) => [...cluster.of(name).hits.keys()]),
+        [],
+      );
+    });
+    await cluster.stop();
+  }
+});
+
+t.test("another node's dead kube-proxy blocks neither the injection nor the healing", async (t) => {
+  const cluster = new SimulatedCluster(1, names);
+  t.teardown(() => cluster.stop());
+  await cluster.run(async () => {
+    await cluster.startAll();
+    cluster.crash('kube-proxy-2');
+    const { id, targets, hits, error } = await cluster.engine.inject(
+      { kind: 'isolate', target: 'pod/db-0' },
+      byPerson,
+    );
+    t.strictSame([targets, hits, error], [['default/db-0'], 0, undefined]);
+    t.strictSame(await cluster.engine.heal(id), { healed: [id], notHealed: [] });
+  });
+});

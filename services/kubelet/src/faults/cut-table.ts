@@ -1,0 +1,114 @@
+import type { Peer } from '@kubelab/component';
+
+/**
+ * The node's end of each veth pair (assets/network-attach.sh). On a shared network, kube-proxy and the
+ * kubelet connect to a pod from the same address. An isolated node's probes use this one instead, so that
+ * they pass.
+ */
+export const probeAddress = '169.254.1.1';
+
+export interface CutNode {
+  /** The node's addresses and pod CIDRs. */
+  readonly ranges: readonly string[];
+  readonly sharesNetwork: boolean;
+  /** Ports that stay open on a node with its own network, so that chaos-0 can heal the fault. */
+  readonly controlPorts: readonly number[];
+}
+
+export interface Cut {
+  readonly id: string;
+  /** Pod addresses. Undefined: the whole node. */
+  readonly addresses: readonly string[] | undefined;
+  /** Undefined: everything else. */
+  readonly peers: readonly Peer[] | undefined;
+  readonly direction: 'both' | 'in' | 'out';
+}
+
+/** Prerouting and postrouting see Service addresses. The other hooks see the addresses of endpoints. */
+const priorities = { prerouting: -300, input: -20, forward: -20, output: -20, postrouting: 110 };
+
+type Hook = keyof typeof priorities;
+type Match = readonly [direction: 'in' | 'out', hook: Hook, match: string];
+
+const familyOf = (range: string) => (range.includes(':') ? 'ip6' : 'ip');
+
+/** Returns the chains of an `inet` table. Each rule has a counter, and its fault's id as a comment. Pure. */
+export function cutChains(node: CutNode, cuts: readonly Cut[]): string {
+  const rules = cuts.flatMap((cut) =>
+    matchesOf(node, cut)
+      .filter(([direction]) => cut.direction === 'both' || cut.direction === direction)
+      .map(([, hook, match]) => ({ hook, text: `${match} counter drop comment "${cut.id}"` })),
+  );
+  const chains = Object.entries(priorities).map(([hook, priority]) => [
+    `chain ${hook} {`,
+    `type filter hook ${hook} priority ${priority};`,
+    // Like ARP, neighbour discovery continues. Otherwise peers would get "no route to host".
+    'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept',
+    ...rules.filter((rule) => rule.hook === hook).map(({ text }) => text),
+    '}',
+  ]);
+  return chains.flat().join('\n');
+}
+
+/** Adds up the counters in the output of `nft list table`, by fault. */
+export function droppedPackets(listing: string): Map<string, number> {
+  const dropped = new Map<string, number>();
+  for (const [, count, id = ''] of listing.matchAll(/counter packets (\d+) .*comment "(.+)"/g)) {
+    dropped.set(id, (dropped.get(id) ?? 0) + Number(count));
+  }
+  return dropped;
+}
+
+function matchesOf(node: CutNode, { addresses, peers }: Cut): Match[] {
+  if (addresses === undefined && peers === undefined && !node.sharesNetwork) return uplinkMatches(node);
+  return (addresses ?? node.ranges).flatMap((own): Match[] => {
+    const ip = familyOf(own);
+    if (peers !== undefined) {
+      return peers.filter(({ range }) => familyOf(range) === ip).flatMap((peer) => peerMatches(own, peer));
+    }
+    if (addresses === undefined) return sharedNodeMatches(own);
+    return [
+      ['out', 'prerouting', `${ip} saddr ${own}`],
+      ['in', 'postrouting', `${ip} daddr ${own}`],
+    ];
+  });
+}
+
+function peerMatches(own: string, { range, port }: Peer): Match[] {
+  const ip = familyOf(own);
+  const atPort = (end: string) => (port === undefined ? '' : ` meta l4proto { tcp, udp } th ${end} ${port}`);
+  return (['prerouting', 'forward', 'postrouting'] as const).flatMap((hook): Match[] => [
+    ['out', hook, `${ip} saddr ${own} ${ip} daddr ${range}${atPort('dport')}`],
+    ['in', hook, `${ip} saddr ${range} ${ip} daddr ${own}${atPort('sport')}`],
+  ]);
+}
+
+/** All processes of the machine count as outside the node. `podCidr` contains the node's address. */
+function sharedNodeMatches(podCidr: string): Match[] {
+  const ip = familyOf(podCidr);
+  const leaves = `${ip} saddr ${podCidr} ${ip} daddr != ${podCidr}`;
+  const enters = `${ip} saddr != ${podCidr} ${ip} daddr ${podCidr}`;
+  const noProbe = ip === 'ip' ? ` ip saddr != ${probeAddress} ip daddr != ${probeAddress}` : '';
+  return [
+    ['out', 'forward', leaves],
+    ['out', 'output', `${leaves}${noProbe}`],
+    ['out', 'input', `${ip} saddr ${podCidr}${noProbe}`],
+    ['in', 'forward', enters],
+    ['in', 'input', `${enters}${noProbe}`],
+    ['in', 'output', `${ip} daddr ${podCidr}${noProbe}`],
+  ];
+}
+
+/** Cuts all interfaces but loopback and kubelab's own, whose names begin with `kl`. */
+function uplinkMatches({ controlPorts }: CutNode): Match[] {
+  const uplink = (side: string) => `${side} != "lo" ${side} != "kl*"`;
+  const ports = `{ ${controlPorts.join(', ')} }`;
+  return [
+    ['out', 'forward', uplink('oifname')],
+    ['out', 'output', `${uplink('oifname')} meta l4proto != tcp`],
+    ['out', 'output', `${uplink('oifname')} tcp sport != ${ports}`],
+    ['in', 'forward', uplink('iifname')],
+    ['in', 'input', `${uplink('iifname')} meta l4proto != tcp`],
+    ['in', 'input', `${uplink('iifname')} tcp dport != ${ports}`],
+  ];
+}

@@ -1,0 +1,58 @@
+// The network of a node that dies during a cut: silent while it is down, and resetting after its boot.
+import type { ProcessReference, World } from '@kubelab/world';
+import { type NodeFile, nodeFileName } from '../runtime/namespace/records.js';
+import { killGroup } from '../runtime/namespace/sandbox.js';
+import { runScriptFile, systemPath } from '../runtime/namespace/shell.js';
+import { namesIn, readRecord, writeRecord } from '../runtime/process/files.js';
+import { readSandbox } from '../runtime/sandbox-record.js';
+
+/** Linux retransmits at least every 120 s (TCP_RTO_MAX), so each busy connection gets its reset. */
+const resetSeconds = 130;
+
+const resetFileOf = (dataDirectory: string) => `${dataDirectory}/resets.json`;
+
+async function networkOf(world: World, dataDirectory: string) {
+  return (await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`))?.bridge;
+}
+
+/** Runs assets/network-silence.sh, if the node's pods have networks of their own. */
+export async function silence(
+  world: World,
+  dataDirectory: string,
+  action: 'route' | 'unroute' | 'unplug',
+): Promise<void> {
+  const network = await networkOf(world, dataDirectory);
+  if (network === undefined) return;
+  const { name, podCidr, ipv6Cidr } = network;
+  const args = [action, name, podCidr, ...(ipv6Cidr === undefined ? [] : [ipv6Cidr])];
+  await runScriptFile(world, 'network-silence.sh', args, `network ${name}`);
+}
+
+/** Resets connections to the pods from before the boot, including pods that were evicted in the meantime. */
+export async function startResets(world: World, dataDirectory: string): Promise<void> {
+  const network = await networkOf(world, dataDirectory);
+  const addresses: string[] = [];
+  for (const uid of await namesIn(world, `${dataDirectory}/pods`)) {
+    const sandbox = await readSandbox(world, `${dataDirectory}/pods/${uid}`);
+    if (sandbox?.hostNetwork === false) addresses.push(sandbox.ip, ...(sandbox.additionalIps ?? []));
+  }
+  if (network === undefined || addresses.length === 0) return;
+  const { pid } = await world.processes.spawn({
+    command: 'unshare',
+    args: ['--net', 'sleep', String(resetSeconds)],
+    env: { PATH: systemPath },
+    workingDirectory: '/',
+    outputPath: '/dev/null',
+    detached: true,
+  });
+  await writeRecord(world, resetFileOf(dataDirectory), { process: await world.processes.reference(pid) });
+  const args = [`${network.name}rst`, String(pid), ...addresses];
+  await runScriptFile(world, 'network-reset.sh', args, `network ${network.name}`);
+}
+
+export async function stopResets(world: World, dataDirectory: string): Promise<void> {
+  const record = await readRecord<{ process?: ProcessReference }>(world, resetFileOf(dataDirectory));
+  if (record?.process === undefined) return;
+  await killGroup(world, record.process);
+  await world.disk.remove(resetFileOf(dataDirectory));
+}

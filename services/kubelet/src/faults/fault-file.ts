@@ -1,0 +1,18 @@
+import type { NodeFault } from '@kubelab/component';
+import type { World } from '@kubelab/world';
+import { readRecord } from '../runtime/process/files.js';
+
+/**
+ * `faults.json` in the data directory. It is written before a fault is applied, and removed after healing.
+ */
+export interface FaultFile {
+  readonly faults: readonly NodeFault[];
+  /** The nftables table may exist. */
+  readonly hasCuts: boolean;
+}
+
+export const faultFileOf = (dataDirectory: string): string => `${dataDirectory}/faults.json`;
+
+export function readFaultFile(world: World, dataDirectory: string): Promise<FaultFile | undefined> {
+  return readRecord<FaultFile>(world, faultFileOf(dataDirectory));
+}

@@ -1,0 +1,134 @@
+import { monitorFiles } from '@kubelab/launcher';
+import type { ProcessReference, World } from '@kubelab/world';
+import { containerDirectory } from '../runtime/container-file.js';
+import { RuntimeError } from '../runtime/cri.js';
+import { execPids } from '../runtime/process/exec.js';
+import { namesIn, readRecord, writeRecord } from '../runtime/process/files.js';
+import { type ProcessRow, processTable } from '../runtime/process/proc.adapter.js';
+import { membersOf } from '../runtime/process/stats.js';
+import { recordedProcess } from '../runtime/recorded.js';
+import { namespacesOf } from './namespaces.adapter.js';
+
+/** Each search finds the processes that were forked during the previous one. */
+const searchesMax = 20;
+/** The holder for `pause --whole-node`. Other holders are fault ids. */
+const wholeNode = 'whole-node';
+
+interface FrozenFile {
+  readonly containers: readonly string[];
+  /** Ordered by pid, which usually puts parents before their children. */
+  readonly processes: readonly ProcessReference[];
+}
+
+/**
+ * Freezes containers with SIGSTOP, because many nodes have no writable freezer cgroup. A process is recorded
+ * in `frozen/HOLDER.json` before it is stopped, so the supervisor or a later kubelet can always resume it. It
+ * resumes when its last holder lets go.
+ */
+export class Freezer {
+  readonly #world: World;
+  readonly #pods: string;
+  readonly #folder: string;
+
+  constructor(world: World, dataDirectory: string) {
+    this.#world = world;
+    this.#pods = `${dataDirectory}/pods`;
+    this.#folder = `${dataDirectory}/frozen`;
+  }
+
+  async pauseNode(): Promise<void> {
+    await this.freeze(wholeNode);
+  }
+
+  resumeNode(): Promise<void> {
+    return this.thaw((holder) => holder === wholeNode);
+  }
+
+  /**
+   * Freezes the containers of these pods, or of all pods, and returns their ids. A repeated call leaves out
+   * containers that started after the holder's first call.
+   */
+  async freeze(holder: string, podUids?: readonly string[]): Promise<readonly string[]> {
+    const world = this.#world;
+    const path = `${this.#folder}/${holder}.json`;
+    const earlier = await readRecord<FrozenFile>(world, path);
+    const containers = earlier?.containers ?? (await this.#containersOf(podUids));
+    const processes = [...(earlier?.processes ?? [])];
+    await world.disk.makeDirectory(this.#folder);
+    for (let search = 0; search < searchesMax; search += 1) {
+      const known = new Set(processes.map(keyOf));
+      const found = (await this.#processesOf(containers)).filter((process) => !known.has(keyOf(process)));
+      if (found.length === 0 && search > 0) return containers;
+      processes.push(...found);
+      await writeRecord(world, path, { containers, processes });
+      for (const process of processes) await world.processes.signal(process, 'SIGSTOP');
+    }
+    throw new RuntimeError('the containers start processes faster than they can be frozen');
+  }
+
+  async thaw(isReleased: (holder: string) => boolean): Promise<void> {
+    const world = this.#world;
+    const names = (await namesIn(world, this.#folder)).filter((name) => name.endsWith('.json'));
+    const released = names.filter((name) => isReleased(name.replace(/\.json$/, '')));
+    const read = async (files: readonly string[]) => {
+      const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#folder}/${name}`));
+      return (await Promise.all(records)).flatMap((record) => record?.processes ?? []);
+    };
+    const held = new Set((await read(names.filter((name) => !released.includes(name)))).map(keyOf));
+    // Children resume first, so that no parent finds a stopped child.
+    for (const process of (await read(released)).reverse()) {
+      if (!held.has(keyOf(process))) await world.processes.signal(process, 'SIGCONT');
+    }
+    for (const name of released) await world.disk.remove(`${this.#folder}/${name}`);
+  }
+
+  async #containersOf(podUids: readonly string[] | undefined): Promise<string[]> {
+    const all = await namesIn(this.#world, this.#pods);
+    const ids: string[] = [];
+    for (const uid of all.filter((name) => podUids?.includes(name) ?? true)) {
+      const names = await namesIn(this.#world, `${this.#pods}/${uid}/containers`);
+      ids.push(...names.map((name) => `${uid}_${name}`));
+    }
+    return ids;
+  }
+
+  async #processesOf(containers: readonly string[]): Promise<ProcessReference[]> {
+    const table = (await processTable()) ?? [];
+    const namespaces = new Map(table.map(({ pid }) => [pid, namespacesOf(pid)]));
+    const rows = await Promise.all(containers.map((id) => this.#membersOf(id, table, namespaces)));
+    const pids = rows
+      .flat()
+      .map(({ pid }) => pid)
+      .sort((a, b) => a - b);
+    const references = await Promise.all(pids.map((pid) => this.#world.processes.reference(pid)));
+    return references.filter((reference) => reference !== undefined);
+  }
+
+  /**
+   * The shim and the monitors keep running, so that a frozen container can be killed and its exit recorded.
+   */
+  async #membersOf(
+    container: string,
+    table: readonly ProcessRow[],
+    namespaces: ReadonlyMap<number, string | undefined>,
+  ): Promise<ProcessRow[]> {
+    const directory = containerDirectory(this.#pods, container);
+    const shim = await recordedProcess(this.#world, `${directory}/shim`);
+    if (shim === undefined) return [];
+    const init = await recordedProcess(this.#world, `${directory}/${monitorFiles.record}`);
+    if (init === undefined) {
+      const leaders = [shim.pid, ...(await execPids(this.#world, directory))];
+      return membersOf(table, leaders).filter(({ pid }) => pid !== shim.pid);
+    }
+    // Commands of `kubectl exec` and daemons need not descend from the first process. A privileged container
+    // may have entered the machine's namespaces, whose other processes are not its own.
+    const own = namespaces.get(init.pid);
+    const isPrivate = own !== undefined && own !== namespaces.get(shim.pid) && own !== namespaces.get(1);
+    const inside = table.filter(
+      ({ pid, parent }) => isPrivate && namespaces.get(pid) === own && parent !== shim.pid,
+    );
+    return membersOf(table, [init.pid, ...inside.map(({ pid }) => pid)]);
+  }
+}
+
+const keyOf = ({ pid, startToken }: ProcessReference) => `${pid} ${startToken}`;

@@ -1,0 +1,225 @@
+import type { FaultActivity, FaultableNode, NodeFacts, NodeFault } from '@kubelab/component';
+import type { Logger } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import { takingTurns } from '@kubelab/world/helpers';
+import { type ProbeClient, socketProbes } from '../probes/client.js';
+import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
+import { writeRecord } from '../runtime/process/files.js';
+import { withCalls } from '../runtime/with-calls.js';
+import { type Cut, type CutNode, probeAddress } from './cut-table.js';
+import { silence, startResets } from './dead-node.js';
+import { type FaultFile, faultFileOf, readFaultFile } from './fault-file.js';
+import { Freezer } from './freezer.js';
+import { PacketCuts, runTool } from './packet-cuts.js';
+
+export interface NodeFaultsOptions extends CutNode {
+  readonly world: World;
+  readonly log: Logger;
+  readonly dataDirectory: string;
+  readonly runtime: ContainerRuntime;
+  readonly runtimeKind: 'namespace' | 'process' | 'remote';
+}
+
+const remoteProblem = 'its containers belong to containerd or CRI-O';
+
+/** Applies the faults of chaos-0 to this node and its pods. They stay in effect while the kubelet is down. */
+export class NodeFaults implements FaultableNode {
+  readonly freezer: Freezer;
+  /** The node's runtime. Like runc, it refuses to run a command in a frozen container. */
+  readonly runtime: ContainerRuntime;
+  readonly #options: NodeFaultsOptions;
+  readonly #cuts: PacketCuts;
+  readonly #inTurn = takingTurns();
+  /** The ids of the containers that each fault has frozen. */
+  readonly #frozen = new Map<string, readonly string[]>();
+  #file: FaultFile | undefined;
+  /** Hosts that probes reach only from `probeAddress`. */
+  #isolatedHosts: ReadonlySet<string> = new Set();
+
+  constructor(options: NodeFaultsOptions) {
+    const { world, dataDirectory, runtime } = options;
+    this.#options = options;
+    this.freezer = new Freezer(world, dataDirectory);
+    this.#cuts = new PacketCuts(world, dataDirectory, options);
+    this.runtime = withCalls(runtime, {
+      ExecSync: async (id, ...rest) => runtime.ExecSync(this.#unlessFrozen(id), ...rest),
+      Exec: async (id, ...rest) => runtime.Exec(this.#unlessFrozen(id), ...rest),
+    });
+  }
+
+  readonly probeClient: ProbeClient = {
+    http: (target, timeoutMs) => socketProbes.http(this.#fromNode(target), timeoutMs),
+    tcp: (target, timeoutMs) => socketProbes.tcp(this.#fromNode(target), timeoutMs),
+    grpc: (target, timeoutMs) => socketProbes.grpc(this.#fromNode(target), timeoutMs),
+  };
+
+  /** Continues the faults of the previous kubelet. This start ends a power-off and a pause of the node. */
+  async resume(): Promise<void> {
+    const { world, log, dataDirectory } = this.#options;
+    this.#file = await readFaultFile(world, dataDirectory);
+    const earlier = this.#file?.faults ?? [];
+    const faults = earlier.filter(({ fault }) => fault.action !== 'powerOff');
+    await this.freezer.thaw((holder) => !faults.some(({ id }) => id === holder));
+    if (faults.length < earlier.length) {
+      await this.#resetOldConnections().catch((error: unknown) =>
+        log.warn({ error }, 'some connections from before the power-off will not be reset'),
+      );
+    }
+    if (this.#file?.hasCuts === true) await silence(world, dataDirectory, 'unroute');
+    await this.set(faults).catch((error: unknown) =>
+      log.error({ error }, 'the faults could not be restored; chaos-0 sets them again'),
+    );
+  }
+
+  set(faults: readonly NodeFault[]): Promise<void> {
+    return this.#inTurn(() => this.#set(faults));
+  }
+
+  async list(): Promise<FaultActivity[]> {
+    await this.#inTurn(() => this.#cuts.count());
+    const activityOf = async (fault: NodeFault) => ({
+      id: fault.id,
+      hits: this.#cuts.hits(fault.id),
+      warnings: await this.#warnings(fault),
+    });
+    return Promise.all((this.#file?.faults ?? []).map(activityOf));
+  }
+
+  async inspect(): Promise<NodeFacts> {
+    const { ranges, sharesNetwork, runtime } = this.#options;
+    const pods = (await runtime.ListPodSandbox()).map(async (sandbox) => ({
+      uid: sandbox.uid,
+      key: `${sandbox.namespace}/${sandbox.name}`,
+      hasOwnNetwork: this.#hasOwnNetwork(sandbox),
+      isRunning: (await this.#running([sandbox.uid])).length > 0,
+    }));
+    return {
+      ranges,
+      sharesNetwork,
+      pods: await Promise.all(pods),
+      cutProblem: await this.#cutProblem(),
+      freezeProblem: await this.#freezeProblem(),
+    };
+  }
+
+  async crash(podUids: readonly string[]): Promise<void> {
+    const running = await this.#running(podUids);
+    await Promise.all(running.map(({ id }) => this.#options.runtime.StopContainer(id, 0)));
+  }
+
+  async #set(faults: readonly NodeFault[]): Promise<void> {
+    const { world, dataDirectory } = this.#options;
+    const before = this.#file;
+    if (before === undefined && faults.length === 0) return;
+    const healed = (before?.faults ?? [])
+      .map(({ id }) => id)
+      .filter((old) => !faults.some(({ id }) => id === old));
+    if (healed.length > 0) await this.freezer.thaw((holder) => healed.includes(holder));
+    for (const id of healed) this.#frozen.delete(id);
+    const hasCuts = before?.hasCuts === true || faults.some(({ fault }) => fault.action !== 'freeze');
+    if (faults.length > 0 && JSON.stringify(faults) !== JSON.stringify(before?.faults)) {
+      await writeRecord(world, faultFileOf(dataDirectory), { faults, hasCuts });
+      this.#file = { faults, hasCuts };
+    }
+    if (hasCuts) await this.#cut(faults);
+    for (const { id, fault } of faults) {
+      if (fault.action === 'cut' || this.#frozen.has(id)) continue;
+      this.#frozen.set(id, await this.freezer.freeze(id, fault.action === 'freeze' ? fault.pods : undefined));
+    }
+    if (faults.length > 0) return;
+    await world.disk.remove(faultFileOf(dataDirectory));
+    this.#file = undefined;
+  }
+
+  /** Looks up the addresses each time, so that a later pod with the same address is not affected. */
+  async #cut(faults: readonly NodeFault[]): Promise<void> {
+    const { runtime, sharesNetwork } = this.#options;
+    const sandboxes = await runtime.ListPodSandbox();
+    const attached = sandboxes.filter((sandbox) => this.#hasOwnNetwork(sandbox));
+    const addressesOf = (pods: readonly string[]) =>
+      attached
+        .filter(({ uid }) => pods.includes(uid))
+        .flatMap(({ ip, additionalIps = [] }) => [ip, ...additionalIps]);
+    const cuts = faults.flatMap(({ id, fault }): Cut[] => {
+      if (fault.action === 'freeze') return [];
+      if (fault.action === 'powerOff')
+        return [{ id, addresses: undefined, peers: undefined, direction: 'both' }];
+      return [
+        {
+          id,
+          addresses: fault.pods && addressesOf(fault.pods),
+          peers: fault.peers,
+          direction: fault.direction,
+        },
+      ];
+    });
+    const isIsolated = cuts.some(({ addresses, peers }) => addresses === undefined && peers === undefined);
+    const hosts = new Set(sharesNetwork && isIsolated ? sandboxes.map(({ ip }) => ip) : []);
+    if (isIsolated) this.#isolatedHosts = hosts;
+    await this.#cuts.write(cuts);
+    this.#isolatedHosts = hosts;
+  }
+
+  async #resetOldConnections(): Promise<void> {
+    const { world, dataDirectory, sharesNetwork } = this.#options;
+    await startResets(world, dataDirectory);
+    if (sharesNetwork) return;
+    // The node's network namespace survived, with the sockets of killed processes that still want to send a
+    // FIN.
+    const states = ['fin-wait-1', 'closing', 'last-ack'].flatMap((state) => ['state', state]);
+    await runTool(world, ['ss', '--kill', '--tcp', '--numeric', ...states]);
+  }
+
+  async #warnings({ id, fault }: NodeFault): Promise<string[]> {
+    if (fault.action === 'powerOff' || fault.pods === undefined) return [];
+    const sandboxes = await this.#options.runtime.ListPodSandbox();
+    const warnings: string[] = [];
+    for (const uid of fault.pods) {
+      const sandbox = sandboxes.find((candidate) => candidate.uid === uid);
+      if (sandbox === undefined) {
+        warnings.push('a selected pod was deleted, and the fault does not affect its replacement');
+      } else if (fault.action === 'freeze') {
+        const awake = (await this.#running([uid])).filter(
+          (run) => this.#frozen.get(id)?.includes(run.id) === false,
+        );
+        const pod = `${sandbox.namespace}/${sandbox.name}`;
+        warnings.push(
+          ...awake.map(({ name }) => `container ${name} of pod ${pod} has restarted and is not frozen`),
+        );
+      }
+    }
+    return warnings;
+  }
+
+  async #running(podUids: readonly string[]) {
+    const containers = await Promise.all(podUids.map((uid) => this.#options.runtime.ListContainers(uid)));
+    return containers.flat().filter(({ state }) => state === 'CONTAINER_RUNNING');
+  }
+
+  async #cutProblem(): Promise<string | undefined> {
+    const { runtimeKind, sharesNetwork } = this.#options;
+    if (runtimeKind === 'remote') return remoteProblem;
+    if (runtimeKind === 'process' && sharesNetwork) {
+      return "its pods are processes on the loopback network; start the cluster with '--runtime namespace'";
+    }
+    return this.#cuts.problem();
+  }
+
+  async #freezeProblem(): Promise<string | undefined> {
+    if (this.#options.runtimeKind === 'remote') return remoteProblem;
+    return (await this.#options.world.disk.exists('/proc/self/stat')) ? undefined : 'that needs Linux';
+  }
+
+  #hasOwnNetwork({ hostNetwork, runtimeHandler }: PodSandbox): boolean {
+    return !hostNetwork && this.#options.runtimeKind !== 'process' && runtimeHandler !== 'process';
+  }
+
+  #unlessFrozen(containerId: string): string {
+    if (![...this.#frozen.values()].some((ids) => ids.includes(containerId))) return containerId;
+    throw new RuntimeError('cannot exec in a paused container');
+  }
+
+  #fromNode<Target extends { readonly host: string }>(target: Target): Target {
+    return this.#isolatedHosts.has(target.host) ? { localAddress: probeAddress, ...target } : target;
+  }
+}

@@ -1,0 +1,49 @@
+import { containsIp, parseCidr, parseIp } from '@kubelab/api';
+import { type ComponentConfig, holdPortOffset } from '@kubelab/component';
+import { descriptions, portOf, type RuntimeName } from '@kubelab/topology';
+import type { World } from '@kubelab/world';
+import type { ContainerRuntime } from '../runtime/cri.js';
+import type { NetworkMode } from '../runtime/process/network.js';
+import type { SecondFamily } from '../runtime/second-family.js';
+import { NodeFaults } from './node-faults.js';
+
+interface NodeConfig extends ComponentConfig {
+  readonly dataDirectory: string;
+  readonly nodeIp: string;
+  readonly podCidr: string;
+  readonly ipv6?: SecondFamily | undefined;
+  readonly network: NetworkMode;
+  readonly runtime?: RuntimeName;
+  readonly runtimeSocket?: string | undefined;
+}
+
+/** Call it before the kubelet starts pods or connects to the API. */
+export async function openNodeFaults(
+  world: World,
+  config: NodeConfig,
+  runtime: ContainerRuntime,
+): Promise<NodeFaults> {
+  const onMachine = descriptions.filter(({ container }) => container.address === 'machine');
+  const ports = new Set([config.listen.port, ...onMachine.map((kind) => portOf(kind, 'wire').container)]);
+  const faults = new NodeFaults({
+    world,
+    runtime,
+    log: config.telemetry.log,
+    dataDirectory: config.dataDirectory,
+    runtimeKind: config.runtimeSocket === undefined ? (config.runtime ?? 'process') : 'remote',
+    ranges: [config, config.ipv6 ?? []].flat().flatMap(rangesOf),
+    sharesNetwork: config.network === 'loopback',
+    controlPorts: [...ports]
+      .flatMap((port) => [port, port + holdPortOffset])
+      .filter((port) => port < 2 ** 16),
+  });
+  await faults.resume();
+  return faults;
+}
+
+function rangesOf({ nodeIp, podCidr }: Pick<NodeConfig, 'nodeIp' | 'podCidr'>): string[] {
+  const cidr = parseCidr(podCidr);
+  const address = parseIp(nodeIp);
+  if (address === undefined || (cidr !== undefined && containsIp(cidr, address))) return [podCidr];
+  return [podCidr, `${nodeIp}/${address.version === 4 ? 32 : 128}`];
+}

@@ -1,0 +1,101 @@
+import type { World } from '@kubelab/world';
+import { messageOf } from '@kubelab/world/helpers';
+import { RuntimeError } from '../runtime/cri.js';
+import { nodeNames } from '../runtime/namespace/records.js';
+import { systemPath } from '../runtime/namespace/shell.js';
+import { type Cut, type CutNode, cutChains, droppedPackets } from './cut-table.js';
+
+const countEveryMs = 2_000;
+
+const tableOf = (dataDirectory: string) => `inet ${nodeNames(dataDirectory).bridge}-cut`;
+const removal = (table: string) => `add table ${table}\ndelete table ${table}\n`;
+
+/** Idempotent. Rejects with RuntimeError. */
+export async function removeCuts(world: World, dataDirectory: string): Promise<void> {
+  await nft(world, removal(tableOf(dataDirectory)));
+}
+
+/** Keeps a node's cuts in one nftables table, which outlives the kubelet. Calls must not overlap. */
+export class PacketCuts {
+  readonly #world: World;
+  readonly #table: string;
+  readonly #node: CutNode;
+  /** Undefined: the content of the table is unknown. */
+  #written: string | undefined;
+  /** The packets that earlier versions of the table dropped, and those of the present one. */
+  #earlier = new Map<string, number>();
+  #current = new Map<string, number>();
+  #countedAtMs = 0;
+
+  constructor(world: World, dataDirectory: string, node: CutNode) {
+    this.#world = world;
+    this.#table = tableOf(dataDirectory);
+    this.#node = node;
+  }
+
+  /** Returns why nftables cannot be used, or undefined. Changes no rule. */
+  problem(): Promise<string | undefined> {
+    const sample: Cut = { id: 'check', addresses: undefined, peers: undefined, direction: 'both' };
+    return nft(this.#world, this.#commands([sample]), ['--check']).then(
+      () => undefined,
+      (error: unknown) => `that needs nftables (${messageOf(error)})`,
+    );
+  }
+
+  async write(cuts: readonly Cut[]): Promise<void> {
+    const commands = this.#commands(cuts);
+    if (commands === this.#written) return;
+    await nft(this.#world, commands);
+    this.#written = commands;
+    this.#earlier = new Map(cuts.map(({ id }) => [id, this.hits(id)]));
+    this.#current = new Map();
+  }
+
+  hits(id: string): number {
+    return (this.#earlier.get(id) ?? 0) + (this.#current.get(id) ?? 0);
+  }
+
+  /** Reads the counters. A fault without hits is always counted, so that zero is exact when it is healed. */
+  async count(): Promise<void> {
+    const nowMs = this.#world.clock.monotonicMs();
+    const isDue = nowMs - this.#countedAtMs >= countEveryMs;
+    if (![...this.#earlier.keys()].some((id) => isDue || this.hits(id) === 0)) return;
+    this.#countedAtMs = nowMs;
+    try {
+      this.#current = droppedPackets(await nft(this.#world, `list table ${this.#table}\n`));
+    } catch (error) {
+      if (!(error instanceof RuntimeError)) throw error;
+      // A firewall restart has removed the table. The next write restores it, or reports the error.
+      this.#written = undefined;
+    }
+  }
+
+  #commands(cuts: readonly Cut[]): string {
+    const table = cuts.length === 0 ? '' : `table ${this.#table} {\n${cutChains(this.#node, cuts)}\n}\n`;
+    return `${removal(this.#table)}${table}`;
+  }
+}
+
+function nft(world: World, commands: string, flags: readonly string[] = []): Promise<string> {
+  return runTool(world, ['nft', ...flags, '-f', '-'], commands);
+}
+
+/** Returns the program's output. Rejects with RuntimeError. */
+export async function runTool(
+  world: World,
+  [command = '', ...args]: readonly string[],
+  input = '',
+): Promise<string> {
+  const { exitCode, stdout, stderr } = await world.processes.run({
+    command,
+    args,
+    env: { PATH: systemPath },
+    workingDirectory: '/',
+    stdin: new TextEncoder().encode(input),
+    timeoutMs: 20_000,
+    outputBytesMax: 4 * 2 ** 20,
+  });
+  if (exitCode === 0) return new TextDecoder().decode(stdout);
+  const [reason] = new TextDecoder().decode(stderr).trim().split('\n');
+  throw new RuntimeError(`${command}: ${reason || `exit code ${exitCode}`}`);
+}

@@ -1,0 +1,12 @@
+import { propertiesOf } from '@kubelab/world/helpers';
+import type { ContainerRuntime } from './cri.js';
+
+/** Returns the runtime with some of its calls replaced. */
+export function withCalls(runtime: ContainerRuntime, calls: Partial<ContainerRuntime>): ContainerRuntime {
+  return new Proxy(runtime, {
+    get: (target, name) => {
+      const value: unknown = propertiesOf(calls)[String(name)] ?? Reflect.get(target, name);
+      return typeof value === 'function' ? value.bind(target) : value;
+    },
+  });
+}

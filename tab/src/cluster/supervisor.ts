@@ -22,8 +22,12 @@ export function serveSupervisor(
     const targets = names.flatMap((name) => processes.filter(({ definition }) => definition.name === name));
     const states = targets.map(({ state }) => state);
     for (const target of targets) await perform(machine, target, action, wholeNode);
-    for (const { name, kind } of wholeNode ? targets.map(({ definition }) => definition) : []) {
-      if (kind === 'kubelet' && (action === 'kill' || action === 'stop')) pods.endMachine(name);
+    for (const { name } of targets
+      .map(({ definition }) => definition)
+      .filter(({ kind }) => kind === 'kubelet')) {
+      if (wholeNode && (action === 'kill' || action === 'stop')) pods.endMachine(name);
+      if (action === 'resume' || (wholeNode && action === 'pause'))
+        pods.pauseMachine(name, action === 'pause');
     }
     return states;
   };

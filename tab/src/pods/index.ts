@@ -11,6 +11,7 @@ import { PodNetwork } from './network/network.js';
 import { probeClientOver } from './network/probes.js';
 import { SimulatedPlane } from './network/service-plane.js';
 import { Machine, nodeIpOf } from './node/machine.js';
+import { MachineFaults } from './node/machine-faults.js';
 import { MachineRuntime } from './node/runtime.js';
 import { nodeSize } from './system/contract.js';
 import { diskPath } from './system/files.js';
@@ -39,6 +40,7 @@ export class SimulatedPods {
   readonly #dnsIp: string;
   readonly #network: PodNetwork;
   readonly #machines = new Map<string, Machine>();
+  readonly #faults = new Map<string, MachineFaults>();
 
   /** `dnsIp` is the address of the Service kube-dns. */
   constructor(simulation: Simulation, { dnsIp }: { readonly dnsIp: string }) {
@@ -55,6 +57,10 @@ export class SimulatedPods {
       this.#machines.get(nodeName) ??
       new Machine(this.#simulation.world(hostOfPods(nodeName)), network, index);
     this.#machines.set(nodeName, machine);
+    const faults = this.#faults.get(nodeName) ?? new MachineFaults(machine);
+    this.#faults.set(nodeName, faults);
+    faults.boot();
+    this.pauseMachine(nodeName, false);
     const { ip, podCidr } = machine;
     this.#simulation.network.alias(ip, world.host);
     const view = {
@@ -62,6 +68,7 @@ export class SimulatedPods {
       nodeIp: ip,
       podCidr,
       capacity,
+      faults,
       clusterDns: { servers: [this.#dnsIp], domain },
       runtime: new MachineRuntime(machine, world.timers),
       probeClient: probeClientOver(new NetworkClient({ world, network, ip, nodeIp: ip })),

@@ -84,12 +84,14 @@ export const redisCli: Program = async (task, args) => {
   const options = new Options(args, 'h= p=');
   const { address, server } = await connect(task, options, redisPort);
   if (server?.redis === undefined) throw new ProgramError(`Could not connect to Redis at ${address}`);
+  await server.whenRunning?.();
   if (options.words.length > 0) return printLines(task, [server.redis(options.words)]);
   const prompt = task.stdin instanceof Tty ? `${address}> ` : '';
   task.stdout(prompt);
   for await (const line of linesOf(task.stdin)) {
     if (/^(exit|quit)$/i.test(line.trim())) break;
     const words = line.match(/"[^"]*"|\S+/g)?.map((word) => word.replaceAll('"', ''));
+    await server.whenRunning?.();
     task.stdout(words ? `${server.redis(words)}\n${prompt}` : prompt);
   }
   return 0;

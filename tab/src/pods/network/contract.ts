@@ -9,6 +9,8 @@ export interface Server {
   /** Undefined: the query gets no answer. `source` is the sender's socket. */
   dns?(question: Buffer, source?: string): Promise<Buffer | undefined>;
   redis?(command: readonly string[]): string;
+  /** Blocks while the server is frozen. A client awaits it before a synchronous call such as `redis`. */
+  whenRunning?(): Promise<void>;
 }
 
 export interface HttpRequest {

@@ -19,6 +19,8 @@ export class PodNetwork {
   /** The latest kube-proxy of each node, by the node's address. */
   readonly #planes = new Map<string, SimulatedPlane>();
 
+  readonly #filters: ((source: string, target: Target) => boolean)[] = [];
+
   constructor(isUp: (host: string) => boolean) {
     this.#isUp = isUp;
   }
@@ -29,6 +31,11 @@ export class PodNetwork {
 
   detach(ip: string): void {
     this.#nodeIps.delete(ip);
+  }
+
+  /** `drops` says whether a fault of one machine drops a connection. */
+  addFilter(drops: (source: string, target: Target) => boolean): void {
+    this.#filters.push(drops);
   }
 
   setPlane(nodeIp: string, plane: SimulatedPlane): void {
@@ -50,6 +57,7 @@ export class PodNetwork {
   async connect(world: World, from: Source, given: Target): Promise<Server> {
     await world.timers.sleep(connectMs);
     const target = given.host.startsWith('127.') ? { ...given, host: this.#localhostOf(from) } : given;
+    if (this.#filters.some((drops) => drops(from.ip, target))) return dropped();
     const nodeIp = this.#nodeIps.get(target.host);
     const proxy = this.#runningPlanes(nodeIp ?? from.nodeIp).find((plane) => plane.serves(target));
     if (proxy !== undefined) return proxy.forward(from.ip, target, this.serverAt);
@@ -68,12 +76,22 @@ export class PodNetwork {
   /** On the user's machine, localhost has the NodePorts, as with a cluster of processes. */
   #localhostOf({ ip, nodeIp }: Source): string {
     if (nodeIp !== undefined) return ip;
-    return [...this.#planes].find(([, plane]) => this.#isUp(plane.host))?.[0] ?? ip;
+    return (
+      [...this.#planes].find(([node, plane]) => this.#isUp(plane.host) && !this.#isCutOff(node))?.[0] ?? ip
+    );
+  }
+
+  /** The user's machine avoids an isolated node, as a load balancer would. */
+  #isCutOff(nodeIp: string): boolean {
+    return this.#filters.some((drops) => drops('', { host: nodeIp, port: 0 }));
   }
 
   #runningPlanes(nodeIp: string | undefined): SimulatedPlane[] {
     return [...this.#planes]
-      .filter(([ip, plane]) => (nodeIp === undefined || ip === nodeIp) && this.#isUp(plane.host))
+      .filter(
+        ([ip, plane]) =>
+          (nodeIp === undefined ? !this.#isCutOff(ip) : ip === nodeIp) && this.#isUp(plane.host),
+      )
       .map(([, plane]) => plane);
   }
 }

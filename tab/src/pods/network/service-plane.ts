@@ -12,6 +12,8 @@ import { tracedServer } from './traced-server.js';
 
 /** The host of the listeners for NodePorts. */
 const everyAddress = '0.0.0.0';
+/** Simulated connections have no packets, so a degraded link counts each request and response as one. */
+const messageBytes = 1_000;
 const clientPorts = { first: 32_768, count: 28_000 };
 
 interface Listener {
@@ -103,7 +105,7 @@ export class SimulatedPlane implements ServicePlane {
         if (target.protocol === 'UDP') return dropped();
         throw new ConnectError('reset', target);
       }
-      await awaitLinkDelay(openLink(connection), () => {
+      await awaitLinkDelay(openLink(connection), target, () => {
         trace?.tried(backend, 'partitioned');
         trace?.giveUp();
       });
@@ -132,7 +134,10 @@ export class SimulatedPlane implements ServicePlane {
 
   /** Resolves when the faults between pods let a connection to a pod's own address pass. */
   pass(client: string, target: Target): Promise<void> {
-    return awaitLinkDelay(this.#options.openLink(() => connectionOf(client, target, target)));
+    return awaitLinkDelay(
+      this.#options.openLink(() => connectionOf(client, target, target)),
+      target,
+    );
   }
 }
 
@@ -146,9 +151,16 @@ function connectionOf(client: string, service: Target, backend: Target) {
 }
 
 /** Waits for the delays of a request and its answer. Never resolves across a partition. */
-async function awaitLinkDelay(link: Link | undefined, partitioned?: () => void): Promise<void> {
+async function awaitLinkDelay(
+  link: Link | undefined,
+  target: Target,
+  partitioned?: () => void,
+): Promise<void> {
   if (link === undefined) return;
-  const startedMs = link.monotonicMs();
+  if (target.protocol !== 'UDP' && (link.resets('toBackend') || link.resets('toClient')))
+    throw new ConnectError('reset', target);
+  const startedMs =
+    link.monotonicMs() + link.holdMs('toBackend', messageBytes) + link.holdMs('toClient', messageBytes);
   for (;;) {
     const leftMs = startedMs + link.delayMs('toBackend') + link.delayMs('toClient') - link.monotonicMs();
     if (leftMs <= 0) return;

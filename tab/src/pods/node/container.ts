@@ -18,6 +18,7 @@ import { commandStreams, type OutputPipes } from './command-streams.js';
 import { ContainerLog } from './container-log.js';
 import { type ContainerParts, containerEnv, containerSystem } from './container-system.js';
 import { CpuMeter } from './cpu-meter.js';
+import { Freezer } from './freezer.js';
 
 export const killedCode = 137;
 const startErrorCode = 128;
@@ -37,6 +38,7 @@ export class Container implements ContainerControl {
   status: ContainerStatus;
   resources: LinuxContainerResources | undefined;
   readonly log: ContainerLog;
+  readonly freezer: Freezer;
   readonly ports = new Set<number>();
   readonly #parts: ContainerParts;
   readonly #life = new AbortController();
@@ -55,6 +57,7 @@ export class Container implements ContainerControl {
     const { name, attempt, image, annotations } = config;
     const { clock } = node.world;
     this.#parts = parts;
+    this.freezer = new Freezer(node.world);
     this.#cpu = new CpuMeter(clock);
     this.log = new ContainerLog(clock);
     this.resources = config.linux?.resources;
@@ -77,7 +80,7 @@ export class Container implements ContainerControl {
     this.#stdin = config.tty ? new Tty() : new Pipe();
     if (!config.stdin && !config.tty) this.#stdin.end();
     this.#task = {
-      system: containerSystem(parts, this),
+      system: containerSystem({ ...parts, node: { ...node, world: this.freezer.world } }, this),
       env: containerEnv(parts),
       stdin: this.#stdin,
       stdout: (text) => this.#write('stdout', text),
@@ -109,7 +112,7 @@ export class Container implements ContainerControl {
   async stop(graceMs: number): Promise<void> {
     if (!this.isRunning) return;
     const timer = this.#parts.node.world.timers.setTimeout(() => this.exit(killedCode), graceMs);
-    this.terminate();
+    this.freezer.whenRunning(() => this.terminate());
     await this.ended;
     timer.cancel();
   }
@@ -132,6 +135,7 @@ export class Container implements ContainerControl {
     };
     this.log.close();
     this.#life.abort();
+    this.freezer.setFrozen(false);
   }
 
   onTerminate(handler: () => void): void {
@@ -181,8 +185,8 @@ export class Container implements ContainerControl {
     const address = { host: sandbox.ip, port };
     if (node.network.serverAt(address) !== undefined) return undefined;
     const http = async (request: HttpRequest) => {
-      // Blocks while the machine is paused, because its timers do not fire then.
-      await node.world.timers.sleep(0);
+      // Blocks while the container or the machine is paused, because its timers do not fire then.
+      await this.freezer.world.timers.sleep(0);
       if (server.http === undefined || !this.isRunning || this.#openRequests >= openRequestsMax)
         throw new ConnectError('reset', address);
       if (request.client !== node.ip) this.work(requestCpuMs);
@@ -196,7 +200,11 @@ export class Container implements ContainerControl {
       }
     };
     this.ports.add(port);
-    const close = node.network.listen(node.world, address, { ...server, http });
+    const close = node.network.listen(node.world, address, {
+      ...server,
+      http,
+      ...(server.redis && { whenRunning: () => this.freezer.world.timers.sleep(0) }),
+    });
     return () => {
       if (this.ports.delete(port)) close();
     };
@@ -266,6 +274,7 @@ export class Container implements ContainerControl {
   }
 
   #require(command: readonly string[]): void {
+    if (this.freezer.isFrozen) throw new RuntimeError('cannot exec in a paused container');
     const message = this.#missing(command);
     if (message !== undefined) throw new RuntimeError(message);
   }

@@ -1,0 +1,101 @@
+import { containsIp, parseCidr, parseIp } from '@kubelab/api';
+import type { FaultActivity, FaultableNode, NodeFacts, NodeFault } from '@kubelab/component';
+import type { Target } from '../network/contract.js';
+import { type Container, killedCode } from './container.js';
+import type { Machine } from './machine.js';
+
+interface ActiveFault extends NodeFault {
+  readonly frozen: readonly Container[];
+  hits: number;
+}
+
+/**
+ * Applies node faults and pod faults to a simulated machine. Like firewall rules, they outlast the kubelet.
+ */
+export class MachineFaults implements FaultableNode {
+  readonly #machine: Machine;
+  #faults: readonly ActiveFault[] = [];
+
+  constructor(machine: Machine) {
+    this.#machine = machine;
+    machine.network.addFilter((source, target) => this.#drops(source, target));
+  }
+
+  boot(): void {
+    this.set(this.#faults.filter(({ fault }) => fault.action !== 'powerOff'));
+  }
+
+  set(faults: readonly NodeFault[]): void {
+    const begin = ({ id, fault }: NodeFault): ActiveFault => ({
+      id,
+      fault,
+      hits: 0,
+      frozen: fault.action === 'freeze' ? this.#running(fault.pods) : [],
+    });
+    this.#faults = faults.map((wanted) => this.#faults.find(({ id }) => id === wanted.id) ?? begin(wanted));
+    for (const container of this.#machine.containersOf()) {
+      container.freezer.setFrozen(
+        container.isRunning && this.#faults.some(({ frozen }) => frozen.includes(container)),
+      );
+    }
+  }
+
+  list(): FaultActivity[] {
+    return this.#faults.map(({ id, hits, frozen }) => ({
+      id,
+      hits,
+      warnings: frozen.every(({ isRunning }) => isRunning)
+        ? []
+        : ['a frozen container was killed, and its replacement is not frozen'],
+    }));
+  }
+
+  async inspect(): Promise<NodeFacts> {
+    const pods = [...this.#machine.sandboxes.values()].map(({ uid, namespace, name, hostNetwork }) => ({
+      uid,
+      key: `${namespace}/${name}`,
+      hasOwnNetwork: !hostNetwork,
+      isRunning: this.#running([uid]).length > 0,
+    }));
+    return { ranges: this.#ranges, sharesNetwork: false, pods };
+  }
+
+  async crash(podUids: readonly string[]): Promise<void> {
+    for (const container of this.#running(podUids)) container.exit(killedCode);
+  }
+
+  get #ranges(): string[] {
+    return [this.#machine.podCidr, `${this.#machine.ip}/32`];
+  }
+
+  #running(podUids: readonly string[]): Container[] {
+    return podUids.flatMap((uid) => this.#machine.containersOf(uid)).filter(({ isRunning }) => isRunning);
+  }
+
+  /** Each simulated exchange needs a reply, so a cut in one direction stops it too. */
+  #drops(source: string, target: Target): boolean {
+    const hit = this.#faults.find(({ fault }) => {
+      if (fault.action === 'freeze') return false;
+      const { pods, peers } = fault.action === 'cut' ? fault : {};
+      const isPeer = (host: string, at?: number) =>
+        peers?.some(({ range, port = at }) => port === at && contains(range, host)) ?? true;
+      const crosses = (own: readonly string[]) => {
+        const [leaves, enters] = [source, target.host].map((host) =>
+          own.some((range) => contains(range, host)),
+        );
+        return leaves !== enters && (leaves ? isPeer(target.host, target.port) : isPeer(source));
+      };
+      return (
+        pods?.some((uid) => crosses([this.#machine.sandboxes.get(uid)?.ip ?? ''])) ?? crosses(this.#ranges)
+      );
+    });
+    if (hit !== undefined) hit.hits += 1;
+    return hit !== undefined;
+  }
+}
+
+function contains(range: string, host: string): boolean {
+  const cidr = parseCidr(range);
+  const address = parseIp(host);
+  return range === host || (cidr !== undefined && address !== undefined && containsIp(cidr, address));
+}

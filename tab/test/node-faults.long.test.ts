@@ -1,0 +1,92 @@
+import t from 'tap';
+import { pass, shell, startRun } from './support.js';
+
+const run = await startRun();
+const sh = async (line: string) => (await shell(run, line)).output;
+const on = (nodeName: string) =>
+  `--overrides='${JSON.stringify({ spec: { nodeName, tolerations: [{ operator: 'Exists' }] } })}'`;
+
+await sh(
+  `kubectl run web --image=nginx --labels=role=primary ${on('node-1')}; kubectl expose pod web --port=80`,
+);
+await sh(
+  `kubectl run client --image=busybox ${on('node-2')} -- sh -c 'while true; do echo tick; sleep 1; done'`,
+);
+await pass(run, 4_000);
+const podIp = (await sh('kubectl get pod web -o jsonpath={.status.podIP}')).trim();
+const get = (host: string) => sh(`kubectl exec client -- wget -qO- -T 1 ${host}`);
+
+for (const [command, losesNode] of [
+  ['pause role=primary', false],
+  ['isolate pod/web', false],
+  ['partition node-1 / node-2 --whole-node', false],
+  ['pause node-1 --whole-node', false],
+  ['isolate node-1', true],
+  ['power-off node-of/role=primary', true],
+] as const) {
+  t.test(`${command} silences the pod until it is healed`, async (t) => {
+    t.match(await sh(`kubelab chaos inject ${command}`), /^f\d+: /);
+    for (const host of ['web', podIp]) t.match(await get(host), /timed out/, host);
+    if (losesNode) {
+      await pass(run, 7_000);
+      t.match(await sh('kubectl get node node-1'), 'NotReady');
+    }
+    t.match(await shell(run, 'kubelab chaos heal'), { code: 0 });
+    await pass(run, losesNode ? 8_000 : 500);
+    for (const host of ['web', podIp]) t.match(await get(host), 'Welcome to nginx', host);
+  });
+}
+
+t.test('a frozen program makes no progress, and a killed one restarts in place', async (t) => {
+  await sh('kubelab chaos inject pause pod/client');
+  const before = await sh('kubectl logs client');
+  await pass(run, 2_000);
+  t.equal(await sh('kubectl logs client'), before);
+  await sh('kubelab chaos heal; sleep 1');
+  t.ok((await sh('kubectl logs client')).length > before.length);
+  await sh('kubelab chaos inject kill pod/client; sleep 2');
+  t.match(
+    await sh(
+      'kubectl get pod client -o jsonpath={.status.containerStatuses[0].lastState.terminated.exitCode}',
+    ),
+    /^137/,
+  );
+});
+
+t.test('a Fault object records its pods, and does not follow the label', async (t) => {
+  const apply = (name: string, target: string) => {
+    const object = {
+      apiVersion: 'chaos.kubelab.dev/v1',
+      kind: 'Fault',
+      metadata: { name },
+      spec: { kind: 'isolate', target },
+    };
+    return sh(`echo '${JSON.stringify(object)}' | kubectl apply -f -; sleep 1`);
+  };
+  const status = async (name: string) => JSON.parse(await sh(`kubectl get fault ${name} -o json`)).status;
+  await apply('primary', 'role=primary');
+  await apply('nobody', 'role=former');
+  await sh('kubectl label pod web role=former --overwrite; kubectl label fault nobody seen=yes; sleep 1');
+  t.match(await get(podIp), /timed out/);
+  t.strictSame((await status('primary')).pods, ['default/web']);
+  t.match(await status('nobody'), { phase: 'Failed', message: 'no pod matches default/role=former' });
+  await sh('kubectl delete faults --all');
+  t.match(await get(podIp), 'Welcome to nginx');
+});
+
+t.test('zones are targets, and a fault says what it cannot do', async (t) => {
+  t.match(await sh('kubelab chaos inject power-off zone=a'), 'no node has the label');
+  await sh('kubectl label node node-1 node-3 topology.kubernetes.io/zone=a');
+  t.strictSame(JSON.parse(await sh('kubelab chaos inject partition zone=a / apiserver -o json')).nodes, [
+    'node-1',
+    'node-3',
+  ]);
+  t.match(
+    await sh('kubelab chaos inject disk node-2 --fsync-delay 1ms --whole-node'),
+    /--whole-node does not apply[\s\S]*do not reach pod volumes/,
+  );
+  t.match(await shell(run, 'kubelab chaos inject isolate node-2 --loss 5%'), {
+    code: 2,
+    output: '--loss does not apply',
+  });
+});

@@ -185,3 +185,16 @@ t.test('a failing pod opens with its reason', async (t) => {
   t.same((await page.getByRole('tab').allTextContents()).slice(0, 2), ['Status', 'YAML']);
   t.same(errors, []);
 });
+
+t.test('a click on a pod offers its faults', async (t) => {
+  await open('#/');
+  await page.locator('.pod-ready[aria-label^=mover-]').click();
+  const faults = page.getByRole('region', { name: 'Faults' });
+  await faults.getByRole('button', { name: 'Pause' }).click();
+  await faults.getByText(/: done/).waitFor();
+  t.match(await faults.locator('.actions-fault').textContent(), 'pause pod/default/mover-');
+  await faults.getByRole('button', { name: 'Heal' }).click();
+  await faults.locator('.actions-fault').waitFor({ state: 'detached' });
+  await faults.getByRole('button', { name: 'Isolate' }).click();
+  t.match(await faults.getByText(/Refused/).textContent(), '--runtime namespace');
+});

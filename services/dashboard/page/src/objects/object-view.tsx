@@ -1,6 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, json } from '../api.js';
+import { ObjectFaults } from '../live/chaos/fault-buttons.js';
 import { go, link, route, setQuery } from '../router.js';
 import { ConditionList } from './conditions.js';
 import { apiVersionOf, kindKey, pathOf } from './model/kinds.js';
@@ -21,6 +22,7 @@ export function ObjectView(place: Place) {
   const { kind, namespace, name } = place;
   const { object, error, deleted } = useObject(pathOf(kind, { namespace, name }), kind, place);
   const isPod = kind.group === '' && kind.resource === 'pods';
+  const isNode = kind.group === '' && kind.resource === 'nodes';
   const tabs = [
     ...(isPod ? [{ id: 'status', title: 'Status' }] : []),
     ...(kind.group === '' && kind.resource === 'services' ? [{ id: 'endpoints', title: 'Endpoints' }] : []),
@@ -50,6 +52,7 @@ export function ObjectView(place: Place) {
   return (
     <div class="o-object">
       <Head place={place} object={object} deleted={deleted} />
+      {(isPod || isNode) && !deleted ? <ObjectFaults namespace={namespace} name={name} /> : null}
       <ConditionList object={object} />
       <Tabs label={`About ${name}`} tabs={tabs} current={tab} onChange={(id) => setQuery({ tab: id })} />
       <section class="o-panel" id="tab-panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>

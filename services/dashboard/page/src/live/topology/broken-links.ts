@@ -19,6 +19,11 @@ export function brokenLinks(
     if (fault.kind === 'link') {
       // Leave out faults that affect all links of a component: fifteen dashed lines would not help anybody.
       if (fault.from !== '*' && fault.to !== '*') add(matching(fault.from), matching(fault.to));
+    } else if (fault.kind === 'isolate') {
+      add(
+        targets.filter((name) => names.includes(name)),
+        matching('apiserver'),
+      );
     } else if (fault.kind === 'partition') {
       // An instance belongs to the first group that names it.
       const earlier: string[] = [];

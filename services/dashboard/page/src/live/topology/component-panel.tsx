@@ -1,14 +1,11 @@
-import type { Fault } from '@kubelab/chaos';
 import { instanceNamed } from '@kubelab/topology';
-import { useSignal } from '@preact/signals';
 import { cardOf, type MemberMoment } from '../../model/cards.js';
 import { bytesText, durationText, rateText } from '../../model/format.js';
 import { clientName } from '../../model/layout.js';
 import type { LinkRate } from '../../model/rates.js';
-import { activeFaults, chaosError, chaosMessage, inject } from '../chaos/chaos.js';
+import { FaultButtons, nodeButtons } from '../chaos/fault-buttons.js';
 import { components } from '../live.js';
 import { ComponentLog } from './component-log.js';
-import { OwnFaults } from './own-faults.js';
 import { SideHead } from './side-head.js';
 
 /** The most common process faults. The chaos view offers the others. */
@@ -86,46 +83,13 @@ export function ComponentPanel(props: {
 }
 
 function Actions({ name }: { readonly name: string }) {
-  const busy = useSignal(false);
-  const mine = activeFaults.value.filter(({ targets }) => targets.includes(name));
-  const run = async (work: () => Promise<unknown>) => {
-    busy.value = true;
-    await work();
-    busy.value = false;
-  };
-  const fault = (kind: (typeof actions)[number]['kind']): Fault => ({ kind, target: name });
-  const killNode: Fault = { kind: 'kill', target: name, wholeNode: true };
+  const buttons = [
+    ...actions.map(({ kind, ...labels }) => ({ ...labels, fault: { kind, target: name } })),
+    ...(instanceNamed(name)?.description.kind === 'kubelet' ? nodeButtons(name) : []),
+  ];
   return (
     <div class="actions">
-      <div class="actions-row">
-        {actions.map(({ kind, title, hint }) => (
-          <button
-            type="button"
-            key={kind}
-            class="button button-danger"
-            title={hint}
-            disabled={busy.value || chaosError.value !== ''}
-            onClick={() => void run(() => inject(fault(kind), `${title} ${name}`))}
-          >
-            {title}
-          </button>
-        ))}
-        {instanceNamed(name)?.description.kind === 'kubelet' ? (
-          <button
-            type="button"
-            class="button button-danger"
-            title="the kubelet, the kube-proxy and the pods are down until you heal the fault"
-            disabled={busy.value || chaosError.value !== ''}
-            onClick={() => void run(() => inject(killNode, `Kill all of ${name}`))}
-          >
-            Kill the whole node
-          </button>
-        ) : null}
-      </div>
-      <OwnFaults faults={mine} />
-      <p class="muted" role="status" aria-live="polite">
-        {chaosError.value === '' ? chaosMessage.value : `Faults need chaos-0: ${chaosError.value}`}
-      </p>
+      <FaultButtons name={name} buttons={buttons} isOwn={({ targets }) => targets.includes(name)} />
       <p class="muted">
         Other faults: <a href={`#/chaos?kind=disk&target=${name}`}>disk</a>,{' '}
         <a href={`#/chaos?kind=clock&target=${name}`}>clock</a>,{' '}

@@ -8,10 +8,10 @@ import { messageRows, rowTexts, withMessages } from '../../model/message-rows.js
 import { route, setQuery } from '../../router.js';
 import { Check } from '../../ui/check.js';
 import { activeFaults, chaosMessage, inject } from '../chaos/chaos.js';
+import { OwnFaults } from '../chaos/own-faults.js';
 import { watchEdge } from '../live.js';
 import { allowCapture, mayCapture } from '../messages/capture.js';
 import { MessageDialog } from '../messages/message-dialog.js';
-import { OwnFaults } from './own-faults.js';
 import { SideHead } from './side-head.js';
 
 /** New messages are collected and shown at this interval, because nobody could read them faster. */

@@ -1,0 +1,107 @@
+import './fault-buttons.css';
+import type { Fault, FaultRecord } from '@kubelab/chaos';
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { activeFaults, chaosError, chaosMessage, inject, startChaos } from './chaos.js';
+import { OwnFaults } from './own-faults.js';
+
+interface FaultButton {
+  readonly title: string;
+  readonly hint: string;
+  readonly fault: Fault;
+}
+
+export function nodeButtons(target: string): FaultButton[] {
+  return [
+    {
+      title: 'Power off',
+      hint: 'the node goes silent without closing its connections; healing boots it',
+      fault: { kind: 'powerOff', target },
+    },
+    {
+      title: 'Isolate',
+      hint: 'everything keeps running, but no traffic enters or leaves the node',
+      fault: { kind: 'isolate', target },
+    },
+    {
+      title: 'Pause the whole node',
+      hint: 'the kubelet, the kube-proxy and the pods are frozen until you heal the fault',
+      fault: { kind: 'pause', target, wholeNode: true },
+    },
+    {
+      title: 'Kill the whole node',
+      hint: 'the kubelet, the kube-proxy and the pods are down until you heal the fault',
+      fault: { kind: 'kill', target, wholeNode: true },
+    },
+  ];
+}
+
+function podButtons(target: string): FaultButton[] {
+  return [
+    { title: 'Kill', hint: 'the containers crash and restart in place', fault: { kind: 'kill', target } },
+    {
+      title: 'Pause',
+      hint: 'the processes are frozen until you heal the fault',
+      fault: { kind: 'pause', target },
+    },
+    { title: 'Isolate', hint: 'no traffic enters or leaves the pod', fault: { kind: 'isolate', target } },
+    {
+      title: 'Cut off from the API',
+      hint: 'the pod keeps its other connections',
+      fault: { kind: 'isolate', target, from: 'api' },
+    },
+  ];
+}
+
+/** Injects faults into one target with a click, and lists its active faults. */
+export function FaultButtons(props: {
+  readonly name: string;
+  readonly buttons: readonly FaultButton[];
+  readonly isOwn: (record: FaultRecord) => boolean;
+}) {
+  const busy = useSignal(false);
+  useEffect(startChaos, []);
+  const run = async ({ title, fault }: FaultButton) => {
+    busy.value = true;
+    await inject(fault, `${title} ${props.name}`);
+    busy.value = false;
+  };
+  return (
+    <>
+      <div class="actions-row">
+        {props.buttons.map((button) => (
+          <button
+            type="button"
+            key={button.title}
+            class="button button-danger"
+            title={button.hint}
+            disabled={busy.value || chaosError.value !== ''}
+            onClick={() => void run(button)}
+          >
+            {button.title}
+          </button>
+        ))}
+      </div>
+      <OwnFaults faults={activeFaults.value.filter(props.isOwn)} />
+      <p class="muted" aria-live="polite" role="status">
+        {chaosError.value === '' ? chaosMessage.value : `Faults need chaos-0: ${chaosError.value}`}
+      </p>
+    </>
+  );
+}
+
+/** The faults on the page of a Pod or, without a namespace, of a Node. */
+export function ObjectFaults({ namespace, name }: { readonly namespace: string; readonly name: string }) {
+  const isNode = namespace === '';
+  const isOwn = ({ targets, pods = [] }: FaultRecord) =>
+    isNode ? targets.includes(name) : pods.some((pod) => pod.namespace === namespace && pod.name === name);
+  return (
+    <section class="object-faults" aria-label="Faults">
+      <FaultButtons
+        name={name}
+        buttons={isNode ? nodeButtons(name) : podButtons(`pod/${namespace}/${name}`)}
+        isOwn={isOwn}
+      />
+    </section>
+  );
+}

@@ -1,5 +1,5 @@
 // `npm run generate`: writes the committed files that follow from the lists of kinds, components and commands.
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepare, root } from './prepare.mjs';
 
@@ -8,9 +8,11 @@ const { generatedFiles } = await import('../cli/dist/src/features/compose/genera
 const { commandReference } = await import('../cli/dist/src/reference/command-reference.js');
 const { generatedTables } = await import('../packages/api/dist/src/generated-tables.adapter.js');
 const { runtimeBehaviourPage } = await import('../services/kubelet/dist/test/runtime-suite/table.js');
+const { withContractTable } = await import('../e2e/dist/src/fault-contract/table.js');
 const files = {
   ...generatedTables(),
   ...generatedFiles(),
+  'docs/chaos.md': withContractTable(readFileSync(join(root, 'docs/chaos.md'), 'utf8')),
   'docs/commands.md': commandReference(),
   'docs/runtime-behaviour.md': runtimeBehaviourPage(),
 };

@@ -1,4 +1,6 @@
 import { isBrief } from '../src/brief.js';
+import { checkAmounts, checkRow, removeServers, startServer } from '../src/fault-contract/on-cluster.js';
+import { contract, hitsNode } from '../src/fault-contract/table.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { namesOf } from '../src/load.js';
 import { until } from '../src/run.js';
@@ -95,3 +97,21 @@ const asObjects: Row = {
 
 /** These tests need examples/echo.yaml, and a verdict that has been started. */
 export const chaosFaultRows: readonly Row[] = [...byCommand, ofApiClient, asObjects];
+
+const keepsContract: Row = {
+  title: 'node faults and pod faults keep their contract',
+  run: async (t, cluster) => {
+    await startServer(cluster, 'client', 'node-1');
+    await Promise.all(
+      contract.filter((row) => !hitsNode(row)).map((row) => checkRow(t, cluster, row, 'node-2')),
+    );
+    await checkAmounts(t, cluster);
+    for (const row of contract.filter(hitsNode)) {
+      await checkRow(t, cluster, row, 'node-2');
+      await cluster.untilReady();
+    }
+    await removeServers(cluster);
+  },
+};
+
+export const contractRows: readonly Row[] = isBrief ? [] : [keepsContract];

@@ -9,7 +9,7 @@ import { checkOpenedSecret } from '../src/opened-secret.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 import { takeSteps } from '../src/take-steps.js';
 import { afterComposeUp, composeUp, dockerTour, tour, withDocker } from '../src/tours.js';
-import { chaosFaultRows } from './chaos-faults.js';
+import { chaosFaultRows, contractRows } from './chaos-faults.js';
 import { composeCluster, docker, freeNetwork, patienceMs, type Row } from './compose-cluster.js';
 import { courseRows } from './course.js';
 import { dockerFaultRows } from './docker-faults.js';
@@ -126,7 +126,7 @@ t.test('status has a remedy for a node that is connected again without its addre
   await t.resolves(cluster.untilReady());
 });
 
-runRows([...failoverRows, ...serviceRows, ...nodeRows, ...courseRows]);
+runRows([...failoverRows, ...serviceRows, ...nodeRows, ...contractRows, ...courseRows]);
 
 t.test("README's other tour works from the tools container", async (t) => {
   await takeSteps(t, tour.map(withDocker), onlyDocker);

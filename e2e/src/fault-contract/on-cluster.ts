@@ -1,0 +1,156 @@
+// Runs rows of the contract on a cluster. The client is on node-1.
+import type { Pod } from '@kubelab/api';
+import type { FaultRecord } from '@kubelab/chaos';
+import type { Test } from 'tap';
+import type { Kubectl } from '../kubectl.js';
+import { until } from '../run.js';
+import { observe, peerArgs } from './peer.js';
+import { type ContractRow, commandOf, hitsNode } from './table.js';
+
+export interface FaultCluster {
+  readonly kubeconfig: string;
+  readonly kubectl: Kubectl;
+  kubelab(...args: readonly string[]): Promise<string>;
+}
+
+export const patience = { timeoutMs: 120_000, everyMs: 1_000 };
+const labels = { test: 'fault-contract' };
+
+/** Starts a server with a Service, unless it exists. Returns the addresses of the pod and the Service. */
+export async function startServer(
+  { kubectl }: FaultCluster,
+  name: string,
+  nodeName: string,
+  { hasLiveness = false } = {},
+): Promise<string[]> {
+  const probe = { httpGet: { port: 7_001 }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 4 };
+  const container = {
+    name: 'server',
+    image: 'node',
+    args: [...peerArgs, 'server', '/state/started'],
+    volumeMounts: [{ name: 'state', mountPath: '/state' }],
+    startupProbe: { ...probe, failureThreshold: 60 },
+    readinessProbe: probe,
+    ...(hasLiveness ? { livenessProbe: probe } : {}),
+  };
+  const common = { apiVersion: 'v1', metadata: { name, labels: { ...labels, server: name } } };
+  const ports = ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, port: 7_000 }));
+  const spec = {
+    nodeName,
+    containers: [container],
+    volumes: [{ name: 'state', emptyDir: {} }],
+    terminationGracePeriodSeconds: 1,
+    tolerations: [{ operator: 'Exists' }],
+  };
+  const items = [
+    { ...common, kind: 'Pod', spec },
+    { ...common, kind: 'Service', spec: { selector: { server: name }, ports } },
+  ];
+  await kubectl.applyText(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await kubectl('wait', '--for=condition=Ready', `pod/${name}`, '--timeout=55s');
+  const path = 'jsonpath={.items[0].status.podIP} {.items[1].spec.clusterIP}';
+  return (await kubectl('get', `pod/${name}`, `service/${name}`, '-o', path)).split(' ');
+}
+
+export async function removeServers({ kubectl }: FaultCluster): Promise<void> {
+  await kubectl('delete', 'pods,services', `--selector=test=${labels.test}`);
+}
+
+export async function inject({ kubelab }: FaultCluster, command: string): Promise<FaultRecord> {
+  return JSON.parse(await kubelab('chaos', 'inject', ...command.split(' '), '-o', 'json'));
+}
+
+/** One call waits only 20 s, and a node may need longer to boot on a busy machine. */
+export async function heal({ kubelab }: FaultCluster, id: string): Promise<void> {
+  await until(`${id} is healed`, () => kubelab('chaos', 'heal', id), patience);
+}
+
+/** The arguments with which kubectl runs peer-main.ts in a pod, whose first process is Node.js. */
+export const inPod = (pod: string, ...args: string[]): string[] => [
+  'exec',
+  '-i',
+  pod,
+  '--',
+  '/proc/1/exe',
+  ...peerArgs,
+  ...args,
+];
+
+export async function checkRow(
+  t: Test,
+  cluster: FaultCluster,
+  row: ContractRow,
+  node: string,
+): Promise<void> {
+  const { kubectl, kubeconfig } = cluster;
+  const pod = row.name;
+  const hosts = await startServer(cluster, pod, node, { hasLiveness: hitsNode(row) });
+  let id = '';
+  const [direct, proxied] = await observe(row, {
+    client: [
+      kubectl.path,
+      `--kubeconfig=${kubeconfig}`,
+      ...inPod('client', 'client', ...hosts.slice(0, row.hitsProxy ? 1 : 2)),
+    ],
+    inject: async () => {
+      ({ id } = await inject(cluster, commandOf(row, { node, pod })));
+    },
+    heal: async () => {
+      const shows = async () => (await apiView(kubectl, node, pod)) === row.api;
+      await t.resolves(
+        until(`the API shows ${row.api}`, shows, patience),
+        `${pod}: the API shows ${row.api}`,
+      );
+      await heal(cluster, id);
+    },
+  });
+  t.strictSame(direct, row.peer, `${pod}: at the pod's address`);
+  // A new connection to a Service depends on whether the endpoint has been removed yet.
+  if (proxied !== undefined)
+    t.strictSame({ ...proxied, fresh: row.peer.fresh }, row.peer, `${pod}: through a Service`);
+}
+
+async function apiView(kubectl: Kubectl, node: string, pod: string): Promise<ContractRow['api']> {
+  if ((await kubectl('get', 'node', node)).includes('NotReady')) return 'nodeLost';
+  const { status }: Pod = JSON.parse(await kubectl('get', 'pod', pod, '-o', 'json'));
+  const [container] = status?.containerStatuses ?? [];
+  if (container?.restartCount === 1 && container.lastState?.terminated?.exitCode === 137) return 'restarted';
+  return container?.ready ? 'unchanged' : 'notReady';
+}
+
+/**
+ * Measures what the table cannot show: the amounts of loss, jitter and bandwidth, and the access to the
+ * API.
+ */
+export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void> {
+  const hosts = await startServer(cluster, 'measured', 'node-2');
+  const ask = async (pod: string, ...args: string[]) =>
+    JSON.parse(await cluster.kubectl(...inPod(pod, ...args)));
+  const under = async <T>(command: string, work: () => Promise<T>) => {
+    const { id } = await inject(cluster, command);
+    return work().finally(() => heal(cluster, id));
+  };
+  const measure = (protocol: string) => async () => {
+    const results: number[][] = [];
+    for (const host of hosts) results.push(await ask('client', 'measure', host, protocol));
+    return results;
+  };
+  for (const timesMs of await under(
+    'pod-link client measured --one-way --loss 50% --jitter 600ms',
+    measure('udp'),
+  )) {
+    const sorted = timesMs.toSorted((a, b) => a - b);
+    t.ok(timesMs.length > 65 && timesMs.length < 135, `${timesMs.length} of 200 datagrams return`);
+    t.ok((sorted.at(-10) ?? 0) - (sorted[10] ?? 0) > 250, 'their delays vary', { sorted });
+  }
+  for (const [timeMs = 0] of await under('pod-link client measured --bandwidth 100KB/s', measure('tcp'))) {
+    t.ok(timeMs > 1_900 && timeMs < 15_000, `200 kB take ${Math.round(timeMs)} ms at 100 kB/s`);
+  }
+  const reachApi = () => Promise.all(['measured', 'client'].map((pod) => ask(pod, 'api')));
+  t.strictSame(
+    await under('isolate server=measured --from api', reachApi),
+    ['silent', 'works'],
+    'one pod loses the API',
+  );
+  t.strictSame(await reachApi(), ['works', 'works']);
+}

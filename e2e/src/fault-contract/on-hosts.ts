@@ -1,0 +1,68 @@
+// Runs a row of the contract without kubelab: a client, a router and a server in three network namespaces.
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mustRun } from '../run.js';
+import { observe, peerArgs, startPeer } from './peer.js';
+import type { ContractRow, HostFailure, PeerView } from './table.js';
+
+const nets = { client: '192.0.2', server: '198.51.100' };
+const filter = (rule: string) =>
+  `nft 'table ip fault { chain c { type filter hook forward priority 0; ${rule}; }; }'`;
+
+const routerCommands: Readonly<Record<NonNullable<HostFailure['router']>, string>> = {
+  dropsAll: filter('drop'),
+  dropsReplies: filter('iifname server drop'),
+  dropsSome: filter('numgen random mod 50 == 0 drop'),
+  resets: filter('tcp flags & psh != 0 reject with tcp reset'),
+  hasNoRoute: `ip route add unreachable ${nets.server}.2`,
+};
+
+const enter = ({ pid }: ChildProcess) => `--net=/proc/${pid}/ns/net`;
+const shell = (host: ChildProcess, script: string) => mustRun('nsenter', [enter(host), 'sh', '-ec', script]);
+
+export async function observeOnHosts(row: ContractRow): Promise<PeerView | undefined> {
+  const started: ChildProcess[] = [];
+  const start = async (...command: string[]) => {
+    const { child, read } = startPeer(command);
+    started.push(child);
+    await read();
+    return child;
+  };
+  const boot = () => start('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');
+  const attach = async (router: ChildProcess, side: keyof typeof nets) => {
+    const host = await boot();
+    await shell(
+      router,
+      `ip link add name ${side} up type veth peer name eth0 netns ${host.pid}; ip addr add ${nets[side]}.1/24 dev ${side}`,
+    );
+    await shell(
+      host,
+      `ip link set eth0 up; ip addr add ${nets[side]}.2/24 dev eth0; ip route add default via ${nets[side]}.1 onlink dev eth0`,
+    );
+    return ['nsenter', enter(host), process.execPath, ...peerArgs, side];
+  };
+  try {
+    const router = await boot();
+    await shell(router, 'echo 1 >/proc/sys/net/ipv4/ip_forward');
+    const server = await start(...(await attach(router, 'server')));
+    const { router: action, server: signal, reboots } = row.onHosts;
+    const route = () => shell(router, action === undefined ? ':' : routerCommands[action]);
+    const [view] = await observe(row, {
+      client: [...(await attach(router, 'client')), `${nets.server}.2`],
+      inject: async () => {
+        if (reboots) await route();
+        if (signal !== undefined) server.kill(signal);
+        if (signal === 'SIGKILL') await once(server, 'exit');
+        if (!reboots) await route();
+      },
+      heal: async () => {
+        server.kill('SIGCONT');
+        if (reboots) await shell(router, 'ip link del server').then(() => attach(router, 'server'));
+        await shell(router, 'nft flush ruleset');
+      },
+    });
+    return view;
+  } finally {
+    for (const child of started) child.kill('SIGKILL');
+  }
+}

@@ -1,0 +1,128 @@
+// Both ends of the contract's connections. It runs from its source text, so it may import only Node.js
+// modules.
+// usage: server [MARKER_FILE] | client HOST... | measure HOST udp|tcp | api
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { existsSync, writeFileSync } from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
+import { connect, createServer, type Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Outcome } from './table.js';
+
+const port = 7_000;
+const probePort = 7_001;
+const lifeMs = 900_000;
+/** Node.js gives up after ten keepalive probes, one second apart. */
+const observeMs = 16_000;
+/** Longer than Linux's longest retransmission timeout. */
+const recoverMs = 130_000;
+const errors: Readonly<Record<string, Outcome>> = {
+  ETIMEDOUT: 'timeout',
+  ECONNREFUSED: 'refused',
+  EHOSTUNREACH: 'unreachable',
+};
+
+class Connection {
+  readonly socket: Socket;
+  end: Outcome | undefined;
+  replies = 0;
+
+  constructor(host: string) {
+    this.socket = connect({ host, port, noDelay: true });
+    this.socket.on('data', () => (this.replies += 1));
+    this.socket.on('end', () => (this.end ??= 'closed'));
+    this.socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => (this.end ??= errors[code] ?? 'reset'));
+    this.socket.write('x');
+  }
+
+  get state(): Outcome {
+    return this.end ?? (this.replies > 0 ? 'works' : 'hangs');
+  }
+}
+
+const print = (value: unknown) => process.stdout.write(`${JSON.stringify(value)}\n`);
+
+/** With a marker file, a restarted server does not listen, like a database that is still recovering. */
+function server([marker]: string[]): void {
+  createHttpServer((_request, response) => response.end()).listen(probePort);
+  if (marker !== undefined && existsSync(marker)) return;
+  if (marker !== undefined) writeFileSync(marker, '');
+  const udp = createSocket('udp4', (data, from) => udp.send(data, from.port, from.address)).bind(port);
+  createServer((socket) => socket.on('error', () => socket.destroy()).pipe(socket)).listen(port, () =>
+    print('ready'),
+  );
+}
+
+async function established(host: string): Promise<Connection> {
+  for (;;) {
+    const connection = new Connection(host);
+    while (connection.state === 'hangs') await sleep(50);
+    if (connection.state === 'works') return connection;
+    await sleep(500);
+  }
+}
+
+/** Waits for one line of input after the injection, and for another one after healing. */
+async function client(hosts: string[]): Promise<void> {
+  const input = createInterface({ input: process.stdin }).on('close', () => process.exit());
+  const paths = await Promise.all(
+    hosts.map(async (host) => ({ host, busy: await established(host), idle: await established(host) })),
+  );
+  for (const { busy, idle } of paths) {
+    idle.socket.setKeepAlive(true, 1_000);
+    setInterval(() => busy.end ?? busy.socket.write('x'), 500);
+  }
+  print('ready');
+  await once(input, 'line');
+  const observe = async ({ host, busy, idle }: (typeof paths)[number]) => {
+    await sleep(observeMs / 4);
+    busy.replies = 0;
+    const fresh = new Connection(host);
+    await sleep((observeMs * 3) / 4);
+    const waiting = fresh.socket.connecting ? 'silent' : 'accepted';
+    return {
+      fresh: fresh.state === 'hangs' ? waiting : fresh.state,
+      busy: busy.state,
+      idle: idle.end ?? 'open',
+    };
+  };
+  print(await Promise.all(paths.map(observe)));
+  await once(input, 'line');
+  for (const { busy } of paths) busy.replies = 0;
+  const untilMs = performance.now() + recoverMs;
+  while (paths.some(({ busy }) => busy.state === 'hangs') && performance.now() < untilMs) await sleep(100);
+  print(paths.map(({ busy }) => busy.state));
+}
+
+/** Prints the round-trip times of those of 200 datagrams that return, or the time to echo 200 kB over TCP. */
+async function measure([host = '', protocol]: string[]): Promise<void> {
+  const timesMs: number[] = [];
+  if (protocol === 'udp') {
+    const udp = createSocket('udp4', (data) => timesMs.push(performance.now() - Number(String(data))));
+    for (let sent = 0; sent < 200; sent += 1) {
+      udp.send(String(performance.now()), port, host);
+      await sleep(5);
+    }
+    await sleep(2_000);
+  } else {
+    const { socket } = await established(host);
+    const startMs = performance.now();
+    socket.write(Buffer.alloc(200_000));
+    while (socket.bytesRead <= 200_000) await once(socket, 'data');
+    timesMs.push(performance.now() - startMs);
+  }
+  print(timesMs);
+  process.exit();
+}
+
+async function api(): Promise<void> {
+  const socket = connect(Number(process.env.KUBERNETES_SERVICE_PORT), process.env.KUBERNETES_SERVICE_HOST);
+  print(await Promise.race([once(socket, 'connect').then(() => 'works'), sleep(3_000, 'silent')]));
+  process.exit();
+}
+
+const roles: Readonly<Record<string, (args: string[]) => unknown>> = { server, client, measure, api };
+const [role = '', ...args] = process.argv.slice(1);
+setTimeout(() => process.exit(1), lifeMs);
+await roles[role]?.(args);

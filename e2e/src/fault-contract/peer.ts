@@ -1,0 +1,54 @@
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import type { ContractRow, Outcome, PeerView } from './table.js';
+
+/** The arguments with which Node.js runs peer-main.ts. */
+export const peerArgs = [
+  '--input-type=module',
+  '--eval',
+  readFileSync(new URL('./peer-main.js', import.meta.url), 'utf8'),
+];
+
+/** Starts a command that prints lines of JSON. */
+export function startPeer([command = '', ...args]: readonly string[]) {
+  const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+  const read = async () => {
+    const { value, done } = await lines.next();
+    if (done) throw new Error(`${command} exited without an answer`);
+    return JSON.parse(value);
+  };
+  return { child, read };
+}
+
+interface Experiment {
+  /** The command of peer-main.ts in the role `client`. */
+  readonly client: readonly string[];
+  inject(): Promise<unknown>;
+  heal(): Promise<unknown>;
+}
+
+/** Returns what the client observed at each of its hosts. */
+export async function observe(
+  { peer }: ContractRow,
+  { client, inject, heal }: Experiment,
+): Promise<PeerView[]> {
+  const { child, read } = startPeer(client);
+  try {
+    await read();
+    await inject();
+    child.stdin.write('injected\n');
+    const views: PeerView[] = await read().finally(heal);
+    child.stdin.write('healed\n');
+    const healed: Outcome[] = await read();
+    return views.map((view, index) => ({
+      ...view,
+      // Linux closes the socket of a killed process with a reset if it happens to have unread data.
+      ...(peer.busy === 'closed' && view.busy === 'reset' ? { busy: 'closed' } : {}),
+      ...(view.busy === 'hangs' || view.busy === 'works' ? { healed: healed[index] } : {}),
+    }));
+  } finally {
+    child.kill();
+  }
+}

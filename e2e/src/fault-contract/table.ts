@@ -1,0 +1,174 @@
+// The contract of node and pod faults. The tests and the table in docs/chaos.md are generated from it.
+
+const outcomeTexts = {
+  works: 'works',
+  open: 'stays open',
+  silent: 'no response',
+  hangs: 'hangs',
+  accepted: 'connects, then hangs',
+  timeout: '`ETIMEDOUT`',
+  refused: '`ECONNREFUSED`',
+  unreachable: '`EHOSTUNREACH`',
+  closed: 'closed',
+  reset: '`ECONNRESET`',
+} as const;
+
+export type Outcome = keyof typeof outcomeTexts;
+
+/** What a client observes. `healed` is the busy connection after healing, if it was still open. */
+export interface PeerView {
+  readonly fresh: Outcome;
+  readonly busy: Outcome;
+  readonly idle: Outcome;
+  readonly healed?: Outcome;
+}
+
+const apiTexts = {
+  nodeLost: 'node `NotReady`, then evictions',
+  notReady: 'pod not ready, if it has a probe',
+  restarted: 'exit code 137, one more restart',
+  unchanged: 'no change',
+} as const;
+
+/**
+ * The same failure on plain Linux hosts: what the router between them does, and what happens to the server.
+ */
+export interface HostFailure {
+  readonly router?: 'dropsAll' | 'dropsReplies' | 'dropsSome' | 'resets' | 'hasNoRoute';
+  readonly server?: 'SIGKILL' | 'SIGSTOP';
+  readonly reboots?: boolean;
+}
+
+export interface ContractRow {
+  /** A DNS label. */
+  readonly name: string;
+  /** The arguments of `chaos inject`. The server is POD on NODE, and the client is the pod CLIENT. */
+  readonly command: string;
+  readonly onHosts: HostFailure;
+  readonly peer: PeerView;
+  readonly api: keyof typeof apiTexts;
+  /** The fault includes a kube-proxy that may serve other nodes too. */
+  readonly hitsProxy?: boolean;
+}
+
+const cut: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
+const frozen: PeerView = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
+const working: PeerView = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
+
+export const contract: readonly ContractRow[] = [
+  {
+    name: 'power-off',
+    command: 'power-off NODE',
+    onHosts: { router: 'dropsAll', server: 'SIGKILL', reboots: true },
+    peer: { ...cut, healed: 'reset' },
+    api: 'nodeLost',
+  },
+  {
+    name: 'isolate-node',
+    command: 'isolate NODE',
+    onHosts: { router: 'dropsAll' },
+    peer: cut,
+    api: 'nodeLost',
+  },
+  {
+    name: 'partition',
+    command: 'partition NODE / node-1,apiserver --whole-node',
+    onHosts: { router: 'dropsAll' },
+    peer: cut,
+    api: 'nodeLost',
+  },
+  {
+    name: 'one-way',
+    command: 'partition NODE / node-1 --whole-node --one-way',
+    onHosts: { router: 'dropsReplies' },
+    peer: cut,
+    api: 'unchanged',
+  },
+  {
+    name: 'pause-node',
+    command: 'pause NODE --whole-node',
+    onHosts: { server: 'SIGSTOP' },
+    peer: frozen,
+    api: 'nodeLost',
+    hitsProxy: true,
+  },
+  {
+    name: 'kill-node',
+    command: 'kill NODE --whole-node',
+    onHosts: { server: 'SIGKILL', router: 'hasNoRoute' },
+    peer: { fresh: 'unreachable', busy: 'closed', idle: 'closed' },
+    api: 'nodeLost',
+    hitsProxy: true,
+  },
+  {
+    name: 'pause-pod',
+    command: 'pause pod/POD',
+    onHosts: { server: 'SIGSTOP' },
+    peer: frozen,
+    api: 'notReady',
+  },
+  {
+    name: 'kill-pod',
+    command: 'kill pod/POD',
+    onHosts: { server: 'SIGKILL' },
+    peer: { fresh: 'refused', busy: 'closed', idle: 'closed' },
+    api: 'restarted',
+  },
+  {
+    name: 'isolate-pod',
+    command: 'isolate pod/POD',
+    onHosts: { router: 'dropsAll' },
+    peer: cut,
+    api: 'notReady',
+  },
+  { name: 'from-api', command: 'isolate pod/POD --from api', onHosts: {}, peer: working, api: 'unchanged' },
+  {
+    name: 'pod-partition',
+    command: 'pod-partition POD CLIENT',
+    onHosts: { router: 'dropsAll' },
+    peer: cut,
+    api: 'unchanged',
+  },
+  {
+    name: 'loss',
+    command: 'pod-link POD CLIENT --loss 2%',
+    onHosts: { router: 'dropsSome' },
+    peer: working,
+    api: 'unchanged',
+  },
+  {
+    name: 'reset',
+    command: 'pod-link POD CLIENT --reset',
+    onHosts: { router: 'resets' },
+    peer: { fresh: 'reset', busy: 'reset', idle: 'open' },
+    api: 'unchanged',
+  },
+];
+
+export const hitsNode = ({ command }: ContractRow): boolean => command.includes('NODE');
+
+export function commandOf(
+  { command }: ContractRow,
+  { node, pod }: Readonly<Record<'node' | 'pod', string>>,
+): string {
+  return command.replace('NODE', node).replace('POD', pod).replace('CLIENT', 'client');
+}
+
+/** Replaces the table in the text of docs/chaos.md. */
+export function withContractTable(page: string): string {
+  const head = [
+    '`chaos inject`',
+    'New connection',
+    'Busy connection',
+    'Idle, with keepalives',
+    'Busy, after healing',
+    'API',
+  ];
+  const rows = contract.map((row) => {
+    const { fresh, busy, idle, healed } = row.peer;
+    const outcomes = [fresh, busy, idle, healed].map((outcome) => (outcome ? outcomeTexts[outcome] : '-'));
+    return [`\`${commandOf(row, { node: 'node-2', pod: 'db-0' })}\``, ...outcomes, apiTexts[row.api]];
+  });
+  const table = [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
+  return page.replace(/^\| `chaos inject` \|.*\n(\|.*\n)*/m, table);
+}

@@ -10,7 +10,13 @@ import { collectWhenQuiet } from '@kubelab/component/idle-collection';
 import { createTelemetry } from '@kubelab/telemetry';
 import { terminalLine, UsageError } from '@kubelab/terminal';
 import { createLinks } from '@kubelab/wire';
-import { createRealWorld, DiskError, NetworkError, UserFileError } from '@kubelab/world';
+import {
+  createRealWorld,
+  DiskError,
+  installContainerNameLookup,
+  NetworkError,
+  UserFileError,
+} from '@kubelab/world';
 import { defaultDataDirectory } from './cluster/data-directory.js';
 import type { CommandHost } from './host/command-host.js';
 import { keepOwner } from './host/owner.adapter.js';
@@ -160,6 +166,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 process.stderr.on('error', () => outputFailed(1));
 
 async function main(): Promise<void> {
+  installContainerNameLookup();
   try {
     // Exits explicitly, because a cluster started in the background is a child process
     // that would keep this one alive.

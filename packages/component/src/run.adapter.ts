@@ -16,6 +16,7 @@ import {
 import { createLinks, type WireService } from '@kubelab/wire';
 import {
   createRealWorld,
+  installContainerNameLookup,
   type KubernetesVersion,
   type TimingsName,
   timingsNames,
@@ -112,6 +113,7 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
   definition: ComponentDefinition<S>,
 ): Promise<void> {
   setDefaultAutoSelectFamilyAttemptTimeout(addressAttemptMs);
+  installContainerNameLookup();
   const given = process.argv.slice(2);
   const uniqueName = () => `${definition.component}_${randomUUID()}`;
   const args = 'program' in definition.flags ? withKubeconfigDefaults(given, uniqueName) : given;

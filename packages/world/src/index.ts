@@ -4,6 +4,7 @@ export { findProgramIn } from './find-program.js';
 export { closeReason, headerValue, survivesHeader } from './header-value.js';
 export { Heap } from './heap.js';
 export { ObservedTime, observedTimeout } from './observed-time.js';
+export { installContainerNameLookup } from './real/container-names.adapter.js';
 export {
   answerUnreadableRequests,
   type HttpHandlers,

@@ -1,4 +1,5 @@
-import { lookup } from 'node:dns/promises';
+import dns from 'node:dns';
+import { promisify } from 'node:util';
 import { instanceNamed } from '@kubelab/topology';
 import { containerAddress, fixedIp } from '../cluster/container-deployment.js';
 
@@ -9,6 +10,8 @@ import { containerAddress, fixedIp } from '../cluster/container-deployment.js';
 export async function hasMoved(net: string, name: string): Promise<boolean> {
   const instance = instanceNamed(name);
   if (instance === undefined) return false;
-  const found = await lookup(containerAddress(instance, 'wire').host, 4).catch(() => undefined);
+  // dns.promises would bypass installContainerNameLookup().
+  const lookup = promisify(dns.lookup);
+  const found = await lookup(containerAddress(instance, 'wire').host, { family: 4 }).catch(() => undefined);
   return found !== undefined && found.address !== fixedIp(net, instance);
 }

@@ -1,0 +1,110 @@
+import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
+import { existsSync, readFileSync } from 'node:fs';
+import { codeOf } from '../helpers.js';
+
+/*
+ * Docker's DNS server responds at once for a running container, and forwards all other names upstream. Offline,
+ * getaddrinfo() for a dead container then blocks for up to 20 s. Node.js runs only two such calls at a time, so
+ * every other connection of the process waits behind them. This module sends the DNS queries for container
+ * names from the event loop, where they do not wait for each other.
+ */
+
+/** Docker and Podman create these files in their containers. */
+const containerMarkers = ['/.dockerenv', '/run/.containerenv'];
+/** Shorter than all connect timeouts, so callers can tell a missing container from an unresponsive one. */
+const responseMs = 1_000;
+/** For a name whose last query got no response. Clients move on to their next address after this time. */
+const silentNameMs = 100;
+/** Further silent names get the normal timeout. */
+const silentNamesMax = 256;
+const silentNames = new Set<string>();
+
+type Callback = (error: Error | null, address?: string | LookupAddress[], family?: number) => void;
+
+/**
+ * In a container, replaces dns.lookup() for names without a dot that are not in /etc/hosts. All clients of the
+ * process use that function: net, tls, http, http2, fetch and ws. Call it once, from a program's entry point.
+ */
+export function installContainerNameLookup(): void {
+  if (!containerMarkers.some((path) => existsSync(path))) return;
+  const systemLookup = dns.lookup;
+  const lookup = (...args: [name: string, options?: LookupOptions, callback?: Callback]) => {
+    const [name, options, callback] = args;
+    const askSystem = () => Reflect.apply(systemLookup, dns, args);
+    const isFromClient = typeof options === 'object' && options?.family !== 6 && callback !== undefined;
+    if (!isFromClient || !isContainerName(name)) return askSystem();
+    resolveInTime(name).then(
+      (addresses) => {
+        if (addresses.length === 0) askSystem();
+        else if (options?.all)
+          callback(
+            null,
+            addresses.map((address) => ({ address, family: 4 })),
+          );
+        else callback(null, addresses[0], 4);
+      },
+      (error: Error) => callback(error),
+    );
+  };
+  // The properties tell util.promisify() the names of the results.
+  Object.assign(dns, {
+    lookup: Object.defineProperties(lookup, Object.getOwnPropertyDescriptors(systemLookup)),
+  });
+}
+
+/** Returns the words of each line of a configuration file, without comments. */
+function wordsOf(path: string): string[][] {
+  const text = existsSync(path) ? readFileSync(path, 'utf8').toLowerCase() : '';
+  return text.split('\n').map((line) => line.replace(/#.*/, '').trim().split(/\s+/));
+}
+
+function isContainerName(name: string): boolean {
+  if (name === 'localhost' || !/^[a-z][a-z\d_-]*$/.test(name)) return false;
+  return !wordsOf('/etc/hosts').some((words) => words.includes(name));
+}
+
+/** The query outlives its timeout: a late response gives the name's next lookup the normal timeout again. */
+function resolveInTime(name: string): Promise<string[]> {
+  return new Promise((resolve, reject) => {
+    // After a stall of this process, timers fire before a response that has already arrived is read.
+    const giveUp = () => {
+      if (silentNames.size < silentNamesMax) silentNames.add(name);
+      setImmediate(() => reject(lookupError(name, 'EAI_AGAIN')));
+    };
+    const timer = setTimeout(giveUp, silentNames.has(name) ? silentNameMs : responseMs);
+    query(name)
+      .then((addresses) => {
+        silentNames.delete(name);
+        resolve(addresses);
+      }, reject)
+      .finally(() => clearTimeout(timer));
+  });
+}
+
+/** Tries the name, then the search domains. Returns no address if the name exists without an IPv4 address. */
+async function query(name: string): Promise<string[]> {
+  // A shared resolver would cache Docker's responses for ten minutes, and containers can change their address.
+  const resolver = new dns.promises.Resolver({ timeout: 2 * responseMs, tries: 1 });
+  const domains = wordsOf('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
+  const qualified = domains.slice(1).flatMap((domain) => (domain === '.' ? [] : `${name}.${domain}`));
+  const failures: string[] = [];
+  for (const candidate of [name, ...qualified]) {
+    try {
+      return await resolver.resolve4(candidate);
+    } catch (error) {
+      if (codeOf(error) === dns.TIMEOUT) throw lookupError(name, 'EAI_AGAIN');
+      failures.push(codeOf(error));
+    }
+  }
+  if (failures.includes(dns.NODATA)) return [];
+  throw lookupError(name, failures.includes(dns.NOTFOUND) ? 'ENOTFOUND' : 'EAI_AGAIN');
+}
+
+/** Has the fields of an error of dns.lookup(), which callers match. */
+function lookupError(hostname: string, code: 'ENOTFOUND' | 'EAI_AGAIN'): Error {
+  return Object.assign(new Error(`getaddrinfo ${code} ${hostname}`), {
+    code,
+    syscall: 'getaddrinfo',
+    hostname,
+  });
+}

@@ -1,0 +1,52 @@
+// Runs in the namespaces of container-names.test.ts, and prints what clients see with a DNS server like Docker's.
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { connect } from 'node:net';
+import { codeOf } from '../src/helpers.js';
+import { installContainerNameLookup } from '../src/real/container-names.adapter.js';
+
+/** The last byte of each loopback address. 0 means NXDOMAIN. Other names never get a response. */
+const zone: Record<string, number> = {
+  alive: 2,
+  proxy: 0,
+  'proxy.corp.test': 3,
+  typo: 0,
+  'typo.corp.test': 0,
+};
+
+const dnsServer = createSocket('udp4', (query, client) => {
+  const nameEnd = query.indexOf(0, 12);
+  const host = zone[query.toString('latin1', 13, nameEnd).replace(/[^\w-]/g, '.')];
+  if (host === undefined) return;
+  // RFC 1035, section 4.1. The TTL is 600 s, like Docker's.
+  const header = [0x81, host === 0 ? 0x83 : 0x80, 0, 1, 0, host === 0 ? 0 : 1, 0, 0, 0, 0];
+  const record = host === 0 ? [] : [0xc0, 12, 0, 1, 0, 1, 0, 0, 2, 88, 0, 4, 127, 0, 0, host];
+  const response = [...query.subarray(0, 2), ...header, ...query.subarray(12, nameEnd + 5), ...record];
+  dnsServer.send(Buffer.from(response), client.port, client.address);
+});
+await once(dnsServer.bind(53, '127.0.0.1'), 'listening');
+await once(createServer((_request, response) => response.end()).listen(80, '0.0.0.0'), 'listening');
+installContainerNameLookup();
+
+function reach(host: string): Promise<string | undefined> {
+  const socket = connect({ host, port: 80 });
+  return once(socket, 'connect').then(() => socket.remoteAddress, codeOf);
+}
+
+const dead = Array.from({ length: 16 }, (_, index) => reach(`dead-${index}`));
+const first = await Promise.race([Promise.all([reach('alive'), reach('listed')]), ...dead]);
+const failures = [...new Set(await Promise.all(dead))];
+const failsFirst = await Promise.race(['dead-new', 'dead-0'].map((name) => reach(name).then(() => name)));
+Object.assign(zone, { 'dead-0': 5, alive: 6 });
+const seen = {
+  first,
+  failures,
+  failsFirst,
+  restarted: await reach('dead-0'),
+  moved: await reach('alive'),
+  searched: await reach('proxy'),
+  unknown: await reach('typo'),
+  fetched: (await fetch('http://alive/')).status,
+};
+process.stdout.write(JSON.stringify(seen), () => process.exit(0));

@@ -1,0 +1,37 @@
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import t from 'tap';
+
+const setUp = `ip link set lo up
+mount -n -t tmpfs tmpfs /run
+touch /run/.containerenv
+mount -n -t tmpfs tmpfs /etc
+printf 'nameserver 127.0.0.1\\nsearch corp.test\\n' >/etc/resolv.conf
+echo 'hosts: files dns' >/etc/nsswitch.conf
+echo '127.0.0.4 listed' >/etc/hosts
+exec "$@"`;
+
+function inContainer(...command: string[]) {
+  const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
+  const args = [...user, '--mount', '--net', 'sh', '-ec', setUp, 'sh', ...command];
+  return spawnSync('unshare', args, { encoding: 'utf8', timeout: 25_000 });
+}
+
+t.test('lookups of dead containers delay no other connection', async (t) => {
+  if (inContainer('true').status !== 0) {
+    return void t.pass(t.name, { skip: 'needs iproute2, and root or user namespaces' });
+  }
+  const main = fileURLToPath(new URL('./container-names-main.js', import.meta.url));
+  const { status, stdout, stderr } = inContainer(process.execPath, main);
+  t.equal(status, 0, 'the clients finish', { stderr });
+  t.strictSame(JSON.parse(stdout), {
+    first: ['127.0.0.2', '127.0.0.4'],
+    failures: ['EAI_AGAIN'],
+    failsFirst: 'dead-0',
+    restarted: '127.0.0.5',
+    moved: '127.0.0.6',
+    searched: '127.0.0.3',
+    unknown: 'ENOTFOUND',
+    fetched: 200,
+  });
+});

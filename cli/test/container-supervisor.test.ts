@@ -136,6 +136,9 @@ t.test('the supervisor records its start, which resolves the incident of its end
 t.test('the supervisor waits until all components are ready, and names the missing ones', async (t) => {
   const [report, stuck] = [startReport(), await client.status()];
   t.same(report(stuck), ['kubelab is still starting, and waits for node-1, kube-proxy-1']);
+  t.strictSame(report(stuck, 'overloaded'), [
+    'kubelab is starting slowly: overloaded. Waiting for node-1, kube-proxy-1',
+  ]);
   const lines = report(stuck);
   t.same(report(stuck), []);
   t.match(lines[0], /still waiting for: node-1 \(stopped\), kube-proxy-1 \(stopped\)$/);

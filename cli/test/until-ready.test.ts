@@ -47,3 +47,38 @@ t.test("up only warns if the user's program cannot start or a node is still join
   );
   t.equal(await outcome(api, broken('scheduler-1')), 'error: scheduler-1 cannot start: no disk');
 });
+
+/** Returns the output of a start on two CPUs in which one of three components becomes ready every `stepMs`. */
+async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Promise<string[]> {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('machine');
+  const lines: string[] = [];
+  const terminal = { progress: (line: string): void => void lines.push(line) } as Terminal;
+  const startedMs = world.clock.monotonicMs();
+  const progress = async () => {
+    const steps = (world.clock.monotonicMs() - startedMs) / stepMs;
+    const components: readonly object[] = [1, 2, 3].map((step) => ({
+      ...ready(`dns-${step}`),
+      ready: step <= steps,
+    }));
+    return { ready: steps >= 3, components } as ClusterStatus;
+  };
+  const start = async () => {
+    await world.disk.makeDirectory('/proc');
+    await world.disk.writeFileAtomic('/proc/loadavg', `${load}.00 1.00 1.00 3/200 99\n`);
+    await world.disk.writeFileAtomic('/proc/stat', 'cpu  2\ncpu0 1\ncpu1 1\n');
+    await untilReady(world, terminal, progress, startedMs);
+    lines.push('done');
+  };
+  start().catch((error: Error) => lines.push(error.message.replace(/;.*/, '')));
+  await simulation.run({ untilMs: simulation.nowMs + 700_000 });
+  return lines.filter((line) => !line.includes('dns-'));
+}
+
+t.test('up waits while there is progress, and longer on an overloaded machine', async (t) => {
+  const notice = 'still waiting: the machine is overloaded (load 8 on 2 CPUs)';
+  t.strictSame(await slowStart({ stepMs: 100_000, load: 1 }), ['done']);
+  t.strictSame(await slowStart({ stepMs: 200_000, load: 1 }), ['not ready after 120 s']);
+  t.strictSame(await slowStart({ stepMs: 200_000, load: 8 }), [notice, 'done']);
+  t.strictSame(await slowStart({ stepMs: 600_000, load: 8 }), [notice, 'not ready after 480 s']);
+});

@@ -15,12 +15,14 @@ function contextOf(simulation: Simulation, host: string) {
 }
 
 /** Returns the status or the error that a command receives within this time. */
-async function outcomeWithin(simulation: Simulation, untilMs: number): Promise<unknown> {
+async function outcomeWithin(simulation: Simulation, untilMs: number, containers = false): Promise<unknown> {
   let outcome: unknown;
   const keep = (result: unknown) => {
     outcome = result;
   };
-  connectSupervisor(contextOf(simulation, 'command'), cluster, tls).status().then(keep, keep);
+  connectSupervisor(contextOf(simulation, 'command'), { ...cluster, containers }, tls)
+    .status()
+    .then(keep, keep);
   await simulation.run({ untilMs });
   return outcome;
 }
@@ -38,8 +40,32 @@ t.test('a supervisor that does not listen is reported after 2 s', async (t) => {
   t.type(await outcomeWithin(createSimulation({ seed: 1 }), 2_100), NoSupervisor);
 });
 
-t.test('a supervisor that never answers is reported after 4 s', async (t) => {
+t.test('a supervisor container that never responds is reported after 4 s', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const { host } = supervisorAddress({ ...cluster, containers: true });
+  simulation.network.setFaults('command', host, { blocked: true });
+  t.type(await outcomeWithin(simulation, 4_100, true), NoSupervisor);
+});
+
+t.test('a supervisor process that never responds is not reported as absent', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   simulation.network.setFaults('command', address.host, { blocked: true });
-  t.type(await outcomeWithin(simulation, 4_100), NoSupervisor);
+  t.match(await outcomeWithin(simulation, 30_000), { message: /is running, but .* not responding/ });
+});
+
+t.test('a change reaches a supervisor whose handshake takes 9 s exactly once', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  let calls = 0;
+  const control = async () => {
+    calls += 1;
+    return { head: { names: ['dns-0'], states: ['running'] }, payload: noBytes };
+  };
+  const services = [{ unary: { 'supervisor.control': control } }];
+  void serveWire(contextOf(simulation, address.host), { address, tls, services });
+  simulation.network.setFaults('command', address.host, { delayMs: 3_000 });
+  const client = connectSupervisor(contextOf(simulation, 'command'), cluster, tls);
+  const result = client.control({ name: 'dns-0', action: 'kill', wholeNode: false }).catch(String);
+  await simulation.run({ untilMs: 60_000 });
+  t.strictSame(await result, [{ name: 'dns-0', before: 'running' }]);
+  t.equal(calls, 1);
 });

@@ -1,11 +1,10 @@
+import { clusterPaths, components, type KnownCluster, knownCluster } from '@kubelab/supervisor/cluster';
 import {
-  clusterPaths,
-  components,
-  type KnownCluster,
-  knownCluster,
-  supervisorAddress,
-} from '@kubelab/supervisor/cluster';
-import { connectFailure, containersAreDown, NoSupervisor } from '@kubelab/supervisor/control';
+  connectFailure,
+  containersAreDown,
+  isSupervisorListening,
+  NoSupervisor,
+} from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../host/command-host.js';
@@ -28,9 +27,8 @@ export async function requireRunning(world: World, known: KnownCluster): Promise
   throw cluster.containers === true ? new UsageError(containersAreDown) : new NoSupervisor(cluster);
 }
 
-/** Whether this cluster's supervisor is listening. Another cluster's supervisor fails the TLS handshake. */
-export async function isRunning(world: World, { cluster, tls }: KnownCluster): Promise<boolean> {
-  return (await connectFailure(world, supervisorAddress(cluster), tls)) === undefined;
+export function isRunning(world: World, { cluster, tls }: KnownCluster): Promise<boolean> {
+  return isSupervisorListening(world, cluster, tls);
 }
 
 /** Returns the data directory's cluster of docker compose, if it runs. */

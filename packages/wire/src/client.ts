@@ -212,7 +212,7 @@ class Client implements WireClient {
         address,
         tls,
         messageBytesMax: limits.messageBytesMax,
-        timeoutMs: limits.connectTimeoutMs,
+        timeoutMs: this.#options.connectTimeoutMs ?? limits.connectTimeoutMs,
         signal: controller.signal,
       });
       this.#adopt(connection);

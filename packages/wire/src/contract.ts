@@ -150,6 +150,8 @@ export interface DialOptions {
   readonly tls: TlsMaterial;
   /** Name of the called component for links and traces, until it introduces itself. */
   readonly to: string;
+  /** Replaces `limits.connectTimeoutMs`, if there is no other server to try. */
+  readonly connectTimeoutMs?: number | undefined;
   /** Replaces `limits.silenceMaxMs`, for long work that no other server could take over. */
   readonly silenceMaxMs?: number | undefined;
   /** Like describe in WireService, for messages that this side sends. */

@@ -1,11 +1,13 @@
 import { UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
-import type { TlsMaterial } from '@kubelab/world';
+import type { TlsMaterial, World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { supervisorAddress } from '../cluster/topology.js';
+import { connectFailure } from './connect-failure.js';
 import { type ClusterStatus, type ControlAction, supervisorMethods } from './contract.js';
 import { supervisorIsDown } from './docker-advice.js';
+import { describeOverload, LoadAwareDeadline } from './overload.js';
 import type { Change, ChangeProgress } from './reshape-contract.js';
 
 const deadlineMs = 15_000;
@@ -17,6 +19,15 @@ const statusMs = 6_000;
 const connectDeadlineMs = 2_000;
 /** The supervisor of containers takes longer to examine silent components, and it waits for restarts. */
 const containersFactor = 4;
+/** How long to wait for a supervisor that is listening but does not respond. Load extends it. */
+const slowResponseMs = 15_000;
+/** These methods can be sent twice. Others are only retried if they were certainly not sent. */
+const repeatableMethods: readonly string[] = [
+  supervisorMethods.status,
+  supervisorMethods.progress,
+  supervisorMethods.changeProgress,
+  supervisorMethods.shutdown,
+];
 
 export interface ControlRequest {
   readonly name: string;
@@ -43,35 +54,78 @@ export interface SupervisorClient {
   close(): Promise<void>;
 }
 
+/**
+ * Whether this cluster's supervisor is listening. Another cluster's supervisor fails the TLS handshake. A
+ * process cluster listens on loopback, where only a slow listener causes a timeout.
+ */
+export async function isSupervisorListening(
+  world: World,
+  cluster: ClusterOptions,
+  tls: TlsMaterial,
+): Promise<boolean> {
+  const failure = await connectFailure(world, supervisorAddress(cluster), tls);
+  return failure === undefined || (failure === 'timeout' && cluster.containers !== true);
+}
+
+/** Calls wait for a supervisor that is slow, and throw NoSupervisor for one that is absent. */
+function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsMaterial) {
+  const { world } = context;
+  // Users pause and disconnect containers on purpose, so commands do not wait for those.
+  const isPatient = cluster.containers !== true;
+  let connections = 0;
+  const client = dialWire(context, {
+    addresses: [supervisorAddress(cluster)],
+    tls,
+    to: 'supervisor',
+    opened: () => {
+      connections += 1;
+    },
+    ...(isPatient && { connectTimeoutMs: slowResponseMs, silenceMaxMs: slowResponseMs }),
+  });
+  const call = async (method: string, head: object, withinMs: number): Promise<unknown> => {
+    const deadline = new LoadAwareDeadline(world, slowResponseMs);
+    const isRepeatable = repeatableMethods.includes(method);
+    for (let attempt = 1; ; attempt += 1) {
+      const closedConnections = connections - Number(client.connected);
+      const absent = new AbortController();
+      // On a busy machine a handshake takes seconds, so the first dial is always awaited.
+      const isAbsent = () => !client.connected && client.dialFailures > 0;
+      const absenceCheck = world.timers.setInterval(() => isAbsent() && absent.abort(), connectDeadlineMs);
+      const options = {
+        deadlineMs: withinMs * (isPatient ? attempt : containersFactor),
+        signal: absent.signal,
+      };
+      try {
+        return (await client.request(method, { head, payload: noBytes }, options)).head;
+      } catch (error) {
+        if (!(error instanceof WireError)) throw error;
+        const isLate = isPatient && isRepeatable && error.code === 'deadlineExceeded';
+        if (client.connected && !isLate) throw new UsageError(error.message);
+        const mayRepeat = isRepeatable || connections === closedConnections;
+        const isClosed = error.code === 'canceled' && !absent.signal.aborted;
+        if (!isPatient || isClosed || !(await isSupervisorListening(world, cluster, tls))) {
+          throw new NoSupervisor(cluster);
+        }
+        if (!mayRepeat || (await deadline.hasPassed())) throw await notResponding(world);
+      } finally {
+        absenceCheck.cancel();
+      }
+    }
+  };
+  return { call, close: () => client.close() };
+}
+
+async function notResponding(world: World): Promise<UsageError> {
+  const cause = (await describeOverload(world)) ?? 'its process may be suspended';
+  return new UsageError(`the cluster is running, but its supervisor is not responding: ${cause}`);
+}
+
 export function connectSupervisor(
   context: WireContext,
   cluster: ClusterOptions,
   tls: TlsMaterial,
 ): SupervisorClient {
-  const address = supervisorAddress(cluster);
-  const client = dialWire(context, { addresses: [address], tls, to: 'supervisor' });
-  const call = async (method: string, head: object, withinMs: number): Promise<unknown> => {
-    const absent = new AbortController();
-    // On a busy machine a handshake takes seconds, so the first attempt is always awaited.
-    const isAbsent = () => !client.connected && client.dialFailures > 0;
-    const absenceCheck = context.world.timers.setInterval(
-      () => isAbsent() && absent.abort(),
-      connectDeadlineMs,
-    );
-    const options = {
-      deadlineMs: withinMs * (cluster.containers === true ? containersFactor : 1),
-      signal: absent.signal,
-    };
-    try {
-      return (await client.request(method, { head, payload: noBytes }, options)).head;
-    } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      if (client.connected) throw new UsageError(error.message);
-      throw new NoSupervisor(cluster);
-    } finally {
-      absenceCheck.cancel();
-    }
-  };
+  const { call, close } = dialSupervisor(context, cluster, tls);
   const statusFrom = async (method: string, request: object) => {
     const head = await call(method, request, statusMs);
     if (!isClusterStatus(head)) throw new Error('the supervisor sent a malformed status');
@@ -95,7 +149,7 @@ export function connectSupervisor(
     shutdown: async () => {
       await call(supervisorMethods.shutdown, {}, connectDeadlineMs);
     },
-    close: () => client.close(),
+    close,
   };
 }
 

@@ -2,6 +2,7 @@ export {
   type Controlled,
   type ControlRequest,
   connectSupervisor,
+  isSupervisorListening,
   NoSupervisor,
   type SupervisorClient,
 } from './client.js';
@@ -23,5 +24,6 @@ export {
   unfinishedChange,
 } from './docker-advice.js';
 export type { SupervisorHost } from './host.js';
+export { describeOverload, LoadAwareDeadline } from './overload.js';
 export type { Change } from './reshape-contract.js';
 export { instancesOf } from './targets.js';

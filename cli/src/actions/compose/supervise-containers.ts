@@ -15,7 +15,7 @@ import {
   startContainerSupervisor,
   storeChange,
 } from '@kubelab/supervisor/containers';
-import type { ClusterStatus } from '@kubelab/supervisor/control';
+import { type ClusterStatus, describeOverload } from '@kubelab/supervisor/control';
 import { type Reshaper, startReshaper } from '@kubelab/supervisor/reshape';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { pathOnMachine } from '../../features/access/machine-paths.js';
@@ -26,6 +26,8 @@ import { tellIncidents } from './incident-news.js';
 
 /** At this interval, the supervisor names the components that it still waits for. */
 const reportMs = 45_000;
+/** An older run of set-up belongs to another command, such as `docker compose start NAME`. */
+const setUpAgeMsMax = 600_000;
 
 const unknownToCompose =
   "Compose does not know all components that were added to this cluster; './kubelab finish' creates their containers";
@@ -45,7 +47,6 @@ export async function superviseContainers(
   { net, identities, reshapes }: SuperviseOptions,
 ): Promise<void> {
   const { world, terminal } = host;
-  const startedMs = world.clock.monotonicMs();
   const sinceMs = world.clock.nowMs();
   const known = await requireCluster(world, dataDirectory);
   const { cluster, tls } = known;
@@ -87,12 +88,12 @@ export async function superviseContainers(
   );
   const report = startReport();
   const late = world.timers.setInterval(async () => {
-    for (const line of report(await supervisor.status())) terminal.print(line);
+    for (const line of report(await supervisor.status(), await describeOverload(world))) terminal.print(line);
   }, reportMs);
   terminal.print('kubelab is starting; a link to its web page follows');
   if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
     late.cancel();
-    await greet(host, known, world.clock.monotonicMs() - startedMs);
+    await greet(host, known, world.clock.nowMs() - (await startTimeMs(host, known, sinceMs)));
     const directory = host.env.KUBELAB_HEALTH_DIRECTORY;
     const { log } = context.telemetry;
     if (directory !== undefined)
@@ -104,13 +105,27 @@ export async function superviseContainers(
   await supervisor.close();
 }
 
+/**
+ * Returns when this start began. `docker compose up` begins with set-up, which on a busy machine is long before
+ * this process runs. A supervisor that restarts alone has already reported that set-up, and uses `ownStartMs`.
+ */
+async function startTimeMs({ world: { disk } }: CommandHost, { cluster }: KnownCluster, ownStartMs: number) {
+  const { startedAtMs = ownStartMs, dataDirectory } = cluster;
+  const path = `${dataDirectory}/reported-start`;
+  const reported = (await disk.exists(path)) ? new TextDecoder().decode(await disk.readFile(path)) : '';
+  if (reported === String(startedAtMs) || ownStartMs - startedAtMs > setUpAgeMsMax) return ownStartMs;
+  await disk.writeFileAtomic(path, String(startedAtMs));
+  return startedAtMs;
+}
+
 /** Returns the lines for each status of a slow start. Advice comes once, when a status shows no progress. */
-export function startReport(): (status: ClusterStatus) => string[] {
+export function startReport(): (status: ClusterStatus, overload?: string) => string[] {
   let before = '';
   let hasAdvised = false;
-  return (status) => {
+  return (status, overload) => {
     const names = status.components.flatMap(({ ready, name }) => (ready ? [] : name)).join(', ');
     if (names === '' || hasAdvised) return [];
+    if (overload !== undefined) return [`kubelab is starting slowly: ${overload}. Waiting for ${names}`];
     hasAdvised = names === before;
     before = names;
     return hasAdvised ? waitingLines(status) : [`kubelab is still starting, and waits for ${names}`];

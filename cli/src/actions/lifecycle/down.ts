@@ -14,6 +14,7 @@ import { withCommandLock } from '../../cluster/command-lock.js';
 import { stateDirectory } from '../../cluster/data-directory.js';
 import { runningInCompose } from '../../cluster/running-cluster.js';
 import { unmergeKubeconfig } from '../../features/kubeconfig/merged.js';
+import { withOverloadNotice } from '../../features/lifecycle/overload-notice.js';
 import {
   endByHand,
   endLeftPods,
@@ -66,7 +67,10 @@ async function end(host: CommandHost, ending: Ending, options: { wipe: boolean }
   const { dataDirectory, cluster, composeRuns, onlyDocker } = ending;
   const ended =
     cluster !== 'damaged' &&
-    (await (cluster.byHand ? endByHand(host, dataDirectory) : endSupervisor(host, cluster)));
+    (await withOverloadNotice(
+      host,
+      cluster.byHand ? endByHand(host, dataDirectory) : endSupervisor(host, cluster),
+    ));
   if (composeRuns && !ended) throw onlyDocker;
   // A cluster that does not answer may still run. Then it still holds the lock, so its
   // pods and data are not removed.

@@ -1,9 +1,11 @@
-import type { ClusterStatus, ComponentStatus } from '@kubelab/supervisor/control';
+import { type ClusterStatus, type ComponentStatus, LoadAwareDeadline } from '@kubelab/supervisor/control';
 import type { RunningCluster } from '@kubelab/supervisor/processes';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
+import { withOverloadNotice } from '../../features/lifecycle/overload-notice.js';
 
-const readyDeadlineMs = 120_000;
+/** `up` fails if no further component becomes ready within this time. Load extends it. */
+const progressDeadlineMs = 120_000;
 /** Delay before the next poll if nothing has changed, or if the supervisor does not answer yet. */
 const pollMs = 100;
 /** A component that has ended this many times in a row cannot start, so `up` stops waiting. */
@@ -26,15 +28,20 @@ function isDispensable(component: ComponentStatus, all: readonly ComponentStatus
 }
 
 /** Prints each component when it becomes ready. Throws the reason if one cannot start. */
-export async function untilReady(
-  world: Pick<World, 'clock' | 'timers'>,
+export const untilReady: typeof followStart = (world, terminal, progress, startedMs) =>
+  withOverloadNotice({ world, terminal }, followStart(world, terminal, progress, startedMs));
+
+async function followStart(
+  world: Pick<World, 'clock' | 'disk' | 'timers'>,
   terminal: Terminal,
   progress: RunningCluster['progress'],
   startedMs: number,
 ): Promise<void> {
   const shown = new Set<string>();
   const elapsed = () => world.clock.monotonicMs() - startedMs;
-  let [ready, lastBlockedAtMs] = [0, 0];
+  const deadline = new LoadAwareDeadline(world, progressDeadlineMs);
+  let ready = 0;
+  let lastBlockedAtMs = 0;
   for (;;) {
     const now = await progress(ready);
     const all = now?.components ?? [];
@@ -42,6 +49,7 @@ export async function untilReady(
     ready = all.filter((component) => component.ready).length;
     for (const component of all.filter(({ name, ready }) => ready && !shown.has(name))) {
       shown.add(component.name);
+      deadline.renew();
       const seconds = (elapsed() / 1000).toFixed(1).padStart(5);
       const role = component.role === '' ? '' : styled(terminal, 'dim', ` (${component.role})`);
       terminal.progress(`${seconds} s  ${styled(terminal, 'green', 'ready')}  ${component.name}${role}`);
@@ -56,7 +64,7 @@ export async function untilReady(
       for (const component of missing) terminal.progress(warningAbout(component));
       return;
     }
-    if (elapsed() > readyDeadlineMs) throw notReady(now);
+    if (await deadline.hasPassed()) throw notReady(now, elapsed());
     if (now === undefined || ready === before) await world.timers.sleep(pollMs);
   }
 }
@@ -75,10 +83,10 @@ function warningAbout(component: ComponentStatus): string {
   return `warning: the cluster runs without ${name}, which is not ready${reason}. ${remedy}`;
 }
 
-function notReady(status: ClusterStatus | undefined): UsageError {
+function notReady(status: ClusterStatus | undefined, elapsedMs: number): UsageError {
   const waiting = status?.components.filter((component) => !component.ready) ?? [];
   const names = waiting.map((component) => `${component.name} (${component.state})`).join(', ');
   return new UsageError(
-    `not ready after ${readyDeadlineMs / 1000} s; still waiting for: ${names}. The logs say more`,
+    `not ready after ${Math.round(elapsedMs / 1000)} s; still waiting for: ${names || 'the supervisor'}. See the logs`,
   );
 }

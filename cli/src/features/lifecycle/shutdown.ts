@@ -5,10 +5,12 @@ import {
   loadOperatorTls,
   registryConfigOf,
 } from '@kubelab/supervisor/cluster';
-import { connectSupervisor } from '@kubelab/supervisor/control';
+import { connectSupervisor, LoadAwareDeadline } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
+import { DiskError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 
+/** Load extends it. */
 const endDeadlineMs = 20_000;
 const pollMs = 50;
 
@@ -40,6 +42,7 @@ export async function endSupervisor(host: CommandHost, cluster: ClusterOptions):
   if (tls === undefined) return false;
   const pid = await supervisorPid(host, cluster.dataDirectory);
   const reference = pid === undefined ? undefined : await world.processes.reference(pid);
+  if (reference !== undefined && (await isSuspended(host, reference.pid))) return false;
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   try {
     await client.shutdown();
@@ -50,16 +53,26 @@ export async function endSupervisor(host: CommandHost, cluster: ClusterOptions):
     await client.close();
   }
   const { supervisorPid: pidFile } = clusterPaths(cluster.dataDirectory);
-  const startMs = world.clock.monotonicMs();
+  const deadline = new LoadAwareDeadline(world, endDeadlineMs);
   while ((reference && (await world.processes.isAlive(reference))) || (await world.disk.exists(pidFile))) {
-    if (world.clock.monotonicMs() - startMs > endDeadlineMs) {
+    if (await deadline.hasPassed()) {
       throw new UsageError(
-        `the supervisor (pid ${pid ?? 'unknown'}) did not end within ${endDeadlineMs / 1000} s`,
+        `the supervisor (pid ${pid ?? 'unknown'}) accepted the shutdown, but has not exited`,
       );
     }
     await world.timers.sleep(pollMs);
   }
   return true;
+}
+
+/** A process that SIGSTOP or Ctrl-Z has suspended makes no progress, so waiting for it is pointless. */
+async function isSuspended({ world }: CommandHost, pid: number): Promise<boolean> {
+  try {
+    return /^State:\s+T/m.test(new TextDecoder().decode(await world.disk.readFile(`/proc/${pid}/status`)));
+  } catch (error) {
+    if (error instanceof DiskError) return false;
+    throw error;
+  }
 }
 
 async function supervisorPid(host: CommandHost, dataDirectory: string): Promise<number | undefined> {

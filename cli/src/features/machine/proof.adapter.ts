@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { type NodeAbilities, proveContainers } from '@kubelab/kubelet';
 import type { OciRuntimeName } from '@kubelab/supervisor/cluster';
+import { LoadAwareDeadline } from '@kubelab/supervisor/control';
 import {
   groupOfPods,
   lastLine,
@@ -15,8 +16,7 @@ import { uninterrupted } from '../../host/signals.adapter.js';
 import type { Attempt } from './search.js';
 
 /**
- * A proof (the trial start of a container) takes less than a second. The limit leaves room for a machine that
- * is very busy.
+ * A proof (the trial start of a container) takes less than a second. Load extends the limit.
  */
 const timeoutMs = 45_000;
 const reasonCharactersMax = 400;
@@ -77,7 +77,7 @@ async function proveIn(
   const { child, removeGroup } = await startInNamespaces(host, options);
   const exited = new Promise<undefined>((resolve) => void child.once('exit', () => resolve(undefined)));
   try {
-    const proof = await Promise.race([answerOf(child), exited]);
+    const proof = await Promise.race([answerOf(host, child), exited]);
     if (proof === undefined) return { failure: await lastLine(host, outputPath) };
     if ('abilities' in proof) await look?.(child.pid ?? 0);
     return proof;
@@ -93,13 +93,15 @@ async function proveIn(
   }
 }
 
-function answerOf(child: ChildProcess): Promise<Proof> {
+function answerOf({ world }: CommandHost, child: ChildProcess): Promise<Proof> {
+  const deadline = new LoadAwareDeadline(world, timeoutMs);
   return new Promise((resolve) => {
-    const timer = setTimeout(
-      () => resolve({ failure: `no result within ${timeoutMs / 1000} s`, timedOut: true }),
-      timeoutMs,
-    );
-    child.once('exit', () => clearTimeout(timer));
+    const timer = setInterval(async () => {
+      if (await deadline.hasPassed()) {
+        resolve({ failure: `no result within ${timeoutMs / 1000} s`, timedOut: true });
+      }
+    }, 1_000);
+    child.once('exit', () => clearInterval(timer));
     child.once('message', (message) => resolve(message as Proof));
   });
 }

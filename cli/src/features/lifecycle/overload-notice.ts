@@ -1,0 +1,19 @@
+import { describeOverload } from '@kubelab/supervisor/control';
+import type { Terminal } from '@kubelab/terminal';
+import type { World } from '@kubelab/world';
+
+const checkMs = 20_000;
+
+/** Waits for `work`. If that takes long on an overloaded machine, tells the user once. */
+export async function withOverloadNotice<T>(
+  { world, terminal }: { readonly world: Pick<World, 'disk' | 'timers'>; readonly terminal: Terminal },
+  work: Promise<T>,
+): Promise<T> {
+  const timer = world.timers.setInterval(async () => {
+    const overload = await describeOverload(world);
+    if (overload === undefined) return;
+    timer.cancel();
+    terminal.progress(`still waiting: ${overload}`);
+  }, checkMs);
+  return work.finally(() => timer.cancel());
+}

@@ -21,11 +21,13 @@ if [ "$runtime" = namespace ]; then
     cat >&2 <<END
 This node cannot run pods as containers. It lacks:
 $missing
-Some kinds of Docker, such as rootless Docker, do not allow that. Then run pods as processes:
-write the line KUBELAB_RUNTIME=process to the file .env, and repeat 'docker compose up'.
+Check that the node has the capabilities of deploy/compose/rights.yml. If your engine cannot grant them, pods can run as
+processes, without images: add the line KUBELAB_RUNTIME=process to the file .env, and repeat 'docker compose up'.
 END
     exit 1
   fi
+  deploy/compose/delegate-cgroups.sh ||
+    echo 'This node has no writable cgroup: CPU requests and limits have no effect, and pods cannot read their limits.' >&2
   # In earlier versions each node had a store of its own. Its images are linked into the shared store.
   if [ -d /data/images/names ]; then
     copy=$(mktemp -d /images/copy.XXXXXX) && cp -a /data/images/blobs /data/images/names "$copy" &&

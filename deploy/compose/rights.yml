@@ -1,12 +1,12 @@
-# The rights of the containers node-N. docker-compose.yml adds the entry that KUBELAB_RUNTIME names to those that every
-# kubelet has. docs/compose.md says what they mean. With SELinux, a node needs `label=disable` to read certs.d.
+# The privileges of the node-N containers. docker-compose.yml adds the entry that KUBELAB_RUNTIME selects to the capabilities
+# of every kubelet. See docs/compose.md for the risks. With SELinux, a node needs `label=disable` to read certs.d.
 services:
-  # Pods are containers. Docker's seccomp filter stays, and so do its masks in /proc and its limits on devices.
+  # Pods are containers. Docker's seccomp filter, masked /proc paths and device restrictions still apply.
   namespace:
     cap_add:
-      # Makes namespaces and mounts.
+      # Creates namespaces and mounts, and makes the container's own cgroup writable.
       - SYS_ADMIN
-      # `kubectl exec` and probes enter containers that run as other users than root.
+      # `kubectl exec` and probes enter containers that run as non-root users.
       - SYS_PTRACE
       # Root in a pod has these, as in other clusters, and a node can only pass on what it has.
       - AUDIT_WRITE

@@ -17,6 +17,8 @@ import { nodeNames } from '@kubelab/kubelet';
 
 const mountPoint = '/sys/fs/cgroup';
 const componentsGroup = 'components';
+/** The CPU weight of all components together, relative to the pods of one node. */
+const componentsWeight = 10;
 /** Version 1 has a hierarchy for each controller. */
 const controllersOfV1 = ['cpu', 'cpuacct', 'memory', 'pids'];
 
@@ -65,6 +67,7 @@ export async function giveGroup(
       await move(pid, `${made}/${componentsGroup}`);
       // Fails if the group has other processes, for example this one.
       if (isUnified()) await enableMemory(`${mountPoint}${group}`);
+      await prioritizeComponents(made);
       return remove;
     } catch {
       await move(pid, own).catch(() => undefined); // The first move may have failed too.
@@ -72,6 +75,18 @@ export async function giveGroup(
     }
   }
   return undefined;
+}
+
+/** Weights only count between sibling cgroups, so the cluster's share of the machine does not change. */
+async function prioritizeComponents(cluster: string): Promise<void> {
+  if (isUnified()) await enableMemory(`${mountPoint}${cluster}`);
+  const { file, normal } = isUnified()
+    ? { file: 'cpu.weight', normal: 100 }
+    : { file: 'cpu.shares', normal: 1024 };
+  for (const folder of foldersOf(`${cluster}/${componentsGroup}`)) {
+    if (existsSync(`${folder}/${file}`))
+      await writeFile(`${folder}/${file}`, String(normal * componentsWeight));
+  }
 }
 
 /** Removes the group that a killed cluster has left, if it was started from the group of this process. */

@@ -115,6 +115,10 @@ export class RuntimeByHandler implements LocalRuntime {
     return this.#sandboxOwner(podSandboxId).UnenforcedPodLimits?.(podSandboxId) ?? [];
   }
 
+  MissingCapabilities(containerId: string): readonly string[] {
+    return this.#containerOwner(containerId).MissingCapabilities?.(containerId) ?? [];
+  }
+
   async UpdateContainerResources(
     containerId: string,
     resources: LinuxContainerResources,

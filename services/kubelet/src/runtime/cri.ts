@@ -37,6 +37,8 @@ export interface ContainerRuntime {
    * Not in CRI, where the kubelet makes the pod's control group. Absent in simulated runtimes.
    */
   UnenforcedPodLimits?(podSandboxId: string): readonly string[];
+  /** Returns the capabilities that a container adds and that the node itself lacks. Not in CRI. */
+  MissingCapabilities?(containerId: string): readonly string[];
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]>;
   /** Lists running containers. Empty where nothing can be measured. */
   ListContainerStats(request?: StatsRequest): Promise<ContainerStats[]>;
@@ -180,7 +182,7 @@ export interface Mount {
 /** CRI's LinuxContainerConfig. */
 export interface LinuxContainerConfig {
   readonly resources: LinuxContainerResources;
-  /** The limits that all containers of the pod share (KEP-2837). */
+  /** The CPU shares of the whole pod, and the limits that its containers share (KEP-2837). */
   readonly podResources?: LinuxContainerResources | undefined;
   readonly securityContext: {
     readonly privileged: boolean;

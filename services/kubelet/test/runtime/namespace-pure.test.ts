@@ -30,6 +30,17 @@ t.test('the resources of a container as control group settings', async (t) => {
   for (const [resources, expected] of table) t.match(of(resources), expected, JSON.stringify(resources));
 });
 
+t.test("a pod's cgroup gets the sum of the CPU requests, and no container's limit", async (t) => {
+  const resources = { requests: { cpu: '250m' }, limits: { cpu: '1', memory: '64Mi' } };
+  const containers = ['a', 'b'].map((name) => ({ ...container, name, resources }));
+  t.strictSame(linuxContainer(shellPod('p', 'true', { containers }), container).podResources, {
+    cpuPeriod: 100_000,
+    cpuQuota: 0,
+    cpuShares: 512,
+    memoryLimitInBytes: 0,
+  });
+});
+
 t.test('the privileges of a container have precedence over those of the pod', async (t) => {
   const pod = shellPod('p', 'true', { securityContext: { runAsUser: 1, runAsNonRoot: true, fsGroup: 9 } });
   const { securityContext } = linuxContainer(pod, { ...container, securityContext: { runAsUser: 2 } });

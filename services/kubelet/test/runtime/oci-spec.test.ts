@@ -5,7 +5,12 @@ import t from 'tap';
 import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
 import { Launcher } from '../../src/runtime/namespace/host/launcher.js';
 import { errorOfLog, runCommand } from '../../src/runtime/namespace/monitor.js';
-import { capabilitiesOf, ociSpec, type SpecInput } from '../../src/runtime/namespace/spec.js';
+import {
+  capabilitiesOf,
+  missingCapabilities,
+  ociSpec,
+  type SpecInput,
+} from '../../src/runtime/namespace/spec.js';
 import { refusalOfSysctls, sysctlsOf } from '../../src/runtime/namespace/sysctls.js';
 import { assertIdsExist } from '../../src/runtime/namespace/user.js';
 import { type VolumeMountsOptions, volumeMounts } from '../../src/runtime/namespace/volume-mounts.js';
@@ -52,6 +57,7 @@ function specOf(more: Partial<SpecInput> = {}) {
     devices: [],
     cgroups: {},
     cgroupsPath: undefined,
+    writableSysfs: false,
     needsNodev: false,
     hasSingleId: false,
     ...more,
@@ -201,4 +207,20 @@ t.test('the errors of all runtimes read like those of runc with containerd', asy
   );
   t.equal(errorOfLog('exec: "x": executable file not found in $PATH\n'), expected);
   t.equal(errorOfLog(`${line('warning', 'first')}the runtime was killed\n`), 'the runtime was killed');
+});
+
+t.test('a privileged container gets a writable sysfs only where the node can mount one', async (t) => {
+  const accessOf = (writableSysfs: boolean) =>
+    specOf({ writableSysfs })
+      .mounts.find(({ type }) => type === 'sysfs')
+      ?.options.at(-1);
+  t.strictSame([accessOf(true), accessOf(false)], ['rw', 'ro']);
+});
+
+t.test('only real capabilities that a container adds by name count as missing', async (t) => {
+  const missing = (add: string[], drop: string[] = []) =>
+    missingCapabilities(contextOf({ capabilities: { add, drop } }).securityContext, ['CAP_CHOWN']);
+  t.strictSame(missing(['ipc_lock', 'CHOWN', 'NO_SUCH_THING'], ['ALL']), ['IPC_LOCK']);
+  t.strictSame(missing(['ALL']), []);
+  t.strictSame(missing(['SYS_NICE'], ['SYS_NICE']), []);
 });

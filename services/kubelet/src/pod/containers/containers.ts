@@ -37,7 +37,7 @@ import { ensureImages, unmetRetryMs } from './image-puller.js';
 import { linuxContainer } from './linux-config.js';
 import { restarts } from './restart-policy.js';
 import type { PodStopper, PodStopperParts } from './stop.js';
-import { notEnforcedReason, unenforcedOf } from './unsupported.js';
+import { describeMissingCapabilities, notEnforcedReason, unenforcedOf } from './unsupported.js';
 
 const terminationPathDefault = '/dev/termination-log';
 export const failureRetryMs = 5 * unmetRetryMs;
@@ -200,7 +200,10 @@ export class ContainerManager {
       const id = await starts.run(() => runtime.CreateContainer(sandbox.id, config));
       event('Normal', 'Created', `Created container: ${container.name}`);
       const unlimited = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
-      const unenforced = unenforcedOf(this.#parts.world, pod, container, unlimited);
+      const unenforced = [
+        ...unenforcedOf(this.#parts.world, pod, container, unlimited),
+        ...describeMissingCapabilities(runtime.MissingCapabilities?.(id) ?? []),
+      ];
       if (unenforced.length > 0)
         event(
           'Warning',

@@ -1,4 +1,11 @@
-import { type AppArmorProfile, type Container, type Pod, quantityValue } from '@kubelab/api';
+import {
+  type AppArmorProfile,
+  type Container,
+  type Pod,
+  type PodSpec,
+  podResources,
+  quantityValue,
+} from '@kubelab/api';
 import {
   type DnsConfig,
   type LinuxContainerConfig,
@@ -76,7 +83,7 @@ export function linuxContainer(pod: Pod, container: Container, pidTarget?: strin
   const seccomp = own?.seccompProfile ?? ofPod.seccompProfile;
   return {
     resources: linuxResources(withPodLimits(pod, container)),
-    ...(pod.spec?.resources?.limits === undefined ? {} : { podResources: linuxResources(pod.spec) }),
+    podResources: pod.spec && linuxPodResources(pod.spec),
     securityContext: {
       privileged: own?.privileged === true,
       runAsUser: own?.runAsUser ?? ofPod.runAsUser,
@@ -116,6 +123,12 @@ function profileOf(annotation: string): AppArmorProfile {
   const [, localhostProfile] = /^localhost\/(.*)$/.exec(annotation) ?? [];
   if (localhostProfile !== undefined) return { type: 'Localhost', localhostProfile };
   return { type: annotation === 'unconfined' ? 'Unconfined' : 'RuntimeDefault' };
+}
+
+/** CPU shares only count between sibling cgroups, so the pod's cgroup needs the sum of its requests. */
+function linuxPodResources(spec: PodSpec): LinuxContainerResources {
+  const limits = spec.resources?.limits ?? {};
+  return linuxResources({ resources: { limits, requests: podResources(spec, 'requests') } });
 }
 
 /** Converts quantities into cgroup values in the same way as Kubernetes. */

@@ -50,6 +50,15 @@ export function unenforcedOf(
   return [...settings, ...common.map((name) => `the shared ${name} limit of spec.resources`)];
 }
 
+/** Completes "Container NAME runs without ...", with the remedy. Empty if no capability is missing. */
+export function describeMissingCapabilities(names: readonly string[]): string[] {
+  if (names.length === 0) return [];
+  const list = names.join(', ');
+  return [
+    `${list}, which its node lacks. If the node runs in Docker, add "cap_add: [${list}]" to the node's service`,
+  ];
+}
+
 /** A container without a limit of its own has that of the pod (KEP-2837). */
 export function withPodLimits({ spec }: Pod, container: Container): Container {
   const limits = spec?.resources?.limits;

@@ -179,12 +179,7 @@ async function bundleOf(
   assertIdsExist(identity, sandbox);
   if (context?.apparmorLocalhost !== undefined && !context.privileged) await assertAppArmor(world);
   const capabilities = capabilitiesOf(context, node.capabilities);
-  // runc restricts devices by a control group. With cgroup v1 it needs write access to all hierarchies, which
-  // only real root has.
-  const runcCanJoin =
-    node.ociRuntime.name === 'runc' &&
-    cgroups !== undefined &&
-    (cgroups.version === 2 || !isInUserNamespace());
+  const runcCanJoin = node.ociRuntime.name === 'runc' && cgroups?.controlsDevices === true;
   // Without runc's device cgroup, only `nodev` stops a container from opening device nodes that it creates.
   // Only the built-in runtime keeps that option on all mounts.
   const needsNodev =
@@ -206,13 +201,20 @@ async function bundleOf(
     capabilities,
     seccomp: await seccompProfileOf(node, context, capabilities),
     devices: context?.privileged === true ? await hostDevices() : [],
-    cgroups: cgroups?.mounts(...group) ?? {},
+    cgroups: (await cgroups?.mounts(...group)) ?? {},
+    writableSysfs: context?.privileged === true && (await allowsWritableSysfs()),
     cgroupsPath: runcCanJoin && runtime.name === 'runc' ? cgroups.path(...group) : undefined,
     needsNodev,
     hasSingleId: hasSingleId(),
     ...files,
   });
   return { directory, spec, runtime, cgroups: cgroups?.directories(...group) ?? [] };
+}
+
+/** A user namespace, as in rootless Docker, cannot mount a writable sysfs while its own is read-only. */
+async function allowsWritableSysfs(): Promise<boolean> {
+  if (!isInUserNamespace()) return true;
+  return (await mountTable()).some(({ path, options }) => path === '/sys' && options.includes('rw'));
 }
 
 /** Rejects if the machine has no AppArmor, because crun would silently ignore the profile. */

@@ -56,6 +56,7 @@ import { nodeFileName, nodeNames, type SandboxFile } from './records.js';
 import { refusalOfContainer } from './refusals.js';
 import { endPause, pausePlanFile, startPause } from './sandbox.js';
 import { systemPath } from './shell.js';
+import { missingCapabilities } from './spec.js';
 import { endRecorded, untilStarted } from './started.js';
 import { refusalOfSysctls } from './sysctls.js';
 import { refusalOfUserNamespace } from './user-namespace.js';
@@ -360,6 +361,11 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   UnenforcedPodLimits(): readonly string[] {
     return this.unlimited === undefined ? [] : ['cpu'];
+  }
+
+  MissingCapabilities(containerId: string): readonly string[] {
+    const { linux } = this.#known.container(containerId).config;
+    return missingCapabilities(linux?.securityContext, this.#containment.capabilities);
   }
 
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {

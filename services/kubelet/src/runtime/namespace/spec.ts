@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { Mount, Namespace, Process, SeccompProfile, Spec } from '@kubelab/launcher';
-import { userNamespaceDescriptor } from '@kubelab/launcher';
+import { capabilityNames, userNamespaceDescriptor } from '@kubelab/launcher';
 import { type ContainerConfig, type LinuxContainerConfig, type PodSandbox, RuntimeError } from '../cri.js';
 import { commandOf, type Image } from '../process/images.js';
 import { rootfsName } from './rootfs.js';
@@ -58,6 +58,7 @@ export interface SpecInput {
   readonly cgroups: Readonly<Record<string, string>>;
   /** Set if the runtime puts the container into these groups. Otherwise the monitor does. */
   readonly cgroupsPath: string | undefined;
+  readonly writableSysfs: boolean;
   /** No mount may let the container open a device node that it has made. */
   readonly needsNodev: boolean;
   /** The kubelet's user namespace has a single user id (machine/user-ids.adapter.ts). */
@@ -111,12 +112,24 @@ export function ociSpec(input: SpecInput): Spec {
  */
 export function capabilitiesOf(context: SecurityContext | undefined, available: readonly string[]): string[] {
   if (context?.privileged === true) return [...available];
-  const names = (given: readonly string[] = []) =>
-    given.map((name) => name.toUpperCase().replace(/^(CAP_)?/, 'CAP_'));
-  const [add, drop] = [names(context?.addCapabilities), names(context?.dropCapabilities)];
+  const add = (context?.addCapabilities ?? []).map(capabilityName);
+  const drop = (context?.dropCapabilities ?? []).map(capabilityName);
   const start = drop.includes('CAP_ALL') ? [] : add.includes('CAP_ALL') ? available : defaultCapabilities;
   return available.filter((name) => (start.includes(name) || add.includes(name)) && !drop.includes(name));
 }
+
+/** Returns the capabilities that a container adds by name and that the kubelet cannot grant. Pure. */
+export function missingCapabilities(
+  context: SecurityContext | undefined,
+  available: readonly string[],
+): string[] {
+  const added = (context?.addCapabilities ?? []).map(capabilityName);
+  return capabilitiesOf(context, capabilityNames)
+    .filter((name) => added.includes(name) && !available.includes(name))
+    .map((name) => name.replace('CAP_', ''));
+}
+
+const capabilityName = (given: string) => given.toUpperCase().replace(/^(CAP_)?/, 'CAP_');
 
 /**
  * Whether the container needs a nested user namespace. With a single id, that is the only way to run as a
@@ -199,7 +212,8 @@ function usersOf(
 
 export const userNamespacePath = (pausePid: number) => `/proc/${pausePid}/fd/${userNamespaceDescriptor}`;
 
-function kernelMounts({ sandbox, devices, cgroups, hasSingleId }: SpecInput, privileged: boolean): Mount[] {
+function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
+  const { sandbox, devices, cgroups, hasSingleId, writableSysfs } = input;
   const of = (type: string, destination: string, ...options: string[]) => ({
     destination,
     type,
@@ -223,8 +237,11 @@ function kernelMounts({ sandbox, devices, cgroups, hasSingleId }: SpecInput, pri
     // An ordinary user cannot mount the host's POSIX message queues.
     ...(sandbox.linux?.namespaceOptions.ipc === 'NODE' ? [] : [of('mqueue', '/dev/mqueue', ...restricted)]),
     ...devices.map((path) => bind(path, path)),
-    of('sysfs', '/sys', ...restricted, access),
+    of('sysfs', '/sys', ...restricted, writableSysfs ? 'rw' : 'ro'),
     ...(hasHierarchies ? [of('tmpfs', cgroupMountPoint, ...restricted, 'mode=755', 'size=4k')] : []),
-    ...Object.entries(cgroups).map(([path, folder]) => bind(folder, path, ...restricted, access)),
+    // A whole hierarchy is shared with the node, so it is always read-only.
+    ...Object.entries(cgroups).map(([path, folder]) =>
+      bind(folder, path, ...restricted, folder === path ? 'ro' : access),
+    ),
   ];
 }

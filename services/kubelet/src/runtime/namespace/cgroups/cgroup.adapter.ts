@@ -1,6 +1,7 @@
-import { access, mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
+import { access, constants, mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { kill } from 'node:process';
 import { codeOf, messageOf } from '@kubelab/world/helpers';
+import { isInUserNamespace } from '../../../machine/user-ids.adapter.js';
 import { type LinuxContainerResources, RuntimeError } from '../../cri.js';
 import type { ContainerDetails, Pressure } from '../../cri-stats.js';
 import { cgroupDetails, cgroupPressure } from './cgroup-details.js';
@@ -50,6 +51,8 @@ export class Cgroups {
   readonly version: 1 | 2;
   /** Why CPU limits have no effect. Undefined: they are enforced. */
   readonly withoutCpu: string | undefined;
+  /** Whether runc can restrict devices. With cgroup v1, that needs write access to one more hierarchy. */
+  readonly controlsDevices: boolean;
   readonly #name: string;
   readonly #parent: string;
   /**
@@ -61,10 +64,11 @@ export class Cgroups {
   private constructor(
     roots: readonly string[],
     options: CgroupOptions,
-    support: Pick<Cgroups, 'version' | 'withoutCpu'>,
+    support: Pick<Cgroups, 'version' | 'withoutCpu' | 'controlsDevices'>,
   ) {
     const { version, withoutCpu } = support;
     this.withoutCpu = withoutCpu;
+    this.controlsDevices = support.controlsDevices;
     this.version = version;
     this.#roots = roots;
     this.#name = options.name;
@@ -89,13 +93,16 @@ export class Cgroups {
     } catch (error) {
       return `${mountPoint}${parent} is not writable (${codeOf(error)})`;
     }
-    if (!unified) return new Cgroups(roots, options, { version: 1, withoutCpu: undefined });
+    if (!unified) {
+      const controlsDevices = !isInUserNamespace() && (await exists(`${mountPoint}/devices`, constants.W_OK));
+      return new Cgroups(roots, options, { version: 1, withoutCpu: undefined, controlsDevices });
+    }
     // A system may delegate only some controllers to an ordinary user.
     const own = `${mountPoint}${parent}/${options.name}`;
     const controllers = await controllersOf(own);
     if (!controllers.includes('memory')) return `${own} has no controller memory`;
     const withoutCpu = controllers.includes('cpu') ? undefined : `${own} has no controller cpu`;
-    return new Cgroups(roots, options, { version: 2, withoutCpu });
+    return new Cgroups(roots, options, { version: 2, withoutCpu, controlsDevices: true });
   }
 
   /** Returns the container's groups. A process joins them by writing its pid into their `cgroup.procs`. */
@@ -109,11 +116,13 @@ export class Cgroups {
   }
 
   /** Returns the container's groups by the mount points of their hierarchies. */
-  mounts(pod: string, container: string): Record<string, string> {
+  async mounts(pod: string, container: string): Promise<Record<string, string>> {
     const path = this.path(pod, container);
-    return Object.fromEntries(
-      this.directories(pod, container).map((folder) => [folder.slice(0, -path.length), folder]),
-    );
+    const own = this.directories(pod, container).map((folder) => [folder.slice(0, -path.length), folder]);
+    // Java ignores all limits of cgroup v1 unless it also finds the cpuset hierarchy.
+    const cpuset = `${mountPoint}/cpuset`;
+    if (this.version === 1 && (await exists(`${cpuset}/cgroup.procs`))) own.push([cpuset, cpuset]);
+    return Object.fromEntries(own);
   }
 
   /** Creates the container's groups, or changes their limits. Rejects with RuntimeError if that fails. */
@@ -140,9 +149,8 @@ export class Cgroups {
     for (const directory of this.directories(pod, container)) {
       await mkdir(directory, { recursive: true });
       await writeLimits(directory, limits);
-      await (this.version === 1
-        ? set(`${directory}/cpu.shares`, limits.cpuShares)
-        : setUpContainerV2(directory, limits));
+      // If one process runs out of memory, kill the whole container, like Kubernetes from 1.28 on.
+      if (this.version === 2) await set(`${directory}/memory.oom.group`, 1);
     }
   }
 
@@ -252,8 +260,8 @@ async function killAll(directory: string): Promise<void> {
   }
 }
 
-async function exists(path: string): Promise<boolean> {
-  return access(path).then(
+async function exists(path: string, mode = constants.F_OK): Promise<boolean> {
+  return access(path, mode).then(
     () => true,
     () => false,
   );
@@ -299,6 +307,7 @@ async function writeLimitsV1(directory: string, limits: LinuxContainerResources)
   const before = (await exists(memory)) ? Number(await readFile(memory, 'utf8')) : 0;
   if (memoryBytes === 0 || memoryBytes > before) files.reverse();
   for (const file of files) await set(file, memoryBytes === 0 ? -1 : memoryBytes);
+  await set(`${directory}/cpu.shares`, limits.cpuShares);
   await set(`${directory}/cpu.cfs_period_us`, cpuPeriod);
   await set(`${directory}/cpu.cfs_quota_us`, cpuQuota === 0 ? -1 : Math.round(cpuQuota));
 }
@@ -308,13 +317,8 @@ async function writeLimitsV2(directory: string, limits: LinuxContainerResources)
   await set(`${directory}/memory.max`, memoryBytes === 0 ? 'max' : memoryBytes);
   await set(`${directory}/memory.swap.max`, memoryBytes === 0 ? 'max' : 0);
   await set(`${directory}/cpu.max`, `${cpuQuota === 0 ? 'max' : Math.round(cpuQuota)} ${cpuPeriod}`);
-}
-
-async function setUpContainerV2(directory: string, { cpuShares }: LinuxContainerResources): Promise<void> {
-  // If one process runs out of memory, kill all processes of the container, like Kubernetes from 1.28 on.
-  await set(`${directory}/memory.oom.group`, 1);
   // Convert 2 to 262,144 shares into a weight of 1 to 10,000 (KEP-2254).
-  await set(`${directory}/cpu.weight`, Math.floor(1 + ((cpuShares - 2) * 9_999) / 262_142));
+  await set(`${directory}/cpu.weight`, Math.floor(1 + ((limits.cpuShares - 2) * 9_999) / 262_142));
 }
 
 /** Describes which limits have no effect, and why. `cgroups` is the result of Cgroups.open(). */

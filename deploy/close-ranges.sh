@@ -15,20 +15,22 @@ hops=2
 # The router at which it ends sends an ICMP error to the pod, by its own default route. The machines of docker compose
 # send no such errors, so there the packet ends at the node.
 [ "$(cat /proc/sys/net/ipv4/icmp_ratemask 2>/dev/null)" != 2048 ] || hops=1
-nft -f - <<END || echo "without nftables, packets for the pods of a node that starts can leave the cluster" >&2
+rules="
 add table ip kubelab-hops
 delete table ip kubelab-hops
 table ip kubelab-hops {
   chain leaving {
     type filter hook postrouting priority 200;
-    ip daddr $own_pods oifname "eth*" ip ttl > 32 ip ttl set $hops
+    ip daddr $own_pods oifname \"eth*\" ip ttl > 32 ip ttl set $hops
   }
   chain arriving {
     type filter hook prerouting priority -400;
-    ip daddr $own_pods iifname "eth*" ip ttl <= 2 ip ttl set 32
+    ip daddr $own_pods iifname \"eth*\" ip ttl <= 2 ip ttl set 32
   }
-}
-END
+}"
+if ! errors=$(echo "$rules" | nft -f - 2>&1); then
+  echo "without nftables, packets for the pods of a node that starts can leave the cluster ($(echo "$errors" | head -n 1))" >&2
+fi
 
 # Routes to pods and the addresses of Services are more specific, so they take precedence.
 for range in $pods $services $load_balancers; do ip route replace unreachable "$range" metric 4096; done

@@ -142,7 +142,9 @@ t.test("without history-0, kill's report has upper bounds", async (t) => {
   const killed = status('scheduler-0', 'active', 1);
   let components = [killed, status('scheduler-1', 'standby', 2)];
   const look = lookAtStatus({ status: async () => ({ components }) }, killed, () => 700);
-  t.match(await look(), { succession: undefined, back: undefined, source: /history-0 could not tell/ });
+  t.match(await look(), { succession: undefined, back: undefined, source: /^these times come from polling/ });
+  components.push({ ...status('history-0', '', 4), kind: 'history' });
+  t.match(await look(), { source: /history-0 could not report/ });
   components = [status('scheduler-0', 'standby', 3), status('scheduler-1', 'active', 2)];
   t.match(await look(), {
     succession: 'scheduler-1 is active after at most 0.7 s',

@@ -20,6 +20,13 @@ export function refusal(code: number, body: Uint8Array): ApiError {
   );
 }
 
+/** Like refusal(), for exec and attach. A plain-text body is the kubelet's reason, which kubectl prints. */
+export function upgradeRefusal(code: number, body: Uint8Array): Error {
+  const message = decoder.decode(body).trim();
+  if (message === '' || message.startsWith('{')) return refusal(code, body);
+  return new KubectlError(`unable to upgrade connection: ${message}`);
+}
+
 /** Formats an error as kubectl does. `during` precedes the server's message. Rethrows unexpected errors. */
 export function worded(error: unknown, during = ''): KubectlError {
   if (error instanceof KubectlError) return error;

@@ -7,7 +7,7 @@ import { httpsTransport, requestTimeoutMs } from '@kubelab/client/https';
 import type { TlsMaterial } from '@kubelab/world';
 import { WebSocket } from 'ws';
 import { ConnectionError, type ServerLink, type StreamRequest } from './contract.js';
-import { isStatus, refusal } from './errors.js';
+import { isStatus, upgradeRefusal } from './errors.js';
 
 export interface Server {
   /** `https://HOST:PORT` */
@@ -76,7 +76,7 @@ function connect(server: Server, stdio: Stdio, stream: StreamRequest): Promise<S
     });
     socket.on('unexpected-response', (_request, response) =>
       buffer(response)
-        .then((body) => reject(refusal(response.statusCode ?? 0, body)))
+        .then((body) => reject(upgradeRefusal(response.statusCode ?? 0, body)))
         .catch(reject),
     );
     socket.on('error', (error) => reject(broken(server, error)));

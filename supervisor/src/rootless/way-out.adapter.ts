@@ -32,7 +32,8 @@ const programs: Readonly<Record<string, (pid: string, placement: Placement) => s
     ];
     if (placement === 'user-namespace') return [...pasta, pid];
     const withFile = ['unshare', '--mount', '/bin/sh', assetPath('with-network-file.sh'), pid];
-    return [...withFile, ...pasta, '--netns-only', '--netns', '/dev/shm/net'];
+    // AppArmor does not let pasta watch the file's directory. way-out.sh stops pasta instead.
+    return [...withFile, ...pasta, '--netns-only', '--no-netns-quit', '--netns', '/tmp/net'];
   },
 };
 

@@ -1,5 +1,5 @@
 import { channelHead, channels, isObject, type Status } from '@kubelab/api';
-import { ConnectionError, isStatus, refusal, type StreamRequest } from '@kubelab/kubectl';
+import { ConnectionError, isStatus, type StreamRequest, upgradeRefusal } from '@kubelab/kubectl';
 import { noBytes, type WireClient, WireError, type WireStream } from '@kubelab/wire';
 import type { Task } from '../pods/system/contract.js';
 import { onAbort } from '../pods/system/task.js';
@@ -75,7 +75,7 @@ function passInput({ stdin, signal }: Task, stream: WireStream, tty: boolean) {
 async function printUntilStatus(task: Task, stream: WireStream): Promise<unknown> {
   for await (const { head, payload } of stream) {
     if (isObject(head) && typeof head.code === 'number' && head.code >= 400)
-      throw refusal(head.code, payload);
+      throw upgradeRefusal(head.code, payload);
     const channel = channelHead(head)?.channel;
     const text = new TextDecoder().decode(payload);
     if (channel === channels.error) return JSON.parse(text);

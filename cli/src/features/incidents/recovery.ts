@@ -66,11 +66,14 @@ export function lookAtStatus(
 ): Look {
   const isNew = ({ name, pid, startTime }: ComponentStatus) =>
     name !== victim.name || (pid !== null && (pid !== victim.pid || startTime !== victim.startTime));
-  const source = "history-0 could not tell the exact times; 'kubelab status' shows its state";
   let succession: string | undefined;
   let back: string | undefined;
   return async () => {
-    const running = (await supervisor.status()).components.filter(isNew);
+    const { components } = await supervisor.status();
+    const source = components.some(({ kind }) => kind === 'history')
+      ? "history-0 could not report the exact times; 'kubelab status' shows its state"
+      : 'these times come from polling the components';
+    const running = components.filter(isNew);
     const after = `at most ${seconds(elapsedMs())}`;
     const successor = running.find(({ kind, role }) => kind === victim.kind && role === victim.role);
     const verb = victim.role === 'leader' ? 'leads' : 'is active';

@@ -126,9 +126,12 @@ function networkFindings(facts: ContainerFacts): Finding[] {
   const { conditions, noWayOut, translatesAddresses, missingForIpv6, missingForMachine, placement } = facts;
   const policies = conditions.find(({ type }) => type === packetFilterCondition);
   const installWayOut = 'install slirp4netns or pasta (Debian, Ubuntu: sudo apt install slirp4netns)';
+  const nftAdvice = policies?.message.includes('the kernel lacks')
+    ? 'use a kernel with CONFIG_NF_TABLES_IPV4, CONFIG_NF_TABLES_INET and CONFIG_NFT_CT'
+    : installNft;
   const outboundAdvice = [
     ...(noWayOut === undefined ? [] : [noWayOut || installWayOut]),
-    ...(translatesAddresses ? [] : [installNft]),
+    ...(translatesAddresses ? [] : [nftAdvice]),
   ];
   const reached = placement === 'machine' ? [yes('pod addresses', 'this machine reaches them')] : [];
   return [
@@ -153,7 +156,7 @@ function networkFindings(facts: ContainerFacts): Finding[] {
       : no(
           'NetworkPolicies',
           policies?.message.replace(/^NetworkPolicies /, '') ?? 'do not apply',
-          installNft,
+          nftAdvice,
         ),
     missingForIpv6.length === 0
       ? yes('IPv6', 'a new cluster can have it, with --ip-families ipv4,ipv6')

@@ -1,16 +1,17 @@
-# A kubelab cluster with a container for each component: `docker compose up --build`. Nothing is privileged.
-# docs/compose.md is the guide, and lists the variables. The file works with Compose v2 and docker-compose 1.29.
+# A kubelab cluster with a container for each component: `docker compose up --build`. No container is privileged.
+# See docs/compose.md for the guide and the variables. Use Compose v2 or later: on current Docker engines,
+# docker-compose 1.29 can start the cluster, but crashes when it recreates a container.
 #
-# It is generated from packages/topology. `./kubelab compose-file` writes one with other numbers of nodes and members.
-# `./kubelab add` and `remove` change a cluster that runs.
+# This file is generated from packages/topology. `./kubelab compose-file` writes one for another cluster size.
+# `./kubelab add` and `remove` change a running cluster.
 
-# All containers have one image, which is built for set-up.
+# All components share one image, which the set-up service builds.
 x-build: &build
   context: .
   args:
     BASE_IMAGE: ${BASE_IMAGE:-node:22-bookworm-slim}
 
-# A container has only the capabilities that it names. Nodes get more from deploy/compose/rights.yml.
+# Each container has only the capabilities in its cap_add. Nodes get more from deploy/compose/rights.yml.
 x-confined: &confined
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:${KUBELAB_NO_NEW_PRIVILEGES:-true}"]
@@ -20,24 +21,24 @@ x-component: &component
   image: ${KUBELAB_IMAGE:-kubelab/kubelab}
   pull_policy: never
   restart: unless-stopped
-  # Components kill and pause themselves on request. Process 1 of a container cannot.
+  # Components kill and pause themselves on request, which PID 1 of a container cannot do.
   init: true
   stop_grace_period: 10s
   environment: &environment
-    # A collector that gets spans besides the built-in one: http://jaeger:4318 with the profile `tracing`.
+    # An additional trace collector, such as http://jaeger:4318 with the `tracing` profile.
     OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
     OTEL_EXPORTER_OTLP_HEADERS: ${OTEL_EXPORTER_OTLP_HEADERS:-}
-    # `./kubelab logs` has all lines. With `text` or `json`, the containers print them too.
+    # `./kubelab logs` shows the full logs. With `text` or `json`, the containers print them too.
     KUBELAB_LOG_FORMAT: ${KUBELAB_LOG_FORMAT:-brief}
-    # The component keeps files there for the health check.
+    # The component writes its status files here for the health check.
     KUBELAB_HEALTH_DIRECTORY: /run/kubelab
-    # It shows which containers machine-N run (deploy/compose/machine.sh).
+    # Shows which machine-N containers are running (deploy/compose/machine.sh).
     KUBELAB_MACHINES_DIRECTORY: /nodes/alive
   tmpfs: [/run/kubelab]
 
-# Healthy means ready. The first check waits until the component is ready. Later ones watch it for five minutes each
-# (deploy/healthy.sh), because to start a check costs more than the check itself.
-# A start_period would delay the first check by 5 s on newer engines, and older ones refuse start_interval.
+# Healthy means ready. The first check waits until the component is ready. Later checks watch it for five minutes each
+# (deploy/healthy.sh), because starting a check costs more than running it.
+# A start_period would delay the first check by 5 s on newer engines, and older engines reject start_interval.
 x-health: &health
   interval: 1s
   timeout: 10m
@@ -47,8 +48,8 @@ x-completed: &completed { condition: service_completed_successfully }
 x-started: &started { condition: service_started }
 
 services:
-  # Writes the certificates, unless they are valid, and ./.kubelab/kubeconfig. Then it ends.
-  # Docker creates ./.kubelab for root, so this container gives it to the owner of the checkout.
+  # Issues missing or invalid certificates, writes ./.kubelab/kubeconfig, and exits.
+  # Docker creates ./.kubelab as root, so this container transfers it to the owner of the checkout.
   set-up:
     <<: *component
     build: *build
@@ -115,8 +116,8 @@ services:
       - pki-admin:/identities/admin
     network_mode: none
 
-  # Carries out `./kubelab kill`, `pause`, `add` and the like by asking the components, and prints the sign-in link.
-  # It is healthy once the whole cluster was ready. The cluster also works without it.
+  # Handles commands such as `./kubelab kill`, `pause` and `add`, and prints the sign-in link.
+  # It becomes healthy when the whole cluster is ready. The cluster also works without it.
   supervisor:
     <<: *component
     command:
@@ -155,17 +156,15 @@ services:
       - pki-history-0:/identities/history-0
       - pki-dashboard-0:/identities/dashboard-0
       - pki-prometheus:/identities/prometheus
-    dns_opt: [timeout:1, attempts:1]
     environment:
       <<: *environment
-      UV_THREADPOOL_SIZE: "32"
       KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
     hostname: supervisor
     networks: [cluster]
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6495:6495"]
     depends_on: {set-up: *completed}
 
-  # The command line beside the containers. `./kubelab status` runs it.
+  # The kubelab CLI. The `./kubelab` script runs its commands in this service.
   kubelab:
     <<: *component
     build: *build
@@ -182,7 +181,7 @@ services:
     volumes: [state:/state:ro, pki-admin:/state/pki:ro, "${KUBELAB_DATA:-./.kubelab}:/out"]
     networks: [cluster]
 
-  # A member of the store: it keeps all objects, and agrees on each write with the others by Raft.
+  # An etcd member: stores all objects, and replicates each write to the other members with Raft.
   etcd-raft-0:
     <<: *component
     entrypoint: [deploy/compose/admit.sh, etcd-raft-0, ./start]
@@ -267,7 +266,7 @@ services:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6506:2379
     depends_on: {set-up: *completed}
 
-  # Serves the API: it checks each request, and is the way to the store for everybody else.
+  # Serves the Kubernetes API: validates each request, and reads and writes objects in etcd.
   apiserver-0:
     <<: *component
     entrypoint: [deploy/compose/admit.sh, apiserver-0, ./start]
@@ -342,7 +341,7 @@ services:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6445:6443
     depends_on: {set-up: *completed}
 
-  # The one address that kubectl knows: it passes each connection on to an apiserver that works.
+  # The API address for kubectl: forwards each connection to a healthy apiserver.
   endpoint-0:
     <<: *component
     entrypoint: [deploy/compose/admit.sh, endpoint-0, ./start]
@@ -365,7 +364,7 @@ services:
       - ${KUBELAB_ADDRESS:-127.0.0.1}:${KUBELAB_PORT_PREFIX:-}${KUBELAB_PORT:-6443}:6443
     depends_on: {set-up: *completed}
 
-  # Runs the controllers, which compare what objects ask for with what exists, and act on the difference.
+  # Runs the controllers, which move the actual state of the cluster toward the desired state.
   controller-manager-0:
     <<: *component
     entrypoint: [deploy/compose/admit.sh, controller-manager-0, ./start]
@@ -459,7 +458,7 @@ services:
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6485:6500"]
     depends_on: {set-up: *completed}
 
-  # Leads from your machine to Services: it passes each connection to a NodePort on to a node that works.
+  # Publishes Services on your machine: forwards each NodePort connection to a healthy node.
   load-balancer-0:
     <<: *component
     entrypoint: [deploy/compose/admit.sh, load-balancer-0, ./start]
@@ -487,7 +486,7 @@ services:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-3}1443:31443
     depends_on: {set-up: *completed}
 
-  # Answers the DNS questions of pods, such as the address for the name of a Service.
+  # Resolves DNS queries from pods, such as the name of a Service.
   dns-0:
     <<: *component
     entrypoint: [deploy/compose/admit.sh, dns-0, ./start]
@@ -538,7 +537,7 @@ services:
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6515:6500"]
     depends_on: {set-up: *completed}
 
-  # Breaks the cluster on request, heals it again, and judges what clients saw meanwhile.
+  # Injects and heals faults on request, and checks what clients observed during them.
   chaos-0:
     <<: *component
     entrypoint: [deploy/compose/admit.sh, chaos-0, ./start]
@@ -560,7 +559,7 @@ services:
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_CHAOS_PORT:-6497}:6500"]
     depends_on: {set-up: *completed}
 
-  # Keeps incidents, logs, changes of objects, traces and usage, also while the cluster is broken.
+  # Records incidents, logs, object changes, traces and resource usage, even during an outage.
   history-0:
     <<: *component
     entrypoint: [deploy/compose/admit.sh, history-0, ./start]
@@ -592,7 +591,7 @@ services:
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6502:6500"]
     depends_on: {set-up: *completed}
 
-  # Serves the web page, for which it follows the messages of all other components.
+  # Serves the dashboard, which shows the messages between all other components.
   dashboard-0:
     <<: *component
     entrypoint: [deploy/compose/admit.sh, dashboard-0, ./start]
@@ -618,7 +617,7 @@ services:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_DASHBOARD_PLAIN_PORT:-6499}:8080
     depends_on: {set-up: *completed}
 
-  # The network of node 1, in which its pods and Services have their addresses. The whole node ends and starts with it.
+  # Holds the network namespace of node 1. Killing or starting this container kills or starts the whole node.
   # Pausing it has no effect. To pause the node: docker compose pause node-1 kube-proxy-1
   machine-1:
     <<: *component
@@ -638,7 +637,7 @@ services:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6545:10250
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6546:10256
 
-  # Does what a cloud would do: it gives load balancers their addresses, serves Ingresses, and attaches disks.
+  # Acts as the cloud provider: assigns load balancer addresses, serves Ingresses, and attaches disks.
   cloud-controller-manager-0:
     <<: *component
     entrypoint:
@@ -740,7 +739,7 @@ services:
     security_opt: []
     depends_on: {set-up: *completed, machine-1: *started}
 
-  # Serves the addresses of Services on a node: it passes each connection on to one of the Service's pods.
+  # Implements Services on a node: forwards each connection to one of their pods.
   kube-proxy-1:
     <<: *component
     entrypoint:
@@ -771,7 +770,7 @@ services:
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
     depends_on: {set-up: *completed, machine-1: *started}
 
-  # The network of node 2, in which its pods and Services have their addresses. The whole node ends and starts with it.
+  # Holds the network namespace of node 2. Killing or starting this container kills or starts the whole node.
   # Pausing it has no effect. To pause the node: docker compose pause node-2 kube-proxy-2
   machine-2:
     <<: *component
@@ -924,17 +923,17 @@ services:
   # OTEL_EXPORTER_OTLP_ENDPOINT=http://jaeger:4318 docker compose --profile tracing up: traces at http://127.0.0.1:16686
   jaeger:
     <<: *confined
-    image: ${JAEGER_IMAGE:-jaegertracing/all-in-one:1.62.0}
+    image: ${JAEGER_IMAGE:-jaegertracing/jaeger:2.21.0}
     profiles: [tracing]
     restart: unless-stopped
     environment: {COLLECTOR_OTLP_ENABLED: "true", MEMORY_MAX_TRACES: "50000"}
     ports: ["127.0.0.1:${KUBELAB_JAEGER_PORT:-16686}:16686"]
     networks: [cluster]
 
-  # docker compose --profile monitoring up: boards at http://127.0.0.1:3000
+  # docker compose --profile monitoring up: Grafana dashboards at http://127.0.0.1:3000
   prometheus:
     <<: *confined
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.1.0}
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
     profiles: [monitoring]
     restart: unless-stopped
     user: root
@@ -952,7 +951,7 @@ services:
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_PROMETHEUS_PORT:-9090}:9090"]
     networks: [cluster]
 
-  # It gets all logs if OTEL_EXPORTER_OTLP_LOGS_ENDPOINT is http://loki:3100/otlp/v1/logs. Grafana shows them.
+  # Receives all logs if OTEL_EXPORTER_OTLP_LOGS_ENDPOINT is http://loki:3100/otlp/v1/logs. Grafana shows them.
   loki:
     <<: *confined
     image: ${LOKI_IMAGE:-grafana/loki:3.7.8}
@@ -963,7 +962,7 @@ services:
     volumes: [./deploy/monitoring/loki.yml:/etc/loki/loki.yml:ro, loki:/loki]
     networks: [cluster]
 
-  # Only this machine reaches its port, so it asks for no password.
+  # Grafana is published only on 127.0.0.1, so it requires no password.
   grafana:
     <<: *confined
     image: ${GRAFANA_IMAGE:-grafana/grafana:11.4.0}
@@ -989,7 +988,7 @@ networks:
     ipam:
       config: [{ subnet: "${KUBELAB_NET:-172.30.64}.0/24" }]
 
-# `pki` has all keys, also that of the authority. `pki-NAME` has those of one component.
+# `pki` holds all keys, including the CA key. `pki-NAME` holds the keys of one component.
 volumes:
   state:
   pki:

@@ -113,7 +113,7 @@ spec:
       securityContext: { runAsNonRoot: true, runAsUser: 65534, runAsGroup: 65534, fsGroup: 65534 }
       containers:
         - name: prometheus
-          image: prom/prometheus:v2.34.0
+          image: prom/prometheus:v3.5.0
           args:
             - --config.file=/etc/prometheus/prometheus.yml
             - --storage.tsdb.path=/prometheus

@@ -52,7 +52,7 @@ x-health: &health
   start_period: 300s
 
 services:
-  # A member of the store: it keeps all objects, and agrees on each write with the others by Raft.
+  # An etcd member: stores all objects, and replicates each write to the other members with Raft.
   etcd-raft-0:
     <<: *component
     command:
@@ -140,7 +140,7 @@ services:
       <<: *deploy
       placement: {constraints: [node.labels.kubelab == 3]}
 
-  # Serves the API: it checks each request, and is the way to the store for everybody else.
+  # Serves the Kubernetes API: validates each request, and reads and writes objects in etcd.
   apiserver-0:
     <<: *component
     entrypoint: [deploy/swarm/run.sh]
@@ -225,7 +225,7 @@ services:
       <<: *deploy
       placement: {constraints: [node.labels.kubelab == 2]}
 
-  # The one address that kubectl knows: it passes each connection on to an apiserver that works.
+  # The API address for kubectl: forwards each connection to a healthy apiserver.
   endpoint-0:
     <<: *component
     command:
@@ -295,7 +295,7 @@ services:
       <<: *deploy
       placement: {constraints: [node.labels.kubelab == 3]}
 
-  # Runs the controllers, which compare what objects ask for with what exists, and act on the difference.
+  # Runs the controllers, which move the actual state of the cluster toward the desired state.
   controller-manager-0:
     <<: *component
     entrypoint: [deploy/swarm/run.sh]
@@ -403,7 +403,7 @@ services:
       <<: *deploy
       placement: {constraints: [node.labels.kubelab == 1]}
 
-  # Answers the DNS questions of pods, such as the address for the name of a Service.
+  # Resolves DNS queries from pods, such as the name of a Service.
   dns-0:
     <<: *component
     entrypoint: [deploy/swarm/run.sh]
@@ -460,7 +460,7 @@ services:
       <<: *deploy
       placement: {constraints: [node.labels.kubelab == 2]}
 
-  # Breaks the cluster on request, heals it again, and judges what clients saw meanwhile.
+  # Injects and heals faults on request, and checks what clients observed during them.
   chaos-0:
     <<: *component
     command:
@@ -486,7 +486,7 @@ services:
       <<: *deploy
       placement: {constraints: [node.labels.kubelab == 3]}
 
-  # Keeps incidents, logs, changes of objects, traces and usage, also while the cluster is broken.
+  # Records incidents, logs, object changes, traces and resource usage, even during an outage.
   history-0:
     <<: *component
     command:
@@ -514,7 +514,7 @@ services:
       <<: *deploy
       placement: {constraints: [node.labels.kubelab == 2]}
 
-  # Serves the web page, for which it follows the messages of all other components.
+  # Serves the dashboard, which shows the messages between all other components.
   dashboard-0:
     <<: *component
     command:

@@ -11,11 +11,12 @@ const programOf = async (name: string, version: string) =>
  * pin, and with the users and paths of the official images.
  */
 export function addonImages(): Promise<string> {
-  return cached('addon-images-2.34.0-3.7.1', async (folder) => {
+  return cached('addon-images-3.5.0-3.7.1', async (folder) => {
     const prometheus = await programOf('prometheus', '2.34.0');
     const traefik = await programOf('traefik', '3.7.1');
     writeLayout(folder, {
-      'docker.io/prom/prometheus:v2.34.0': {
+      // conda-forge has no newer Prometheus, so 2.34 stands in for the pinned version.
+      'docker.io/prom/prometheus:v3.5.0': {
         programs: [prometheus],
         files: { 'etc/passwd': 'nobody:x:65534:65534::/:/bin/false\n' },
         links: { 'bin/prometheus': prometheus },

@@ -5,13 +5,14 @@ import { profileServices } from './compose-profiles.js';
 import { toolServices } from './compose-tools.js';
 import { type Service, servicesText } from './yaml-text.js';
 
-const head = `# A kubelab cluster with a container for each component: \`docker compose up --build\`. Nothing is privileged.
-# docs/compose.md is the guide, and lists the variables. The file works with Compose v2 and docker-compose 1.29.
+const head = `# A kubelab cluster with a container for each component: \`docker compose up --build\`. No container is privileged.
+# See docs/compose.md for the guide and the variables. Use Compose v2 or later: on current Docker engines,
+# docker-compose 1.29 can start the cluster, but crashes when it recreates a container.
 #
-# It is generated from packages/topology. \`./kubelab compose-file\` writes one with other numbers of nodes and members.
-# \`./kubelab add\` and \`remove\` change a cluster that runs.
+# This file is generated from packages/topology. \`./kubelab compose-file\` writes one for another cluster size.
+# \`./kubelab add\` and \`remove\` change a running cluster.
 
-# All containers have one image, which is built for set-up.
+# All components share one image, which the set-up service builds.
 x-build: &build
   context: .
   args:
@@ -19,7 +20,7 @@ x-build: &build
 `;
 
 /** The fields that services share. A file can only refer to its own anchors. */
-export const anchors = `# A container has only the capabilities that it names. Nodes get more from deploy/compose/rights.yml.
+export const anchors = `# Each container has only the capabilities in its cap_add. Nodes get more from deploy/compose/rights.yml.
 x-confined: &confined
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:\${KUBELAB_NO_NEW_PRIVILEGES:-true}"]
@@ -29,24 +30,24 @@ x-component: &component
   image: \${KUBELAB_IMAGE:-kubelab/kubelab}
   pull_policy: never
   restart: unless-stopped
-  # Components kill and pause themselves on request. Process 1 of a container cannot.
+  # Components kill and pause themselves on request, which PID 1 of a container cannot do.
   init: true
   stop_grace_period: 10s
   environment: &environment
-    # A collector that gets spans besides the built-in one: http://jaeger:4318 with the profile \`tracing\`.
+    # An additional trace collector, such as http://jaeger:4318 with the \`tracing\` profile.
     OTEL_EXPORTER_OTLP_ENDPOINT: \${OTEL_EXPORTER_OTLP_ENDPOINT:-}
     OTEL_EXPORTER_OTLP_HEADERS: \${OTEL_EXPORTER_OTLP_HEADERS:-}
-    # \`./kubelab logs\` has all lines. With \`text\` or \`json\`, the containers print them too.
+    # \`./kubelab logs\` shows the full logs. With \`text\` or \`json\`, the containers print them too.
     KUBELAB_LOG_FORMAT: \${KUBELAB_LOG_FORMAT:-brief}
-    # The component keeps files there for the health check.
+    # The component writes its status files here for the health check.
     KUBELAB_HEALTH_DIRECTORY: /run/kubelab
-    # It shows which containers machine-N run (deploy/compose/machine.sh).
+    # Shows which machine-N containers are running (deploy/compose/machine.sh).
     KUBELAB_MACHINES_DIRECTORY: /nodes/alive
   tmpfs: [/run/kubelab]
 
-# Healthy means ready. The first check waits until the component is ready. Later ones watch it for five minutes each
-# (deploy/healthy.sh), because to start a check costs more than the check itself.
-# A start_period would delay the first check by 5 s on newer engines, and older ones refuse start_interval.
+# Healthy means ready. The first check waits until the component is ready. Later checks watch it for five minutes each
+# (deploy/healthy.sh), because starting a check costs more than running it.
+# A start_period would delay the first check by 5 s on newer engines, and older engines reject start_interval.
 x-health: &health
   interval: 1s
   timeout: 10m
@@ -67,7 +68,7 @@ ${servicesText(services)}networks:
     ipam:
       config: [{ subnet: "${netExpression}.0/24" }]
 
-# \`pki\` has all keys, also that of the authority. \`pki-NAME\` has those of one component.
+# \`pki\` holds all keys, including the CA key. \`pki-NAME\` holds the keys of one component.
 ${volumesText(volumeNames(services))}`;
 }
 

@@ -42,7 +42,7 @@ export function machineService(node: number, network: Service['fields']): Servic
   return {
     name: machineName(node),
     comment: [
-      `The network of node ${node}, in which its pods and Services have their addresses. The whole node ends and starts with it.`,
+      `Holds the network namespace of node ${node}. Killing or starting this container kills or starts the whole node.`,
       `Pausing it has no effect. To pause the node: docker compose pause node-${node} kube-proxy-${node}`,
     ],
     fields: {

@@ -13,10 +13,10 @@ export const profileServices: readonly Service[] = [
     ],
     fields: {
       '<<': '*confined',
-      image: `\${JAEGER_IMAGE:-jaegertracing/all-in-one:1.62.0}`,
+      image: `\${JAEGER_IMAGE:-jaegertracing/jaeger:2.21.0}`,
       profiles: ['tracing'],
       restart: 'unless-stopped',
-      // By default, Jaeger keeps all traces in memory.
+      // Only for a JAEGER_IMAGE of Jaeger 1, which has no default limit on traces. Jaeger 2 needs no settings.
       environment: { COLLECTOR_OTLP_ENABLED: 'true', MEMORY_MAX_TRACES: '50000' },
       // Jaeger's port already has five digits, so KUBELAB_PORT_PREFIX cannot apply. It has its own variable.
       ports: [`127.0.0.1:\${KUBELAB_JAEGER_PORT:-16686}:16686`],
@@ -25,10 +25,10 @@ export const profileServices: readonly Service[] = [
   },
   {
     name: 'prometheus',
-    comment: ['docker compose --profile monitoring up: boards at http://127.0.0.1:3000'],
+    comment: ['docker compose --profile monitoring up: Grafana dashboards at http://127.0.0.1:3000'],
     fields: {
       '<<': '*confined',
-      image: `\${PROMETHEUS_IMAGE:-prom/prometheus:v3.1.0}`,
+      image: `\${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}`,
       profiles: ['monitoring'],
       restart: 'unless-stopped',
       // Prometheus' private key belongs to root.
@@ -54,7 +54,7 @@ export const profileServices: readonly Service[] = [
   {
     name: 'loki',
     comment: [
-      'It gets all logs if OTEL_EXPORTER_OTLP_LOGS_ENDPOINT is http://loki:3100/otlp/v1/logs. Grafana shows them.',
+      'Receives all logs if OTEL_EXPORTER_OTLP_LOGS_ENDPOINT is http://loki:3100/otlp/v1/logs. Grafana shows them.',
     ],
     fields: {
       '<<': '*confined',
@@ -69,7 +69,7 @@ export const profileServices: readonly Service[] = [
   },
   {
     name: 'grafana',
-    comment: ['Only this machine reaches its port, so it asks for no password.'],
+    comment: ['Grafana is published only on 127.0.0.1, so it requires no password.'],
     fields: {
       '<<': '*confined',
       image: `\${GRAFANA_IMAGE:-grafana/grafana:11.4.0}`,

@@ -36,8 +36,8 @@ function setUp(shape: Shape, variables: Variables): Service {
   return {
     name: 'set-up',
     comment: [
-      'Writes the certificates, unless they are valid, and ./.kubelab/kubeconfig. Then it ends.',
-      'Docker creates ./.kubelab for root, so this container gives it to the owner of the checkout.',
+      'Issues missing or invalid certificates, writes ./.kubelab/kubeconfig, and exits.',
+      'Docker creates ./.kubelab as root, so this container transfers it to the owner of the checkout.',
     ],
     fields: {
       '<<': '*component',
@@ -93,8 +93,8 @@ function supervisor(shape: Shape, variables: Variables): Service {
   return {
     name,
     comment: [
-      'Carries out `./kubelab kill`, `pause`, `add` and the like by asking the components, and prints the sign-in link.',
-      'It is healthy once the whole cluster was ready. The cluster also works without it.',
+      'Handles commands such as `./kubelab kill`, `pause` and `add`, and prints the sign-in link.',
+      'It becomes healthy when the whole cluster is ready. The cluster also works without it.',
     ],
     fields: {
       '<<': '*component',
@@ -112,10 +112,8 @@ function supervisor(shape: Shape, variables: Variables): Service {
         'pki:/state/pki',
         ...[...instancesOf(shape).map((instance) => instance.name), 'prometheus'].map(identityVolume),
       ],
-      // A short timeout: Docker forwards lookups of stopped containers upstream, which would delay others.
-      dns_opt: ['timeout:1', 'attempts:1'],
       // The supervisor reads cluster.json only at its start, so a new shape must make Compose recreate it.
-      environment: { '<<': '*environment', UV_THREADPOOL_SIZE: '32', ...variables },
+      environment: { '<<': '*environment', ...variables },
       hostname: name,
       networks: ['cluster'],
       ports: [`127.0.0.1:${portExpression(port)}:${port}`],
@@ -127,7 +125,7 @@ function supervisor(shape: Shape, variables: Variables): Service {
 function commandLine(variables: Variables): Service {
   return {
     name: 'kubelab',
-    comment: ['The command line beside the containers. `./kubelab status` runs it.'],
+    comment: ['The kubelab CLI. The `./kubelab` script runs its commands in this service.'],
     fields: {
       '<<': '*component',
       build: '*build',

@@ -21,7 +21,7 @@ function unroutedCidrs({ network, settings: { clusterCidr } }: Site): string | u
 
 export const apiserver = describe({
   kind: 'apiserver',
-  about: 'Serves the API: it checks each request, and is the way to the store for everybody else.',
+  about: 'Serves the Kubernetes API: validates each request, and reads and writes objects in etcd.',
   main: 'services/apiserver/dist/src/main.js',
   count: (shape) => shape.apiservers,
   calls: ['etcd-raft'],

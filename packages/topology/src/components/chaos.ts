@@ -3,7 +3,7 @@ import { groups } from '../groups.js';
 
 export const chaos = describe({
   kind: 'chaos',
-  about: 'Breaks the cluster on request, heals it again, and judges what clients saw meanwhile.',
+  about: 'Injects and heals faults on request, and checks what clients observed during them.',
   main: 'services/chaos/dist/src/main.js',
   count: () => 1,
   observer: true,

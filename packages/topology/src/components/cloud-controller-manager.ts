@@ -3,8 +3,7 @@ import { ingressNodePorts } from '../node-ports.js';
 
 export const cloudControllerManager = describe({
   kind: 'cloud-controller-manager',
-  about:
-    'Does what a cloud would do: it gives load balancers their addresses, serves Ingresses, and attaches disks.',
+  about: 'Acts as the cloud provider: assigns load balancer addresses, serves Ingresses, and attaches disks.',
   main: 'services/cloud-controller-manager/dist/src/main.js',
   // In containers an instance shares a node's machine, so Ingresses need a standby in case that node fails.
   count: (shape) => (shape.containers === true && shape.nodes > 1 ? 2 : 1),

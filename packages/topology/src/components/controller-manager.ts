@@ -3,8 +3,7 @@ import { programFlags } from '../program.js';
 
 export const controllerManager = describe({
   kind: 'controller-manager',
-  about:
-    'Runs the controllers, which compare what objects ask for with what exists, and act on the difference.',
+  about: 'Runs the controllers, which move the actual state of the cluster toward the desired state.',
   main: 'services/controller-manager/dist/src/main.js',
   count: (shape) => shape.electedInstances,
   elected: true,

@@ -3,7 +3,7 @@ import { groups } from '../groups.js';
 
 export const dashboard = describe({
   kind: 'dashboard',
-  about: 'Serves the web page, for which it follows the messages of all other components.',
+  about: 'Serves the dashboard, which shows the messages between all other components.',
   main: 'services/dashboard/dist/src/main.js',
   count: () => 1,
   observer: true,

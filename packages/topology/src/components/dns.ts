@@ -2,7 +2,7 @@ import { addressList, describe, memberList } from '../describe.js';
 
 export const dns = describe({
   kind: 'dns',
-  about: 'Answers the DNS questions of pods, such as the address for the name of a Service.',
+  about: 'Resolves DNS queries from pods, such as the name of a Service.',
   main: 'services/dns/dist/src/main.js',
   count: (shape) => shape.dnsServers ?? 0,
   calls: ['apiserver'],

@@ -2,7 +2,7 @@ import { addressList, describe, memberList } from '../describe.js';
 
 export const endpoint = describe({
   kind: 'endpoint',
-  about: 'The one address that kubectl knows: it passes each connection on to an apiserver that works.',
+  about: 'The API address for kubectl: forwards each connection to a healthy apiserver.',
   main: 'services/kube-proxy/dist/src/endpoint-main.js',
   count: (shape) => shape.machines ?? 1,
   calls: [],

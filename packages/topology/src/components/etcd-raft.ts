@@ -3,7 +3,7 @@ import { groups } from '../groups.js';
 
 export const etcdRaft = describe({
   kind: 'etcd-raft',
-  about: 'A member of the store: it keeps all objects, and agrees on each write with the others by Raft.',
+  about: 'An etcd member: stores all objects, and replicates each write to the other members with Raft.',
   main: 'services/etcd-raft/dist/src/main.js',
   count: (shape) => shape.etcdMembers,
   calls: ['etcd-raft'],

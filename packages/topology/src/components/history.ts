@@ -3,7 +3,7 @@ import { groups } from '../groups.js';
 
 export const history = describe({
   kind: 'history',
-  about: 'Keeps incidents, logs, changes of objects, traces and usage, also while the cluster is broken.',
+  about: 'Records incidents, logs, object changes, traces and resource usage, even during an outage.',
   main: 'services/history/dist/src/main.js',
   count: (shape) => (shape.withoutHistory === true ? 0 : 1),
   observer: true,

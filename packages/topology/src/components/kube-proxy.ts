@@ -2,8 +2,7 @@ import { addressList, describe } from '../describe.js';
 
 export const kubeProxy = describe({
   kind: 'kube-proxy',
-  about:
-    "Serves the addresses of Services on a node: it passes each connection on to one of the Service's pods.",
+  about: 'Implements Services on a node: forwards each connection to one of their pods.',
   main: 'services/kube-proxy/dist/src/main.js',
   count: (shape) => shape.nodes,
   perNode: true,

@@ -5,8 +5,7 @@ import { kubelet } from './kubelet.js';
 
 export const loadBalancer = describe({
   kind: 'load-balancer',
-  about:
-    'Leads from your machine to Services: it passes each connection to a NodePort on to a node that works.',
+  about: 'Publishes Services on your machine: forwards each NodePort connection to a healthy node.',
   main: 'services/kube-proxy/dist/src/load-balancer-main.js',
   count: (shape) => (shape.nodePorts === undefined ? 0 : 1),
   // Nodes are not listed: the load balancer checks their health, but must start without waiting for them.

@@ -14,6 +14,8 @@ const redundant = [
   /^e2e\/test\/(real-apiserver|etcdctl-snapshot|logs|usage-and-raft-views)\.long/,
   // The controller's own tests cover its decisions.
   /^e2e\/test\/autoscaling\.long/,
+  // fault-contract has a sample of these faults, and the engine's tests kill it in virtual time.
+  /^e2e\/test\/fault-(contract-kernel|healing)\.long/,
   // shake-command runs the same command.
   /^cli\/test\/shake-examples\.long/,
 ];

@@ -28,11 +28,13 @@ for (const [command, losesNode] of [
     t.match(await sh(`kubelab chaos inject ${command}`), /^f\d+: /);
     for (const host of ['web', podIp]) t.match(await get(host), /timed out/, host);
     if (losesNode) {
-      await pass(run, 7_000);
+      await pass(run, 20_000);
+      t.match(await sh('kubectl get node node-1'), ' Ready', 'only the heartbeat timeout reveals the loss');
+      await pass(run, 25_000);
       t.match(await sh('kubectl get node node-1'), 'NotReady');
     }
     t.match(await shell(run, 'kubelab chaos heal'), { code: 0 });
-    await pass(run, losesNode ? 8_000 : 500);
+    await pass(run, losesNode ? 12_000 : 500);
     for (const host of ['web', podIp]) t.match(await get(host), 'Welcome to nginx', host);
   });
 }

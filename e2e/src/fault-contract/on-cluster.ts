@@ -1,7 +1,8 @@
 // Runs rows of the contract on a cluster. The client is on node-1.
-import type { Pod } from '@kubelab/api';
+import type { Node, Pod } from '@kubelab/api';
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Test } from 'tap';
+import { isBrief } from '../brief.js';
 import type { Kubectl } from '../kubectl.js';
 import { until } from '../run.js';
 import { observe, peerArgs } from './peer.js';
@@ -14,6 +15,8 @@ export interface FaultCluster {
 }
 
 export const patience = { timeoutMs: 120_000, everyMs: 1_000 };
+/** The timeout is 40 s, and begins with the last heartbeat, up to 10 s before the fault. */
+const heartbeatTimeoutMsMin = 25_000;
 const labels = { test: 'fault-contract' };
 
 /** Starts a server with a Service, unless it exists. Returns the addresses of the pod and the Service. */
@@ -86,6 +89,7 @@ export async function checkRow(
   const pod = row.name;
   const hosts = await startServer(cluster, pod, node, { hasLiveness: hitsNode(row) });
   let id = '';
+  let injectedAtMs = 0;
   const [direct, proxied] = await observe(row, {
     client: [
       kubectl.path,
@@ -93,14 +97,13 @@ export async function checkRow(
       ...inPod('client', 'client', ...hosts.slice(0, row.hitsProxy ? 1 : 2)),
     ],
     inject: async () => {
-      ({ id } = await inject(cluster, commandOf(row, { node, pod })));
+      ({ id, injectedAtMs } = await inject(cluster, commandOf(row, { node, pod })));
     },
     heal: async () => {
-      const shows = async () => (await apiView(kubectl, node, pod)) === row.api;
-      await t.resolves(
-        until(`the API shows ${row.api}`, shows, patience),
-        `${pod}: the API shows ${row.api}`,
-      );
+      const shows = async () => (await apiView(kubectl, { node, pod, injectedAtMs })) === row.api;
+      const title = `${pod}: the API shows ${row.api}`;
+      // The tab's test covers the heartbeat timeout in virtual time.
+      if (!isBrief || row.api !== 'nodeLost') await t.resolves(until(title, shows, patience), title);
       await heal(cluster, id);
     },
   });
@@ -110,8 +113,14 @@ export async function checkRow(
     t.strictSame({ ...proxied, fresh: row.peer.fresh }, row.peer, `${pod}: through a Service`);
 }
 
-async function apiView(kubectl: Kubectl, node: string, pod: string): Promise<ContractRow['api']> {
-  if ((await kubectl('get', 'node', node)).includes('NotReady')) return 'nodeLost';
+async function apiView(
+  kubectl: Kubectl,
+  { node, pod, injectedAtMs }: { node: string; pod: string; injectedAtMs: number },
+): Promise<ContractRow['api']> {
+  const object: Node = JSON.parse(await kubectl('get', 'node', node, '-o', 'json'));
+  const ready = object.status?.conditions?.find(({ type }) => type === 'Ready');
+  const noticedMs = Date.parse(ready?.lastTransitionTime ?? '') - injectedAtMs;
+  if (ready?.status !== 'True') return noticedMs > heartbeatTimeoutMsMin ? 'nodeLost' : 'nodeDown';
   const { status }: Pod = JSON.parse(await kubectl('get', 'pod', pod, '-o', 'json'));
   const [container] = status?.containerStatuses ?? [];
   if (container?.restartCount === 1 && container.lastState?.terminated?.exitCode === 137) return 'restarted';

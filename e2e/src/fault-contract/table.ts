@@ -24,7 +24,8 @@ export interface PeerView {
 }
 
 const apiTexts = {
-  nodeLost: 'node `NotReady`, then evictions',
+  nodeLost: 'node `NotReady` after the heartbeat timeout',
+  nodeDown: 'node `NotReady` within seconds',
   notReady: 'pod not ready, if it has a probe',
   restarted: 'exit code 137, one more restart',
   unchanged: 'no change',
@@ -97,7 +98,7 @@ export const contract: readonly ContractRow[] = [
     command: 'kill NODE --whole-node',
     onHosts: { server: 'SIGKILL', router: 'hasNoRoute' },
     peer: { fresh: 'unreachable', busy: 'closed', idle: 'closed' },
-    api: 'nodeLost',
+    api: 'nodeDown',
     hitsProxy: true,
   },
   {

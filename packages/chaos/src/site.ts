@@ -93,3 +93,14 @@ export function proxyCuts({ names }: Resolver, ends: PinnedEnds, oneWay: boolean
     .filter((name) => kindOf(name) === 'kube-proxy')
     .map((at) => ({ kind: 'proxyCut', at, ends, oneWay }));
 }
+
+/**
+ * A node with its own network keeps the kubelet's port open for healing. The node controller watches that
+ * port, and must not learn from it that the kubelet has died.
+ */
+export function nodeControllerCuts(cluster: Resolver, node: string): Effect[] {
+  if (requireAbility(cluster, node, 'cut').sharesNetwork) return [];
+  return cluster.names
+    .filter((name) => kindOf(name) === 'controller-manager')
+    .map((at) => ({ kind: 'link', at, to: node, fault: { blocked: true } }));
+}

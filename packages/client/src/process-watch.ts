@@ -61,7 +61,8 @@ function watchProcess(context: WireContext, options: ProcessWatchOptions): Proce
     tls,
     to,
     refused: () => {
-      if (endedAtMs !== undefined) return;
+      // A refusal cannot cross a blocked link, so a node that is cut off or without power is only silent.
+      if (endedAtMs !== undefined || context.links.fault(to, 'hello')?.blocked === true) return;
       endedAtMs = clock.monotonicMs();
       ended?.();
     },

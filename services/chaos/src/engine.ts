@@ -17,7 +17,7 @@ import { ignoreWireError } from './component-calls.js';
 import { isLasting, Keeper } from './keeper.js';
 import type { ProcessControl } from './process-control.js';
 import { reshaped } from './reshape.js';
-import { instancesOf, type ResolveParts, readFault, resolveFault } from './resolve.js';
+import { instancesOf, isHelper, type ResolveParts, readFault, resolveFault } from './resolve.js';
 import type { Entry, StateFile } from './state-file.js';
 import { sweep } from './sweep.js';
 import { withActivity } from './traffic.js';
@@ -226,11 +226,10 @@ export class ChaosEngine {
   /** Returns the problems of a partial injection. Rejects if the fault has failed. */
   async #applyLastingEffects({ record, effects }: Entry): Promise<string[]> {
     const keep = (names: readonly string[]) => Promise.all(names.map((name) => this.#keeper.keep(name)));
-    const names = instancesOf(effects.filter(isLasting).filter(isEssential));
-    // The kube-proxies come first, so that they acknowledge nothing for a pod that is already cut off.
-    await keep(
-      instancesOf(effects.filter((effect) => !isEssential(effect))).filter((name) => !names.includes(name)),
-    );
+    const lasting = effects.filter(isLasting);
+    const names = instancesOf(lasting.filter((effect) => !isHelper(record.fault, effect)));
+    // Helpers come first, so that no kube-proxy acknowledges data for a pod that is already cut off.
+    await keep(instancesOf(lasting).filter((name) => !names.includes(name)));
     const results = await keep(names);
     const problems = results.filter((problem) => problem !== undefined);
     const isRequired = (name: string | undefined) =>
@@ -361,7 +360,7 @@ export class ChaosEngine {
    */
   async #judge(entry: Entry, problems: ReadonlyMap<string, string>): Promise<void> {
     const { record, ending } = entry;
-    const effects = entry.effects.filter(isEssential);
+    const effects = entry.effects.filter((effect) => !isHelper(record.fault, effect));
     if (record.state === 'injecting' && !ending) return;
     const own = instancesOf(effects).flatMap((name) => problems.get(name) ?? []);
     const error = own.length === 0 ? undefined : own.join('; ');
@@ -445,8 +444,4 @@ function isActive(entry: Entry): boolean {
 
 function isUnfinished({ record }: Entry): boolean {
   return record.state === 'injecting' || record.state === 'active';
-}
-
-function isEssential({ kind }: Effect): boolean {
-  return kind !== 'proxyCut';
 }

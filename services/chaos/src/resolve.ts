@@ -42,11 +42,7 @@ export async function resolveFault({ calls, lookUp }: ResolveParts, fault: Fault
   const matched = lookups?.targets.flatMap((target) => site?.pods(target) ?? []) ?? [];
   const pods = [...new Map(matched.map((pod) => [pod.uid, pod])).values()];
   const nodes = instancesOf(effects.filter(hitsWholeNode));
-  // The other ends of an isolated node's links only help to apply the fault.
-  const isHelper = ({ kind, at }: Effect) =>
-    kind === 'proxyCut' ||
-    (fault.kind === 'isolate' && !['kubelet', 'kube-proxy'].includes(kindOf(at) ?? ''));
-  const components = instancesOf(effects.filter((effect) => !isHelper(effect)));
+  const components = instancesOf(effects.filter((effect) => !isHelper(fault, effect)));
   return {
     effects,
     selected: {
@@ -60,6 +56,15 @@ export async function resolveFault({ calls, lookUp }: ResolveParts, fault: Fault
 
 export function instancesOf(effects: readonly Effect[]): string[] {
   return [...new Set(effects.map(({ at }) => at))];
+}
+
+/**
+ * Whether the effect only keeps another component from seeing through a cut. Such a component is no target,
+ * and the fault does not wait for it if it is down.
+ */
+export function isHelper(fault: Fault, { kind, at }: Effect): boolean {
+  const isOnNode = ['kubelet', 'kube-proxy'].includes(kindOf(at) ?? '');
+  return kind === 'proxyCut' || ((fault.kind === 'isolate' || fault.kind === 'powerOff') && !isOnNode);
 }
 
 function hitsWholeNode(effect: Effect): boolean {

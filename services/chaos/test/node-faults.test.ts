@@ -24,7 +24,7 @@ t.test('a power-off spares a kube-proxy that serves other nodes', async (t) => {
 t.test('a one-way partition drops what the first group sends, at both ends', async (t) => {
   const { effects } = resolve({ kind: 'partition', groups: [['zone=a'], ['*']], oneWay: true });
   t.strictSame(
-    effects.flatMap((effect) => (effect.kind === 'node' ? { [effect.at]: effect.fault } : [])),
+    effects.flatMap((effect) => (effect.kind === 'node' ? [{ [effect.at]: effect.fault }] : [])),
     [
       {
         'node-1': {

@@ -4,6 +4,7 @@ import {
   type FaultRecord,
   formatDuration,
   type HealAnswer,
+  isStrict,
   isTrafficFault,
   podKey,
 } from '@kubelab/chaos';
@@ -119,6 +120,8 @@ function targetsSuffix({ text, targets, fault, pods, nodes }: FaultRecord): stri
     const isRole = more.length === 0 && /^(leader|active .+)$/.test(role);
     return isRole && targets[0] !== undefined ? ` [${targets[0]}]` : '';
   }
-  const notInText = targets.filter((target) => !text.includes(target));
+  const notInText = (nodes !== undefined && isStrict(fault) ? nodes : targets).filter(
+    (target) => !text.includes(target),
+  );
   return notInText.length === 0 ? '' : ` [${notInText.join(', ')}]`;
 }

@@ -9,6 +9,7 @@ import {
   componentsBehind,
   everywhere,
   instancesAt,
+  nodeControllerCuts,
   podsByNode,
   proxyCuts,
   requireAbility,
@@ -99,6 +100,7 @@ function nodeEffects(
   return [
     ...nodes.map((at): Effect => ({ kind: 'node', at, fault: cut })),
     ...links,
+    ...(from === undefined ? nodes.flatMap((node) => nodeControllerCuts(cluster, node)) : []),
     ...(from === undefined ? proxyCuts(cluster, { from: { ranges }, to: everywhere }, oneWay) : []),
   ];
 }

@@ -6,6 +6,7 @@ import {
   componentsBehind,
   everywhere,
   instancesAt,
+  nodeControllerCuts,
   proxyCuts,
   requireAbility,
   uncutPodWarnings,
@@ -30,6 +31,7 @@ export const powerOff: FaultType<PowerOffFault> = {
     const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
     const effectsOn = (node: string): Effect[] => [
       { kind: 'node', at: node, fault: { action: 'powerOff' } },
+      ...nodeControllerCuts(cluster, node),
       ...componentsBehind(cluster, node).map(
         (at): Effect => ({ kind: 'down', at, wholeNode: at === node, killed: true, silencedBy: node }),
       ),

@@ -1,0 +1,61 @@
+import { join } from 'node:path';
+import { nodeNames } from '@kubelab/kubelet';
+import t from 'tap';
+import { heal, inject, patience, startServer } from '../src/fault-contract/on-cluster.js';
+import { startCluster } from '../src/fault-contract/on-processes.js';
+import { mustRun, sleep, until } from '../src/run.js';
+
+t.test('healing works after chaos-0, the kubelet or the whole cluster was killed', async (t) => {
+  if (process.getuid?.() !== 0) return void t.pass(t.name, { skip: 'needs root' });
+  const cluster = await startCluster(t, { port: 7_943, nodes: 2, proxyMode: 'userspace' });
+  const { kubelab, kubectl } = cluster;
+  const nodesOf = { frozen: 'node-1', cut: 'node-1', lost: 'node-2' };
+  await Promise.all(Object.entries(nodesOf).map(([name, node]) => startServer(cluster, name, node)));
+  const pidOf = async (name: string) => String((await cluster.component(name)).pid);
+  const names = ['node-1', 'node-2'].map((node) => nodeNames(join(cluster.dataDirectory, node)).bridge);
+  const state = async (...enter: string[]) => {
+    const network = await mustRun('env', [...enter, 'sh', '-c', 'nft list tables; ip route']);
+    const processes = await mustRun('ps', ['-eww', '-o', 'state,args']);
+    return {
+      tables: names.filter((name) => network.includes(`${name}-cut`)).length,
+      routes: names.filter((name) => network.includes(`dev ${name} `)).length,
+      frozen: processes.match(/^T .*\/state\/started$/gm)?.length ?? 0,
+    };
+  };
+  const stateInside = async () => state('nsenter', '--net', '--target', await pidOf('etcd-raft-0'));
+  const broken = { tables: 2, routes: 1, frozen: 1 };
+  const clean = { tables: 0, routes: 0, frozen: 0 };
+  const injectAll = async () => {
+    await until(
+      'the pods are ready',
+      () => kubectl('wait', '--for=condition=Ready', 'pods', '--all'),
+      patience,
+    );
+    const ids: string[] = [];
+    for (const command of ['pause pod/frozen', 'isolate server=cut', 'power-off node-of/lost']) {
+      ids.push((await until(command, () => inject(cluster, command), patience)).id);
+    }
+    t.strictSame(await stateInside(), broken);
+    return () => Promise.all(ids.map((id) => heal(cluster, id)));
+  };
+
+  let healAll = await injectAll();
+  for (const name of ['chaos-0', 'node-1']) process.kill(Number(await pidOf(name)), 'SIGKILL');
+  await until('the kubelet is back', () => kubectl('logs', 'cut'), patience);
+  t.strictSame(await stateInside(), broken, 'the faults outlast the kubelet and chaos-0');
+  await healAll();
+  t.strictSame(await stateInside(), clean);
+
+  healAll = await injectAll();
+  const supervisor = Number(await mustRun('ps', ['-o', 'ppid=', '-p', await pidOf('etcd-raft-0')]));
+  const pids = (await cluster.components()).flatMap(({ pid }) => pid ?? []);
+  for (const pid of [supervisor, ...pids]) process.kill(pid, 'SIGKILL');
+  await sleep(1_000);
+  await cluster.up();
+  await healAll();
+  t.strictSame(await stateInside(), clean, 'after a crash of the whole cluster');
+
+  await injectAll();
+  await kubelab('down');
+  t.strictSame(await state(), clean, 'down leaves nothing');
+});

@@ -19,6 +19,6 @@ t.test('each change of an incident is told once', async (t) => {
   t.same(told({ id: 2 }), ['Incident 2: dns-0 ended']);
   t.same(told({ remedies: ['Down for 900 ms: start it.'] }), ['Incident 1: Down for 900 ms: start it.']);
   t.same(told({ remedies: ['Down for 1.9 s: start it.'] }), []);
-  t.match(told({ state: 'resolved' }), [/works again/, /kubelab incidents 1/]);
+  t.match(told({ state: 'resolved' }), [/has recovered/, /kubelab incidents 1/]);
   t.same(told({ state: 'resolved' }), []);
 });

@@ -6,7 +6,13 @@ import type { Terminal } from '@kubelab/terminal';
 import { createSimulation } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
-import { closingLines, listLines, rowLines } from '../src/actions/incidents/story-lines.js';
+import {
+  closingLines,
+  listLines,
+  rowLines,
+  summaryLines,
+  timelineLines,
+} from '../src/actions/incidents/story-lines.js';
 import { NoHistoryError } from '../src/cluster/history-client.js';
 import { followIncident, nextIncident } from '../src/features/incidents/follow.js';
 import { latestKillReport } from '../src/features/incidents/kill-report.js';
@@ -74,12 +80,25 @@ t.test('a story names times, actors, causes, waits and what is inferred', async 
     '*   2   +0.010 s  etcd-raft-2           ends (inferred)  <- 1',
     '*   3   +0.090 s  etcd-raft-0           leads in term 4  <- 2',
     '                                        Waited 80 ms, the rest of a timer that began earlier: --election-ms is 0.5 s here; default in Kubernetes: 1 s',
-    '--------------------------------------  the cluster works again',
+    '--------------------------------------  recovered',
     '    4   +1.500 s  etcd-raft-2           is ready  <- 2 (inferred)',
   ]);
   t.ok(rowLines({ ...terminal, columns: 80 }, incident, rows).every((line) => line.length < 80));
   const closing = closingLines(terminal, incident, (words) => `./kubelab ${words}`).join('\n');
-  t.match(closing, /worked again after 90 ms.*\nStill open: node-1 is down.\nIncomplete: .* 1 step/);
+  const remedies = ['To bring node-1 back, run: kubelab start node-1'];
+  t.strictSame(
+    summaryLines(terminal, { ...incident, remedies }, (words) => `./kubelab ${words}`),
+    [
+      'Impact     Incomplete: the timeline is too long, so it leaves out 1 step.',
+      '           Not observed.',
+      'Recovery   Recovered after 90 ms. Timers account for 80 ms.',
+      '           Still open: node-1 is down.',
+      'Next step  To bring node-1 back, run: ./kubelab start node-1',
+    ],
+  );
+  t.notMatch(timelineLines(terminal, incident, { all: false }).join(), 'is ready');
+  t.match(timelineLines(terminal, incident, { all: true }).join(), 'is ready');
+  t.notMatch(listLines(terminal, [{ ...incident, open: [incident.title] }])[1], 'open:');
   t.match(closing, './kubelab logs --since 2026-03-01T14:05:04Z --until 2026-03-01T14:05:16Z');
   t.match(
     listLines(terminal, [incident])[1],
@@ -122,7 +141,7 @@ t.test("kill's report has the times of the incident, and not those of an earlier
   t.same(await look(0), {
     succession: 'etcd-raft-0 leads after 0.09 s',
     back: 'etcd-raft-2 was started again and is ready after 1.5 s',
-    source: "incident 3: the cluster worked again after 90 ms; 'kubelab incidents 3' shows each step",
+    source: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
   });
   const earlierMs = await lastEndMs(ask, 'etcd-raft-2');
   t.same(await look(earlierMs), { source: 'history-0 has not recorded the kill yet' });

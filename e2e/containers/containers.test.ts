@@ -163,7 +163,7 @@ t.test('the state is the same after all containers have ended and started', asyn
     t.has(await tracesOfLoss(cluster, loss?.id ?? 0), loss?.traces, 'the history of the lost node is kept');
     t.equal(
       await lastIncident(),
-      end === 'down' ? incident : "the whole cluster ended without 'down'",
+      end === 'down' ? incident : 'the whole cluster stopped unexpectedly',
       'stop is an incident, and down is none',
     );
   }

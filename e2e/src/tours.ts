@@ -59,8 +59,7 @@ const lostNode: readonly Step[] = [
   { command: 'curl http://127.0.0.1:30081/', prints: /Welcome to nginx!/ },
   {
     command: './kubelab incidents last',
-    prints:
-      /node-1[\s\S]* declares node-1 lost[\s\S]* evicts pod [\s\S]*The cluster (worked again|made up for it) after/,
+    prints: /node-1[\s\S]*[Rr]ecovered after[\s\S]* declares node-1 lost[\s\S]* evicts pod /,
     repeated: true,
   },
   { command: './kubelab logs deployment/nginx', prints: /nginx-.*"GET \/ HTTP/, repeated: true },

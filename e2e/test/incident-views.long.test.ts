@@ -42,14 +42,14 @@ t.test('the story is listed, printed and saved', async (t) => {
   const { steps }: Incident = JSON.parse(await cluster.kubelab('incidents', id, '-o', 'json'));
   t.equal(steps.find(({ kind }) => kind === 'raft.elected')?.instance, succession.split(' ')[0]);
   t.match(await cluster.kubelab('incidents'), new RegExp(`^${id} .*etcd-raft`, 'm'));
-  const story = await cluster.kubelab('incidents', id);
+  const story = await cluster.kubelab('incidents', id, '--all');
   t.same(
     steps.filter(({ text }) => !story.includes(text)),
     [],
     'no step is missing',
   );
-  t.match(story, /the leader of the store .* was killed\.\n.*; no Service was affected\./);
-  await cluster.kubelab('incidents', id, '--save', saved);
+  t.match(story, /Impact .* No Service traffic was observed\.\nCause +The etcd leader, .* was killed\./);
+  await cluster.kubelab('incidents', id, '--all', '--save', saved);
   t.match(readFileSync(saved, 'utf8'), `id="step-${steps.length}"`);
   t.match(await cluster.kubelabResult('incidents', '999'), { code: 1, stderr: /no incident 999/ });
 });

@@ -149,7 +149,8 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
 t.test('an external kill -9 becomes an incident, and all incidents survive down and up', async (t) => {
   const { name, pid } = await cluster.withRole('etcd-raft', 'leader');
   process.kill(Number(pid), 'SIGKILL');
-  const isListed = async () => (await incidentsOf(cluster)).at(-1)?.title === `${name} (the leader) ended`;
+  const isListed = async () =>
+    (await incidentsOf(cluster)).at(-1)?.title === `${name} (the leader) went down`;
   await until('the kill is an incident', isListed, { timeoutMs: patienceMs });
   t.match(
     mainChainOf(await storyOf(cluster, name)).join(' '),

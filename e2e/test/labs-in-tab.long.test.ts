@@ -59,7 +59,7 @@ t.test('the labs have left incidents', async (t) => {
   t.match(await storyOf('kill leader'), /etcd-raft-\d/);
   t.match(
     await storyOf('the store refuses all writes'),
-    /A scenario saw this for.*rewrites.*clears the alarm/s,
+    /A scenario's check failed for.*rewrites.*clears the alarm/s,
   );
 });
 

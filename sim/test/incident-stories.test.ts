@@ -128,7 +128,7 @@ for (const seed of seeds)
         }),
       );
       t.match(incident, {
-        title: `${leader} (the leader) ended`,
+        title: `${leader} (the leader) went down`,
         state: 'recovered',
         open: [`${leader} is down`],
       });
@@ -162,7 +162,7 @@ for (const seed of seeds)
           await scene.pass(12);
         }),
       );
-      t.match(incident, { title: `${leader} (the leader) fell silent`, state: 'resolved' });
+      t.match(incident, { title: `${leader} (the leader) stopped responding`, state: 'resolved' });
       t.match(stepOf(incident, 'raft.leaderLost'), {
         wait: { setting: '--election-timeout' },
         causes: [{ inferred: true }],
@@ -219,9 +219,9 @@ for (const seed of seeds)
       t.same(
         incidents.map(({ title, state }) => `${title}: ${state}`),
         [
-          'node-2 fell silent: resolved',
-          'history-0 ended: resolved',
-          `${active} (the active one) ended: resolved`,
+          'node-2 stopped responding: resolved',
+          'history-0 went down: resolved',
+          `${active} (the active one) went down: resolved`,
         ],
       );
       const [node, , manager] = incidents;
@@ -279,7 +279,7 @@ for (const seed of seeds)
           await scene.pass(10);
         }),
       );
-      t.match(incident, { title: /^apiserver-\d and apiserver-\d ended$/, state: 'resolved' });
+      t.match(incident, { title: /^apiserver-\d and apiserver-\d went down$/, state: 'resolved' });
       t.same(mainChain(incident), ['component.ended', 'component.started', 'component.ready']);
     });
   });

@@ -24,10 +24,10 @@ await t.test(
     t.ok((first?.recoveredMs ?? Number.NaN) - (first?.startMs ?? 0) < 1_000, 'the first story keeps its end');
     t.match(second, {
       effect: {
-        failure: /so the store lost its majority\.$/,
-        noticed: /^Writes and reads stalled for 1\d\.\d s/,
+        failure: /so etcd lost its quorum\.$/,
+        noticed: /^API reads and writes stalled for 1\d\.\d s/,
       },
-      notes: [/no majority of its members for 13\.0 s/, /waited 13\.0 s for a person/],
+      notes: [/no quorum for 13\.0 s/, /wait 13\.0 s for etcd-raft-\d to be brought back/],
       overlapping: [{ id: first?.id }],
     });
     const waited = (incident: Incident) =>
@@ -45,16 +45,20 @@ await t.test('the stories of a dead node and a paused leader agree with the clie
   t.match(incidents, [
     {
       effect: {
-        noticed: /^Service web had no pod for 1\d\.\d s, and at least 1\d\d connections failed; the API kept/,
+        noticed:
+          /^Service web was down for 1\d\.\d s: it had no working pod, at least 1\d\d connections failed\./,
       },
     },
-    { effect: { failure: /the leader of the store/, noticed: /stalled for .*; no Service was affected\.$/ } },
+    {
+      effect: { failure: /The etcd leader/, noticed: /stalled for .* Connections to Services .* succeeded/ },
+    },
   ]);
   const noticedBy: readonly (readonly [HistoryBug, RegExp])[] = [
     ['recoveryAtRepair', /^workedAgain/m],
     ['outageBeginsLate', /^toldWrites/m],
     ['majorityOfAll', /^trueSteps/m],
     ['periodsForConnections', /^toldConnections/m],
+    ['failuresAsSuccesses', /^noFalseHealth/m],
     ['faultsShareStory', /^oneStory/m],
   ];
   await trial.scene.pass(10);

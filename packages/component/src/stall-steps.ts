@@ -34,7 +34,7 @@ export function watchOwnStalls(
     const earliestMs = untilMs - passedMs;
     if (unexplainedMs > Math.max(lateMs, waitedMs)) {
       const times = { earliestMs, timeMs: earliestMs + tickMs / 2, latestMs: earliestMs + tickMs, untilMs };
-      const text = 'does not run: it is paused, or blocked by its machine';
+      const text = 'stops running: it is paused, or blocked by its machine';
       tracer.step({ kind: 'component.stalled', subject, text, ...times });
       return;
     }
@@ -42,7 +42,7 @@ export function watchOwnStalls(
     if (waitedMs < Math.max(lateMs, passedMs / 2) || !isNews) return;
     shortageAtMs = now.atMs;
     const share = `${(Math.min(waitedMs, passedMs) / 1_000).toFixed(1)} of ${(passedMs / 1_000).toFixed(1)} s`;
-    const text = `waits ${share} for a processor: the machine is short of processor time`;
+    const text = `waits ${share} for a CPU: the machine is short of CPU time`;
     tracer.step({ kind: 'machine.overloaded', subject, text, timeMs: earliestMs, untilMs });
   };
   timer = timers.setTimeout(tick, tickMs);

@@ -47,6 +47,10 @@ export interface ApiAvailability {
 
 /** New connections to a Service through one kube-proxy, in a short period. Idle periods have no entry. */
 export interface ConnectionCount {
+  /** The name of the Service port, if it has one. */
+  readonly port?: string | undefined;
+  /** Only in `observations`, which count open sockets or a client's operations instead. */
+  readonly method?: 'sockets' | 'client' | undefined;
   /** The times of the first and the last of these connections. */
   readonly fromMs: number;
   readonly toMs: number;
@@ -62,6 +66,14 @@ export interface ConnectionCount {
   readonly failedToMs?: number | undefined;
 }
 
+/** The ready endpoints of a Service from this time on. A list is empty if it is unknown or too long. */
+export interface Backends {
+  readonly timeMs: number;
+  /** `NAMESPACE/NAME` */
+  readonly pods: readonly string[];
+  readonly nodes: readonly string[];
+}
+
 export interface ServiceAvailability {
   /** `NAMESPACE/NAME` */
   readonly service: string;
@@ -74,6 +86,8 @@ export interface ServiceAvailability {
   }[];
   /** Sorted by `fromMs`. Entries of different kube-proxies overlap. */
   readonly connections: readonly ConnectionCount[];
+  readonly observations?: readonly ConnectionCount[] | undefined;
+  readonly backends?: readonly Backends[] | undefined;
 }
 
 /** The answer of `history.availability { sinceMs?, untilMs? }`, for operators. */
@@ -92,19 +106,21 @@ export interface ServiceEffect {
   /** The connections that were counted in these intervals. The kernel handles others, so 0 is not none. */
   readonly failed: number;
   readonly succeeded: number;
+  /** A success was observed after the outage. Absent in incidents of earlier versions. */
+  readonly isRecoveryObserved?: boolean | undefined;
 }
 
 /** The part of the measurements that belongs to one incident. An outage belongs to one incident only. */
 export interface Effect extends ApiAvailability {
-  /** The failure, as a sentence: `etcd-raft-2, the leader of the store, was killed.` */
+  /** The failure, as a sentence: `The etcd leader, etcd-raft-2, was killed.` */
   readonly failure: string;
-  /** The effect on clients: `Writes stalled for 3.1 s; no Service was affected.` */
+  /** The effect on clients: `API writes stalled for 3.1 s. No Service traffic was observed.` */
   readonly noticed: string;
   /** Writes stalled at one apiserver, while another one served. */
   readonly servers: readonly (Interval & { readonly server: string })[];
   /** Only those that were affected. */
   readonly services: readonly ServiceEffect[];
-  /** All targets during the incident, whatever caused their states. Absent in incidents of earlier versions. */
+  /** The states during the incident, whatever caused them. Absent in incidents of earlier versions. */
   readonly timelines?: readonly Timeline[] | undefined;
   /** The first moment at which clients were served again. Absent until then, and if they noticed nothing. */
   readonly servedMs?: number | undefined;

@@ -13,12 +13,12 @@ export type IncidentState = 'ongoing' | 'recovered' | 'resolved' | 'unknown';
 export interface IncidentSummary {
   /** Counts from 1 in each cluster. */
   readonly id: number;
-  /** `node-1 and kube-proxy-1 ended`, `etcd-raft-2 (the leader) ended` */
+  /** `node-1 and kube-proxy-1 went down`, `etcd-raft-2 (the leader) went down` */
   readonly title: string;
   readonly state: IncidentState;
   readonly startMs: number;
   /**
-   * When clients were served again. If they noticed nothing: when the cluster had made up for the failure.
+   * When clients were served again. If they noticed nothing: when the failover was complete.
    * Absent until then, and if no instance had to take over.
    */
   readonly recoveredMs?: number | undefined;
@@ -35,9 +35,27 @@ export interface IncidentSummary {
   readonly remedies?: readonly string[] | undefined;
   /** Sentences about reasons that are no timers: a lost majority, a wait for a person, a busy machine. */
   readonly notes?: readonly string[] | undefined;
-  /** When nothing was left of the failure. Absent while something is open. */
+  /** The components that are still down. */
+  readonly down?: readonly string[] | undefined;
+  /** When everything was repaired. Absent while something is open. */
   readonly repairedMs?: number | undefined;
 }
+
+/** The reason for an inferred link between two steps. docs/incidents.md describes each rule. */
+export type InferenceRule =
+  | 'reported-guess'
+  | 'failed-peer'
+  | 'active-fault'
+  | 'failed-reporter'
+  | 'pending-election'
+  | 'same-failure'
+  | 'deposed-leader'
+  | 'lost-endpoint'
+  | 'disturbed-traffic'
+  | 'api-outage'
+  | 'cpu-shortage'
+  | 'closes-condition'
+  | 'switchover';
 
 export interface IncidentStep {
   /** Counts from 1. A step comes after all of its causes. */
@@ -49,7 +67,11 @@ export interface IncidentStep {
   readonly kind: StepKind;
   readonly subject: string;
   /** Empty for the failure itself. An inferred cause was not recorded by the component that acted. */
-  readonly causes: readonly { readonly step: number; readonly inferred: boolean }[];
+  readonly causes: readonly {
+    readonly step: number;
+    readonly inferred: boolean;
+    readonly rule?: InferenceRule | undefined;
+  }[];
   /** The step or its time was concluded from other observations. */
   readonly inferred: boolean;
   /** The setting that explains the time since its cause. */

@@ -1,10 +1,10 @@
-import type { Effect, Interval } from './availability.js';
+import type { Effect, Interval, StateInterval } from './availability.js';
 import type { Incident, IncidentStep } from './incidents.js';
 import { familyOf, fitOf, isFailure, type StoryRow, type Wait } from './story.js';
 import { classes, element, type Markup } from './story-markup.js';
 import { type TimeScale, timeScale } from './story-scale.js';
 import type { StoryLinks } from './story-sequence.js';
-import { counted, offsetText, recoveryWords, settingText, spanText, waitText } from './story-words.js';
+import { counted, offsetText, recoveryLabel, settingText, spanText, waitText } from './story-words.js';
 
 /** Minimum width of a bar, as a share of the axis, to show its duration, or also Kubernetes' default. */
 const barWidthMin = { duration: 0.07, both: 0.22 };
@@ -56,29 +56,24 @@ const placed = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
 function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   if (effect === undefined) return [];
   const gaps = (intervals: readonly Interval[], what: string, tone: string) =>
-    intervals.map((interval) => {
-      const text =
-        interval.toMs === undefined ? what : `${what} for ${spanText(interval.toMs - interval.fromMs)}`;
-      return element(
-        'span',
-        { class: `story-gap is-${tone}`, style: placed(interval, scale), title: text },
-        text,
-      );
-    });
-  const band = (name: string, title: string, ...shapes: Markup[][]) =>
-    element(
-      'div',
-      { class: 'story-track story-band' },
-      element('span', { title }, name),
-      element('div', {}, ...shapes.flat()),
-    );
-  const unmeasured = gaps(effect.unmeasured, 'not measured', 'unknown');
+    intervals.map((interval) => gap(interval, scale, { what, tone }));
+  const unmeasured = gaps(effect.unmeasured, 'not observed', 'unknown');
   const isVisible = ({ fromMs, toMs }: Interval) =>
     scale.at(fromMs) < 1 && (toMs === undefined || scale.at(toMs) > 0);
   const foreign = (outagesOf: (other: Effect) => readonly Interval[]) =>
     overlapping.flatMap(({ id, effect: other }) =>
       gaps(other === undefined ? [] : outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
     );
+  const { timelines = [] } = effect;
+  const inState = (wanted: StateInterval['state']) => (name: string) =>
+    timelines
+      .flatMap(({ target, intervals }) => (target === name ? intervals : []))
+      .filter((interval) => interval.state === wanted && isVisible(interval));
+  const unobserved = inState('not-observed');
+  const drawn = ['api', ...effect.services.map(({ service }) => `service/${service}`)];
+  const others = [...new Set(timelines.map(({ target }) => target))].filter(
+    (target) => !drawn.includes(target) && inState('down')(target).length > 0,
+  );
   const partly = effect.servers.flatMap((stall) => gaps([stall], `${stall.server} stalled`, 'partly'));
   return [
     band(
@@ -96,6 +91,14 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       foreign(({ noReads }) => noReads),
       gaps(effect.noReads, 'stalled', 'out'),
     ),
+    ...others.map((target) =>
+      band(
+        target.replace('service/', 'Service '),
+        effect.noticed,
+        gaps(unobserved(target), 'not observed', 'unknown'),
+        gaps(inState('down')(target), 'down', 'out'),
+      ),
+    ),
     ...effect.services.map(({ service, noPod, failing, failed, succeeded }) =>
       band(
         `Service ${service}`,
@@ -103,11 +106,31 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
         foreign(({ services }) =>
           services.flatMap((other) => (other.service === service ? [...other.failing, ...other.noPod] : [])),
         ),
+        gaps(unobserved(`service/${service}`), 'not observed', 'unknown'),
         gaps(failing, 'connections failed', succeeded > 0 ? 'partly' : 'out'),
         gaps(noPod, 'no pod', 'out'),
       ),
     ),
   ];
+}
+
+function gap(interval: Interval, scale: TimeScale, { what, tone }: Record<'what' | 'tone', string>): Markup {
+  const text =
+    interval.toMs === undefined ? what : `${what} for ${spanText(interval.toMs - interval.fromMs)}`;
+  return element(
+    'span',
+    { class: `story-gap is-${tone}`, style: placed(interval, scale), title: text },
+    text,
+  );
+}
+
+function band(name: string, title: string, ...shapes: Markup[][]): Markup {
+  return element(
+    'div',
+    { class: 'story-track story-band' },
+    element('span', { title }, name),
+    element('div', {}, ...shapes.flat()),
+  );
 }
 
 function line(label: Markup, shapes: readonly Markup[], family?: string): Markup {
@@ -184,6 +207,6 @@ function background(incident: Incident, scale: TimeScale): Markup {
     ),
     recoveredMs === undefined
       ? undefined
-      : element('div', recovery, element('span', {}, recoveryWords(incident).present)),
+      : element('div', recovery, element('span', {}, recoveryLabel(incident))),
   );
 }

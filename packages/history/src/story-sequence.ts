@@ -4,9 +4,10 @@ import { type LaneRow, lanesOf, type Stroke } from './story-lanes.js';
 import { classes, element, type Markup } from './story-markup.js';
 import {
   foldedText,
+  inferenceText,
   offsetText,
+  recoveryLabel,
   recoveryText,
-  recoveryWords,
   settingText,
   spanText,
   waitText,
@@ -38,7 +39,7 @@ export function sequenceMarkup(incident: Incident, rows: readonly StoryRow[], li
     if (lane === undefined) return [];
     const below = lane.leaving === undefined ? lane.passing : [...lane.passing, lane.leaving];
     const pauseMs = (rows[index + 1]?.step.timeMs ?? 0) - row.step.timeMs;
-    const recovery = `The cluster ${recoveryWords(incident).present}, ${recoveryText(incident)} after the failure`;
+    const recovery = `${recoveryLabel(incident)} after ${recoveryText(incident)}`;
     return [
       stepItem(incident, row, lane, links),
       row === recovered ? divider('story-recovery', recovery, below) : undefined,
@@ -78,11 +79,11 @@ function legend(): Markup {
 
 function stepItem({ startMs }: Incident, row: StoryRow, lane: LaneRow, links: StoryLinks): Markup {
   const { step, wait, folded } = row;
-  const causes = step.causes.map(({ step: number, inferred }, index) =>
+  const causes = step.causes.map((cause, index) =>
     element(
       'a',
-      { href: links.step(number) },
-      `${index === 0 ? 'because of' : 'and'} ${number}${inferred ? ' (inferred)' : ''}`,
+      { href: links.step(cause.step) },
+      `${index === 0 ? 'because of' : 'and'} ${cause.step}${inferenceText(cause)}`,
     ),
   );
   const beside = links

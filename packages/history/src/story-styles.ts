@@ -56,6 +56,9 @@ const head = `
 .story-card h2 { font-size: 15px; font-weight: 620; }
 .story-summary { display: grid; gap: 4px; padding: 12px 16px; color: var(--ink-2); overflow-wrap: anywhere; }
 .story-summary a[href] { color: var(--accent); }
+.story-postmortem { grid-template-columns: max-content 1fr; gap: 6px 16px; align-items: baseline; }
+.story-postmortem dt { color: var(--ink); font-weight: 620; }
+.story-postmortem dd { display: grid; gap: 4px; }
 .story-effect { color: var(--ink); font-size: 16px; }
 .story-effect b { font-weight: 620; }
 .story-remedy { width: fit-content; padding: 3px 9px; border-radius: 6px; background: var(--warn-soft); color: var(--warn); }

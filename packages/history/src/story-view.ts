@@ -3,15 +3,8 @@ import { type StoryRow, waitedMs } from './story.js';
 import { axisMarkup } from './story-axis.js';
 import { element, type Markup } from './story-markup.js';
 import { type StoryLinks, sequenceMarkup } from './story-sequence.js';
-import {
-  counted,
-  dateText,
-  lossTexts,
-  overlapText,
-  recoveryText,
-  recoveryWords,
-  spanText,
-} from './story-words.js';
+import { type SummarySection, summaryOf } from './story-summary.js';
+import { counted, dateText, overlapText, recoveryLabel, recoveryText, spanText } from './story-words.js';
 
 /** Returns the head of a story: its title, state and time. */
 export function headingMarkup({ id, title, state, startMs }: Incident): Markup {
@@ -30,32 +23,37 @@ export function headingMarkup({ id, title, state, startMs }: Incident): Markup {
 
 /** Returns the story below its heading, for the saved file and the web page. story-styles.ts has its CSS. */
 export function storyMarkup(incident: Incident, rows: readonly StoryRow[], links: StoryLinks): Markup {
-  const losses = lossTexts(incident).map((text) =>
-    element('p', { class: 'story-loss' }, `Incomplete: ${text}.`),
-  );
   return element(
     'div',
     { class: 'story-body' },
     summary(incident, links),
     facts(incident, rows),
-    ...losses,
     axisMarkup(incident, rows, links),
     sequenceMarkup(incident, rows, links),
   );
 }
 
-function summary(incident: Incident, links: StoryLinks): Markup | undefined {
-  const { effect, notes = [], remedies = [], overlapping = [] } = incident;
-  if (effect === undefined) return undefined;
-  return element(
-    'section',
-    { class: 'story-card story-summary' },
-    element('p', { class: 'story-effect' }, `${effect.failure} `, element('b', {}, effect.noticed)),
-    ...notes.map((text) => element('p', {}, text)),
-    ...overlapping.map((other) =>
-      element('p', {}, element('a', { href: links.incident?.(other.id) }, overlapText(incident, other))),
+function summary(incident: Incident, links: StoryLinks): Markup {
+  const entry = (heading: string, paragraphs: readonly Markup[]) =>
+    paragraphs.length === 0 ? [] : [element('dt', {}, heading), element('dd', {}, ...paragraphs)];
+  const styles: Partial<Record<SummarySection['heading'], string>> = {
+    Impact: 'story-effect',
+    'Next step': 'story-remedy',
+  };
+  const sections = summaryOf(incident).flatMap(({ heading, paragraphs }) =>
+    entry(
+      heading,
+      paragraphs.map((text) => element('p', { class: styles[heading] }, text)),
     ),
-    ...remedies.map((text) => element('p', { class: 'story-remedy' }, text)),
+  );
+  const related = (incident.overlapping ?? []).map((other) =>
+    element('p', {}, element('a', { href: links.incident?.(other.id) }, overlapText(incident, other))),
+  );
+  return element(
+    'dl',
+    { class: 'story-card story-summary story-postmortem' },
+    ...sections,
+    ...entry('Related', related),
   );
 }
 
@@ -69,9 +67,7 @@ function facts(incident: Incident, rows: readonly StoryRow[]): Markup {
   return element(
     'dl',
     { class: 'story-facts' },
-    recovery === undefined
-      ? undefined
-      : fact(`The cluster ${recoveryWords(incident).past} after`, recovery, 'good'),
+    recovery === undefined ? undefined : fact(`${recoveryLabel(incident)} after`, recovery, 'good'),
     state === 'ongoing' && recovery === undefined ? fact('Recovered', 'not yet', 'bad') : undefined,
     waited < 1 ? undefined : fact('Spent waiting for timers', spanText(waited), 'wait'),
     fact(`Steps of ${counted(components, 'component')}`, String(steps.length)),

@@ -1,6 +1,6 @@
 import type { StepWait } from '@kubelab/telemetry';
 import type { Incident, IncidentStep, IncidentSummary } from './incidents.js';
-import { fitOf, type Wait } from './story.js';
+import { fitOf, podOf, type Wait } from './story.js';
 
 /* The wording that the terminal, the saved file and the web page share. */
 
@@ -41,19 +41,26 @@ export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** Returns the time from the failure until the cluster worked again, or undefined if it has not recovered. */
+/** Returns the time from the failure until the recovery, or undefined if it has not recovered. */
 export function recoveryText({ startMs, recoveredMs }: IncidentSummary): string | undefined {
   return recoveredMs === undefined ? undefined : spanText(recoveredMs - startMs);
 }
 
-/** Returns the words for the moment `recoveredMs`. If clients were always served, nothing works "again". */
-export function recoveryWords({ effect }: IncidentSummary): {
-  readonly present: string;
-  readonly past: string;
-} {
-  return effect !== undefined && effect.servedMs === undefined
-    ? { present: 'has made up for it', past: 'made up for it' }
-    : { present: 'works again', past: 'worked again' };
+/** Returns the Services whose outage has ended without an observed success. */
+function unconfirmedServices({ effect }: IncidentSummary): string[] {
+  return (effect?.services ?? []).flatMap(({ service, isRecoveryObserved }) =>
+    isRecoveryObserved === false ? service : [],
+  );
+}
+
+/** Returns the label of the moment `recoveredMs`. */
+export function recoveryLabel(incident: IncidentSummary): string {
+  return unconfirmedServices(incident).length > 0 ? 'Presumed recovered' : 'Recovered';
+}
+
+/** Whether API writes stalled again after the recovery. */
+export function hasRelapsed({ effect, recoveredMs }: IncidentSummary): boolean {
+  return recoveredMs !== undefined && (effect?.noWrites ?? []).some(({ fromMs }) => fromMs > recoveredMs);
 }
 
 /** Returns the sentence that names another incident of the same time. */
@@ -67,9 +74,24 @@ export function overlapText(
 
 export function outcomeText(incident: IncidentSummary): string {
   const recovery = recoveryText(incident);
-  if (recovery !== undefined) return `the cluster ${recoveryWords(incident).past} after ${recovery}`;
-  if (incident.state === 'unknown') return 'its end is not known, because it has outlasted its first steps';
-  return incident.state === 'ongoing' ? 'it is not over yet' : 'no other component had to take over';
+  const [unconfirmed] = unconfirmedServices(incident);
+  if (recovery !== undefined && unconfirmed !== undefined) {
+    return `presumed recovered after ${recovery}: no successful connection to Service ${unconfirmed} has confirmed it`;
+  }
+  if (recovery !== undefined)
+    return `recovered after ${recovery}${hasRelapsed(incident) ? ', with a later relapse' : ''}`;
+  const { state, startMs, repairedMs } = incident;
+  if (state === 'unknown') return 'unknown, because the first steps of the incident have expired';
+  if (state === 'ongoing') return 'not recovered yet';
+  return repairedMs === undefined
+    ? 'no failover was recorded'
+    : `resolved after ${spanText(repairedMs - startMs)}`;
+}
+
+/** Returns ` (inferred: RULE)`, or nothing for a recorded cause. */
+export function inferenceText({ inferred, rule }: IncidentStep['causes'][number]): string {
+  if (!inferred) return '';
+  return rule === undefined ? ' (inferred)' : ` (inferred: ${rule})`;
 }
 
 /** Precedes the name of the setting: `Waited 5.0 s:`. */
@@ -94,7 +116,8 @@ export function foldedText(folded: readonly IncidentStep[], startMs: number): st
   const times = folded.map(({ timeMs }) => timeMs - startMs);
   const [first, last] = [offsetText(Math.min(...times)), offsetText(Math.max(...times))];
   const when = first === last ? `at ${first}` : `from ${first} to ${last}`;
-  return `${folded.length} more like this for other pods, ${when}`;
+  const others = folded.some(({ subject }) => podOf(subject) !== undefined) ? 'pods' : 'components';
+  return `${folded.length} more like this for other ${others}, ${when}`;
 }
 
 /** Returns a sentence for each reason why the story may lack steps. */
@@ -103,6 +126,6 @@ export function lossTexts({ omitted, gaps, startMs }: Incident): string[] {
     ({ source, count, timeMs }) =>
       `${source} dropped ${counted(count, 'step')} before ${offsetText(timeMs - startMs)}, which history-0 had not read in time`,
   );
-  const tooLong = `the story is too long, so it leaves out ${counted(omitted, 'step')}`;
+  const tooLong = `the timeline is too long, so it leaves out ${counted(omitted, 'step')}`;
   return omitted === 0 ? dropped : [...dropped, tooLong];
 }

@@ -1,8 +1,9 @@
 import type { StepWait } from '@kubelab/telemetry';
 import type { Incident, IncidentStep } from './incidents.js';
 
-/** A kind of step is folded if it is repeated for more pods than this. */
-const podsUnfoldedMax = 4;
+/** A kind of step is folded if it is repeated for more pods or connections than this. */
+const unfoldedMax = 4;
+const mainRowsMax = 16;
 /** Repetitions that are further apart are not folded together. */
 const waveGapMs = 30_000;
 /** Logs and curves are shown for this long before and after an incident. */
@@ -19,7 +20,7 @@ export interface Wait extends StepWait {
 export interface StoryRow {
   readonly step: IncidentStep;
   readonly wait: Wait | undefined;
-  /** Steps of the same kind for other pods, which have no row of their own. */
+  /** Steps of the same kind for other pods or connections, which have no row of their own. */
   readonly folded: readonly IncidentStep[];
 }
 
@@ -44,6 +45,19 @@ export function storyRows({ steps }: Incident, { all }: { readonly all: boolean 
     .map((step) => ({ step, wait: waitOf(step, byNumber), folded: foldedInto.get(step) ?? [] }));
 }
 
+/** Returns the failures and the main chain, without its middle if it is long. Each timer is explained once. */
+export function mainRows(incident: Incident): StoryRow[] {
+  const rows = storyRows(incident, { all: false }).filter(({ step }) => step.isMain || isFailure(step));
+  const fewer = rows.length > mainRowsMax ? rows.filter(({ step }) => step.isMain) : rows;
+  const kept = fewer.filter((_, index) => index < mainRowsMax / 2 || index >= fewer.length - mainRowsMax / 2);
+  const numbers = new Set(kept.map(({ step }) => step.number));
+  return kept.map((row) => ({
+    ...row,
+    step: { ...row.step, causes: row.step.causes.filter(({ step }) => numbers.has(step)) },
+    wait: kept.find(({ wait }) => wait?.setting === row.wait?.setting) === row ? row.wait : undefined,
+  }));
+}
+
 export function stepsByNumber(steps: readonly IncidentStep[]): ReadonlyMap<number, IncidentStep> {
   return new Map(steps.map((step) => [step.number, step]));
 }
@@ -52,12 +66,12 @@ export function causesOf(step: IncidentStep, byNumber: ReadonlyMap<number, Incid
   return step.causes.flatMap((cause) => byNumber.get(cause.step) ?? []);
 }
 
-/** Groups the steps of one kind that concern many pods at about the same time. */
+/** Groups the steps of one kind that concern many pods or connections at about the same time. */
 function wavesOf(steps: readonly IncidentStep[]): IncidentStep[][] {
   const waves: IncidentStep[][] = [];
   const latest = new Map<string, IncidentStep[]>();
   for (const step of steps) {
-    if (podOf(step.subject) === undefined) continue;
+    if (podOf(step.subject) === undefined && !step.kind.startsWith('connection.')) continue;
     let wave = latest.get(step.kind);
     if (wave === undefined || step.timeMs - (wave.at(-1)?.timeMs ?? 0) > waveGapMs) {
       wave = [];
@@ -66,7 +80,7 @@ function wavesOf(steps: readonly IncidentStep[]): IncidentStep[][] {
     }
     wave.push(step);
   }
-  return waves.filter((wave) => new Set(wave.map(({ subject }) => subject)).size > podsUnfoldedMax);
+  return waves.filter((wave) => new Set(wave.map(({ subject }) => subject)).size > unfoldedMax);
 }
 
 function waitOf(step: IncidentStep, byNumber: ReadonlyMap<number, IncidentStep>): Wait | undefined {
@@ -116,7 +130,7 @@ export function waitedMs(
   return sum;
 }
 
-/** Returns the row after which the cluster worked again. */
+/** Returns the row after which the cluster had recovered. */
 export function recoveryRow(rows: readonly StoryRow[], { recoveredMs }: Incident): StoryRow | undefined {
   return recoveredMs === undefined ? undefined : rows.findLast(({ step }) => step.timeMs <= recoveredMs);
 }

@@ -80,7 +80,7 @@ t.test('the saved file has the whole story, and needs nothing else', async (t) =
     'Waited 5.0 s: tolerationSeconds is 5 s here; default in Kubernetes: 300 s',
     '7 more like this for other pods',
     'evicts pod shop/old-0',
-    'The cluster works again, 10.4 s after the failure',
+    'Recovered after 10.4 s',
     'node-1 is down',
     'node-2 dropped 3 steps',
     'leaves out 12 steps',

@@ -81,6 +81,8 @@ export type StepKind =
   | 'proxy.added'
   // Subject `address/HOST:PORT`.
   | 'proxy.tookOver'
+  // history-0 concludes this. Subject `service/NAMESPACE/NAME`.
+  | 'service.switched'
   // Subject `KIND/NAMESPACE/NAME`, with the kind in lower case. `app.failing` is a symptom, and lasts until
   // the `app.recovered` of its subject. Its causes lead through `app.affected` back to `app.changed`.
   | 'app.changed'

@@ -4,8 +4,8 @@ import { limits } from './limits.js';
 
 const reasons: Readonly<Record<ConnectionLoss, string>> = {
   cut: 'the connection closed',
-  silent: 'it does not answer pings',
-  leaving: 'it announces that it stops',
+  silent: 'it does not respond to pings',
+  leaving: 'it is shutting down',
 };
 
 /** Records how a client loses its server and fails over to another one, for the stories of incidents. */
@@ -47,7 +47,7 @@ export class FailoverSteps {
   /** Cheap if no server has been lost. */
   reached(server: string | undefined): void {
     if (this.#lost === undefined || server === undefined) return;
-    const text = server === this.#lost ? `uses ${server} again` : `goes on with ${server}`;
+    const text = server === this.#lost ? `reconnects to ${server}` : `switches to ${server}`;
     this.#lost = undefined;
     const subject = this.#subject;
     const causes = [{ kind: 'connection.lost', subject } as const];

@@ -1,4 +1,4 @@
-import type { ServiceAvailability } from '@kubelab/history/availability';
+import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import type { Lane, Telemetry } from '@kubelab/telemetry';
 import type { ConnectionLoss, WireClient } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
@@ -79,8 +79,11 @@ export interface Keeper {
    * less than 8 MiB of JSON.
    */
   readonly methods: Readonly<Record<string, (question: Question) => Promise<unknown>>>;
-  /** Returns the measurements of all Services in a period. The stories of incidents tell them. */
-  services?(period: { readonly sinceMs: number; readonly untilMs: number }): Promise<ServiceAvailability[]>;
+  /** Returns the measurements of all Services and of the API endpoint in a period. */
+  services?(period: {
+    readonly sinceMs: number;
+    readonly untilMs: number;
+  }): Promise<{ readonly services: ServiceAvailability[]; readonly apiConnections: ConnectionCount[] }>;
   /** Called before the folder is closed. */
   close?(): Promise<void>;
 }

@@ -88,7 +88,7 @@ await t.test('a full disk is reported; incidents are still served, and storing r
   await pass(20);
   t.match((await ask<HistoryStatus>('status')).problem, /free on the disk/);
   t.equal(history.running.role(), 'not storing');
-  t.match(await ask<IncidentList>('incidents'), { incidents: [{ id: 1, title: 'dns-0 ended' }] });
+  t.match(await ask<IncidentList>('incidents'), { incidents: [{ id: 1, title: 'dns-0 went down' }] });
   history.faults.disk = undefined;
   await pass(10);
   t.same(await stored(), upTo(100));
@@ -125,7 +125,11 @@ await t.test('an incident outlives its steps, and keeps its number', async (t) =
   simulation.crash('dns-0');
   await restart();
   await pass(5);
-  t.match(await ask('incident', { id: 'last' }), { id: 3, title: 'dns-0 ended' }, 'it hides no later end');
+  t.match(
+    await ask('incident', { id: 'last' }),
+    { id: 3, title: 'dns-0 went down' },
+    'it hides no later end',
+  );
 });
 
 for (const isWhole of [true, false])
@@ -183,7 +187,7 @@ await t.test('only a fault that sends signals can be the cause of an exit', asyn
   await pass(1);
   simulation.crash('dns-0');
   await pass(1);
-  t.match(await ask('incidents'), { incidents: [{ title: 'a slow link' }, { title: 'dns-0 ended' }] });
+  t.match(await ask('incidents'), { incidents: [{ title: 'a slow link' }, { title: 'dns-0 went down' }] });
 });
 
 await t.test('incidents are for operators, and only the web page may impersonate', async (t) => {

@@ -43,7 +43,7 @@ await t.test('history-0 dates its own end, and finds what has ended while it was
   const incidents = await restart();
   t.same(
     incidents.map(({ title }) => title),
-    ['history-0 ended', 'scheduler-0 ended', 'dns-1 ended'],
+    ['history-0 went down', 'scheduler-0 went down', 'dns-1 went down'],
   );
   t.ok(Math.abs((incidents[0]?.startMs ?? 0) - fromMs) <= 500);
 });
@@ -60,7 +60,7 @@ for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
     const incidents = await restart();
     t.same(
       incidents.map(({ title }) => title),
-      end === 'down' ? [] : ["the whole cluster ended without 'down'"],
+      end === 'down' ? [] : ['the whole cluster stopped unexpectedly'],
     );
     if (end === 'a restart of Docker') {
       const { steps } = await run(ask<Incident>('incident', { id: 1 }));
@@ -79,7 +79,7 @@ await t.test('an incident that was stored without an effect still opens', async 
   const startMs = fromMs - 3_600_000;
   const summary = {
     id: 7,
-    title: 'dns-0 ended',
+    title: 'dns-0 went down',
     state: 'resolved',
     startMs,
     recoveredMs: startMs + 90,
@@ -94,6 +94,6 @@ await t.test('an incident that was stored without an effect still opens', async 
   t.same(await restart(), [summary]);
   t.match(
     storyFile(await run(ask<Incident>('incident', { id: 7 })), { all: true }),
-    /worked again after.*90 ms/,
+    /Recovered after.*90 ms/,
   );
 });

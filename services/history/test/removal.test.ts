@@ -74,7 +74,7 @@ await t.test('a removal leaves nothing open, and its name can be used again', as
   );
   scene.endScheduler();
   await pass(5);
-  t.same(await incidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 ended: ongoing']);
+  t.same(await incidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 went down: ongoing']);
   const { steps } = await ask<Incident>('incident', { id: 1 });
   t.same(
     steps.map(({ kind }) => kind),
@@ -86,10 +86,10 @@ await t.test('the incident of a failed component ends when it leaves the cluster
   const { components, pass, incidents, endScheduler } = await setUp();
   endScheduler();
   await pass(120);
-  t.same(await incidents(), ['scheduler-0 ended: ongoing']);
+  t.same(await incidents(), ['scheduler-0 went down: ongoing']);
   components.set(addressesOf('supervisor'));
   await pass(5);
-  t.same(await incidents(), ['scheduler-0 ended: resolved']);
+  t.same(await incidents(), ['scheduler-0 went down: resolved']);
 });
 
 await t.test('the incident also ends if the component leaves while history-0 is down', async (t) => {
@@ -100,7 +100,7 @@ await t.test('the incident also ends if the component leaves while history-0 is 
   components.set(addressesOf('supervisor'));
   await startHistory();
   await pass(5);
-  t.same(await incidents(), ['scheduler-0 ended: resolved']);
+  t.same(await incidents(), ['scheduler-0 went down: resolved']);
 });
 
 for (const isSeen of [true, false])
@@ -114,6 +114,6 @@ for (const isSeen of [true, false])
       components.set(addressesOf('supervisor', 'scheduler-0', 'scheduler-1'));
       if (!isSeen) await startHistory();
       await pass(10);
-      t.match(await ask('incident', { id: 1 }), { open: ['scheduler-0 is down', 'no scheduler runs'] });
+      t.match(await ask('incident', { id: 1 }), { open: ['scheduler-0 is down', 'no scheduler is running'] });
     },
   );

@@ -1,5 +1,5 @@
 import { type ComponentConfig, FlagError, type RunningComponent } from '@kubelab/component';
-import { HopRecorder } from '@kubelab/telemetry/connections';
+import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
 import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { TcpProxy } from './proxy/tcp-proxy.adapter.js';
@@ -39,7 +39,8 @@ function parseAddress(text: string): Address {
 export async function startEndpoint(world: World, config: EndpointConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, names = {} } = config;
   const hops = new HopRecorder({ timers: world.timers, telemetry, role: 'endpoint' });
-  const proxy = new TcpProxy({ world, telemetry, hops, drainMs });
+  const counter = new ConnectionCounter(world.timers, telemetry.journal);
+  const proxy = new TcpProxy({ world, telemetry, counter, hops, drainMs });
   const server = await serveWire(
     { world, telemetry, links },
     { address: config.listen, tls, services: [config.debug] },
@@ -56,6 +57,7 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
     stop: async () => {
       for (const stopFollowing of following) stopFollowing();
       proxy.stop();
+      counter.flush();
       await server.close();
     },
   };

@@ -196,12 +196,12 @@ export const controllerBugs = {
 /** Mistakes in the telling of incidents, in services/history. */
 export const historyBugs = {
   recoveryAtRepair: {
-    effect: '"worked again" is the moment of the repair, whatever clients got',
+    effect: 'the recovery is the moment of the repair, whatever clients got',
     edits: [
       {
-        file: 'incidents/story.js',
-        find: 'recoveredMs: servedMs ??',
-        replace: 'recoveredMs: this.#repair?.timeMs ??',
+        file: 'incidents/report/incident.js',
+        find: 'recoveredMs = servedMs ??',
+        replace: 'recoveredMs = progress.repair?.timeMs ??',
       },
     ],
   },
@@ -209,8 +209,8 @@ export const historyBugs = {
     effect: 'faults within half a minute are told as one',
     edits: [
       {
-        file: 'incidents/assemble.js',
-        find: 'return apartMs < togetherMs',
+        file: 'incidents/inference/roots.js',
+        find: 'return apartMs < simultaneousMs',
         replace: 'return apartMs < 30000',
       },
     ],
@@ -219,21 +219,29 @@ export const historyBugs = {
     effect: 'an outage is counted from a second after its beginning',
     edits: [
       {
-        file: 'incidents/api-effects.js',
-        find: 'isDated ? first.step.timeMs : outage.fromMs',
+        file: 'incidents/inference/api-impact.js',
+        find: 'isDated ? trigger.timeMs : outage.fromMs',
         replace: 'outage.fromMs + 1000',
       },
     ],
   },
   majorityOfAll: {
     effect: 'one missing member is told as a lost majority',
+    edits: [{ file: 'incidents/model/quorum.js', find: 'Math.ceil(members.length / 2)', replace: '1' }],
+  },
+  failuresAsSuccesses: {
+    effect: 'a timeline shows an outage as up',
     edits: [
-      { file: 'incidents/conclusions.js', find: 'members.length - majorityOf(members) + 1', replace: '1' },
+      {
+        file: 'incidents/availability/states.js',
+        find: "return { state: 'down',",
+        replace: "return { state: 'up',",
+      },
     ],
   },
   periodsForConnections: {
     effect: 'seconds with failed connections are told as connections',
-    edits: [{ file: 'incidents/service-effects.js', find: 'sum + failed', replace: 'sum + 1' }],
+    edits: [{ file: 'incidents/inference/service-impact.js', find: 'sum + failed', replace: 'sum + 1' }],
   },
 } as const satisfies Readonly<Record<string, PlantedBug>>;
 

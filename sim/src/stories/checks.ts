@@ -1,5 +1,6 @@
 import type { Interval } from '@kubelab/history/availability';
 import type { Incident, IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
+import { brokenInvariants } from '@kubelab/history/invariants';
 import type { Period, SteadyCaller } from './clients.js';
 import type { Fact } from './scene.js';
 import type { Fault } from './schedule.js';
@@ -171,12 +172,31 @@ function* workedAgain(truth: Truth, incidents: readonly Incident[]): Iterable<st
   }
 }
 
+/** No timeline says `up` while the client was failing. */
+function* noFalseHealth(truth: Truth, incidents: readonly Incident[]): Iterable<string> {
+  for (const { title, effect } of incidents) {
+    for (const { target, intervals } of effect?.timelines ?? []) {
+      const outages =
+        target === 'api' ? truth.waits : failingPeriods(truth, target.replace('service/default/', ''));
+      const hidesOutage = (up: Period) =>
+        outages.some(
+          ({ fromMs, toMs }) => Math.min(toMs, up.toMs) - Math.max(fromMs, up.fromMs) > toleranceMs,
+        );
+      if (intervals.some((interval) => interval.state === 'up' && hidesOutage(closed(interval)))) {
+        yield `'${title}' shows ${target} as up during an outage`;
+      }
+    }
+  }
+}
+
 const checks: Readonly<Record<string, Check>> = {
   oneStory,
   trueSteps,
   toldWrites,
   toldConnections,
   workedAgain,
+  noFalseHealth,
+  invariants: (_truth, incidents) => incidents.flatMap(brokenInvariants),
 };
 
 /** Returns each disagreement between the stories and the truth, with the name of its check. */

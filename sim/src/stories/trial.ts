@@ -100,7 +100,9 @@ export class Trial {
     scene.crash('history-0');
     scene.restart('history-0');
     await scene.pass(1);
-    return (await scene.incidents(incidents[0]?.startMs)).filter(({ title }) => title !== 'history-0 ended');
+    return (await scene.incidents(incidents[0]?.startMs)).filter(
+      ({ title }) => title !== 'history-0 went down',
+    );
   }
 
   async #isCalm(startMs: number): Promise<boolean> {

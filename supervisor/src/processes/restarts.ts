@@ -11,7 +11,7 @@ export function restartDelayMs(exitsInARow: number): number {
 
 /** `how` is `by SIGKILL` or `with exit code 1`. */
 export function recordExit(tracer: Tracer | undefined, name: string, how: string): void {
-  const text = `sees that the process of ${name} ended ${how}`;
+  const text = `sees that the process of ${name} terminated ${how}`;
   tracer?.step({ kind: 'component.exited', subject: `component/${name}`, text, causes: [failureOf(name)] });
 }
 

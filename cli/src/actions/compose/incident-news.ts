@@ -19,9 +19,8 @@ export class IncidentNews {
   linesOf({ id, title, state, effect, remedies = [] }: IncidentSummary): string[] {
     // The numbers of an effect grow until clients are served again.
     const outcome =
-      state === 'ongoing' ? [] : [effect === undefined ? 'The cluster works again.' : effect.noticed];
-    const end =
-      state === 'resolved' ? [`Everything is repaired. './kubelab incidents ${id}' tells the story.`] : [];
+      state === 'ongoing' ? [] : [effect === undefined ? 'The cluster has recovered.' : effect.noticed];
+    const end = state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
     const lines = [effect?.failure ?? title, ...outcome, ...remedies, ...end]
       .map((text) => `Incident ${id}: ${printable(text)}`)
       .filter((line) => !this.#told.has(keyOf(line)));

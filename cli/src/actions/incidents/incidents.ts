@@ -1,13 +1,12 @@
 import { dirname } from 'node:path';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
-import { storyRows } from '@kubelab/history/story';
 import { storyFile } from '@kubelab/history/story-file';
 import { UsageError } from '@kubelab/terminal';
 import { withOwnCommands } from '../../cluster/data-directory.js';
 import { type HistoryClient, withHistory } from '../../cluster/history-client.js';
 import { followIncident, nextIncident } from '../../features/incidents/follow.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { closingLines, effectLines, headLines, listLines, rowLines, stepLines } from './story-lines.js';
+import { closingLines, listLines, stepLines, summaryLines, timelineLines, titleLine } from './story-lines.js';
 
 export interface IncidentsOptions {
   readonly id: number | 'last' | undefined;
@@ -45,11 +44,12 @@ export async function incidents(
       return;
     }
     if (path !== undefined && !follow) return;
-    const story = follow
-      ? effectLines(terminal, incident).slice(0, first.state === 'ongoing' ? -1 : 0)
-      : [...headLines(terminal, incident), ...rowLines(terminal, incident, storyRows(incident, { all }))];
     const command = (words: string) => withOwnCommands(host, dataDirectory, `'kubelab ${words}`).slice(1);
-    for (const line of [...story, ...closingLines(terminal, incident, command)]) terminal.print(line);
+    const summary = ['', ...summaryLines(terminal, incident, command)];
+    const report = follow
+      ? summary
+      : [titleLine(terminal, incident), ...summary, '', ...timelineLines(terminal, incident, { all })];
+    for (const line of [...report, '', ...closingLines(terminal, incident, command)]) terminal.print(line);
   });
 }
 
@@ -59,7 +59,12 @@ async function list({ terminal }: CommandHost, history: HistoryClient, output: s
   if (answer.incidents.length === 0)
     return terminal.progress("nothing has failed so far; 'kubelab kill leader' causes an incident");
   for (const line of listLines(terminal, answer.incidents)) terminal.print(line);
-  terminal.progress("'kubelab incidents last' or 'kubelab incidents ID' tells the story of an incident");
+  if (answer.incidents.some(({ id }, index) => id !== index + 1)) {
+    terminal.progress(
+      'IDs follow the order of detection; a missing incident was merged into another, withdrawn or has expired',
+    );
+  }
+  terminal.progress("'kubelab incidents last' or 'kubelab incidents ID' shows the report of an incident");
 }
 
 function printLive(
@@ -69,9 +74,7 @@ function printLive(
   output: string,
 ): Promise<Incident> {
   const { terminal } = host;
-  if (output === 'text')
-    for (const line of headLines(terminal, first, { hasChain: first.state !== 'ongoing' }))
-      terminal.print(line);
+  if (output === 'text') terminal.print(titleLine(terminal, first));
   return followIncident(host, history, first, (row) => {
     const lines = output === 'json' ? [JSON.stringify(row.step)] : stepLines(terminal, first, row);
     for (const line of lines) terminal.print(line);

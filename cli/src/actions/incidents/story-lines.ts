@@ -2,24 +2,25 @@ import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import {
   around,
   isFailure,
+  mainRows,
   podLogMs,
   podOf,
   recoveryRow,
   type StoryRow,
   storyRows,
-  waitedMs,
 } from '@kubelab/history/story';
+import { summaryOf } from '@kubelab/history/story-summary';
 import {
+  counted,
   dateText,
   foldedText,
-  lossTexts,
+  hasRelapsed,
+  inferenceText,
   offsetText,
-  outcomeText,
   overlapText,
+  recoveryLabel,
   recoveryText,
-  recoveryWords,
   settingText,
-  spanText,
   waitText,
 } from '@kubelab/history/story-words';
 import { printable } from '@kubelab/telemetry';
@@ -29,6 +30,7 @@ import { componentName } from '../component-text.js';
 const stateStyles = { ongoing: 'red', recovered: 'yellow', resolved: 'green', unknown: 'yellow' } as const;
 /** Fits `controller-manager-0`, because --follow does not know the later steps. */
 const whoWidthMin = 20;
+const headingWidth = 'Next step  '.length;
 const timeWidthMin = '+12:34.567'.length;
 /** With less room than this, the terminal breaks the lines. */
 const textWidthMin = 30;
@@ -38,7 +40,7 @@ export function listLines(terminal: Terminal, incidents: readonly IncidentSummar
     String(incident.id),
     dateText(incident.startMs),
     incident.state,
-    recoveryText(incident) ?? '-',
+    `${recoveryText(incident) ?? '-'}${hasRelapsed(incident) ? ', relapsed' : ''}`,
     String(incident.stepCount),
     failureText(incident),
   ]);
@@ -50,39 +52,50 @@ export function listLines(terminal: Terminal, incidents: readonly IncidentSummar
 }
 
 function failureText({ title, open }: IncidentSummary): string {
-  const more = open.length > 2 ? `; ${open.length - 2} more` : '';
-  return open.length === 0 ? title : `${title}; open: ${open.slice(0, 2).join('; ')}${more}`;
+  const remaining = open.filter((text) => text !== title);
+  const more = remaining.length > 2 ? `; ${remaining.length - 2} more` : '';
+  return remaining.length === 0 ? title : `${title}; open: ${remaining.slice(0, 2).join('; ')}${more}`;
 }
 
-export function headLines(
+export function titleLine(terminal: Terminal, { id, title, startMs }: Incident): string {
+  return `${styled(terminal, 'bold', `Incident ${id}: ${title}`)}  ${styled(terminal, 'dim', dateText(startMs))}`;
+}
+
+/** Prefixes arguments with the user's kubelab command. */
+type Command = (words: string) => string;
+
+/** Returns the impact, cause, recovery and next step. */
+export function summaryLines(terminal: Terminal, incident: Incident, command: Command): string[] {
+  const room = (terminal.columns ?? 0) - headingWidth - 1;
+  const width = room < textWidthMin ? Number.POSITIVE_INFINITY : room;
+  const related = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
+  // A line break would get in the way of copying the command.
+  const advice = (text: string) =>
+    printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, words: string) => command(words));
+  return [...summaryOf(incident), { heading: 'Related', paragraphs: related }].flatMap(
+    ({ heading, paragraphs }) =>
+      paragraphs
+        .flatMap((text) =>
+          heading === 'Next step' ? styled(terminal, 'yellow', advice(text)) : wrapped(width, text),
+        )
+        .map(
+          (line, index) =>
+            `${styled(terminal, 'bold', (index === 0 ? heading : '').padEnd(headingWidth))}${line}`,
+        ),
+  );
+}
+
+export function timelineLines(
   terminal: Terminal,
   incident: Incident,
-  { hasChain } = { hasChain: true },
+  { all }: { readonly all: boolean },
 ): string[] {
-  const { id, title, startMs } = incident;
+  const rows = all ? storyRows(incident, { all }) : mainRows(incident);
+  const legend = `${rows.length} of ${counted(incident.stepCount, 'step')}; * marks the main chain, <- names the cause`;
   return [
-    styled(terminal, 'bold', `Incident ${id}: ${title}`),
-    ...(hasChain ? effectLines(terminal, incident) : []),
-    styled(
-      terminal,
-      'dim',
-      `${dateText(startMs)}. ${hasChain ? '* marks the main chain; ' : ''}<- names the step that is the cause.`,
-    ),
-    '',
+    `${styled(terminal, 'bold', 'Timeline'.padEnd(headingWidth))}${styled(terminal, 'dim', legend)}`,
+    ...rowLines(terminal, incident, rows),
   ];
-}
-
-/** Returns what failed and what clients noticed, the reasons that are no timers, and related incidents. */
-export function effectLines(terminal: Terminal, incident: Incident): string[] {
-  const { effect, notes = [], overlapping = [] } = incident;
-  if (effect === undefined) return [];
-  const texts = [
-    effect.failure,
-    effect.noticed,
-    ...notes,
-    ...overlapping.map((other) => overlapText(incident, other)),
-  ];
-  return ['', ...texts.flatMap((text) => wrapped(terminal.columns || Number.POSITIVE_INFINITY, text)), ''];
 }
 
 function widthsOf({ steps, startMs, lastMs }: Incident) {
@@ -93,7 +106,7 @@ function widthsOf({ steps, startMs, lastMs }: Incident) {
 
 export function rowLines(terminal: Terminal, incident: Incident, rows: readonly StoryRow[]): string[] {
   const recovered = recoveryRow(rows, incident);
-  const divider = `${'-'.repeat(widthsOf(incident).indent - 2)}  the cluster ${recoveryWords(incident).present}`;
+  const divider = `${'-'.repeat(widthsOf(incident).indent - 2)}  ${recoveryLabel(incident).toLowerCase()}`;
   return rows.flatMap((row) => [
     ...stepLines(terminal, incident, row),
     ...(row === recovered ? [styled(terminal, 'green', divider)] : []),
@@ -110,7 +123,7 @@ export function stepLines(
   const room = (terminal.columns ?? 0) - widths.indent - 1;
   const width = room < textWidthMin ? Number.POSITIVE_INFINITY : room;
   const place = `${step.isMain ? '*' : ' '} ${String(step.number).padStart(3)} ${offsetText(step.timeMs - startMs).padStart(widths.time)}`;
-  const causes = step.causes.map((cause) => `${cause.step}${cause.inferred ? ' (inferred)' : ''}`);
+  const causes = step.causes.map((cause) => `${cause.step}${inferenceText(cause)}`);
   const because = causes.length === 0 ? '' : `<- ${causes.join(', ')}`;
   const texts = wrapped(width, `${step.text}${step.inferred ? ' (inferred)' : ''}`);
   const style = isFailure(step) ? 'red' : 'bold';
@@ -135,35 +148,8 @@ export function stepLines(
   ];
 }
 
-/**
- * Returns the outcome and where to look next. `command` prefixes arguments with the user's kubelab command.
- */
-export function closingLines(
-  terminal: Terminal,
-  incident: Incident,
-  command: (words: string) => string,
-): string[] {
-  const { state, open, recoveredMs } = incident;
-  const waited =
-    recoveredMs === undefined
-      ? 0
-      : waitedMs(storyRows(incident, { all: true }), recoveredMs, incident.startMs);
-  const waiting = waited < 1 ? '' : `, of which it spent ${spanText(waited)} waiting for timers`;
-  const outcome = outcomeText(incident).replace(/^./, (letter) => letter.toUpperCase());
+export function closingLines(terminal: Terminal, incident: Incident, command: Command): string[] {
   return [
-    '',
-    styled(terminal, state === 'ongoing' ? 'red' : 'green', `${outcome}${waiting}.`),
-    ...(open.length === 0 && state !== 'ongoing' ? ['Nothing is left of it.'] : []),
-    ...(open.length === 0 ? [] : [styled(terminal, 'yellow', `Still open: ${open.join('; ')}.`)]),
-    ...(incident.remedies ?? []).map((text) =>
-      styled(
-        terminal,
-        'yellow',
-        printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, words: string) => command(words)),
-      ),
-    ),
-    ...lossTexts(incident).map((text) => styled(terminal, 'yellow', `Incomplete: ${text}.`)),
-    '',
     styled(terminal, 'dim', 'To see more:'),
     ...furtherCommands(incident).map((words) => `  ${command(words)}`),
   ];
@@ -183,7 +169,7 @@ function furtherCommands(incident: Incident): string[] {
   const target = pod && `${shellQuote(`pod/${pod.pod}`)}${namespace}`;
   return [
     ...(state === 'ongoing' ? [`incidents ${id} --follow`] : []),
-    ...(storyRows(incident, { all: false }).length < steps.length ? [`incidents ${id} --all`] : []),
+    ...(mainRows(incident).length < steps.length ? [`incidents ${id} --all`] : []),
     `logs ${period}`,
     ...(target === undefined ? [] : [`logs ${target} --since ${moment(sinceMs - podLogMs)}`]),
     ...(target === undefined ? [] : [`trace ${target}`]),

@@ -62,8 +62,10 @@ export class ConnectionCounter {
   flush(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    for (const [port, count] of this.#counts)
-      this.#journal.add('connections', JSON.stringify({ service: port.split(':')[0], ...count }));
+    for (const [key, count] of this.#counts) {
+      const [service, port] = key.split(':');
+      this.#journal.add('connections', JSON.stringify({ service, port: port || undefined, ...count }));
+    }
     this.#counts.clear();
   }
 }

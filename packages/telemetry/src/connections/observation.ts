@@ -12,7 +12,7 @@ export interface Observation {
   /**
    * - `sockets`: the kernel's socket table. A connection succeeds if its client receives data in the period.
    *   It fails if it is retransmitting, or its SYN is unanswered.
-   * - `client`: operations of a test client. They outrank all other evidence for the same period.
+   * - `client`: operations of a test client. While they fail, working connections count for nothing.
    */
   readonly method: 'sockets' | 'client';
   /** Milliseconds since the epoch. Keep periods within a few seconds, and report an outage while it lasts. */

@@ -1,15 +1,16 @@
-import type { Availability, ServiceAvailability } from '@kubelab/history/availability';
-import type { StepRecord } from '@kubelab/telemetry';
+import type { Availability } from '@kubelab/history/availability';
+import { brokenInvariants } from '@kubelab/history/invariants';
+import type { Logger, StepRecord } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { takingTurns } from '@kubelab/world/helpers';
 import { type Cursor, parseLines } from '../storage/block.js';
 import type { DataFolder } from '../storage/data-folder.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 import type { Archive, Entry } from './archive.js';
-import { beginsIncident, shutdownPeriods } from './assemble.js';
-import { intervalOf, joined, overlap, type Span } from './spans.js';
-import { type Story, undecidedMs } from './story.js';
-import { measure, type Told, tell } from './tell.js';
+import { availabilityIn, type Explained, explain } from './explain.js';
+import { canOpenIncident } from './model/events.js';
+import type { Evidence } from './model/evidence.js';
+import { datingMs, timeoutsMs } from './model/tolerances.js';
 
 /** Without a reader, incidents are assembled and saved this long after a new step. */
 const saveAfterMs = 10_000;
@@ -29,8 +30,6 @@ const unsavedMax = 1_000;
 
 /** The figures of an incident that stays ongoing without steps are updated this often. */
 const refreshMs = 5_000;
-/** Later knowledge moves the time of a failure by at most this much. */
-const redatedMs = 2_500;
 
 /** These steps begin no incident, but one may be concluded from them. */
 const hints: ReadonlySet<string> = new Set(['component.stalled', 'api.stalled', 'api.served', 'lease.lost']);
@@ -41,14 +40,12 @@ interface Period {
 }
 
 interface Parts {
-  readonly isCompose: boolean;
-  readonly isProxyInKernel: boolean;
-  readonly services: (period: Period) => Promise<ServiceAvailability[]>;
+  readonly surroundings: (period: Period) => Promise<Omit<Evidence, 'records' | 'nowMs'>>;
+  readonly log: Logger;
   readonly world: World;
   readonly folder: DataFolder;
   readonly steps: SegmentLog;
   readonly archive: Archive;
-  readonly components: () => readonly string[];
 }
 
 /**
@@ -79,7 +76,7 @@ export class Chronicle {
     await this.#parts.steps.append({ fromMs, toMs, cursor }, body);
     const matters =
       this.#changedMs !== undefined ||
-      records.some((record) => beginsIncident(record) || hints.has(record.kind)) ||
+      records.some((record) => canOpenIncident(record) || hints.has(record.kind)) ||
       this.#active(fromMs).length > 0;
     if (matters) this.#changed(fromMs);
   }
@@ -99,18 +96,10 @@ export class Chronicle {
 
   /** Returns what clients got in a period, whether or not it belongs to an incident. */
   async availability(period: Period): Promise<Availability> {
-    const { steps, isCompose, components, services } = this.#parts;
-    const records = await this.#records(this.#beginning(period.sinceMs));
-    const { api, records: known } = measure({ records, components: components(), isCompose });
+    const evidence = await this.#evidence(this.#beginning(period.sinceMs), period);
+    const oldestMs = this.#parts.steps.status().oldestMs ?? period.untilMs;
     const asked = { fromMs: period.sinceMs, toMs: period.untilMs };
-    const within = (spans: readonly Span[]) =>
-      joined(spans.filter((span) => overlap(span, asked))).map(intervalOf);
-    const expired = { fromMs: 0, toMs: steps.status().oldestMs ?? period.untilMs };
-    const unmeasured = within([expired, ...api.unmeasured, ...shutdownPeriods(known)]);
-    return {
-      api: { noWrites: within(api.writes), noReads: within(api.reads), unmeasured },
-      services: await services(period),
-    };
+    return { ...availabilityIn(evidence, asked, oldestMs), services: evidence.services };
   }
 
   async close(): Promise<void> {
@@ -151,55 +140,70 @@ export class Chronicle {
   }
 
   async #assemble(): Promise<void> {
-    const { world, steps, archive, components, isCompose, isProxyInKernel } = this.#parts;
+    const { world, steps, archive, log } = this.#parts;
     const nowMs = world.clock.nowMs();
     await this.#saveOwn();
+    const awaitsSuccess = ({ effect, lastMs }: Entry['summary']) =>
+      lastMs + quietMs > nowMs &&
+      effect?.services.some(({ isRecoveryObserved }) => isRecoveryObserved === false);
     // An incident also changes with the counts of connections, and because nothing happens for a while.
     const isWaiting = ({ summary }: Entry) =>
-      (summary.state === 'ongoing' && summary.lastMs + undecidedMs > this.#assembledMs) ||
+      (summary.state === 'ongoing' && summary.lastMs + timeoutsMs > this.#assembledMs) ||
       summary.lastMs + refreshMs > this.#assembledMs ||
-      (isOpen(summary) && nowMs - this.#assembledMs > Math.max(refreshMs, saveFactor * this.#tookMs));
+      ((isOpen(summary) || awaitsSuccess(summary)) &&
+        nowMs - this.#assembledMs > Math.max(refreshMs, saveFactor * this.#tookMs));
     const changedMs = this.#changedMs ?? (archive.entries().some(isWaiting) ? nowMs : undefined);
     if (changedMs === undefined) return;
     this.#changedMs = undefined;
     this.#assembledMs = nowMs;
     const fromMs = this.#beginning(changedMs);
-    const records = await this.#records(fromMs);
-    const services = await this.#parts.services({ sinceMs: fromMs - leadMs, untilMs: nowMs });
+    const evidence = await this.#evidence(fromMs, { sinceMs: fromMs - leadMs, untilMs: nowMs });
     const startedMs = world.clock.monotonicMs();
-    const stories = tell({ records, services, components: components(), isCompose, isProxyInKernel, nowMs });
+    const explained = explain(evidence);
+    // Once the disk accepts records again, the incidents lose their warning.
+    if (evidence.notStoringSinceMs !== undefined) this.#changed(evidence.notStoringSinceMs);
+    for (const { incident } of explained) {
+      // Throwing would make the history unreadable for as long as these steps are stored.
+      const broken = brokenInvariants(incident);
+      if (broken.length > 0) log.error({ title: incident.title, broken }, 'an incident is inconsistent');
+    }
     this.#tookMs = world.clock.monotonicMs() - startedMs;
     this.#restUntilMs = world.clock.monotonicMs() + restFactor * this.#tookMs;
     // Leave older incidents alone: their first steps have expired, so they cannot be assembled again.
-    await this.#replaceIncidents(stories, Math.max(fromMs, steps.status().oldestMs ?? 0) - 1);
+    await this.#replaceIncidents(explained, Math.max(fromMs, steps.status().oldestMs ?? 0) - 1);
   }
 
-  async #records(fromMs: number): Promise<StepRecord[]> {
+  async #evidence(fromMs: number, period: Period): Promise<Evidence> {
+    const { world, folder, surroundings } = this.#parts;
+    const nowMs = world.clock.nowMs();
     const records: StepRecord[] = [];
     for await (const { body } of this.#parts.steps.blocks({ sinceMs: fromMs - leadMs }))
       records.push(...parseLines<StepRecord>(body));
-    return [...records, ...this.#unsaved];
+    records.push(...this.#unsaved);
+    return { ...(await surroundings(period)), records, notStoringSinceMs: folder.notStoringSinceMs(), nowMs };
   }
 
   /** Replaces the incidents that began after `fromMs`. */
-  async #replaceIncidents(stories: readonly Told[], fromMs: number): Promise<void> {
+  async #replaceIncidents(explained: readonly Explained[], fromMs: number): Promise<void> {
     const { archive, folder } = this.#parts;
     const known = archive.entries();
     const byMark = new Map(known.flatMap((entry) => entry.marks.map((mark) => [mark, entry] as const)));
     const outdated = new Set(known.filter(({ summary }) => summary.startMs >= fromMs));
     const claim = (candidates: readonly Entry[]) =>
       candidates.find((candidate) => outdated.delete(candidate));
-    const recent = stories
+    const recent = explained
       .filter(({ incident }) => incident.startMs >= fromMs)
-      .map(({ story, incident }) => {
-        const marks = marksOf(story);
-        return { incident, marks, same: claim(marks.flatMap((mark) => byMark.get(mark) ?? [])) };
-      });
+      .map(({ incident, marks }) => ({
+        incident,
+        marks,
+        same: claim(marks.flatMap((mark) => byMark.get(mark) ?? [])),
+      }));
     for (const { incident, marks, same } of recent) {
       const isRedated = ({ summary }: Entry) =>
-        Math.abs(summary.startMs - incident.startMs) < redatedMs &&
+        Math.abs(summary.startMs - incident.startMs) < datingMs &&
         summary.subjects.some((subject) => incident.subjects.includes(subject));
       const entry = same ?? claim([...outdated].filter(isRedated));
+      if (entry !== undefined && isFinal(entry)) continue;
       // An earlier version stored this incident, and measured nothing.
       const effect = entry !== undefined && entry.summary.effect === undefined ? undefined : incident.effect;
       archive.put({ id: entry?.summary.id ?? archive.nextId(), ...incident, effect }, marks);
@@ -209,7 +213,9 @@ export class Chronicle {
       if (lost !== undefined) archive.put({ ...lost, state: 'unknown' }, marks);
     }
     // Later steps have shown that these incidents are part of another incident, or of the cluster's stop.
-    for (const { summary } of outdated) await folder.attempt(() => archive.remove(summary.id));
+    for (const entry of outdated) {
+      if (!isFinal(entry)) await folder.attempt(() => archive.remove(entry.summary.id));
+    }
   }
 
   /** Returns a time before the change at which no incident is in progress. */
@@ -220,7 +226,7 @@ export class Chronicle {
     );
     for (const { summary } of this.#parts.archive.entries().reverse())
       if (summary.lastMs >= fromMs) fromMs = Math.min(fromMs, summary.startMs);
-    return fromMs - redatedMs;
+    return fromMs - datingMs;
   }
 }
 
@@ -228,11 +234,7 @@ export function isOpen({ state }: Entry['summary']): boolean {
   return state === 'ongoing' || state === 'recovered';
 }
 
-/**
- * Identifies a story by its first failures. One would not do, because steps that arrive late may add earlier
- * ones.
- */
-function marksOf({ steps }: Story): string[] {
-  const failures = [...steps.keys()].filter(({ record }) => beginsIncident(record));
-  return failures.slice(0, 20).map(({ record }) => `${record.kind} ${record.subject} ${record.timeMs}`);
+/** An incident that an earlier version has resolved stays as it was stored. */
+function isFinal({ summary }: Entry): boolean {
+  return summary.effect?.timelines === undefined && summary.state === 'resolved';
 }

@@ -1,9 +1,9 @@
 import type { Step } from '@kubelab/telemetry';
 import type { KeeperContext } from '../keeper.js';
-import { kindOf } from './absences.js';
-import { shutdownMs } from './conclusions.js';
 import { aliveEveryMs, type LastRun } from './last-run.js';
-import { signalsTo } from './observations.js';
+import { signalsTo } from './model/guesses.js';
+import { componentKindOf } from './model/names.js';
+import { detectionMs } from './model/tolerances.js';
 
 export type RecordStep = (instance: string, step: Step) => Promise<void>;
 
@@ -26,7 +26,7 @@ export class Downtime {
   async recordOwnEnd(): Promise<void> {
     if (this.#last.isOrderly) return;
     const { instance } = this.#context.telemetry;
-    const text = 'ends without stopping; components keep their records for it';
+    const text = 'goes down; components keep their records for it';
     await this.#record(instance, { ...this.unseenEnd(instance), text, timeMs: this.#endMs() });
   }
 
@@ -35,7 +35,7 @@ export class Downtime {
     return {
       kind: 'component.ended',
       subject: `component/${name}`,
-      text: 'has ended by this time, while history-0 was down',
+      text: 'has gone down by this time, while history-0 was down',
       causes: signalsTo(name),
       earliestMs: this.#last.aliveMs,
       timeMs: foundMs - 1,
@@ -52,7 +52,7 @@ export class Downtime {
       const step = { subject: `component/${telemetry.instance}`, text: 'finds the cluster running' };
       if (!this.hasClusterRunOn) void this.#record(telemetry.instance, { kind: 'history.resumed', ...step });
       this.hasClusterRunOn = true;
-    } else if (earlierRun !== undefined && aliveMs !== undefined && kindOf(name) !== undefined)
+    } else if (earlierRun !== undefined && aliveMs !== undefined && componentKindOf(name) !== undefined)
       this.#ends.set(name, this.unseenEnd(name, Math.min(run, telemetry.journal.run)));
     if (!this.hasClusterRunOn && !this.#hasClusterEnded) {
       if (!isWithoutDown || this.#ends.size <= sources.list().length / 2) return;
@@ -70,8 +70,8 @@ export class Downtime {
       subject: 'cluster/all',
       text: isOrderly
         ? "is stopped without 'down': by a restart of Docker or of the computer, or by 'docker compose stop'"
-        : "ends all at once, without 'down': everything was killed, or the computer lost power",
-      earliestMs: this.#endMs() - (isOrderly ? shutdownMs : 2 * aliveEveryMs),
+        : "goes down all at once, without 'down': everything was killed, or the computer lost power",
+      earliestMs: this.#endMs() - (isOrderly ? detectionMs : 2 * aliveEveryMs),
       timeMs: this.#endMs(),
       untilMs: this.#context.telemetry.journal.run,
       inferred: true,

@@ -4,11 +4,10 @@ import { WireError } from '@kubelab/wire';
 import type { Keeper, KeeperContext, Question } from '../keeper.js';
 import { numberIn, periodIn } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
-import { kindOf } from './absences.js';
 import { Archive } from './archive.js';
 import { Chronicle, isOpen } from './chronicle.js';
-import { downText } from './problems.js';
-import { intervalOf, overlap } from './spans.js';
+import { isOneOf } from './model/names.js';
+import { intervalOf, overlap } from './model/spans.js';
 import { watchSources } from './watcher.js';
 
 const periodDefaultMs = 900_000;
@@ -31,15 +30,19 @@ export async function keepIncidents(context: KeeperContext, others: readonly Kee
     folder,
     steps,
     archive,
-    isCompose: context.compose !== undefined,
-    isProxyInKernel: context.isProxyInKernel === true,
-    services: async (period) => others.find((keeper) => keeper.services)?.services?.(period) ?? [],
-    // Another program in the place of an apiserver records nothing, and must not count as always serving.
-    components: () =>
-      context.sources
+    log: context.telemetry.log,
+    surroundings: async (period) => ({
+      services: [],
+      ...(await others.find((keeper) => keeper.services)?.services?.(period)),
+      gaps: await gaps.find(period, ({ lane }) => lane === 'steps'),
+      isCompose: context.compose !== undefined,
+      isProxyInKernel: context.isProxyInKernel === true,
+      // Another program in the place of an apiserver records nothing, and must not count as always serving.
+      components: context.sources
         .list()
         .map(({ name }) => name)
-        .filter((name) => kindOf(name) !== 'apiserver' || steps.cursor(name) !== undefined),
+        .filter((name) => !isOneOf(name, 'apiserver') || steps.cursor(name) !== undefined),
+    }),
   });
   const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, steps.cursor(name)?.run]));
   const summaries = archive.entries().map(({ summary }) => summary);
@@ -49,7 +52,7 @@ export async function keepIncidents(context: KeeperContext, others: readonly Kee
     // An expired incident keeps its problems for good, even if the component has run again.
     isEndKnown: (source) =>
       summaries.some(
-        ({ open, lastMs }) => open.includes(downText(source)) && Number(earlierRuns.get(source)) <= lastMs,
+        (summary) => isDownIn(summary, source) && Number(earlierRuns.get(source)) <= summary.lastMs,
       ),
     awaited: summaries.filter(isOpen).flatMap(({ subjects }) => subjects),
   });
@@ -81,11 +84,7 @@ export async function keepIncidents(context: KeeperContext, others: readonly Kee
         const all = await current(question);
         const id = question.fields.id === 'last' ? all.at(-1)?.id : numberIn(question.fields, 'id');
         const incident = id === undefined ? undefined : await archive.read(id);
-        if (incident === undefined)
-          throw new WireError(
-            'notFound',
-            all.length === 0 ? 'there has been no incident' : `there is no incident ${id}`,
-          );
+        if (incident === undefined) throw new WireError('notFound', missingText(id, all));
         const period = { sinceMs: incident.startMs, untilMs: incident.lastMs + 60_000 };
         return {
           ...incident,
@@ -99,6 +98,17 @@ export async function keepIncidents(context: KeeperContext, others: readonly Kee
       await chronicle.close();
     },
   };
+}
+
+/** Earlier versions stored only the sentence. */
+function isDownIn({ down, open }: IncidentSummary, component: string): boolean {
+  return down?.includes(component) ?? open.includes(`${component} is down`);
+}
+
+function missingText(id: number | undefined, all: readonly IncidentSummary[]): string {
+  if (all.length === 0) return 'there has been no incident';
+  const wasUsed = id !== undefined && id > 0 && all.some((other) => other.id > id);
+  return `there is no incident ${id}${wasUsed ? ': it was merged into another, withdrawn or has expired' : ''}`;
 }
 
 function overlapping(incident: IncidentSummary, all: readonly IncidentSummary[]): Incident['overlapping'] {

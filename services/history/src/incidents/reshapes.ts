@@ -2,8 +2,8 @@ import type { Step } from '@kubelab/telemetry';
 import { takingTurns } from '@kubelab/world/helpers';
 import type { KeeperContext } from '../keeper.js';
 import type { RecordStep } from './downtime.js';
-import { reshapeMs } from './membership.js';
-import { guess } from './observations.js';
+import { guess } from './model/guesses.js';
+import { timeoutsMs } from './model/tolerances.js';
 
 /**
  * Records the components that were added or removed while history-0 was down, which it finds with the file
@@ -46,6 +46,6 @@ function addition(name: string): Step {
 
 function removal(name: string): Step {
   const subject = `component/${name}`;
-  const causes = [guess('command.given', subject, reshapeMs)];
+  const causes = [guess('command.given', subject, timeoutsMs)];
   return { kind: 'component.removed', subject, text: 'is no longer part of the cluster', causes };
 }

@@ -4,7 +4,7 @@ import { aborted, type Timer } from '@kubelab/world';
 import type { KeeperContext, Source } from '../keeper.js';
 import { Downtime, type RecordStep } from './downtime.js';
 import { takeOverRun } from './last-run.js';
-import { guess, signalsTo } from './observations.js';
+import { guess, signalsTo } from './model/guesses.js';
 import { recordReshapes } from './reshapes.js';
 
 /** Silence is recorded after this time, in which history-0 finds out whether it is cut off itself. */
@@ -33,7 +33,7 @@ interface Watcher {
 }
 
 /**
- * Records that a component exited or fell silent, which it cannot report itself. history-0 sees both on its
+ * Records that a component exited or stopped responding, which it cannot report itself. history-0 sees both on its
  * connections, whatever the cause.
  */
 export async function watchSources(
@@ -137,7 +137,7 @@ class SourceWatch {
   /** A new process can answer before a single connection has been refused. */
   restarted(): void {
     if (!this.#isEndRecorded)
-      this.#recordEnd('ends: its connection is lost, and a new process answers', this.#lostMs);
+      this.#recordEnd('goes down: its connection is lost, and a new process responds', this.#lostMs);
   }
 
   recordMissing(): void {
@@ -151,13 +151,14 @@ class SourceWatch {
   #opened(): void {
     this.#confirming?.cancel();
     // An earlier run of history-0 may have recorded a silence.
-    if (this.#state === 'unknown') this.#record({ kind: 'component.answering', text: 'answers history-0' });
+    if (this.#state === 'unknown')
+      this.#record({ kind: 'component.answering', text: 'responds to history-0' });
     else if (this.#isSilenceRecorded) {
       const causes = [
         guess('command.mended', this.#subject, 10_000),
         guess('component.silent', this.#subject),
       ];
-      this.#record({ kind: 'component.answering', text: 'answers history-0 again', causes });
+      this.#record({ kind: 'component.answering', text: 'responds to history-0 again', causes });
     }
     this.#isSilenceRecorded = false;
     this.#state = 'connected';
@@ -182,7 +183,7 @@ class SourceWatch {
     this.#isSilenceRecorded = true;
     this.#record({
       kind: 'component.silent',
-      text: 'stops answering, and does not close its connections',
+      text: 'stops responding, and does not close its connections',
       causes: signalsTo(this.name),
       timeMs: this.#lostMs,
       earliestMs: this.#lostMs - limits.quietMs,
@@ -199,10 +200,10 @@ class SourceWatch {
     this.#state = 'ended';
     if (state === 'leaving') this.#recordEnd('has stopped serving', undefined);
     else if (state === 'cut')
-      this.#recordEnd('ends: its connections close, and new ones are refused', this.#lostMs);
+      this.#recordEnd('goes down: its connections close, and new ones are refused', this.#lostMs);
     else
       this.#recordEnd(
-        'has ended: new connections are refused',
+        'is down: new connections are refused',
         this.#isSilenceRecorded ? undefined : this.#lostMs,
       );
     this.#isSilenceRecorded = false;

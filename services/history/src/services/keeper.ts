@@ -4,9 +4,11 @@ import type { ChangeLog } from '../changes/change-log.js';
 import { findEdits } from '../changes/edits.js';
 import type { Traffic } from '../diagnosis/contract.js';
 import { gatherEvidence, type Past } from '../diagnosis/evidence.js';
+import { is } from '../diagnosis/workload-state.js';
 import type { Keeper, KeeperContext } from '../keeper.js';
 import { textIn } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
+import { type BackendRecord, BackendSeries } from './backend-series.js';
 import { ConnectionSeries } from './connection-series.js';
 import { type EndpointRecord, EndpointSeries } from './endpoint-series.js';
 import { followedKinds, type Measurements, noteConnections, noteEndpoints, noteObject } from './news.js';
@@ -14,6 +16,8 @@ import { ObjectFeed } from './object-feed.js';
 import { type OutageRecord, OutageWatch } from './outage-watch.js';
 import { RecentTraffic } from './traffic.js';
 
+/** The API endpoint counts its connections under this name. */
+const apiEndpoint = 'apiserver';
 const connectionsShare = 0.008;
 const endpointsShare = 0.002;
 /** A fixed limit, whatever the history's size, because the part is read at each start. */
@@ -32,11 +36,12 @@ export async function keepServices(
   } = context;
   const share = Math.min(endpointsShare, endpointsBytesMax / folder.limits.bytesMax);
   const log = await folder.openLog('endpoints', share);
-  const store = (record: EndpointRecord | OutageRecord) => {
+  const store = (record: EndpointRecord | BackendRecord | OutageRecord) => {
     const head = { fromMs: record.timeMs, toMs: record.timeMs };
     void folder.attempt(() => log.append(head, Buffer.from(`${JSON.stringify(record)}\n`)));
   };
   const client = new Client(api);
+  const backends = new BackendSeries(store);
   const traffic = new RecentTraffic();
   const endpoints = new EndpointSeries((record) => {
     store(record);
@@ -50,11 +55,16 @@ export async function keepServices(
   const watch = new OutageWatch({ ...context, endpoints, traffic, gather, store });
   const measurements: Measurements = { endpoints, traffic, watch };
   for await (const { body } of log.blocks())
-    for (const record of parseLines<EndpointRecord | OutageRecord>(body))
+    for (const record of parseLines<EndpointRecord | BackendRecord | OutageRecord>(body))
       if ('target' in record) watch.load(record);
+      else if ('pods' in record) backends.load(record);
       else endpoints.load(record);
-  const connections = new ConnectionSeries(await folder.openLog('connections', connectionsShare), (record) =>
-    noteConnections(measurements, record),
+  const connections = new ConnectionSeries(
+    await folder.openLog('connections', connectionsShare),
+    (record) => {
+      if (record.method === undefined && record.service !== apiEndpoint)
+        noteConnections(measurements, record);
+    },
   );
   const feed = new ObjectFeed(context, client, followedKinds, (sighting) => {
     context.sockets.directory.note(sighting);
@@ -70,16 +80,30 @@ export async function keepServices(
         return traffic.of(textIn(fields, 'service') ?? '');
       },
     },
-    services: async (period) => {
-      const points = endpoints.within(period);
-      const counts = new Map<string, ConnectionCount[]>([...points.keys()].map((service) => [service, []]));
-      for (const { service, ...count } of await connections.within(period)) counts.get(service)?.push(count);
-      return [...points].map(([service, own]) => ({
-        service,
-        endpoints: own,
-        connections: counts.get(service) ?? [],
-      }));
-    },
+    services: async (period) => measurementsIn(period, { endpoints, backends, connections }),
     close: () => feeding,
+  };
+}
+
+async function measurementsIn(
+  period: { readonly sinceMs: number; readonly untilMs: number },
+  series: { endpoints: EndpointSeries; backends: BackendSeries; connections: ConnectionSeries },
+) {
+  const points = series.endpoints.within(period);
+  const samples = new Map<string, ConnectionCount[]>(
+    [apiEndpoint, ...points.keys()].map((name) => [name, []]),
+  );
+  for (const { service, ...sample } of await series.connections.within(period))
+    samples.get(service)?.push(sample);
+  const samplesOf = (name: string) => samples.get(name) ?? [];
+  return {
+    apiConnections: samplesOf(apiEndpoint),
+    services: [...points].map(([service, endpoints]) => ({
+      service,
+      endpoints,
+      backends: series.backends.within(service, period),
+      connections: samplesOf(service).filter(({ method }) => method === undefined),
+      observations: samplesOf(service).filter(({ method }) => method !== undefined),
+    })),
   };
 }

@@ -6,6 +6,8 @@ import { type LogLimits, SegmentLog } from './segment-log.js';
 
 /** The format of everything in the folder. README.md describes it. */
 const format = 1;
+/** The collector has retried a refused batch within this time. */
+const catchUpMs = 6_000;
 
 /** A folder with limits of its own. */
 export interface Part {
@@ -33,6 +35,8 @@ export class DataFolder {
   readonly limits: LogLimits;
   /** Why the last write failed. Undefined once a write has succeeded. */
   problem: string | undefined;
+  /** The first and the last write of the latest series of failures. */
+  #refusals: { readonly fromMs: number; readonly toMs: number } | undefined;
   readonly #world: World;
   readonly #log: Logger;
   readonly #parts = new Map<string, Part>();
@@ -79,6 +83,12 @@ export class DataFolder {
     }
   }
 
+  /** Returns since when records are missing because of the disk, until their sources have sent them again. */
+  notStoringSinceMs(): number | undefined {
+    const isRecent = this.#world.clock.nowMs() < (this.#refusals?.toMs ?? 0) + catchUpMs;
+    return this.problem !== undefined || isRecent ? this.#refusals?.fromMs : undefined;
+  }
+
   status(): PartStatus[] {
     return [...this.#parts].map(([name, part]) => ({ name, ...part.status() }));
   }
@@ -94,6 +104,8 @@ export class DataFolder {
   #report(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
     if (this.problem === undefined) this.#log.error({ error }, 'the history cannot be written');
+    const nowMs = this.#world.clock.nowMs();
+    this.#refusals = { fromMs: this.notStoringSinceMs() ?? nowMs, toMs: nowMs };
     this.problem = error.message;
   }
 }

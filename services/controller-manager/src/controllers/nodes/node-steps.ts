@@ -29,7 +29,7 @@ export class NodeSteps {
     this.#tracer?.step({
       kind: 'node.missed',
       subject: `node/${node}`,
-      text: `finds that the kubelet of ${node} has ended: the connection closed, and the next one is refused`,
+      text: `finds that the kubelet of ${node} is down: the connection closed, and the next one is refused`,
       causes: [failureOf(node)],
     });
   }

@@ -154,7 +154,7 @@ export class SliceWriter {
   async remove(key: string, slices: readonly EndpointSlice[], call: CallContext): Promise<void> {
     const client = this.#context.client.for(endpointSliceKind);
     for (const { metadata, endpoints } of slices) {
-      const record = prepareSteps(this.#context, key, call);
+      const record = prepareSteps(this.#context, key, call, metadata);
       // The preconditions protect a slice that was orphaned after the informer saw it.
       const { uid, resourceVersion } = metadata;
       await unlessGone(client.delete(metadata, { preconditions: { uid, resourceVersion } }, call));
@@ -164,7 +164,7 @@ export class SliceWriter {
 
   async #save(key: string, old: EndpointSlice | undefined, slice: EndpointSlice, call: CallContext) {
     const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
-    const record = prepareSteps(this.#context, key, call);
+    const record = prepareSteps(this.#context, key, call, slice.metadata);
     const { metadata } = await (old === undefined ? client.create(slice, call) : client.update(slice, call));
     const untilMs = this.#context.world.clock.monotonicMs() + unseenMs;
     this.#written.set(key, { version: Number(metadata.resourceVersion), untilMs });
@@ -173,7 +173,14 @@ export class SliceWriter {
 }
 
 /** Call it before a write. The returned function records the pods that the write has added or removed. */
-function prepareSteps({ tracer }: ControllerContext, key: string, { trace }: CallContext) {
+function prepareSteps(
+  { tracer }: ControllerContext,
+  key: string,
+  { trace }: CallContext,
+  slice: EndpointSlice['metadata'],
+) {
+  // A mirrored slice follows whoever writes the Endpoints object, and not the state of pods.
+  const isMirrored = slice.ownerReferences?.some(({ kind }) => kind === 'Endpoints') === true;
   const timeMs = tracer?.nowMs();
   const { namespace, name: service } = splitKey(key);
   return (before: readonly Endpoint[], after: readonly Endpoint[]) => {
@@ -187,6 +194,7 @@ function prepareSteps({ tracer }: ControllerContext, key: string, { trace }: Cal
         subject: `pod/${namespace}/${pod}`,
         withinMs: podChangeAgeMaxMs,
         otherwise: true,
+        inferred: isMirrored || undefined,
       } as const;
       tracer?.step({
         kind: isAdded ? 'endpoint.added' : 'endpoint.removed',

@@ -86,7 +86,7 @@ export class ElectionSteps {
       kind: 'raft.leaderLost',
       subject: this.#self(),
       text: isRefused
-        ? `finds that the leader ${name} has ended: the connection closed, and the next one is refused`
+        ? `finds that the leader ${name} is down: the connection closed, and the next one is refused`
         : `has heard nothing from the leader ${name} for an election timeout`,
       causes: [{ ...failureOf(name), inferred: isRefused ? undefined : true }],
       wait: isRefused ? { setting: '--elect-on-disconnect', value: 'true', kubernetes } : this.#timeout(),
@@ -146,7 +146,7 @@ export class ElectionSteps {
     this.#parts.telemetry.tracer.step({
       kind: 'raft.committed',
       subject,
-      text: `commits the first entry of term ${this.#term} (index ${this.#firstIndex}): the store takes writes again`,
+      text: `commits the first entry of term ${this.#term} (index ${this.#firstIndex}): etcd accepts writes again`,
       causes: [{ kind: 'raft.elected', subject }],
     });
     this.#firstIndex = undefined;

@@ -70,7 +70,7 @@ export class ContainerSteps {
     tracer.step({
       kind: 'container.crashed',
       subject,
-      text: `finds that container ${container.name} of pod ${keyOf(pod)} ended with exit code ${run.exitCode}${reason}`,
+      text: `finds that container ${container.name} of pod ${keyOf(pod)} exited with code ${run.exitCode}${reason}`,
       causes: causesOfEnd(target, run, isFinal),
       timeMs: Math.max(tracer.nowMs() - agoMs, own.startMs ?? 0),
       group: groupOf(pod),

@@ -1,39 +1,6 @@
-import type { ServiceAvailability } from '@kubelab/history/availability';
 import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { tell } from '../src/incidents/tell.js';
-
-const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
-const components = [
-  ...members,
-  'apiserver-0',
-  'apiserver-1',
-  'endpoint-0',
-  'scheduler-0',
-  'scheduler-1',
-  'node-1',
-  'kube-proxy-1',
-  'node-2',
-  'kube-proxy-2',
-];
-const at = (seconds: number) => 1e12 + seconds * 1_000;
-
-function step(seconds: number, instance: string, kind: StepKind, more: Partial<StepRecord> = {}): StepRecord {
-  return { timeMs: at(seconds), instance, kind, subject: `component/${instance}`, text: kind, ...more };
-}
-
-function stall(from: number, to: number, servers = ['apiserver-0', 'apiserver-1']): StepRecord[] {
-  return servers.flatMap((server) => [
-    step(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: at(from - 1) }),
-    step(to, server, 'api.served', { subject: `api/${server}/writes` }),
-  ]);
-}
-
-const suspects = (...names: string[]) => ({
-  causes: names.map((name) => ({ ...failureOf(name), inferred: true }) as const),
-});
-const told = (records: StepRecord[], services: ServiceAvailability[] = []) =>
-  tell({ records, services, components, isCompose: true, nowMs: at(200) }).map(({ incident }) => incident);
+import { at, components, members, reports, stall, step, suspects } from './evidence.js';
 
 const failover = [
   step(0, 'etcd-raft-0', 'component.ended'),
@@ -44,10 +11,10 @@ const failover = [
 
 t.test('an election long after a kill has a story of its own, whose cause is unknown', async (t) => {
   const later = [step(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)), ...stall(58, 62)];
-  t.match(told([...failover, ...later]), [
+  t.match(reports([...failover, ...later]), [
     {
       recoveredMs: at(6),
-      effect: { noticed: 'Writes stalled for 6.0 s; no Service was affected.' },
+      effect: { noticed: 'API writes stalled for 6.0 s. No Service traffic was observed.' },
       remedies: [/docker compose start etcd-raft-0$/],
     },
     { effect: { failure: /^For an unknown reason/, noticed: /4\.0 s/ } },
@@ -55,7 +22,7 @@ t.test('an election long after a kill has a story of its own, whose cause is unk
 });
 
 t.test('a partition just after the restart of a killed leader keeps its own steps', async (t) => {
-  const incidents = told([
+  const incidents = reports([
     ...failover,
     step(7, 'etcd-raft-0', 'component.ready'),
     step(8, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: members }),
@@ -68,42 +35,48 @@ t.test('a partition just after the restart of a killed leader keeps its own step
   ]);
 });
 
-t.test('symptoms on a machine that is short of processor time are one incident, which says so', async (t) => {
-  const incidents = told(
+t.test('symptoms on a machine that is short of CPU time are one incident, which says so', async (t) => {
+  const incidents = reports(
     [0, 30, 60].flatMap((seconds) => [
       step(seconds, 'etcd-raft-0', 'machine.overloaded', { untilMs: at(seconds + 3) }),
       step(seconds + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
       step(seconds + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
     ]),
   );
-  t.same(
+  t.strictSame(
     incidents.map(({ title }) => title),
-    ['the machine was short of processor time'],
+    ['the machine was short of CPU time'],
   );
-  t.same(told([step(0, 'node-1', 'machine.overloaded', { untilMs: at(3) })]), [], 'a shortage alone is none');
+  t.strictSame(
+    reports([step(0, 'node-1', 'machine.overloaded', { untilMs: at(3) })]),
+    [],
+    'a shortage alone is none',
+  );
 });
 
 t.test('the death of a machine is one incident, however its components were missed', async (t) => {
   const silent = [step(0, 'node-1', 'component.silent'), step(1, 'kube-proxy-1', 'component.silent')];
-  t.match(told(silent), [{ title: /^machine-1 fell silent/, effect: { failure: /the reason is unknown/ } }]);
+  t.match(reports(silent), [
+    { title: /^machine-1 stopped responding/, effect: { failure: /the reason is unknown/ } },
+  ]);
   for (const records of [
     [...silent, step(60, 'node-1', 'component.ended'), step(61, 'kube-proxy-1', 'component.ended')],
     [step(0, 'kube-proxy-1', 'component.ended'), step(1, 'node-1', 'component.silent')],
   ]) {
-    const incidents = told(records);
-    t.same(
+    const incidents = reports(records);
+    t.strictSame(
       incidents.map(({ steps }) => steps.map(({ kind }) => kind)),
       [['machine.ended', 'component.ended', 'component.ended']],
     );
     t.match(incidents, [
-      { title: /^machine-1 died/, startMs: at(0), remedies: [/docker compose start machine-1$/] },
+      { title: /^machine-1 went down/, startMs: at(0), remedies: [/docker compose start machine-1$/] },
     ]);
   }
 });
 
 t.test('a machine that was removed afterwards keeps its story', async (t) => {
   const records = [step(0, 'node-7', 'component.ended'), step(0, 'kube-proxy-7', 'component.ended')];
-  t.match(told(records), [{ title: /^machine-7 died/ }]);
+  t.match(reports(records), [{ title: /^machine-7 went down/ }]);
 });
 
 t.test('a Service that keeps a pod works again after its last failed connection', async (t) => {
@@ -122,35 +95,35 @@ t.test('a Service that keeps a pod works again after its last failed connection'
     connections: [count],
   };
   const records = [step(0, 'node-2', 'component.silent'), step(86, 'node-2', 'component.answering')];
-  t.match(told(records, [{ service: 'default/web', endpoints, connections: [count] }, broken]), [
+  t.match(reports(records, [{ service: 'default/web', endpoints, connections: [count] }, broken]), [
     {
       recoveredMs: at(2),
       effect: {
-        noticed: '9 connections to Service web failed within 1.0 s, while 4 succeeded; the API kept serving.',
+        noticed: 'Service web was degraded for 1.0 s: at least 9 connections failed while 4 succeeded.',
       },
     },
   ]);
 });
 
 t.test('the API is out without its endpoint, but not without one of its apiservers', async (t) => {
-  const noticed = (...records: StepRecord[]) => told(records)[0]?.effect?.noticed;
+  const noticed = (...records: StepRecord[]) => reports(records)[0]?.effect?.noticed;
   t.match(
     noticed(step(0, 'endpoint-0', 'component.ended'), step(2, 'endpoint-0', 'component.ready')),
-    /^Writes and reads stalled for 2\.0 s/,
+    /^API reads and writes stalled for 2\.0 s/,
   );
   t.match(
     noticed(step(0, 'apiserver-0', 'component.ended')),
-    /^The API kept serving, but clients of apiserver-0/,
+    /^The API stayed up, but clients of apiserver-0/,
   );
   t.match(
     noticed(step(0, 'apiserver-0', 'component.stalled', { untilMs: at(4) })),
-    /^Writes stalled through apiserver-0 for 4\.0 s, but/,
+    /^API writes stalled through apiserver-0 for 4\.0 s\./,
   );
-  t.match(noticed(...stall(0, 20)), /^Writes stalled for 20\.0 s/, 'a long stall needs no known failure');
+  t.match(noticed(...stall(0, 20)), /^API writes stalled for 20\.0 s/, 'a long stall needs no known failure');
 });
 
 t.test('an apiserver that recovers later, and a list that hangs, are told too', async (t) => {
-  const [incident] = told([
+  const [incident] = reports([
     step(0, 'etcd-raft-0', 'component.stalled', { untilMs: at(9) }),
     ...stall(0.1, 1.8, ['apiserver-0']),
     ...stall(0.8, 2.9, ['apiserver-1']),
@@ -158,12 +131,12 @@ t.test('an apiserver that recovers later, and a list that hangs, are told too', 
   ]);
   t.match(
     incident?.effect?.noticed,
-    'Writes stalled for 1.8 s (through apiserver-1 for 2.9 s, single lists hung for up to 3.0 s)',
+    'API writes stalled for 1.8 s (through apiserver-1 for 2.9 s, single lists took up to 3.0 s)',
   );
 });
 
 t.test('a member that follows old messages of a paused leader loses it in the same story', async (t) => {
-  const incidents = told([
+  const incidents = reports([
     step(0, 'etcd-raft-0', 'component.stalled', { untilMs: at(4) }),
     step(1, 'etcd-raft-2', 'raft.followed', { subject: 'term/3' }),
     step(2, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0')),
@@ -178,15 +151,15 @@ t.test(
       subject: 'service/default/web',
       title: 'web fails',
     });
-    t.same(
-      told([symptom, step(0.05, 'node-1', 'component.ended')]).map(({ title }) => title),
-      ['node-1 ended'],
+    t.strictSame(
+      reports([symptom, step(0.05, 'node-1', 'component.ended')]).map(({ title }) => title),
+      ['node-1 went down'],
     );
   },
 );
 
 t.test('a busy machine is not blamed while a pause may still come to light', async (t) => {
-  const [incident] = told([
+  const [incident] = reports([
     step(190, 'node-1', 'machine.overloaded', { untilMs: at(193) }),
     step(196, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
     step(197, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
@@ -195,7 +168,7 @@ t.test('a busy machine is not blamed while a pause may still come to light', asy
 });
 
 t.test('a component that stays down after the end of the cluster is part of that story', async (t) => {
-  const incidents = told([
+  const incidents = reports([
     step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: at(40) }),
     step(40, 'node-1', 'component.silent', { inferred: true }),
   ]);
@@ -203,7 +176,7 @@ t.test('a component that stays down after the end of the cluster is part of that
 });
 
 t.test('a leader that steps down does not blame a member that ends a second later', async (t) => {
-  const incidents = told([
+  const incidents = reports([
     step(0, 'etcd-raft-0', 'component.silent'),
     step(1, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
     step(2, 'etcd-raft-1', 'component.ended'),
@@ -213,7 +186,7 @@ t.test('a leader that steps down does not blame a member that ends a second late
 
 t.test('a member that has rejoined counts for the majority before history-0 reaches it', async (t) => {
   const losesMajority = (seconds: number, kind: StepKind) =>
-    told([
+    reports([
       step(0, 'etcd-raft-0', 'component.silent'),
       step(seconds, 'etcd-raft-0', kind, { subject: 'term/7' }),
       step(23, 'etcd-raft-2', 'component.ended'),
@@ -234,21 +207,21 @@ t.test('connections that may be uncounted are told neither as none nor as a comp
       { timeMs: at(seconds), ready: 1 },
     ];
     const connections = [{ fromMs: at(0.1), toMs: at(0.1), succeeded: 0, failed: 1 }];
-    return told(
+    return reports(
       [step(0, 'history-0', 'app.failing', about), step(seconds, 'history-0', 'app.recovered', about)],
       isEmpty ? [{ service: 'default/web', endpoints, connections }] : [],
     )[0]?.effect?.noticed;
   };
-  t.match(noticed(120, false), /^Whether connections failed is unknown;/);
+  t.match(noticed(120, false), /No Service traffic was observed/);
   t.match(
     noticed(120, true),
-    /^Service web had no pod for 2 min.*, so no connection could succeed .*unknown\);/,
+    /^Service web was down for 2 min 0 s: it had no working pod, at least 1 connection failed\./,
   );
-  t.match(noticed(1, true), /, and at least 1 connection failed;/);
+  t.match(noticed(1, true), /, at least 1 connection failed\./);
 });
 
 t.test('a leader that is cut off steps down in its own story', async (t) => {
-  const incidents = told([
+  const incidents = reports([
     step(0, 'etcd-raft-0', 'component.silent'),
     step(1, 'etcd-raft-1', 'component.ended'),
     step(2, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
@@ -257,7 +230,7 @@ t.test('a leader that is cut off steps down in its own story', async (t) => {
 });
 
 t.test('missing a leader that has stepped down is no new incident', async (t) => {
-  const incidents = told([
+  const incidents = reports([
     step(0, 'etcd-raft-0', 'component.ended'),
     step(2, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
     step(9, 'etcd-raft-2', 'raft.followed', { subject: 'term/6' }),
@@ -268,7 +241,7 @@ t.test('missing a leader that has stepped down is no new incident', async (t) =>
 
 t.test('a node that is back before its taint resolves its story', async (t) => {
   const about = { subject: 'node/node-1', ...suspects('node-1') };
-  const incidents = told([
+  const incidents = reports([
     step(0, 'node-1', 'component.ended'),
     step(5, 'controller-manager-0', 'node.lost', about),
     step(9, 'controller-manager-0', 'node.notReady', about),
@@ -279,7 +252,7 @@ t.test('a node that is back before its taint resolves its story', async (t) => {
 
 t.test('a pod that is bound does not wait for a node, but a new one of its name may', async (t) => {
   const open = (...kinds: StepKind[]) =>
-    told([
+    reports([
       step(0, 'node-1', 'component.ended'),
       ...kinds.map((kind, index) =>
         step(index + 1, 'scheduler-0', kind, { subject: 'pod/default/web-0', ...suspects('node-1') }),
@@ -291,7 +264,7 @@ t.test('a pod that is bound does not wait for a node, but a new one of its name 
 
 t.test('a silence just after a quick failover does not move its recovery', async (t) => {
   const subject = 'lease/kube-scheduler';
-  const incidents = told([
+  const incidents = reports([
     step(0, 'scheduler-0', 'component.ended'),
     step(0.05, 'scheduler-1', 'lease.holderLost', { subject, causes: [failureOf('scheduler-0')] }),
     step(0.1, 'scheduler-1', 'lease.acquired', { subject }),
@@ -303,10 +276,9 @@ t.test('a silence just after a quick failover does not move its recovery', async
 
 t.test('with nftables, the end of a node is not told as harmless', async (t) => {
   const noticed = (records: StepRecord[]) =>
-    tell({ records, services: [], components, isCompose: false, isProxyInKernel: true, nowMs: at(200) })[0]
-      ?.incident.effect?.noticed;
-  t.match(noticed([step(0, 'node-1', 'component.ended')]), /connections to Services failed is unknown/);
-  t.match(noticed(failover), /no Service was affected/);
+    reports(records, [], { isCompose: false, isProxyInKernel: true })[0]?.effect?.noticed;
+  t.match(noticed([step(0, 'node-1', 'component.ended')]), /No Service traffic was observed/);
+  t.match(noticed(failover), /No Service traffic was observed/);
 });
 
 t.test('a reshape changes no earlier story', async (t) => {
@@ -317,22 +289,26 @@ t.test('a reshape changes no earlier story', async (t) => {
     ...victims.map((name) => step(seconds + 10, name, 'component.ready')),
   ];
   const first = (records: StepRecord[], present: string[]) =>
-    tell({ records, services: [], components: present, isCompose: true, nowMs: at(200) })[0]?.incident;
+    reports(records, [], { components: present })[0];
   const more = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
   const all = [...components, ...more];
   const each = (seconds: number, kind: StepKind) => more.map((name) => step(seconds, name, kind));
   const growth = [...each(100, 'component.added'), ...each(102, 'component.ready')];
   const small = first(failure(0), components);
-  t.match(small?.effect, { failure: /lost its majority/, noticed: /stalled for 10\.0 s/ });
-  t.same(first([...failure(0), ...growth], all), small);
-  t.same(first([...failure(0), ...each(5, 'component.added')], all), small, 'they count once they are ready');
+  t.match(small?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });
+  t.strictSame(first([...failure(0), ...growth], all), small);
+  t.strictSame(
+    first([...failure(0), ...each(5, 'component.added')], all),
+    small,
+    'they count once they are ready',
+  );
   const large = first(failure(120), all);
-  t.notMatch(large?.effect?.failure, /majority/);
-  t.same(first([...growth, ...failure(120), ...each(180, 'component.removed')], components), large);
+  t.notMatch(large?.effect?.failure, /quorum/);
+  t.strictSame(first([...growth, ...failure(120), ...each(180, 'component.removed')], components), large);
 });
 
 t.test('a single write between two failures ends the first outage', async (t) => {
-  const incidents = told([
+  const incidents = reports([
     step(0, 'etcd-raft-0', 'component.ended'),
     step(3, 'etcd-raft-1', 'component.ended'),
     ...stall(0, 6, ['apiserver-0']),
@@ -344,16 +320,16 @@ t.test('a single write between two failures ends the first outage', async (t) =>
 
 t.test('a failure just after writes have resumed has its own story', async (t) => {
   const recoveries = (second: StepRecord) =>
-    told([
+    reports([
       step(0, 'etcd-raft-0', 'component.ended'),
       step(0.1, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
       ...stall(0, 0.125),
       second,
       ...stall(0.375, 6).map((record) => ({ ...record, earliestMs: at(0.2) })),
     ]).map(({ recoveredMs }) => recoveredMs);
-  t.same(recoveries(step(0.3, 'etcd-raft-1', 'component.ended')), [at(0.125), at(6)]);
+  t.strictSame(recoveries(step(0.3, 'etcd-raft-1', 'component.ended')), [at(0.125), at(6)]);
   const range = { earliestMs: at(-0.6), latestMs: at(0.4), untilMs: at(6) };
-  t.same(
+  t.strictSame(
     recoveries(step(-0.1, 'etcd-raft-1', 'component.stalled', range)),
     [at(0.125), at(6)],
     'a pause begins after the election in which its member took part',
@@ -361,7 +337,7 @@ t.test('a failure just after writes have resumed has its own story', async (t) =
 });
 
 t.test('an election that has just succeeded does not explain the next outage', async (t) => {
-  const incidents = told([
+  const incidents = reports([
     step(0, 'etcd-raft-0', 'component.silent'),
     step(1.95, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
     step(1.99, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
@@ -369,5 +345,5 @@ t.test('an election that has just succeeded does not explain the next outage', a
     step(2.9, 'etcd-raft-2', 'component.ended'),
     ...stall(3, 6),
   ]);
-  t.match(incidents, [{ recoveredMs: at(2) }, { effect: { noticed: /^Writes stalled for 3\.1 s/ } }]);
+  t.match(incidents, [{ recoveredMs: at(2) }, { effect: { noticed: /^API writes stalled for 3\.1 s/ } }]);
 });

@@ -43,3 +43,30 @@ export function lengthOf(spans: readonly Span[], nowMs: number): number {
 export function intervalOf({ fromMs, toMs }: Span): Interval {
   return Number.isFinite(toMs) ? { fromMs, toMs } : { fromMs };
 }
+
+export const forever = Number.POSITIVE_INFINITY;
+
+export function widened({ fromMs, toMs }: Span, beforeMs: number, afterMs = beforeMs): Span {
+  return { fromMs: fromMs - beforeMs, toMs: toMs + afterMs };
+}
+
+/** Returns the parts of the spans that lie within the period. */
+export function clipped<Part extends Span>(spans: readonly Part[], period: Span): Part[] {
+  return spans
+    .filter((span) => overlap(span, period))
+    .map((span) => ({
+      ...span,
+      fromMs: Math.max(span.fromMs, period.fromMs),
+      toMs: Math.min(span.toMs, period.toMs),
+    }));
+}
+
+/** Returns the parts of the spans that no hole covers. */
+export function without(spans: readonly Span[], holes: readonly Span[]): Span[] {
+  const sorted = joined(holes);
+  const between = [...sorted, { fromMs: forever }].map(({ fromMs }, index) => ({
+    fromMs: sorted[index - 1]?.toMs ?? 0,
+    toMs: fromMs,
+  }));
+  return sharedBy([spans, between.filter(({ fromMs, toMs }) => fromMs < toMs)]);
+}

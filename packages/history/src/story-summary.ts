@@ -1,0 +1,56 @@
+import type { Incident } from './incidents.js';
+import { storyRows, waitedMs } from './story.js';
+import { lossTexts, outcomeText, spanText } from './story-words.js';
+
+export interface SummarySection {
+  readonly heading: 'Impact' | 'Cause' | 'Recovery' | 'Next step';
+  readonly paragraphs: readonly string[];
+}
+
+/** Returns the postmortem at the top of a report. Empty sections are left out. */
+export function summaryOf(incident: Incident): SummarySection[] {
+  const { effect, remedies = [] } = incident;
+  const losses = lossTexts(incident).map((text) => `Incomplete: ${text}.`);
+  const sections: SummarySection[] = [
+    { heading: 'Impact', paragraphs: [...losses, effect?.noticed ?? 'Not observed.'] },
+    { heading: 'Cause', paragraphs: causeTexts(incident) },
+    { heading: 'Recovery', paragraphs: recoveryTexts(incident) },
+    { heading: 'Next step', paragraphs: remedies },
+  ];
+  return sections.filter(({ paragraphs }) => paragraphs.length > 0);
+}
+
+/** An application's incident is named after its symptom, so its cause is in the steps before that. */
+function causeTexts({ effect, steps }: Incident): string[] {
+  const symptom = steps.find(({ kind }) => kind === 'app.failing');
+  const before = steps.filter(({ number }) => number < (symptom?.number ?? 0));
+  const change = before.find(({ kind }) => kind === 'app.changed');
+  const finding = before.find(({ kind }) => kind === 'app.affected');
+  const failure = effect === undefined ? [] : [effect.failure];
+  const isSymptomFirst = symptom !== undefined && before.every(({ kind }) => kind.startsWith('app.'));
+  if (change === undefined && !isSymptomFirst) return failure;
+  const isCertain = steps.some(({ causes }) =>
+    causes.some(({ step, inferred }) => step === change?.number && !inferred),
+  );
+  const texts = [
+    ...(isSymptomFirst ? [] : failure),
+    ...(finding === undefined ? [] : [`${finding.instance} ${finding.text}.`]),
+    ...(change === undefined
+      ? []
+      : [`${isCertain ? 'The change' : 'A change that fits (inferred)'}: ${change.instance} ${change.text}`]),
+  ];
+  return texts.length > 0 ? texts : ['Not recorded.'];
+}
+
+function recoveryTexts(incident: Incident): string[] {
+  const { startMs, recoveredMs, open, title, notes = [] } = incident;
+  const timersMs =
+    recoveredMs === undefined ? 0 : waitedMs(storyRows(incident, { all: true }), recoveredMs, startMs);
+  const outcome = outcomeText(incident).replace(/^./, (letter) => letter.toUpperCase());
+  const timers = timersMs < 1 ? [] : [`Timers account for ${spanText(timersMs)}.`];
+  const remaining = open.filter((text) => text !== title);
+  return [
+    [`${outcome}.`, ...timers, ...notes].join(' '),
+    ...(remaining.length === 0 ? [] : [`Still open: ${remaining.join('; ')}.`]),
+  ];
+}

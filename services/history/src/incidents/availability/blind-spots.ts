@@ -1,0 +1,48 @@
+import type { ClusterModel } from '../model/cluster-model.js';
+import { is } from '../model/events.js';
+import { isOneOf, machineNameOf } from '../model/names.js';
+import { covers, forever, type Span } from '../model/spans.js';
+import { isOfNodeContainer } from './backends.js';
+
+/** A period in which failures could go unnoticed, so that successes do not prove that a target was up. */
+export interface BlindSpot extends Span {
+  readonly hides: 'api' | 'services' | 'everything';
+  readonly observer: string;
+  readonly reason: 'down' | 'unresponsive' | 'diskFull' | 'droppedRecords';
+}
+
+export function blindSpotsIn(model: ClusterModel): BlindSpot[] {
+  const { notStoringSinceMs, gaps = [] } = model.evidence;
+  const spots = failedObservers(model);
+  if (notStoringSinceMs !== undefined) {
+    const period = { fromMs: notStoringSinceMs, toMs: forever };
+    spots.push({ ...period, hides: 'everything', observer: 'history-0', reason: 'diskFull' });
+  }
+  for (const { source, timeMs } of gaps) {
+    if (!isOneOf(source, 'apiserver')) continue;
+    const lastKept = model.events.findLast((event) => event.instance === source && event.timeMs < timeMs);
+    const period = { fromMs: lastKept?.timeMs ?? 0, toMs: timeMs };
+    spots.push({ ...period, hides: 'api', observer: source, reason: 'droppedRecords' });
+  }
+  return spots;
+}
+
+function failedObservers(model: ClusterModel): BlindSpot[] {
+  const { failures, briefPauses, events } = model;
+  const nodeLosses = events.filter((event) => is(event, 'node.lost'));
+  return failures.flatMap((failure): BlindSpot[] => {
+    const { component: observer, mode: reason, onset, fromMs, toMs } = failure;
+    if (briefPauses.has(onset)) return [];
+    if (isOneOf(observer, 'history')) {
+      return [{ fromMs, toMs: failure.restart?.timeMs ?? toMs, hides: 'everything', observer, reason }];
+    }
+    if (!isOneOf(observer, 'kube-proxy', 'load-balancer') && !isOfNodeContainer(failure, model)) return [];
+    // A node that has been declared lost receives no more traffic.
+    const machine = machineNameOf(observer);
+    const loss = nodeLosses.find(
+      ({ name, timeMs }) =>
+        covers(failure, timeMs) && machine !== undefined && machineNameOf(name) === machine,
+    );
+    return [{ fromMs, toMs: loss?.timeMs ?? toMs, hides: 'services', observer, reason }];
+  });
+}

@@ -1,0 +1,116 @@
+import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
+import type { ClusterModel } from '../model/cluster-model.js';
+import { is } from '../model/events.js';
+import { membershipsOf } from '../model/membership.js';
+import { Multimap } from '../model/multimap.js';
+import { failedPeriod, runsOf } from '../model/samples.js';
+import { forever, type Span, sharedBy, widened, without } from '../model/spans.js';
+import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
+import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
+import { type Claim, statesFrom, type TargetStates } from './states.js';
+
+export interface MeasuredService extends ServiceAvailability, BackendHealth {
+  /** Connection counts, socket observations and client observations. */
+  readonly samples: readonly ConnectionCount[];
+  readonly ports: readonly TargetStates[];
+}
+
+/** What clients got at all times, whatever the cause. */
+export interface Measurements {
+  readonly api: TargetStates;
+  /** The load balancer and DNS, if they have been down. Their successes are not counted. */
+  readonly gateways: readonly TargetStates[];
+  readonly services: readonly MeasuredService[];
+  readonly blindSpots: readonly BlindSpot[];
+}
+
+export function measure(model: ClusterModel): Measurements {
+  const { services, isProxyInKernel, nowMs } = model.evidence;
+  const blindSpots = blindSpotsIn(model);
+  const disturbances = podDisturbancesIn(model);
+  const noProxy = isProxyInKernel ? [] : withoutInstance(model, 'kube-proxy');
+  const hidden = blindSpots.filter(({ hides }) => hides !== 'api');
+  return {
+    api: { target: 'api', spans: statesFrom(apiClaims(model, blindSpots)) },
+    gateways: ['load-balancer', 'dns'].flatMap((target) => {
+      const spans = withoutInstance(model, target);
+      return spans.length === 0
+        ? []
+        : { target, spans: statesFrom([{ state: 'down', method: 'components', spans }]) };
+    }),
+    services: services.map((service) => {
+      const health = backendHealthOf(service, disturbances);
+      const samples = [...service.connections, ...(service.observations ?? [])];
+      const byPort = Multimap.of(samples, ({ port }) => [port || undefined]);
+      const ports = (byPort.size === 0 ? [undefined] : [...byPort.keys()]).map((port) => {
+        const claims: Claim[] = [
+          { state: 'down', method: 'endpoints', spans: health.empty },
+          // Clients of a headless Service need no kube-proxy.
+          { state: 'down', method: 'components', spans: service.connections.length > 0 ? noProxy : [] },
+          { state: 'down', method: 'components', spans: health.stopped },
+          ...sampleClaims(byPort.list(port), { ...health, hidden, nowMs }),
+        ];
+        return { target: `service/${service.service}`, port, spans: statesFrom(claims) };
+      });
+      return { ...service, ...health, samples, ports };
+    }),
+    blindSpots,
+  };
+}
+
+function withoutInstance({ totalFailures, briefPauses }: ClusterModel, kind: string): Span[] {
+  return totalFailures.filter(
+    ({ componentKind, onset }) => componentKind === kind && !briefPauses.has(onset),
+  );
+}
+
+/** A running apiserver sends a request to etcd at least every 2 s, and reports each one that stalls. */
+function apiClaims(model: ClusterModel, blindSpots: readonly BlindSpot[]): Claim[] {
+  const { api, events, shutdowns, actions, evidence } = model;
+  const metered = membershipsOf('apiserver', events, evidence.components).filter(
+    ({ names }) => names.length > 0,
+  );
+  const switchedOff = shutdowns.map(({ timeMs }) => ({
+    fromMs: timeMs,
+    toMs: events.find((event) => is(event, 'api.served') && event.timeMs > timeMs)?.timeMs ?? forever,
+  }));
+  // A fault without components or pods may reject requests before they reach etcd.
+  const requestFaults = actions.filter(({ targets, onset }) => targets.length === 0 && !onset.pods?.length);
+  const hidden = [
+    ...blindSpots.filter(({ hides }) => hides !== 'services'),
+    ...switchedOff,
+    ...requestFaults,
+  ];
+  const noServer = ['apiserver', 'endpoint'].flatMap((kind) => withoutInstance(model, kind));
+  return [
+    { state: 'up', method: 'etcd-requests', spans: without(metered, [...hidden, ...api.writes]) },
+    { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServer, ...api.refused]) },
+    { state: 'down', method: 'components', spans: sharedBy([api.writes, noServer]) },
+    { state: 'down', method: 'connections', spans: api.refused },
+  ];
+}
+
+function sampleClaims(
+  samples: readonly ConnectionCount[],
+  context: BackendHealth & { readonly hidden: readonly Span[]; readonly nowMs: number },
+): Claim[] {
+  const { hidden, disturbed, stopped, nowMs } = context;
+  const failuresIn = (list: readonly ConnectionCount[]) =>
+    runsOf(list.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
+  // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
+  const doubtful = [...without([...hidden, ...disturbed], failuresIn(samples)), ...stopped];
+  const byMethod = Multimap.of(samples, ({ method }) => [method ?? ('connections' as const)]);
+  return [...byMethod].flatMap(([method, own]): Claim[] => {
+    const failures = failuresIn(own);
+    const successes = own.filter(({ succeeded }) => succeeded > 0);
+    // Successes on both sides of an outage say nothing about the outage itself.
+    const total = failures.filter(
+      (run) => !successes.some(({ fromMs, toMs }) => run.fromMs <= fromMs && toMs <= run.toMs),
+    );
+    const runs = runsOf(successes, nowMs).map((run) => widened(run, 0, 1));
+    return [
+      { state: 'down', method, spans: failures },
+      { state: 'up', method, spans: without(runs, method === 'client' ? total : [...total, ...doubtful]) },
+    ];
+  });
+}

@@ -1,0 +1,89 @@
+import type { Method, StateInterval, Timeline } from '@kubelab/history/availability';
+import { clipped, forever, intervalOf, joined, type Span } from '../model/spans.js';
+
+/** One method's finding that a target was up, or down, in these periods. */
+export interface Claim {
+  readonly state: 'up' | 'down';
+  readonly method: Method;
+  readonly spans: readonly Span[];
+}
+
+export type StateSpan = Span & Omit<StateInterval, keyof Span>;
+
+/** A Timeline whose open end is infinite. */
+export interface TargetStates extends Omit<Timeline, 'intervals'> {
+  readonly spans: readonly StateSpan[];
+}
+
+const notObserved = { state: 'not-observed', evidence: [] } as const;
+
+/** Returns the states for all times. Any failure means `down`, and no claim at all means `not-observed`. */
+export function statesFrom(claims: readonly Claim[]): StateSpan[] {
+  const edges = claims
+    .flatMap((claim) =>
+      // A single connection has no duration, but must not vanish.
+      joined(claim.spans.map(({ fromMs, toMs }) => ({ fromMs, toMs: Math.max(toMs, fromMs + 1) }))).flatMap(
+        (span) => [
+          { claim, atMs: span.fromMs, begins: true },
+          { claim, atMs: span.toMs, begins: false },
+        ],
+      ),
+    )
+    .sort((a, b) => a.atMs - b.atMs);
+  const active = new Set<Claim>();
+  const spans: StateSpan[] = [];
+  let fromMs = 0;
+  for (const { claim, atMs, begins } of edges) {
+    if (atMs > fromMs) spans.push({ fromMs, toMs: atMs, ...verdictOf([...active]) });
+    fromMs = Math.max(fromMs, atMs);
+    if (begins) active.add(claim);
+    else active.delete(claim);
+  }
+  return coalesced(fromMs === forever ? spans : [...spans, { fromMs, toMs: forever, ...notObserved }]);
+}
+
+function verdictOf(claims: readonly Claim[]): Omit<StateSpan, keyof Span> {
+  const methodsFor = (wanted: Claim['state']) =>
+    claims.filter(({ state }) => state === wanted).map(({ method }) => method);
+  const down = methodsFor('down');
+  const up = methodsFor('up');
+  if (down.length === 0) return up.length === 0 ? notObserved : { state: 'up', evidence: up };
+  // A working TCP connection is no success if the client's operations on it fail.
+  const isPartial = down.includes('client') ? up.includes('client') : up.length > 0;
+  return { state: 'down', evidence: down, ...(isPartial && { isPartial }) };
+}
+
+function coalesced(spans: readonly StateSpan[]): StateSpan[] {
+  const result: StateSpan[] = [];
+  for (const span of spans) {
+    const last = result.at(-1);
+    const previous =
+      last?.state === span.state && last.isPartial === span.isPartial ? result.pop() : undefined;
+    const evidence = [...new Set([...(previous?.evidence ?? []), ...span.evidence])].sort();
+    result.push({ ...span, fromMs: (previous ?? span).fromMs, evidence });
+  }
+  return result;
+}
+
+export function spansIn({ spans }: TargetStates, wanted: StateSpan['state']): StateSpan[] {
+  return spans.filter(({ state }) => state === wanted);
+}
+
+export function during(states: TargetStates, period: Span): TargetStates {
+  return { ...states, spans: clipped(states.spans, period) };
+}
+
+/** Beyond `intervalsMax`, the successes are dropped, and then the last outages are merged into one. */
+export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: number): Timeline {
+  const forget = (span: StateSpan) => (span.state === 'up' ? { ...span, ...notObserved } : span);
+  const fewer = spans.length > intervalsMax ? coalesced(spans.map(forget)) : spans;
+  const merge = (span: StateSpan, index: number): StateSpan =>
+    index < intervalsMax - 2 || index === fewer.length - 1
+      ? span
+      : { ...span, state: 'down', isPartial: true };
+  const kept = fewer.length > intervalsMax ? coalesced(fewer.map(merge)) : fewer;
+  return {
+    ...target,
+    intervals: kept.map(({ fromMs, toMs, ...state }) => ({ ...intervalOf({ fromMs, toMs }), ...state })),
+  };
+}

@@ -1,0 +1,176 @@
+import type { ApiOutages, Outage } from '../model/api-outages.js';
+import type { ClusterModel } from '../model/cluster-model.js';
+import { createEvent, type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
+import type { Disturbance } from '../model/failures.js';
+import { isOneOf, servesApi } from '../model/names.js';
+import { covers, lengthOf, overlap, type Span, widened } from '../model/spans.js';
+import { aftermathMs, datingMs, expiryMs, inFlightMs, reactionMs } from '../model/tolerances.js';
+import type { IncidentGraph, Incidents } from './graph.js';
+
+/** The API outages that one incident has caused. */
+export interface ApiImpact {
+  readonly writes: Span[];
+  readonly reads: Span[];
+  readonly slow: ApiOutages['slow'][number][];
+  readonly ofServers: (Span & { readonly server: string })[];
+}
+
+/** What can explain an API outage. Each list is sorted by time. */
+interface Suspects {
+  readonly failures: readonly Event[];
+  readonly symptoms: readonly Event[];
+  readonly commits: readonly Event[];
+  /** A slow disk, a lossy link or an unresponsive member can stall writes at any time. */
+  readonly lasting: readonly Disturbance[];
+}
+
+const componentsIn = ({ name, targets }: Event) => [name, ...targets];
+
+function suspectsAmong(events: readonly Event[], { actions, failures }: ClusterModel): Suspects {
+  const onPath = events.filter(
+    (event) =>
+      is(event, 'cluster.ended') ||
+      (['action', 'failure'].includes(roleOf(event)) && componentsIn(event).some(servesApi)),
+  );
+  const lastingOnsets = new Set(onPath.filter((event) => is(event, 'fault.injected', 'component.silent')));
+  return {
+    failures: onPath,
+    symptoms: events.filter(
+      (event) =>
+        is(event, 'raft.majorityLost', 'raft.campaign') ||
+        (isAbout(event, 'raft', 'api') && roleOf(event) === 'symptom'),
+    ),
+    commits: events.filter((event) => is(event, 'raft.committed')),
+    lasting: [...actions, ...failures]
+      .filter(({ onset }) => lastingOnsets.has(onset))
+      .sort((a, b) => a.fromMs - b.fromMs),
+  };
+}
+
+/** Prefers a failure at the start of the outage, then a symptom in Raft, then a lasting disturbance. */
+function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['ownerOf']): Event | undefined {
+  const { earliestMs, fromMs, toMs } = outage;
+  const distance = ({ timeMs }: Event) => Math.abs(timeMs - fromMs);
+  const failures = suspects.failures
+    .filter(
+      (event) =>
+        Math.min(event.earliestMs, event.timeMs) <= Math.min(toMs, fromMs + inFlightMs) &&
+        event.timeMs >= earliestMs - (isExit(event) ? reactionMs : datingMs),
+    )
+    .sort((a, b) => distance(a) - distance(b));
+  // An election that finished before the last success belongs to the previous outage.
+  const settledMs = suspects.commits.findLast(({ timeMs }) => timeMs <= earliestMs)?.timeMs ?? 0;
+  const start = {
+    fromMs: Math.max(settledMs, earliestMs - inFlightMs),
+    toMs: Math.min(toMs, fromMs + aftermathMs),
+  };
+  const symptom = suspects.symptoms.find(({ timeMs }) => covers(start, timeMs));
+  return (
+    (symptom && failures.find((failure) => ownerOf?.(failure) === ownerOf?.(symptom))) ??
+    failures[0] ??
+    symptom ??
+    suspects.lasting.findLast((span) => covers(widened(span, 0, datingMs), fromMs))?.onset
+  );
+}
+
+/** Returns a symptom for each long outage that has no suspect, so that it becomes an incident. */
+export function unexplainedStalls(model: ClusterModel): Event[] {
+  const { api, events, shutdowns, briefPauses, evidence } = model;
+  const suspects = suspectsAmong(
+    events.filter((event) => !isAbout(event, 'api') && !briefPauses.has(event)),
+    model,
+  );
+  const starts = events.filter((event) => is(event, 'component.started') && isOneOf(event.name, 'apiserver'));
+  const about = { kind: 'api.stalled', instance: 'the API', subject: 'api/all', group: 'api/all' } as const;
+  return api.writes
+    .filter(
+      (outage) =>
+        lengthOf([outage], evidence.nowMs) >= aftermathMs && triggerOf(outage, suspects) === undefined,
+    )
+    .filter((outage) => !shutdowns.some(({ timeMs }) => Math.abs(timeMs - outage.fromMs) < expiryMs))
+    .filter((outage) => !starts.some(({ timeMs }) => covers(widened(outage, aftermathMs), timeMs)))
+    .map(({ fromMs }) => createEvent({ ...about, timeMs: fromMs }));
+}
+
+/** Assigns each moment of an outage to at most one incident. Returns a function that looks up the result. */
+export function attributeApiOutages(
+  model: ClusterModel,
+  { graphs, ownerOf }: Incidents,
+): (graph: IncidentGraph) => ApiImpact {
+  const { api } = model;
+  const impacts = new Map<IncidentGraph | undefined, ApiImpact>();
+  const impactOf = (graph: IncidentGraph | undefined) => {
+    const impact = impacts.get(graph) ?? { writes: [], reads: [], slow: [], ofServers: [] };
+    impacts.set(graph, impact);
+    return impact;
+  };
+  const events = [...new Set(graphs.flatMap(({ links }) => [...links.keys()]))].sort(
+    (a, b) => a.timeMs - b.timeMs,
+  );
+  const suspects = suspectsAmong(events, model);
+  const culpritOf = (outage: Outage, among = suspects) => {
+    const trigger = triggerOf(outage, among, ownerOf);
+    return trigger && ownerOf(trigger);
+  };
+  const fatal = graphs.flatMap(fatalEventsOf).sort((a, b) => a.timeMs - b.timeMs);
+  for (const requests of ['writes', 'reads'] as const) {
+    for (const outage of api[requests]) {
+      const shares = sharesOf(outage, triggerOf(outage, suspects, ownerOf), fatal, ownerOf);
+      for (const { graph, ...span } of shares) impactOf(graph)[requests].push(span);
+    }
+  }
+  const suspectsOf = (matches: (names: readonly string[]) => boolean) =>
+    suspectsAmong(
+      events.filter((event) => matches(componentsIn(event))),
+      model,
+    );
+  const ofEtcd = suspectsOf((names) => !names.some((name) => isOneOf(name, 'apiserver')));
+  for (const server of new Set(api.ofServers.map((outage) => outage.server))) {
+    const ofServer = suspectsOf((names) => names.includes(server));
+    for (const outage of api.ofServers.filter((candidate) => candidate.server === server)) {
+      const { writes, ofServers } = impactOf(culpritOf(outage, ofServer) ?? culpritOf(outage, ofEtcd));
+      // Its clients waited from the start of the common outage, even if none of them sent a request then.
+      const common = writes.find((span) => overlap(span, outage)) ?? outage;
+      const fromMs = Math.max(outage.earliestMs, Math.min(outage.fromMs, common.fromMs));
+      ofServers.push({ server, fromMs, toMs: outage.toMs });
+    }
+  }
+  for (const request of api.slow) {
+    const stalled = graphs.find((graph) =>
+      impactOf(graph).writes.some((span) => covers(widened(span, inFlightMs, 0), request.fromMs)),
+    );
+    impactOf(stalled ?? culpritOf({ ...request, earliestMs: request.fromMs })).slow.push(request);
+  }
+  return impactOf;
+}
+
+/** Returns the conditions under which the API cannot serve until something is repaired. */
+export function fatalConditionsOf({ conditions }: IncidentGraph): IncidentGraph['conditions'] {
+  return conditions.filter(
+    ({ type, name }) =>
+      type === 'noQuorum' || (type === 'noInstance' && ['apiserver', 'endpoint'].includes(name)),
+  );
+}
+
+const fatalEventsOf = (graph: IncidentGraph) => fatalConditionsOf(graph).map(({ openedBy }) => openedBy);
+
+/** If a later incident takes away the quorum or the last apiserver, the rest of the outage is its own. */
+function sharesOf(
+  outage: Outage,
+  trigger: Event | undefined,
+  fatal: readonly Event[],
+  ownerOf: Incidents['ownerOf'],
+) {
+  // An idle apiserver notices an outage only with its next request.
+  const isDated =
+    trigger !== undefined && covers({ fromMs: outage.earliestMs, toMs: outage.fromMs }, trigger.timeMs);
+  const shares = [{ graph: trigger && ownerOf(trigger), fromMs: isDated ? trigger.timeMs : outage.fromMs }];
+  for (const event of fatal.filter(({ timeMs }) => covers(outage, timeMs))) {
+    const graph = ownerOf(event);
+    if ((graph?.startMs ?? 0) > (shares.at(-1)?.graph?.startMs ?? 0))
+      shares.push({ graph, fromMs: event.timeMs });
+  }
+  return shares
+    .map((share, index) => ({ ...share, toMs: shares[index + 1]?.fromMs ?? outage.toMs }))
+    .filter(({ fromMs, toMs }) => toMs > fromMs);
+}

@@ -1,0 +1,165 @@
+import type { IncidentState } from '@kubelab/history/incidents';
+import type { BlindSpot } from '../availability/blind-spots.js';
+import type { MeasuredService, Measurements } from '../availability/measure.js';
+import { during, type TargetStates } from '../availability/states.js';
+import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
+import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
+import type { Disturbance } from '../model/failures.js';
+import { isOneOf } from '../model/names.js';
+import { clipped, covers, forever, joined, type Span } from '../model/spans.js';
+import { detectionMs, reactionMs, sampleGapMs, simultaneousMs, timeoutsMs } from '../model/tolerances.js';
+import { type ApiImpact, attributeApiOutages, fatalConditionsOf } from './api-impact.js';
+import type { IncidentGraph, Incidents } from './graph.js';
+import { type Progress, progressOf, threatensTraffic } from './progress.js';
+import { attributeServiceOutages, type ServiceImpact } from './service-impact.js';
+
+/** What an incident has caused. */
+interface Impact {
+  readonly graph: IncidentGraph;
+  readonly progress: Progress;
+  readonly api: ApiImpact;
+  readonly services: readonly ServiceImpact[];
+  readonly totalFailures: readonly TotalFailure[];
+  /** Outages that only a scenario's own checks can see, such as HTTP errors. */
+  readonly failedChecks: readonly Disturbance[];
+}
+
+/** All conclusions about one incident. The report adds only words. */
+export interface Assessment extends Impact {
+  readonly state: IncidentState;
+  /** When its outages had ended. Absent while one lasts, and if there was none. */
+  readonly servedMs: number | undefined;
+  /** The last events of the main chain. */
+  readonly outcomes: readonly Event[];
+  /** The measurements during the incident, whatever caused them. */
+  readonly observed: {
+    readonly api: TargetStates;
+    readonly gateways: readonly TargetStates[];
+    readonly services: readonly Pick<MeasuredService, 'service' | 'ports'>[];
+    readonly blindSpots: readonly BlindSpot[];
+  };
+}
+
+export function assess(model: ClusterModel, measurements: Measurements, incidents: Incidents): Assessment[] {
+  const { graphs, ownerOf } = incidents;
+  const { nowMs } = model.evidence;
+  const progresses = new Map(graphs.map((graph) => [graph, progressOf(graph, graphs)]));
+  const apiImpactOf = attributeApiOutages(model, incidents);
+  const serviceImpacts = attributeServiceOutages(measurements.services, {
+    ...incidents,
+    progress: progresses,
+    nowMs,
+  });
+  return [...progresses].map(([graph, progress]) => {
+    const impact: Impact = {
+      graph,
+      progress,
+      api: apiImpactOf(graph),
+      services: serviceImpacts.list(graph).toSorted((a, b) => b.failed - a.failed),
+      totalFailures: model.totalFailures.filter(({ onset }) => ownerOf(onset) === graph),
+      failedChecks: graph.conditions
+        .filter(({ type, openedBy }) => type === 'appFailing' && isOneOf(openedBy.instance, 'chaos'))
+        .map(({ openedBy, closedBy }) => ({
+          onset: openedBy,
+          fromMs: openedBy.timeMs,
+          toMs: closedBy?.timeMs ?? forever,
+        })),
+    };
+    for (const { switchover } of impact.services) {
+      if (switchover !== undefined) graph.add(switchover, [{ cause: graph.root, rule: 'switchover' }]);
+    }
+    const endMs = outageEndMs(impact, model);
+    const state = stateOf(impact, endMs, nowMs);
+    // While pods are still missing, more connections may fail.
+    const isFinal = state !== 'ongoing' || (impact.services.length === 0 && !threatensTraffic(graph));
+    const toMs = Math.max(
+      progress.exposure.toMs,
+      endMs ?? 0,
+      impact.api.writes.at(-1)?.toMs ?? 0,
+      graph.startMs,
+    );
+    return {
+      ...impact,
+      state,
+      servedMs: isFinal && endMs !== forever ? endMs : undefined,
+      outcomes: outcomesOf(impact, endMs),
+      observed: observedIn({ fromMs: graph.startMs, toMs: toMs + sampleGapMs }, measurements),
+    };
+  });
+}
+
+/** Returns undefined if the incident caused no outage. A later relapse of the API does not move the end. */
+function outageEndMs(
+  { graph, api, services, failedChecks }: Impact,
+  model: ClusterModel,
+): number | undefined {
+  const firstStall = joined(api.writes, 2 * simultaneousMs)
+    .slice(0, 1)
+    // A later incident may have taken over the outage.
+    .map((stall) => model.api.writes.find((outage) => covers(outage, stall.toMs)) ?? stall);
+  const outages = [...firstStall, ...failedChecks, ...services.flatMap(({ down }) => down)];
+  return outages.length === 0 ? undefined : Math.max(graph.startMs, ...outages.map(({ toMs }) => toMs));
+}
+
+function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, nowMs: number): IncidentState {
+  const { blocker, recovery, repair, open } = progress;
+  if (blocker !== undefined || endMs === forever || api.writes.at(-1)?.toMs === forever) return 'ongoing';
+  // The incident stays ongoing for as long as reactions, or its true cause, may still be reported.
+  const deadlines = [(recovery?.timeMs ?? 0) + simultaneousMs];
+  if (isAbout(graph.root, 'raft')) deadlines.push(graph.startMs + detectionMs);
+  if (open.length === 0 && repair === undefined)
+    deadlines.push(graph.startMs + reactionMs, graph.lastMs + simultaneousMs);
+  if (open.length > 0 && recovery === undefined && endMs === undefined) deadlines.push(noticedByMs(graph));
+  if (nowMs < Math.max(...deadlines)) return 'ongoing';
+  return open.length === 0 ? 'resolved' : 'recovered';
+}
+
+/** Peers notice an exit at once, and everything else only through timeouts. */
+function noticedByMs(graph: IncidentGraph): number {
+  const isQuiet = (event: Event) => is(event, 'component.silent', 'fault.injected') || isPauseCommand(event);
+  const last =
+    [...graph.links.keys()].findLast((event) => isQuiet(event) || is(event, 'component.ended')) ?? graph.root;
+  return last.timeMs + (isQuiet(last) ? timeoutsMs : reactionMs);
+}
+
+function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever): Event[] {
+  const events = [...graph.links.keys()];
+  const last = (kind: Event['kind']) =>
+    events.findLast((event) => is(event, kind) && event.timeMs <= endMs + simultaneousMs);
+  const { blocker, recovery, repair } = progress;
+  const candidates = [
+    services.map(({ switchover }) => switchover),
+    // Clients of the API wait for etcd and the apiservers, not for Leases.
+    api.writes.length > 0 && services.length === 0
+      ? [last('raft.majorityLost'), last('raft.committed'), fatalConditionsOf(graph).at(-1)?.closedBy]
+      : [],
+    graph.has('app.changed') ? [last('app.failing'), last('app.recovered')] : [],
+    [blocker?.openedBy ?? recovery ?? graph.events('container.crashed').at(-1) ?? repair ?? events.at(-1)],
+  ];
+  return (
+    candidates.map((list) => list.filter((event) => event !== undefined)).find((list) => list.length > 0) ??
+    []
+  );
+}
+
+function observedIn(
+  period: Span,
+  { api, gateways, services, blindSpots }: Measurements,
+): Assessment['observed'] {
+  const exists = ({ endpoints }: MeasuredService) =>
+    endpoints.length === 0 ||
+    endpoints.some(
+      ({ timeMs, isDeleted }, index) =>
+        !isDeleted && timeMs < period.toMs && (endpoints[index + 1]?.timeMs ?? forever) > period.fromMs,
+    );
+  return {
+    api: during(api, period),
+    gateways: gateways
+      .map((gateway) => during(gateway, period))
+      .filter(({ spans }) => spans.some(({ state }) => state === 'down')),
+    services: services
+      .filter(exists)
+      .map(({ service, ports }) => ({ service, ports: ports.map((port) => during(port, period)) })),
+    blindSpots: clipped(blindSpots, period),
+  };
+}

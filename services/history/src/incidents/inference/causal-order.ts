@@ -1,0 +1,33 @@
+import type { Event } from '../model/events.js';
+import type { Link } from './graph.js';
+
+/**
+ * Returns the events by time, but each after its causes, which another clock may have dated later. Clock
+ * tolerance can make two events name each other; the link that would close such a cycle is left out.
+ * Chains can be as long as the history, so this uses no recursion.
+ */
+export function inCausalOrder(
+  events: readonly Event[],
+  linksOf: (event: Event) => readonly Link[],
+): Map<Event, readonly Link[]> {
+  const entered = new Map<Event, readonly Link[]>();
+  const placed = new Map<Event, { readonly links: readonly Link[]; readonly atMs: number }>();
+  for (const first of events) {
+    const path = placed.has(first) ? [] : [first];
+    for (let event = path.at(-1); event !== undefined; event = path.at(-1)) {
+      const links = entered.get(event) ?? linksOf(event);
+      entered.set(event, links);
+      const next = links.find(({ cause }) => !entered.has(cause));
+      if (next !== undefined) {
+        path.push(next.cause);
+        continue;
+      }
+      const atMs = Math.max(event.timeMs, ...links.flatMap(({ cause }) => placed.get(cause)?.atMs ?? []));
+      placed.set(event, { links: links.filter(({ cause }) => placed.has(cause)), atMs });
+      path.pop();
+    }
+  }
+  return new Map(
+    [...placed].sort(([, a], [, b]) => a.atMs - b.atMs).map(([event, { links }]) => [event, links]),
+  );
+}

@@ -1,0 +1,71 @@
+import type { InferenceRule } from '@kubelab/history/incidents';
+import type { StepKind } from '@kubelab/telemetry';
+import type { Condition } from '../model/conditions.js';
+import { type Event, serviceIn } from '../model/events.js';
+import { Multimap } from '../model/multimap.js';
+
+export interface Link {
+  readonly cause: Event;
+  /** Absent if the component that acted has recorded the cause. */
+  readonly rule?: InferenceRule | undefined;
+}
+
+/** The events that one failure reaches, or several simultaneous ones. It only grows. */
+export class IncidentGraph {
+  /** The failure, or its first sign. A change or a CPU shortage that led to it may be earlier. */
+  readonly root: Event;
+  /** All events, each after its causes. Some belong to other incidents, and close a condition here. */
+  readonly links = new Map<Event, readonly Link[]>();
+  /** The failures that have no cause. */
+  readonly roots: Event[] = [];
+  readonly conditions: Condition[] = [];
+  readonly #byKind = new Multimap<StepKind, Event>();
+  readonly #byService = new Multimap<string, Event>();
+  lastMs = 0;
+
+  constructor(root: Event) {
+    this.root = root;
+  }
+
+  get startMs(): number {
+    return this.root.timeMs;
+  }
+
+  add(event: Event, links: readonly Link[]): void {
+    this.mention(event, links);
+    this.#byKind.add(event.kind, event);
+    const service = serviceIn(event);
+    if (service !== undefined) this.#byService.add(service, event);
+  }
+
+  /** Shows an event that belongs to another incident. */
+  mention(event: Event, links: readonly Link[]): void {
+    this.links.set(event, links);
+    this.lastMs = Math.max(this.lastMs, event.timeMs);
+  }
+
+  /** Returns the incident's own events of these kinds. */
+  events(...kinds: readonly StepKind[]): Event[] {
+    return kinds.flatMap((kind) => this.#byKind.list(kind));
+  }
+
+  has(...kinds: readonly StepKind[]): boolean {
+    return kinds.some((kind) => this.#byKind.has(kind));
+  }
+
+  eventsAbout(service: string): readonly Event[] {
+    return this.#byService.list(service);
+  }
+
+  /** Returns the components that failed, or that the root acts on. */
+  components(): string[] {
+    const failed = this.events('component.ended', 'component.silent').map(({ name }) => name);
+    return [...new Set([...failed, ...this.root.targets])];
+  }
+}
+
+export interface Incidents {
+  /** In the order of their beginnings. */
+  readonly graphs: readonly IncidentGraph[];
+  ownerOf(event: Event): IncidentGraph | undefined;
+}

@@ -1,0 +1,90 @@
+import type { Condition } from '../model/conditions.js';
+import { type Event, is } from '../model/events.js';
+import { carriesTraffic } from '../model/names.js';
+import { forever, type Span } from '../model/spans.js';
+import { aftermathMs, simultaneousMs } from '../model/tolerances.js';
+import type { IncidentGraph } from './graph.js';
+
+/** How far the cluster has got with an incident. It follows from the conditions alone. */
+export interface Progress {
+  readonly open: readonly Condition[];
+  /** An open condition that delays the recovery. */
+  readonly blocker: Condition | undefined;
+  /** The event after which nothing delayed the recovery. Absent if nothing ever did, or still does. */
+  readonly recovery: Event | undefined;
+  /** The event that closed the last condition. */
+  readonly repair: Event | undefined;
+  /** Infinite while a condition is open. */
+  readonly repairedMs: number;
+  /** The period in which clients may suffer from the incident. A fault acts until it is healed. */
+  readonly exposure: Span;
+}
+
+const closedMs = ({ closedBy }: Condition) => closedBy?.timeMs ?? forever;
+
+export function progressOf(graph: IncidentGraph, all: readonly IncidentGraph[]): Progress {
+  const open = stillOpen(graph.conditions);
+  const blocking = blockingConditions(graph, all);
+  const [blocker] = stillOpen(blocking);
+  const recovery = blocker === undefined ? withRouting(graph, lastToClose(graph, blocking)) : undefined;
+  const repair = open.length === 0 ? lastToClose(graph, graph.conditions) : undefined;
+  const repairedMs = open.length === 0 ? (repair?.timeMs ?? graph.lastMs) : forever;
+  const toMs = graph.has('fault.injected') ? repairedMs : (recovery?.timeMs ?? repairedMs);
+  return { open, blocker, recovery, repair, repairedMs, exposure: { fromMs: graph.startMs, toMs } };
+}
+
+/** A later condition replaces an earlier one with the same key. */
+function stillOpen(conditions: readonly Condition[]): Condition[] {
+  const open = conditions.filter(({ closedBy }) => closedBy === undefined);
+  return [...new Map(open.map((condition) => [`${condition.type} ${condition.name}`, condition])).values()];
+}
+
+function lastToClose(graph: IncidentGraph, conditions: readonly Condition[]): Event | undefined {
+  return conditions
+    .filter(({ closedBy }) => closedBy !== undefined && graph.links.has(closedBy))
+    .sort((a, b) => closedMs(a) - closedMs(b))
+    .at(-1)?.closedBy;
+}
+
+/** A recovery is final once another incident has begun after it, unless the failure is a recurring one. */
+function blockingConditions(graph: IncidentGraph, all: readonly IncidentGraph[]): Condition[] {
+  const isRecurring = graph.root.group !== undefined || graph.has('machine.overloaded');
+  // After a fault, the events of pods and proxies show when the application is back.
+  const isOfApplication = is(graph.root, 'app.failing') || graph.has('app.changed');
+  const blocking: Condition[] = [];
+  let recoveredMs: number | undefined;
+  for (const condition of graph.conditions) {
+    if (!condition.blocks || (condition.type === 'appFailing' && !isOfApplication)) continue;
+    const calmFromMs = (recoveredMs ?? forever) + simultaneousMs;
+    const { timeMs } = condition.openedBy;
+    const isBetween = ({ startMs }: IncidentGraph) => calmFromMs < startMs && startMs <= timeMs;
+    if (!isRecurring && calmFromMs < timeMs && all.some(isBetween)) break;
+    blocking.push(condition);
+    recoveredMs = Math.max(recoveredMs ?? 0, closedMs(condition));
+  }
+  return blocking;
+}
+
+/** A ready pod receives traffic only after the endpoints and the proxies are updated. */
+function withRouting(graph: IncidentGraph, ready: Event | undefined): Event | undefined {
+  if (ready === undefined) return undefined;
+  if (
+    graph.root.group !== undefined &&
+    graph.events('container.crashed').some(({ timeMs }) => timeMs > ready.timeMs)
+  ) {
+    return undefined;
+  }
+  const routes = graph
+    .events('endpoint.added', 'proxy.added')
+    .filter(({ timeMs }) => ready.timeMs <= timeMs && timeMs < ready.timeMs + aftermathMs);
+  return routes.sort((a, b) => a.timeMs - b.timeMs).at(-1) ?? ready;
+}
+
+/** Whether the incident is a fault that acts on requests or pods, and on no component. */
+export function isTrafficFault(graph: IncidentGraph): boolean {
+  return is(graph.root, 'fault.injected') && graph.root.targets.length === 0 && !graph.has('pod.deleted');
+}
+
+export function threatensTraffic(graph: IncidentGraph): boolean {
+  return isTrafficFault(graph) || graph.root.pods !== undefined || graph.components().some(carriesTraffic);
+}

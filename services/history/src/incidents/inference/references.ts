@@ -1,0 +1,64 @@
+import type { StepCause, StepKind } from '@kubelab/telemetry';
+import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
+import { Multimap } from '../model/multimap.js';
+import { forever } from '../model/spans.js';
+import { clockErrorMs } from '../model/tolerances.js';
+
+/** A reference reaches back only within one incarnation of its subject, which begins with this event. */
+const incarnationStarts: Readonly<Partial<Record<StepKind, StepKind>>> = {
+  'command.given': 'component.started',
+  'command.mended': 'component.started',
+  'component.restarted': 'component.started',
+  'component.stopping': 'component.started',
+  'component.failed': 'component.started',
+  'connection.lost': 'connection.moved',
+};
+
+/** Finds events by kind and identity: a component, a Raft term or ballot, a fault ID, an object. */
+export class EventIndex {
+  readonly #events: Multimap<string, Event>;
+
+  /** `events` are sorted by time. */
+  constructor(events: readonly Event[]) {
+    this.#events = Multimap.of(events, (event) => identitiesOf(event).map((name) => `${event.kind} ${name}`));
+  }
+
+  /** Returns the event that `effect` names as its cause. */
+  resolve(kind: StepKind, { subject, withinMs = forever }: StepCause, effect: Event): Event | undefined {
+    const cause = this.latest(kind, subject, effect, clockErrorMs);
+    if (cause === undefined || effect.timeMs - cause.timeMs > withinMs) return undefined;
+    const isSuperseded = (by: StepKind | undefined, aheadMs = 0) =>
+      by !== undefined && (this.latest(by, subject, effect, aheadMs)?.timeMs ?? 0) > cause.timeMs;
+    if (
+      isPauseCommand(cause) &&
+      (is(effect, 'component.ended') || isSuperseded('command.mended', -clockErrorMs))
+    ) {
+      return undefined;
+    }
+    return isSuperseded(incarnationStarts[kind]) ? undefined : cause;
+  }
+
+  /** Returns the last matching event before `effect`. That of another process may be `aheadMs` later. */
+  latest(kind: StepKind, identity: string, effect: Event, aheadMs = 0): Event | undefined {
+    const isRecordedLater = (event: Event) =>
+      event.instance === effect.instance &&
+      event.arrival > effect.arrival &&
+      event.timeMs >= effect.timeMs &&
+      !is(event, 'component.ended', 'component.silent');
+    return this.#events
+      .list(`${kind} ${identity}`)
+      .findLast(
+        (event) => event.timeMs <= effect.timeMs + aheadMs && event !== effect && !isRecordedLater(event),
+      );
+  }
+}
+
+function identitiesOf(event: Event): string[] {
+  const { instance, subject, targets, sendsSignals } = event;
+  return [
+    subject,
+    ...(isAbout(event, 'raft') ? [`member/${instance}`] : []),
+    ...targets.map((name) => `component/${name}`),
+    ...(sendsSignals ? targets.map((name) => `process/${name}`) : []),
+  ];
+}

@@ -1,0 +1,63 @@
+import type { ClusterModel } from '../model/cluster-model.js';
+import { type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
+import { machineNameOf } from '../model/names.js';
+import { covers } from '../model/spans.js';
+import { datingMs, detectionMs, expiryMs, simultaneousMs } from '../model/tolerances.js';
+import type { IncidentGraph } from './graph.js';
+import { progressOf } from './progress.js';
+import { threatensApi } from './rules.js';
+
+/* Decides whether a failure without a known cause opens an incident. */
+
+/** If this many components have just started, the whole cluster is starting. */
+const clusterStartCount = 4;
+
+/** Elections and expired Leases are normal after a start. `startedMs` has each component's latest start. */
+export function isPartOfStartup(event: Event, startedMs: ReadonlyMap<string, number>): boolean {
+  if (roleOf(event) !== 'symptom') return false;
+  if (!isAbout(event, 'raft')) return event.timeMs - (startedMs.get(event.instance) ?? 0) < expiryMs;
+  return (
+    [...startedMs.values()].filter((atMs) => event.timeMs - atMs < detectionMs).length >= clusterStartCount
+  );
+}
+
+/** In a shutdown, a component may exit before it has reported the request to stop. */
+export function isPartOfShutdown(event: Event, { shutdowns }: ClusterModel): boolean {
+  const isStop = is(event, 'component.stopping', 'machine.ended');
+  if (!isStop && !isExit(event) && roleOf(event) !== 'symptom') return false;
+  return shutdowns.some(
+    ({ timeMs }) => Math.abs(timeMs - event.timeMs) < (isStop ? detectionMs : simultaneousMs),
+  );
+}
+
+/** Returns the incident of a failure that happened together with this one. */
+export function simultaneousIncident(
+  event: Event,
+  graphs: readonly IncidentGraph[],
+  { api }: ClusterModel,
+): IncidentGraph | undefined {
+  // A further control plane failure must not move a recovery that may have been reported already.
+  const hasRecovered = (graph: IncidentGraph) => {
+    if (roleOf(event) === 'symptom' || machineNameOf(event.instance) !== undefined) return false;
+    if (is(event, 'component.silent') && progressOf(graph, graphs).exposure.toMs < event.timeMs) return true;
+    const between = { fromMs: graph.startMs, toMs: event.timeMs };
+    return threatensApi(graph) && api.writes.some(({ toMs }) => covers(between, toMs));
+  };
+  return graphs.findLast(
+    (graph) => graph.roots.some((root) => coincide(root, event)) && !hasRecovered(graph),
+  );
+}
+
+function coincide(earlier: Event, later: Event): boolean {
+  const both = [earlier, later];
+  const apartMs = later.timeMs - earlier.timeMs;
+  if (apartMs > expiryMs) return false;
+  if (both.every((event) => roleOf(event) === 'symptom')) return apartMs < datingMs;
+  if (!both.every((event) => isAbout(event, 'component'))) return false;
+  // All exits that history-0 finds after its own downtime have the same vague time.
+  if (both.some((event) => isExit(event) && event.earliestMs < event.latestMs)) return false;
+  const machine = machineNameOf(earlier.name);
+  if (machine !== undefined && machine === machineNameOf(later.name)) return apartMs < datingMs;
+  const areUnresponsive = both.every((event) => is(event, 'component.silent'));
+  return apartMs < simultaneousMs || (areUnresponsive && later.earliestMs <= earlier.latestMs);
+}

@@ -1,0 +1,191 @@
+import type { ConnectionCount } from '@kubelab/history/availability';
+import type { MeasuredService } from '../availability/measure.js';
+import { createEvent, type Event, is, isAbout } from '../model/events.js';
+import { Multimap } from '../model/multimap.js';
+import { failedPeriod, runsOf } from '../model/samples.js';
+import { covers, forever, joined, type Span, widened } from '../model/spans.js';
+import { detectionMs, inFlightMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
+import type { IncidentGraph, Incidents } from './graph.js';
+import { type Progress, threatensTraffic } from './progress.js';
+
+/** The outage of one Service that one incident has caused. */
+export interface ServiceImpact {
+  readonly measured: MeasuredService;
+  /** It had no ready endpoint, or only dead or frozen ones. */
+  readonly noPod: readonly Span[];
+  readonly failing: readonly Span[];
+  /** The union of both. */
+  readonly down: readonly Span[];
+  /** The samples with failures. */
+  readonly failures: readonly ConnectionCount[];
+  /** New connections that failed, and that succeeded in between. */
+  readonly failed: number;
+  readonly succeeded: number;
+  /** A success was observed after the outage. */
+  readonly isRecoveryObserved: boolean;
+  /** The Service recovered by switching to pods that the incident did not create or restart. */
+  readonly switchover: Event | undefined;
+}
+
+interface Context extends Incidents {
+  readonly progress: ReadonlyMap<IncidentGraph, Progress>;
+  readonly nowMs: number;
+}
+
+type Owned = Span & { readonly graph: IncidentGraph | undefined };
+
+const touch = (a: Span, b: Span) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
+
+/** Assigns each period without pods, and each failed sample, to at most one incident. */
+export function attributeServiceOutages(
+  services: readonly MeasuredService[],
+  context: Context,
+): Multimap<IncidentGraph, ServiceImpact> {
+  const impacts = new Multimap<IncidentGraph, ServiceImpact>();
+  for (const measured of services) {
+    const failures = measured.samples.filter(({ failed }) => failed > 0);
+    const podless = [...measured.stopped, ...measured.empty].map((span) =>
+      withOwner(span, measured, context),
+    );
+    const threats = failures.length === 0 ? [] : threatsTo(measured, failures, context);
+    const byOwner = Multimap.of(failures, (sample) => {
+      const period = failedPeriod(sample);
+      // Proxies follow a new endpoint with a delay.
+      const owned =
+        podless.find((span) => touch(span, period)) ??
+        threats.findLast((span) => touch(span, period)) ??
+        podless.findLast((span) => touch(widened(span, 0, sampleGapMs), period));
+      return [owned?.graph];
+    });
+    for (const graph of new Set([...byOwner.keys(), ...podless.map((span) => span.graph)])) {
+      if (graph === undefined) continue;
+      const own = { podless: podless.filter((span) => span.graph === graph), failures: byOwner.list(graph) };
+      impacts.add(graph, impactOn(measured, graph, { ...own, nowMs: context.nowMs }));
+    }
+  }
+  return impacts;
+}
+
+/** The owner is the incident that disturbed the last pod, removed its endpoint, or reported the outage. */
+function withOwner(span: Span, measured: MeasuredService, { graphs, ownerOf }: Context): Owned {
+  const distance = ({ timeMs }: Event) => Math.abs(timeMs - span.fromMs);
+  const [report] = graphs
+    .flatMap((graph) => graph.eventsAbout(measured.service))
+    .filter((event) => is(event, 'endpoint.removed', 'app.failing'))
+    .filter(
+      (event) => distance(event) < sampleGapMs || (is(event, 'app.failing') && covers(span, event.timeMs)),
+    )
+    .sort((a, b) => distance(a) - distance(b));
+  const disturbance = measured.disturbed
+    .filter((candidate) => covers(candidate, span.fromMs))
+    .sort((a, b) => b.fromMs - a.fromMs)[0]?.onset;
+  const cause = measured.stopped.includes(span) ? disturbance : (report ?? disturbance);
+  const graph = cause && ownerOf(cause);
+  if (graph === undefined) return { ...span, graph };
+  const events = graph.eventsAbout(measured.service);
+  // A Service that is scaled to zero gets no endpoint again.
+  const end =
+    events.find(
+      (event) => is(event, 'app.recovered') && covers(widened(span, -1, -sampleGapMs), event.timeMs),
+    ) ??
+    events.find(
+      (event) =>
+        is(event, 'proxy.added') &&
+        covers({ fromMs: span.toMs - inFlightMs, toMs: span.toMs + sampleGapMs }, event.timeMs),
+    );
+  const fromMs = Math.max(span.fromMs, graph.startMs - sampleGapMs);
+  return { graph, fromMs, toMs: Math.max(fromMs, end?.timeMs ?? span.toMs) };
+}
+
+/** Returns the periods in which incidents can make connections fail, the most likely ones last. */
+function threatsTo(
+  { service, disturbed }: MeasuredService,
+  failures: readonly ConnectionCount[],
+  { progress, ownerOf }: Context,
+): Owned[] {
+  const general: Owned[] = [];
+  const specific: Owned[] = [];
+  for (const [graph, { open, exposure }] of progress) {
+    const leadMs = isAbout(graph.root, 'app', 'container') ? sampleGapMs : simultaneousMs;
+    const fromMs = Math.min(graph.startMs, graph.root.earliestMs) - leadMs;
+    const last = graph.eventsAbout(service).findLast((event) => !is(event, 'endpoint.added', 'proxy.added'));
+    if (last !== undefined) {
+      const isOpen = open.some(({ type, name }) => type === 'appFailing' && name === `service/${service}`);
+      specific.push({ graph, fromMs, toMs: isOpen ? forever : last.timeMs + sampleGapMs });
+    }
+    const before = { fromMs: fromMs - detectionMs, toMs: fromMs };
+    if (threatensTraffic(graph) && !failures.some((sample) => covers(before, failedPeriod(sample).toMs))) {
+      general.push({ graph, fromMs, toMs: exposure.toMs + sampleGapMs });
+    }
+  }
+  const ofPods = disturbed.map(({ onset, fromMs, toMs }) => ({ graph: ownerOf(onset), fromMs, toMs }));
+  return [...general, ...ofPods, ...specific];
+}
+
+function impactOn(
+  measured: MeasuredService,
+  graph: IncidentGraph,
+  {
+    podless,
+    failures,
+    nowMs,
+  }: { podless: readonly Span[]; failures: readonly ConnectionCount[]; nowMs: number },
+): ServiceImpact {
+  const failing = runsOf(failures.map(failedPeriod), nowMs);
+  const successes = measured.samples.filter(({ succeeded }) => succeeded > 0);
+  const successesIn = (span: Span) =>
+    successes.filter(({ fromMs, toMs }) => covers(span, fromMs) && covers(span, toMs));
+  const isConnection = ({ method }: ConnectionCount) => method === undefined;
+  // Dead pods count as ready until their node is declared lost.
+  const noPod = joined(
+    podless.map((span) => {
+      const lead = {
+        fromMs: (failing.find((run) => covers(run, span.fromMs)) ?? span).fromMs,
+        toMs: span.fromMs,
+      };
+      return successesIn(lead).length > 0 ? span : { fromMs: lead.fromMs, toMs: span.toMs };
+    }),
+  );
+  const down = joined([...noPod, ...failing], simultaneousMs);
+  const endMs = Math.max(...down.map(({ toMs }) => toMs));
+  const needsClient = failures.some(({ method }) => method === 'client');
+  return {
+    measured,
+    noPod,
+    failing,
+    down,
+    failures,
+    failed: failures.filter(isConnection).reduce((sum, { failed }) => sum + failed, 0),
+    succeeded: failing
+      .flatMap(successesIn)
+      .filter(isConnection)
+      .reduce((sum, { succeeded }) => sum + succeeded, 0),
+    isRecoveryObserved: successes.some(
+      ({ toMs, method }) => toMs >= endMs && (method === 'client' || !needsClient),
+    ),
+    switchover: switchoverIn({ fromMs: graph.startMs, toMs: endMs + sampleGapMs }, measured, graph),
+  };
+}
+
+/** An application that elects its own primary moves its Service by writing Endpoints or pod labels. */
+function switchoverIn(
+  outage: Span,
+  { service, backends = [] }: MeasuredService,
+  graph: IncidentGraph,
+): Event | undefined {
+  const before = backends.findLast(({ timeMs }) => timeMs < outage.fromMs)?.pods ?? [];
+  const after = backends.find(
+    ({ timeMs, pods }) =>
+      covers(outage, timeMs) && pods.length > 0 && !pods.some((pod) => before.includes(pod)),
+  );
+  if (before.length === 0 || after === undefined || graph.has('app.changed')) return undefined;
+  const { timeMs, pods } = after;
+  if (graph.events('pod.created', 'pod.ready').some(({ name }) => pods.includes(name))) return undefined;
+  return createEvent({
+    kind: 'service.switched',
+    instance: 'history-0',
+    subject: `service/${service}`,
+    timeMs,
+    pods,
+  });
+}

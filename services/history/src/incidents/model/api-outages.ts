@@ -1,0 +1,118 @@
+import { type Event, is, isAbout, isExit } from './events.js';
+import type { Evidence } from './evidence.js';
+import { type Failure, outOfService } from './failures.js';
+import { membershipsOf, perMembership } from './membership.js';
+import { failedPeriod } from './samples.js';
+import { forever, joined, overlap, type Span, sharedBy, without } from './spans.js';
+import { sampleGapMs } from './tolerances.js';
+
+/** The first request that waited began at `fromMs`, and the last one before it succeeded at `earliestMs`. */
+export interface Outage extends Span {
+  readonly earliestMs: number;
+}
+
+export interface ApiOutages {
+  /** Clients could not write, for any reason. */
+  readonly writes: readonly Outage[];
+  readonly reads: readonly Outage[];
+  /** The API endpoint could pass no connection to an apiserver. */
+  readonly refused: readonly Span[];
+  /** An apiserver kept its connections, but completed no write. */
+  readonly ofServers: readonly (Outage & { readonly server: string })[];
+  /** Single writes and consistent lists that took long. */
+  readonly slow: readonly (Span & { readonly request: 'write' | 'list' })[];
+}
+
+const exactly = ({ fromMs, toMs }: Span): Outage => ({ earliestMs: fromMs, fromMs, toMs });
+
+/** A request needs the API endpoint, a ready apiserver and etcd. The API is down while any of them is. */
+export function apiOutagesIn(
+  events: readonly Event[],
+  failures: readonly Failure[],
+  { components, apiConnections = [] }: Evidence,
+): ApiOutages {
+  const memberships = membershipsOf('apiserver', events, components);
+  const servers = [...new Set(memberships.flatMap(({ names }) => names))];
+  // An apiserver that responds again reports by itself whether it was paused or could not write.
+  const conclusive = failures.filter(
+    ({ component, onset, end }) =>
+      !servers.includes(component) || onset.untilMs !== undefined || end?.kind !== 'component.answering',
+  );
+  const absences = (name: string, mode?: Failure['mode']) =>
+    conclusive
+      .filter((failure) => failure.component === name && failure.mode === (mode ?? failure.mode))
+      .flatMap(outOfService)
+      .map(exactly);
+  const noEndpoint = perMembership(membershipsOf('endpoint', events, components), (names) =>
+    sharedBy(names.map((name) => absences(name))),
+  );
+  const refused = without(
+    joined(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
+    joined(
+      apiConnections.filter(({ failed }) => failed === 0),
+      sampleGapMs,
+    ),
+  );
+  const outages = (requests: 'writes' | 'reads') =>
+    merged([
+      ...perMembership(memberships, (names) =>
+        commonTo(names.map((name) => [...stallsOf(events, name, requests), ...absences(name)])),
+      ),
+      ...[...noEndpoint, ...refused].map(exactly),
+    ]);
+  return {
+    writes: outages('writes'),
+    reads: outages('reads'),
+    refused,
+    ofServers: servers.flatMap((server) =>
+      merged([...stallsOf(events, server, 'writes'), ...absences(server, 'unresponsive')]).map((outage) => ({
+        ...outage,
+        server,
+      })),
+    ),
+    slow: events
+      .filter((event) => is(event, 'api.hung'))
+      .map(({ subject, timeMs, untilMs = timeMs }) => ({
+        fromMs: timeMs,
+        toMs: untilMs,
+        request: subject.endsWith('/writes') ? 'write' : 'list',
+      })),
+  };
+}
+
+/** A stall lasts until the next success, or until the process exits. */
+function stallsOf(events: readonly Event[], server: string, requests: string): Outage[] {
+  const meter = `${server}/${requests}`;
+  const stalls: Outage[] = [];
+  let open: Outage | undefined;
+  for (const event of events) {
+    if (event.name !== meter && !(event.name === server && isAbout(event, 'component'))) continue;
+    if (is(event, 'api.stalled')) {
+      open ??= { earliestMs: event.earliestMs, fromMs: event.timeMs, toMs: forever };
+    } else if (open !== undefined && (is(event, 'api.served', 'component.started') || isExit(event))) {
+      stalls.push({ ...open, toMs: event.timeMs });
+      open = undefined;
+    }
+  }
+  return open === undefined ? stalls : [...stalls, open];
+}
+
+/** Returns the periods in which no server had a success, from the moment at which a request waited. */
+function commonTo(servers: readonly (readonly Outage[])[]): Outage[] {
+  // A stall begins after the last success, so that a single success keeps two stalls apart.
+  const possible = servers.map((list) =>
+    list.map(({ earliestMs, fromMs, toMs }) => ({ fromMs: Math.min(fromMs, earliestMs + 1), toMs })),
+  );
+  const all = servers.flat();
+  return sharedBy(possible).flatMap((span) => {
+    // A server that was out before says nothing about the moment at which the last one failed.
+    const begun = all.filter((outage) => overlap(outage, span) && outage.fromMs >= span.fromMs);
+    const fromMs = Math.min(...begun.map((outage) => outage.fromMs));
+    return fromMs < span.toMs ? [{ earliestMs: span.fromMs, fromMs, toMs: span.toMs }] : [];
+  });
+}
+
+function merged(outages: readonly Outage[]): Outage[] {
+  const earliest = new Map(outages.map(({ fromMs, earliestMs }) => [fromMs, earliestMs]));
+  return joined(outages).map((span) => ({ ...span, earliestMs: earliest.get(span.fromMs) ?? span.fromMs }));
+}

@@ -1,0 +1,95 @@
+import { type ApiOutages, apiOutagesIn } from './api-outages.js';
+import { byTime, type Event, is, readEvents } from './events.js';
+import type { Evidence } from './evidence.js';
+import {
+  type Action,
+  actionsIn,
+  type Disturbance,
+  type Failure,
+  failuresIn,
+  outOfService,
+} from './failures.js';
+import { membershipsOf, perMembership } from './membership.js';
+import { componentKindOf, isObserver, isOneOf } from './names.js';
+import { quorumEvents } from './quorum.js';
+import { shutdownsIn, withClusterCrashes, withMachineFailures } from './shared-fate.js';
+import { datedByRequests, mergeSightings } from './sightings.js';
+import { covers, joined, type Span, sharedBy, widened } from './spans.js';
+import { detectionMs, reactionMs } from './tolerances.js';
+
+/** A period in which every instance of a component kind had failed. Its onset is that of the last one. */
+export interface TotalFailure extends Disturbance {
+  readonly componentKind: string;
+}
+
+/** What happened, as events and intervals. It contains no incidents, and no links between events. */
+export interface ClusterModel {
+  readonly evidence: Evidence;
+  /** Sorted by time. */
+  readonly events: readonly Event[];
+  readonly failures: readonly Failure[];
+  readonly totalFailures: readonly TotalFailure[];
+  readonly actions: readonly Action[];
+  readonly cpuShortages: readonly Disturbance[];
+  /** The onsets of pauses that are too short to be incidents, unless something reacts to them. */
+  readonly briefPauses: ReadonlySet<Event>;
+  /** One event for each `kubelab down`. */
+  readonly shutdowns: readonly Event[];
+  readonly api: ApiOutages;
+}
+
+export function buildModel(evidence: Evidence): ClusterModel {
+  const { components, isCompose } = evidence;
+  const sighted = withClusterCrashes(mergeSightings(readEvents(evidence.records)));
+  const grouped = isCompose ? withMachineFailures(sighted, components) : sighted;
+  const api = apiOutagesIn(grouped, failuresIn(grouped), evidence);
+  const events = datedByRequests(grouped, api.writes);
+  const failures = failuresIn(events);
+  const memberships = membershipsOf('etcd-raft', events, components);
+  const cpuShortages = events
+    .filter((event) => is(event, 'machine.overloaded'))
+    .map((onset) => ({ onset, fromMs: onset.timeMs, toMs: onset.untilMs ?? onset.timeMs }));
+  return {
+    evidence,
+    events: byTime([...events, ...quorumEvents({ events, failures, memberships, noWrites: api.writes })]),
+    failures,
+    totalFailures: totalFailuresIn(events, failures, components),
+    actions: actionsIn(events),
+    cpuShortages,
+    briefPauses: new Set(events.filter((event) => isBriefPause(event, cpuShortages, api))),
+    shutdowns: shutdownsIn(events),
+    api,
+  };
+}
+
+function totalFailuresIn(
+  events: readonly Event[],
+  failures: readonly Failure[],
+  components: readonly string[],
+): TotalFailure[] {
+  const absencesOf = (name: string) =>
+    failures.filter(({ component }) => component === name).flatMap(outOfService);
+  const kinds = failures.flatMap(({ component }) =>
+    isObserver(component) ? [] : (componentKindOf(component) ?? []),
+  );
+  return [...new Set(kinds)].flatMap((componentKind) => {
+    const memberships = membershipsOf(componentKind, events, components);
+    const absences = failures
+      .filter(({ component }) => isOneOf(component, componentKind))
+      .flatMap(outOfService);
+    return joined(perMembership(memberships, (names) => sharedBy(names.map(absencesOf)))).flatMap((span) => {
+      const last = absences.findLast(({ fromMs }) => fromMs === span.fromMs);
+      return last === undefined ? [] : { ...span, componentKind, onset: last.onset };
+    });
+  });
+}
+
+function isBriefPause(event: Event, cpuShortages: readonly Span[], api: ApiOutages): boolean {
+  const { timeMs, latestMs, untilMs, name } = event;
+  if (!is(event, 'component.silent') || untilMs === undefined) return false;
+  // On a busy machine, a process also waits for its own threads and children.
+  const isBusy = cpuShortages.some((shortage) => covers(widened(shortage, detectionMs), timeMs));
+  if (untilMs - latestMs >= (isBusy ? 2 : 1) * reactionMs) return false;
+  const stallsWrites = api.writes.some(({ fromMs }) => covers({ fromMs: timeMs, toMs: untilMs }, fromMs));
+  return !(stallsWrites && isOneOf(name, 'etcd-raft', 'apiserver'));
+}

@@ -1,0 +1,169 @@
+import type { StepKind } from '@kubelab/telemetry';
+import { type Event, isPauseCommand, removedBy } from './events.js';
+import { Multimap } from './multimap.js';
+import { isOneOf, nameOf } from './names.js';
+
+/** Whether a condition of each type delays the recovery. The others only await a repair. */
+const blocksRecovery = {
+  faultActive: false,
+  paused: false,
+  down: false,
+  unresponsive: false,
+  nodeNotReady: false,
+  deposed: false,
+  noInstance: true,
+  disconnected: true,
+  leaderUnknown: true,
+  noLeader: true,
+  noQuorum: true,
+  leaseVacant: true,
+  nodeUndetected: true,
+  evictionPending: true,
+  podUnavailable: true,
+  appFailing: true,
+} as const;
+
+export type ConditionType = keyof typeof blocksRecovery;
+export type ConditionKey = readonly [type: ConditionType, name: string];
+
+/** Something that is wrong from one event until another. */
+export interface Condition {
+  readonly type: ConditionType;
+  readonly name: string;
+  readonly blocks: boolean;
+  readonly openedBy: Event;
+  /** Set once, by the ledger. */
+  closedBy?: Event;
+}
+
+type Keys = (event: Event) => ConditionKey[];
+
+const keysFor =
+  (namesOf: (event: Event) => readonly string[]) =>
+  (...types: readonly ConditionType[]): Keys =>
+  (event) =>
+    namesOf(event).flatMap((name) => types.map((type) => [type, name] as const));
+const named = keysFor(({ name }) => [name]);
+const ofSubject = keysFor(({ subject }) => [subject]);
+const ofReporter = keysFor(({ instance }) => [instance]);
+const ofEtcd = keysFor(() => ['etcd']);
+const ofKubelet = keysFor(({ name }) => (isOneOf(name, 'kubelet') ? [name] : []));
+const ofPaused = keysFor((event) => (isPauseCommand(event) ? event.targets : []));
+const ofResumed = keysFor(({ name, targets }) => (name === 'resume' ? targets : []));
+const ofReplacedPod = keysFor(({ causes }) => causes.slice(0, 1).map(({ subject }) => nameOf(subject)));
+
+const down = { opens: [named('down')] };
+const responds = named('unresponsive', 'paused', 'nodeUndetected');
+const hasLeader = { closes: [ofReporter('leaderUnknown', 'deposed'), ofEtcd('noLeader')] };
+const nodeSettled = { closes: [named('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
+const pod = [named('podUnavailable')];
+
+/** What each kind of event opens and closes. */
+const table: Readonly<Partial<Record<StepKind, { readonly opens?: Keys[]; readonly closes?: Keys[] }>>> = {
+  'fault.injected': { opens: [named('faultActive')] },
+  'fault.healed': { closes: [named('faultActive')] },
+  'command.given': { opens: [ofPaused('paused')] },
+  'command.mended': { closes: [ofResumed('paused')] },
+  'component.stopping': down,
+  'component.failed': down,
+  'component.ended': down,
+  'component.exited': down,
+  'component.silent': { opens: [named('unresponsive'), ofKubelet('nodeUndetected')] },
+  'component.answering': { closes: [responds] },
+  'component.ready': { closes: [named('down'), responds] },
+  'connection.lost': { opens: [named('disconnected')] },
+  'connection.moved': { closes: [named('disconnected')] },
+  'raft.leaderLost': { opens: [ofReporter('leaderUnknown')] },
+  'raft.steppedDown': { opens: [ofReporter('deposed'), ofEtcd('noLeader')] },
+  'raft.elected': { opens: [ofReporter('leaderUnknown')] },
+  'raft.committed': hasLeader,
+  'raft.followed': hasLeader,
+  'raft.majorityLost': { opens: [ofEtcd('noQuorum')] },
+  'raft.majorityBack': { closes: [ofEtcd('noQuorum')] },
+  'lease.holderLost': { opens: [named('leaseVacant')] },
+  'lease.acquired': { closes: [named('leaseVacant')] },
+  'node.missed': { opens: [ofKubelet('nodeUndetected')] },
+  'node.lost': { opens: [named('evictionPending')], closes: [named('nodeUndetected')] },
+  'node.notReady': { opens: [named('nodeNotReady')] },
+  'node.tainted': { closes: [named('evictionPending')] },
+  'node.ready': nodeSettled,
+  'node.removed': nodeSettled,
+  'container.crashed': { opens: pod },
+  'pod.notReady': { opens: pod },
+  'pod.evicted': { opens: pod, closes: pod },
+  'pod.created': { opens: pod, closes: [ofReplacedPod('podUnavailable')] },
+  'pod.unschedulable': { opens: pod },
+  'pod.bound': { opens: pod },
+  'pod.ready': { closes: pod },
+  'pod.removed': { closes: pod },
+  'app.failing': { opens: [ofSubject('appFailing')] },
+  'app.recovered': { closes: [ofSubject('appFailing')] },
+};
+
+/** These conditions are states of a process, and vanish with it. */
+const ofProcess = (name: string): ConditionKey[] => [
+  ['leaderUnknown', name],
+  ['deposed', name],
+  ['disconnected', `${name}/apiserver`],
+];
+
+function ofComponent(name: string): ConditionKey[] {
+  const types = [
+    'down',
+    'unresponsive',
+    'paused',
+    'nodeUndetected',
+    'evictionPending',
+    'nodeNotReady',
+  ] as const;
+  return [...types.map((type) => [type, name] as const), ...ofProcess(name)];
+}
+
+/** Applies the table to events in the order of their times. */
+export class ConditionLedger {
+  readonly #open = new Multimap<string, Condition>();
+  /** The keys of removed components. They are never opened, because nothing could close them. */
+  readonly #retired = new Set<string>();
+
+  /** Returns the open conditions with these keys. Several incidents can wait for the same key. */
+  find(...keys: readonly ConditionKey[]): Condition[] {
+    return keys.flatMap((key) => this.#open.list(key.join()));
+  }
+
+  /** Returns the keys that an event repairs. */
+  repairedBy(event: Event): ConditionKey[] {
+    const keys = (table[event.kind]?.closes ?? []).flatMap((keysOf) => keysOf(event));
+    // If a lost node is back before it is tainted, no controller reports that it is Ready again.
+    if (event.kind === 'component.ready' && this.find(['evictionPending', event.name]).length > 0) {
+      keys.push(['evictionPending', event.name], ['nodeNotReady', event.name]);
+    }
+    return [...keys, ...removedBy(event).flatMap(ofComponent)];
+  }
+
+  /** Call it for every event, before open(). */
+  close(event: Event, repaired: readonly ConditionKey[]): void {
+    const isNewProcess = event.kind === 'component.started';
+    const vanished = isNewProcess || event.kind === 'component.ended' ? ofProcess(event.name) : [];
+    for (const key of [...repaired, ...vanished]) {
+      for (const condition of this.find(key)) condition.closedBy = event;
+      this.#open.delete(key.join());
+    }
+    for (const key of removedBy(event).flatMap(ofComponent)) this.#retired.add(key.join());
+    for (const key of isNewProcess ? ofComponent(event.name) : []) this.#retired.delete(key.join());
+  }
+
+  open(event: Event, keys: readonly ConditionKey[]): Condition[] {
+    return keys
+      .filter((key) => !this.#retired.has(key.join()))
+      .map((key) => {
+        const [type, name] = key;
+        const condition = { type, name, blocks: blocksRecovery[type], openedBy: event };
+        this.#open.add(key.join(), condition);
+        return condition;
+      });
+  }
+}
+
+export function keysOpenedBy(event: Event): ConditionKey[] {
+  return event.endsHere === true ? [] : (table[event.kind]?.opens ?? []).flatMap((keysOf) => keysOf(event));
+}

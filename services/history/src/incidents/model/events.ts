@@ -1,0 +1,123 @@
+import type { StepCause, StepKind, StepRecord } from '@kubelab/telemetry';
+import { isObserver, nameOf } from './names.js';
+import { clockErrorMs, reactionMs } from './tolerances.js';
+
+type Wording = Pick<StepRecord, 'text' | 'title' | 'remedy'>;
+type Facts = Omit<StepRecord, keyof Wording>;
+
+/** An immutable fact. It happened between `earliestMs` and `latestMs`, most likely at `timeMs`. */
+export interface Event extends Facts {
+  /** The subject without its type: a component, a Raft term, a fault ID, or `NAMESPACE/NAME`. */
+  readonly name: string;
+  readonly earliestMs: number;
+  readonly latestMs: number;
+  readonly targets: readonly string[];
+  readonly causes: readonly StepCause[];
+  /** The index of its record, or -1. The records of one process arrive in the order of their creation. */
+  readonly arrival: number;
+  /** Only `report/` may read this. Absent if the model derived or corrected the event. */
+  readonly wording?: Wording | undefined;
+}
+
+/**
+ * - `action`, `failure`: opens an incident, unless a cause belongs to one
+ * - `symptom`: the same, but the failure behind it is unknown
+ * - `context`: joins an incident only as the cause of another event
+ * - `reaction`: joins the incident of its cause
+ */
+type Role = 'action' | 'failure' | 'symptom' | 'context' | 'reaction';
+
+const roles: Readonly<Partial<Record<StepKind, Role>>> = {
+  'command.given': 'action',
+  'fault.injected': 'action',
+  'component.stopping': 'failure',
+  'component.failed': 'failure',
+  'component.ended': 'failure',
+  'component.exited': 'failure',
+  'component.silent': 'failure',
+  'container.unhealthy': 'failure',
+  'container.crashed': 'failure',
+  'machine.ended': 'failure',
+  'machine.silent': 'failure',
+  'cluster.ended': 'failure',
+  'app.failing': 'failure',
+  'raft.leaderLost': 'symptom',
+  'raft.steppedDown': 'symptom',
+  'lease.holderLost': 'symptom',
+  'node.missed': 'symptom',
+  'node.lost': 'symptom',
+  'api.stalled': 'symptom',
+  'app.changed': 'context',
+  'app.affected': 'context',
+  'machine.overloaded': 'context',
+};
+
+export function roleOf({ kind, endsHere }: Facts): Role {
+  const role = roles[kind] ?? 'reaction';
+  return role === 'symptom' && endsHere === true ? 'reaction' : role;
+}
+
+export const canOpenIncident = (facts: Facts): boolean => !['context', 'reaction'].includes(roleOf(facts));
+
+export const is = (event: Facts, ...kinds: readonly StepKind[]): boolean => kinds.includes(event.kind);
+
+type Family<Kind = StepKind> = Kind extends `${infer Prefix}.${string}` ? Prefix : never;
+
+export const isAbout = (event: Facts, ...families: readonly Family[]): boolean =>
+  families.some((family) => event.kind.startsWith(family));
+
+export const isExit = (event: Facts): boolean => is(event, 'component.ended', 'component.exited');
+
+export const isPauseCommand = ({ subject }: Facts): boolean => subject === 'command/pause';
+
+export const byTime = (events: readonly Event[]): Event[] => events.toSorted((a, b) => a.timeMs - b.timeMs);
+
+/** Returns the components that leave the cluster with an event. */
+export function removedBy({ kind, subject, name, targets }: Event): readonly string[] {
+  if (kind === 'component.removed') return [name];
+  return kind === 'command.given' && subject === 'command/remove' ? targets : [];
+}
+
+/** Returns `NAMESPACE/NAME` if the event is about a Service or one of its endpoints. */
+export function serviceIn({ subject, name }: Event): string | undefined {
+  const isOfService = subject.startsWith('service/') || subject.startsWith('endpoint/');
+  return isOfService ? name.split('/', 2).join('/') : undefined;
+}
+
+export function createEvent(facts: Facts, arrival = -1, wording?: Wording): Event {
+  const { timeMs, earliestMs = timeMs, latestMs = timeMs, targets = [], causes = [] } = facts;
+  return { ...facts, name: nameOf(facts.subject), earliestMs, latestMs, targets, causes, arrival, wording };
+}
+
+export function datedAt(event: Event, timeMs: number): Event {
+  return { ...event, timeMs, earliestMs: timeMs, latestMs: timeMs };
+}
+
+/** Converts stored records to events, sorted by time and without duplicates. */
+export function readEvents(records: readonly StepRecord[]): Event[] {
+  const seenMs = new Map<string, number>();
+  const isDuplicate = (record: StepRecord) => {
+    const windowMs = duplicateWindowMs(record);
+    if (windowMs === undefined) return false;
+    const identity = `${record.subject} ${record.text} ${is(record, 'app.changed') ? record.timeMs : ''}`;
+    const previousMs = seenMs.get(identity);
+    seenMs.set(identity, record.timeMs);
+    return previousMs !== undefined && Math.abs(record.timeMs - previousMs) < windowMs;
+  };
+  return byTime(
+    records.flatMap((record, arrival) => {
+      const { text, title, remedy, ...facts } = record;
+      return isDuplicate(record) ? [] : createEvent(facts, arrival, { text, title, remedy });
+    }),
+  );
+}
+
+/**
+ * Each symptom of a change reports that change, a restarted kubelet reports old crashes again, and an
+ * observer has several etcd clients.
+ */
+function duplicateWindowMs(record: StepRecord): number | undefined {
+  if (is(record, 'app.changed', 'container.crashed')) return clockErrorMs;
+  const isEtcdLink = isAbout(record, 'connection') && record.subject.endsWith('/etcd-raft');
+  return isEtcdLink && isObserver(record.instance) ? reactionMs : undefined;
+}

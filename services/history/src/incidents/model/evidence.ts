@@ -1,0 +1,21 @@
+import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
+import type { Gap } from '@kubelab/history/status';
+import type { StepRecord } from '@kubelab/telemetry';
+
+/** The whole input of the incident model. It is plain JSON, so that tests can replay a recording. */
+export interface Evidence {
+  /** In the order of their arrival. */
+  readonly records: readonly StepRecord[];
+  readonly services: readonly ServiceAvailability[];
+  /** The connections that clients opened to the API endpoint. */
+  readonly apiConnections?: readonly ConnectionCount[];
+  /** Steps that components dropped. */
+  readonly gaps?: readonly Gap[];
+  /** history-0 has been unable to store records since this time. */
+  readonly notStoringSinceMs?: number | undefined;
+  /** The components that the cluster has now. */
+  readonly components: readonly string[];
+  readonly isCompose: boolean;
+  readonly isProxyInKernel?: boolean;
+  readonly nowMs: number;
+}

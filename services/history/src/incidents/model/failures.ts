@@ -1,0 +1,101 @@
+import { type Event, is, isAbout, isPauseCommand } from './events.js';
+import { Multimap } from './multimap.js';
+import { forever, type Span } from './spans.js';
+
+/** A period in which something was wrong, from the event that began it. */
+export interface Disturbance extends Span {
+  readonly onset: Event;
+}
+
+/** A period in which a component did not serve. The failures of one component never overlap. */
+export interface Failure extends Disturbance {
+  readonly component: string;
+  readonly mode: 'down' | 'unresponsive';
+  /** The onset and all further sightings, including crashes of new processes that never became ready. */
+  readonly sightings: readonly Event[];
+  /** The start of the process that ended the failure, or may still end it. */
+  readonly restart?: Event | undefined;
+  readonly end?: Event | undefined;
+}
+
+type State = 'serving' | Failure['mode'];
+
+const exits = {
+  'component.stopping': 'down',
+  'component.failed': 'down',
+  'component.ended': 'down',
+  'component.exited': 'down',
+} as const;
+const returns = { 'component.ready': 'serving', 'component.removed': 'serving' } as const;
+
+/** An event that is not listed leaves the state as it is. */
+const transitions: Readonly<Record<State, Partial<Record<Event['kind'], State>>>> = {
+  serving: { ...exits, 'component.silent': 'unresponsive' },
+  unresponsive: {
+    ...exits,
+    ...returns,
+    'component.silent': 'unresponsive',
+    'component.answering': 'serving',
+  },
+  down: { ...exits, ...returns },
+};
+
+/** Runs the state machine of each component. Returns the failures by their onsets. */
+export function failuresIn(events: readonly Event[]): Failure[] {
+  const finished: Failure[] = [];
+  const open = new Map<string, Failure>();
+  for (const event of events) {
+    if (!isAbout(event, 'component')) continue;
+    const { name: component, timeMs } = event;
+    const current = open.get(component);
+    const next = transitions[current?.mode ?? 'serving'][event.kind];
+    if (current !== undefined && is(event, 'component.started')) {
+      open.set(component, { ...current, restart: event });
+    } else if (current !== undefined && next === current.mode) {
+      open.set(component, { ...current, sightings: [...current.sightings, event], restart: undefined });
+    } else if (next !== undefined) {
+      if (current !== undefined) finished.push({ ...current, toMs: timeMs, end: event });
+      const begun = { component, onset: event, sightings: [event], fromMs: timeMs, toMs: forever };
+      if (next === 'serving') open.delete(component);
+      else open.set(component, { ...begun, mode: next });
+    }
+  }
+  return [...finished, ...open.values()].sort((a, b) => a.fromMs - b.fromMs);
+}
+
+/** The period in which a command acts on one of its targets, or a fault on all of them. */
+export interface Action extends Disturbance {
+  readonly targets: readonly string[];
+}
+
+/** A fault lasts until its ID is healed, and a command until its target is resumed, ready or removed. */
+export function actionsIn(events: readonly Event[]): Action[] {
+  const finished: Action[] = [];
+  const open = new Multimap<string, Action>();
+  const close = (key: string, toMs: number, ends: (action: Action) => boolean = () => true) => {
+    const actions = open.list(key);
+    finished.push(...actions.filter(ends).map((action) => ({ ...action, toMs })));
+    open.set(
+      key,
+      actions.filter((action) => !ends(action)),
+    );
+  };
+  for (const event of events) {
+    const { subject, name, targets, timeMs } = event;
+    const begun = { onset: event, fromMs: timeMs, toMs: forever };
+    if (is(event, 'fault.injected')) open.add(subject, { ...begun, targets });
+    if (is(event, 'fault.healed')) close(subject, timeMs);
+    if (is(event, 'component.ready', 'component.removed')) close(name, timeMs);
+    for (const target of targets) {
+      if (is(event, 'command.given')) open.add(target, { ...begun, targets: [target] });
+      if (is(event, 'command.mended')) close(target, timeMs, ({ onset }) => isPauseCommand(onset));
+    }
+  }
+  return [...finished, ...[...open.values()].flat()].sort((a, b) => a.fromMs - b.fromMs);
+}
+
+/** A component that stops gracefully serves until its process exits. */
+export function outOfService({ sightings, toMs }: Failure): Disturbance[] {
+  const onset = sightings.find((event) => !is(event, 'component.stopping', 'component.failed'));
+  return onset === undefined ? [] : [{ onset, fromMs: onset.timeMs, toMs }];
+}

@@ -1,0 +1,15 @@
+import type { StepCause } from '@kubelab/telemetry';
+import { datingMs } from './tolerances.js';
+
+/** Returns an inferred cause that counts only if no earlier cause in its list is found. */
+export function guess(kind: StepCause['kind'], subject: string, withinMs?: number): StepCause {
+  return { kind, subject, withinMs, inferred: true, otherwise: true };
+}
+
+/** Returns the commands and faults that may have killed or paused a process. */
+export function signalsTo(name: string): StepCause[] {
+  return [
+    guess('command.given', `component/${name}`, datingMs),
+    guess('fault.injected', `process/${name}`, datingMs),
+  ];
+}

@@ -1,0 +1,62 @@
+import { type Event, is, removedBy } from './events.js';
+import { componentKindOf } from './names.js';
+import { clipped, type Span } from './spans.js';
+import { timeoutsMs } from './tolerances.js';
+
+/** A period in which a kind of component had the same instances. */
+export interface Membership extends Span {
+  readonly names: readonly string[];
+}
+
+/**
+ * Returns the instances of a kind over time, oldest first, by undoing the reshapes in `events`, which are
+ * sorted by time. Pure.
+ */
+export function membershipsOf(
+  kind: string,
+  events: readonly Event[],
+  present: readonly string[],
+): Membership[] {
+  const changes = events
+    .filter(
+      (event) =>
+        is(event, 'component.added', 'component.removed') && componentKindOf(event.instance) === kind,
+    )
+    .map((event) => ({ event, timeMs: effectiveMs(event, events) }))
+    .sort((a, b) => a.timeMs - b.timeMs);
+  const names = new Set(present.filter((name) => componentKindOf(name) === kind));
+  const periods: Membership[] = [];
+  let toMs = Number.POSITIVE_INFINITY;
+  for (const { event, timeMs } of changes.reverse()) {
+    periods.unshift({ fromMs: timeMs, toMs, names: [...names].sort() });
+    if (event.kind === 'component.added') names.delete(event.instance);
+    else names.add(event.instance);
+    toMs = timeMs;
+  }
+  return [{ fromMs: 0, toMs, names: [...names].sort() }, ...periods];
+}
+
+/** A new instance counts once it is ready, and an old one until the command that removes it. */
+function effectiveMs(change: Event, events: readonly Event[]): number {
+  const { kind, subject, timeMs, inferred } = change;
+  if (inferred === true) return timeMs;
+  const recent = events.filter((event) => event.timeMs > timeMs - timeoutsMs);
+  const isRemoval = (event: Event) => removedBy(event).includes(change.name);
+  if (kind === 'component.removed')
+    return (
+      recent.findLast((event) => event.kind === 'command.given' && event.timeMs <= timeMs && isRemoval(event))
+        ?.timeMs ?? timeMs
+    );
+  const next = recent.find((event) =>
+    event.kind === 'component.ready' ? event.subject === subject : event.timeMs > timeMs && isRemoval(event),
+  );
+  return Math.max(timeMs, next?.timeMs ?? Number.POSITIVE_INFINITY);
+}
+
+/** Returns the spans that `find` gives for the instances of each period, cut to that period. */
+export function perMembership<Found extends Span>(
+  periods: readonly Membership[],
+  find: (names: readonly string[]) => readonly Found[],
+): Found[] {
+  return periods.flatMap((period) => clipped(find(period.names), period));
+}

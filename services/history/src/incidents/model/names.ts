@@ -1,0 +1,25 @@
+import { instanceNamed, machineOf } from '@kubelab/topology';
+
+/** Returns `default/web` for the subject `service/default/web`. */
+export const nameOf = (subject: string): string => subject.slice(subject.indexOf('/') + 1);
+
+export const componentKindOf = (name: string): string | undefined => instanceNamed(name)?.description.kind;
+
+export const isObserver = (name: string): boolean => instanceNamed(name)?.description.observer === true;
+
+export function isOneOf(name: string, ...kinds: readonly string[]): boolean {
+  const kind = componentKindOf(name);
+  return kind !== undefined && kinds.includes(kind);
+}
+
+export const servesApi = (name: string): boolean => isOneOf(name, 'etcd-raft', 'apiserver', 'endpoint');
+
+export const carriesTraffic = (name: string): boolean =>
+  isOneOf(name, 'kubelet', 'kube-proxy', 'load-balancer');
+
+/** Returns `machine-1` for the components that share its network in Docker Compose. */
+export function machineNameOf(component: string): string | undefined {
+  const instance = instanceNamed(component);
+  const number = instance && machineOf(instance);
+  return number === undefined ? undefined : `machine-${number}`;
+}

@@ -1,0 +1,54 @@
+import { createEvent, type Event, is } from './events.js';
+import { type Disturbance, type Failure, outOfService } from './failures.js';
+import { type Membership, perMembership } from './membership.js';
+import { covers, joined, overlap, type Span, sharedBy } from './spans.js';
+import { datingMs, sampleGapMs } from './tolerances.js';
+
+interface QuorumInput {
+  readonly events: readonly Event[];
+  readonly failures: readonly Failure[];
+  readonly memberships: readonly Membership[];
+  readonly noWrites: readonly (Span & { readonly earliestMs: number })[];
+}
+
+/** Returns events for the periods in which too few etcd members could vote, and writes did stall. */
+export function quorumEvents({ events, failures, memberships, noWrites }: QuorumInput): Event[] {
+  const contacts = events.filter((event) => is(event, 'raft.followed', 'raft.elected'));
+  const absencesOf = (member: string) =>
+    failures
+      .filter(({ component }) => component === member)
+      .flatMap((failure) => notVoting(failure, contacts));
+  const spans = perMembership(memberships, (members) =>
+    sharedBy(members.map(absencesOf), Math.ceil(members.length / 2)),
+  );
+  const about = { instance: 'the store', subject: 'store/majority', inferred: true } as const;
+  const reference = ({ kind, subject }: Event) => ({ kind, subject });
+  return joined(spans).flatMap((span) => {
+    const outage = noWrites.findLast((candidate) => overlap(candidate, span));
+    // If writes succeeded for a part of the time, the members were only out of history-0's reach.
+    if (outage === undefined || outage.earliestMs > span.fromMs + datingMs) return [];
+    const members = memberships.findLast((period) => covers(period, span.fromMs))?.names ?? [];
+    const absences = members.flatMap(absencesOf).sort((a, b) => b.fromMs - a.fromMs);
+    const causes = absences
+      .filter((absence) => covers(absence, span.fromMs))
+      .map(({ onset }) => reference(onset));
+    const lost = createEvent({ ...about, kind: 'raft.majorityLost', timeMs: span.fromMs, causes });
+    const timeMs = Math.min(span.toMs, outage.toMs);
+    if (!Number.isFinite(timeMs)) return [lost];
+    const back = absences.find(({ toMs }) => toMs === timeMs)?.end ?? [];
+    const reasons = [lost, back].flat().map(reference);
+    return [lost, createEvent({ ...about, kind: 'raft.majorityBack', timeMs, causes: reasons })];
+  });
+}
+
+/** A member votes as soon as it has started. After a partition, it may vote before history-0 reaches it. */
+function notVoting(failure: Failure, contacts: readonly Event[]): (Disturbance & Pick<Failure, 'end'>)[] {
+  const { component, mode, onset, toMs } = failure;
+  const silence = { fromMs: onset.untilMs ?? onset.timeMs + sampleGapMs, toMs };
+  const contact = contacts.find(({ instance, timeMs }) => instance === component && covers(silence, timeMs));
+  if (mode === 'unresponsive' && contact !== undefined && contact.timeMs < toMs) {
+    return [{ onset, fromMs: onset.timeMs, toMs: contact.timeMs }];
+  }
+  const end = failure.restart ?? failure.end;
+  return outOfService(failure).map((absence) => ({ ...absence, toMs: end?.timeMs ?? toMs, end }));
+}

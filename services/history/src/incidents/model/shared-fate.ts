@@ -1,0 +1,85 @@
+import { byTime, createEvent, datedAt, type Event, is, isAbout, isExit } from './events.js';
+import { guess } from './guesses.js';
+import { isOneOf, machineNameOf } from './names.js';
+import { covers } from './spans.js';
+import { datingMs } from './tolerances.js';
+
+/* Components that fail together because they share a machine, or because the whole cluster went down. */
+
+function asPartOf(whole: Event, part: Event): Event {
+  return { ...part, causes: [...part.causes, guess(whole.kind, whole.subject)] };
+}
+
+const asExit = (event: Event): Event => ({ ...event, kind: 'component.ended', wording: undefined });
+
+/** Makes each crash of the whole cluster the cause of the stops and exits around it. */
+export function withClusterCrashes(events: readonly Event[]): readonly Event[] {
+  return events.filter((event) => is(event, 'cluster.ended')).reduce(withClusterCrash, events);
+}
+
+function withClusterCrash(events: readonly Event[], crash: Event): Event[] {
+  const period = { fromMs: crash.earliestMs, toMs: crash.untilMs ?? crash.timeMs };
+  // history-0 dates a component that has not come back at its own start.
+  const isMissing = (event: Event) => is(event, 'component.silent') && event.timeMs === crash.untilMs;
+  const isPart = (event: Event) =>
+    (isExit(event) || is(event, 'component.stopping') || isMissing(event)) &&
+    covers(period, event.earliestMs);
+  const rest = events
+    .filter((event) => event !== crash && !(is(event, 'history.stopped') && covers(period, event.timeMs)))
+    .map((event) => {
+      if (!isPart(event)) return event;
+      return asPartOf(crash, event.inferred ? asExit(datedAt(event, crash.timeMs)) : event);
+    });
+  return byTime([datedAt(crash, Math.min(crash.timeMs, (events.find(isPart) ?? crash).timeMs)), ...rest]);
+}
+
+/** Adds an event for each Compose machine that is known to be down, or whose components all fail together. */
+export function withMachineFailures(events: readonly Event[], components: readonly string[]): Event[] {
+  const failures = events.filter(
+    (event) =>
+      is(event, 'component.ended', 'component.silent') &&
+      !event.causes.some(({ kind }) => kind === 'cluster.ended'),
+  );
+  const actions = events.filter(
+    (event) => is(event, 'command.given', 'component.stopping') || event.includesPods,
+  );
+  // A machine may have been removed after its failure.
+  const allNames = [...new Set([...components, ...failures.map(({ name }) => name)])];
+  const replacements = new Map<Event, Event[]>();
+  for (const first of failures) {
+    const machine = machineNameOf(first.name);
+    if (machine === undefined || replacements.has(first)) continue;
+    const names = allNames.filter((name) => machineNameOf(name) === machine);
+    const isNear = ({ timeMs }: Event) => Math.abs(timeMs - first.timeMs) < datingMs;
+    const hitsMachine = (event: Event) =>
+      isNear(event) && [event.name, ...event.targets].some((name) => names.includes(name));
+    const parts = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
+    const isCertain = parts.some((part) => part.machine !== undefined);
+    const haveAllFailed = names.length > 1 && names.every((name) => parts.some((part) => part.name === name));
+    const hasOtherCause =
+      actions.some(hitsMachine) || failures.some((event) => isNear(event) && isOneOf(event.name, 'history'));
+    if (!isCertain && (!haveAllFailed || hasOtherCause)) continue;
+    const whole = createEvent({
+      kind: parts.some(isExit) ? 'machine.ended' : 'machine.silent',
+      instance: machine,
+      subject: `machine/${machine}`,
+      timeMs: first.timeMs,
+      inferred: isCertain ? undefined : true,
+    });
+    for (const part of parts) {
+      const hasExited = is(whole, 'machine.ended') && part.untilMs === undefined;
+      const linked = asPartOf(whole, hasExited ? asExit(part) : part);
+      replacements.set(part, part === first ? [whole, linked] : [linked]);
+    }
+  }
+  return events.flatMap((event) => replacements.get(event) ?? event);
+}
+
+/** Returns the stops of history-0, except those after which it found that the cluster had kept running. */
+export function shutdownsIn(events: readonly Event[]): Event[] {
+  return events
+    .filter((event) => isAbout(event, 'history'))
+    .filter(
+      (event, index, all) => is(event, 'history.stopped') && all[index + 1]?.kind !== 'history.resumed',
+    );
+}

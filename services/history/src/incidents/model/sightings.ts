@@ -1,0 +1,143 @@
+import { byTime, createEvent, datedAt, type Event, is, isAbout, isExit, isPauseCommand } from './events.js';
+import { guess, signalsTo } from './guesses.js';
+import { Multimap } from './multimap.js';
+import { isOneOf, nameOf } from './names.js';
+import { covers, type Span } from './spans.js';
+import { datingMs, sampleGapMs, simultaneousMs } from './tolerances.js';
+
+/**
+ * A failure is sighted by history-0, the supervisor, the component's peers and the component itself, each
+ * with its own delay. Returns the events with one account of each failure, dated by all its witnesses.
+ */
+export function mergeSightings(events: readonly Event[]): Event[] {
+  const witnesses = Multimap.of(events, witnessedComponents);
+  const lives = Multimap.of(events, (event) => (isAbout(event, 'component') ? [event.name] : []));
+  const merged = [...lives].flatMap(([name, life]) => mergeLife(life, witnesses.list(name)));
+  const others = events.filter((event) => !isAbout(event, 'component'));
+  return byTime([...others, ...merged].sort((a, b) => a.arrival - b.arrival));
+}
+
+function witnessedComponents(event: Event): readonly string[] {
+  if (is(event, 'command.given', 'fault.injected')) return event.targets;
+  if (provesContact(event)) return [event.instance];
+  if (is(event, 'component.exited')) return [event.name];
+  const [cause] = event.causes;
+  const missesPeer = cause?.kind === 'failure' && event.causes.length === 1;
+  return missesPeer && !isAbout(event, 'component', 'command') ? [nameOf(cause.subject)] : [];
+}
+
+const provesContact = (event: Event) =>
+  is(event, 'raft.vote', 'raft.followed', 'raft.elected', 'raft.committed');
+const suspects = ({ causes: [cause] }: Event) => cause?.kind === 'failure';
+const sawExit = (event: Event) =>
+  is(event, 'component.exited') || (suspects(event) && event.causes[0]?.inferred !== true);
+const rangeOf = ({ earliestMs, latestMs }: Event): Span => ({ fromMs: earliestMs, toMs: latestMs });
+
+/** The state is the last event that was accepted. */
+function mergeLife(life: readonly Event[], witnesses: readonly Event[]): Event[] {
+  const accepted: Event[] = [];
+  for (const event of withOwnPauses(life)) {
+    const state = accepted.at(-1);
+    if (is(event, 'component.silent')) {
+      const isRepeat = state !== undefined && (is(state, 'component.silent') || isExit(state));
+      if (!isRepeat || event.untilMs !== undefined) accepted.push(datedSilence(event, witnesses));
+    } else if (state !== undefined && revealsExit(state, event, witnesses)) {
+      accepted.splice(-1, 1, {
+        ...datedAt(state, state.timeMs),
+        kind: 'component.ended',
+        machine: event.machine,
+        wording: undefined,
+      });
+      if (!isExit(event)) accepted.push(event);
+    } else if (is(event, 'component.ended')) {
+      accepted.push(...datedExit(event, accepted, witnesses));
+    } else {
+      accepted.push(event);
+    }
+  }
+  return accepted;
+}
+
+/** A process that resumes reports its own pause, which replaces what history-0 saw from outside. */
+function withOwnPauses(life: readonly Event[]): Event[] {
+  const pauses = life.flatMap((event) =>
+    is(event, 'component.stalled') ? { fromMs: event.earliestMs, toMs: event.untilMs ?? event.timeMs } : [],
+  );
+  let isReplaced = false;
+  const replace = (event: Event): Event[] => {
+    if (is(event, 'component.stalled')) return pauseEvents(event);
+    const endsReplaced = isReplaced && is(event, 'component.answering');
+    isReplaced =
+      is(event, 'component.silent') && pauses.some((pause) => covers(pause, event.timeMs + sampleGapMs));
+    return isReplaced || endsReplaced ? [] : [event];
+  };
+  return byTime(life.flatMap(replace));
+}
+
+function pauseEvents(stall: Event): Event[] {
+  const { instance, subject, arrival, untilMs = stall.timeMs } = stall;
+  const causes = [guess('command.mended', subject, datingMs), guess('component.silent', subject)];
+  return [
+    { ...stall, kind: 'component.silent', causes: signalsTo(instance), inferred: true },
+    createEvent({ kind: 'component.answering', instance, subject, timeMs: untilMs, causes }, arrival),
+  ];
+}
+
+/** A process that stops responding and is next found dead has died then, unless somebody acted on it. */
+function revealsExit(state: Event, next: Event, witnesses: readonly Event[]): boolean {
+  if (!is(state, 'component.silent') || !is(next, 'component.ended', 'component.started')) return false;
+  const meanwhile = { fromMs: state.timeMs, toMs: next.timeMs };
+  return !witnesses.some((witness) => is(witness, 'command.given') && covers(meanwhile, witness.timeMs));
+}
+
+function datedSilence(silence: Event, witnesses: readonly Event[]): Event {
+  const range = { fromMs: silence.earliestMs - simultaneousMs, toMs: silence.latestMs };
+  const near = witnesses.filter(({ timeMs }) => covers(range, timeMs));
+  const action = near.find(isPauseCommand) ?? near.find(({ includesPods }) => includesPods === true);
+  if (action !== undefined) return datedAt(silence, action.timeMs);
+  const earliestMs = Math.max(silence.earliestMs, near.findLast(provesContact)?.timeMs ?? 0);
+  const suspicion = near.find((witness) => suspects(witness) && witness.timeMs >= earliestMs);
+  const latestMs = suspicion?.timeMs ?? silence.latestMs;
+  const timeMs = Math.min(latestMs, Math.max(silence.timeMs, (earliestMs + latestMs) / 2));
+  return { ...silence, earliestMs, timeMs, latestMs };
+}
+
+/** Returns nothing for an exit that a restarted history-0 reports although it is known already. */
+function datedExit(exit: Event, before: readonly Event[], witnesses: readonly Event[]): Event[] {
+  if (exit.inferred !== true) {
+    const previous = before.findLast((event) => !is(event, 'component.exited'));
+    // Peers leave a component that stops gracefully before it exits.
+    const isGraceful = previous?.kind === 'component.stopping';
+    const range = { fromMs: Math.max(exit.timeMs - datingMs, previous?.timeMs ?? 0), toMs: exit.timeMs };
+    const first = witnesses.find(
+      (event) => covers(range, event.timeMs) && (isGraceful ? isExit : sawExit)(event),
+    );
+    return [datedAt(exit, (first ?? exit).timeMs)];
+  }
+  const last = before.findLast((event) => isExit(event) || is(event, 'component.started'));
+  if (last !== undefined) {
+    const isWithinRange = last.timeMs > exit.earliestMs;
+    if (is(last, 'component.ended', isWithinRange ? 'component.started' : 'component.exited')) return [];
+  }
+  const range = { fromMs: exit.earliestMs - simultaneousMs, toMs: exit.latestMs };
+  const first = witnesses.find(
+    (event) =>
+      covers(range, event.timeMs) &&
+      (sawExit(event) || (is(event, 'command.given') && !isPauseCommand(event))),
+  );
+  return [first === undefined ? exit : { ...datedAt(exit, first.timeMs), wording: undefined }];
+}
+
+/** The first request that waits for an unresponsive etcd member or apiserver is a witness too. */
+export function datedByRequests(
+  events: readonly Event[],
+  outages: readonly (Span & { readonly earliestMs: number })[],
+): Event[] {
+  const dated = (event: Event): Event => {
+    if (!is(event, 'component.silent') || !isOneOf(event.name, 'etcd-raft', 'apiserver')) return event;
+    const outage = outages.find(({ fromMs }) => covers(rangeOf(event), fromMs));
+    if (outage === undefined) return event;
+    return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };
+  };
+  return byTime(events.map(dated));
+}

@@ -1,0 +1,177 @@
+import { spanText } from '@kubelab/history/story-words';
+import type { StepKind } from '@kubelab/telemetry';
+import type { Assessment } from '../inference/assessment.js';
+import type { IncidentGraph } from '../inference/graph.js';
+import type { ClusterModel } from '../model/cluster-model.js';
+import type { Condition, ConditionType } from '../model/conditions.js';
+import { type Event, is } from '../model/events.js';
+import { Multimap } from '../model/multimap.js';
+import { isOneOf, machineNameOf, nameOf } from '../model/names.js';
+import { overlap } from '../model/spans.js';
+import { aftermathMs, detectionMs, timeoutsMs } from '../model/tolerances.js';
+import { listText, servicesText } from './phrases.js';
+
+const sentencesMax = 5;
+
+const podTexts: Readonly<Partial<Record<StepKind, (name: string) => string>>> = {
+  'pod.evicted': (name) => `pod ${name} has no replacement yet`,
+  'pod.unschedulable': (name) => `the new pod ${name} fits on no node`,
+  'pod.created': (name) => `the new pod ${name} is not ready`,
+  'pod.bound': (name) => `the new pod ${name} is not ready`,
+};
+
+const conditionTexts: Readonly<Record<ConditionType, (name: string, openedBy: Event) => string>> = {
+  faultActive: (name) => `fault ${name} is active`,
+  paused: (name) => `${name} is paused`,
+  down: (name) => `${name} is down`,
+  unresponsive: (name) => `${name} is not responding`,
+  nodeNotReady: (name) => `${name} is NotReady`,
+  deposed: (name) => `${name} has no leader`,
+  noInstance: (name) => `no ${name} is running`,
+  disconnected: (name, { instance }) => `${instance} cannot reach any ${nameOf(name)}`,
+  leaderUnknown: (name, { kind }) =>
+    kind === 'raft.elected' ? `the new leader ${name} has not committed anything` : `${name} has no leader`,
+  noLeader: () => 'etcd has no leader',
+  noQuorum: () => 'etcd has no quorum',
+  leaseVacant: (name) => `nobody holds the Lease ${name}`,
+  nodeUndetected: (name) => `${name} still counts as Ready`,
+  evictionPending: (name) => `${name} is lost, and its pods are not being evicted`,
+  podUnavailable: (name, { kind }) => podTexts[kind]?.(name) ?? `pod ${name} is not ready`,
+  appFailing: (name, { wording }) => wording?.title ?? `${name} does not work`,
+};
+
+export const conditionText = ({ type, name, openedBy }: Condition): string =>
+  conditionTexts[type](name, openedBy);
+
+/** Returns the next steps for the conditions that are open. */
+export function remediesOf({ graph, progress: { open } }: Assessment, { evidence }: ClusterModel): string[] {
+  const namesOf = (wanted: ConditionType) =>
+    open.filter(({ type }) => type === wanted).map(({ name }) => name);
+  const isStarting = ({ name, openedBy }: Condition) =>
+    [...graph.links.keys()].some(
+      (event) => is(event, 'component.started') && event.name === name && event.timeMs > openedBy.timeMs,
+    );
+  // history-0 writes this advice, so it is running.
+  const down = open
+    .filter(
+      (condition) =>
+        condition.type === 'down' && !isStarting(condition) && !isOneOf(condition.name, 'history'),
+    )
+    .map(({ name }) => name);
+  const remedies = open.flatMap(({ type, name, openedBy }) => {
+    if (openedBy.wording?.remedy !== undefined) return openedBy.wording.remedy;
+    if (type === 'paused') return `To resume ${name}, run: kubelab resume ${name}`;
+    if (type === 'faultActive') return `To heal the fault, run: kubelab chaos heal ${name}`;
+    if (type === 'unresponsive' && !namesOf('paused').includes(name) && !graph.has('fault.injected')) {
+      return 'To see what is paused or disconnected, run: kubelab status';
+    }
+    const isOverdue = is(openedBy, 'pod.bound') && evidence.nowMs - openedBy.timeMs > detectionMs;
+    if (!isOverdue && !is(openedBy, 'pod.unschedulable')) return [];
+    return [
+      `To see what the new pod is waiting for, run: kubelab why ${name}`,
+      ...(isOverdue ? namesOf('nodeNotReady') : []).map(
+        (node) =>
+          `If it is waiting for a volume and ${node} is off for good, run: kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`,
+      ),
+    ];
+  });
+  if (down.length > 0 && namesOf('faultActive').length === 0)
+    remedies.unshift(startAdvice(graph, down, evidence.isCompose));
+  if (open.length > 0 && evidence.notStoringSinceMs !== undefined) {
+    remedies.unshift(
+      'Free some disk space, so that history-0 can record again. For details, run: kubelab history',
+    );
+  }
+  return [...new Set(remedies)].slice(0, sentencesMax);
+}
+
+function startAdvice(graph: IncidentGraph, down: readonly string[], isCompose: boolean): string {
+  const names = [...new Set(down.map((name) => (graph.has('machine.ended') && machineNameOf(name)) || name))];
+  const isWholeNode =
+    graph.has('machine.ended', 'cluster.ended') ||
+    graph.events('command.given').some(({ includesPods }) => includesPods);
+  const commands = names
+    .filter((name) => !(isWholeNode && isOneOf(name, 'kube-proxy')) || names.length === 1)
+    .map((name) => `kubelab start ${name}${isWholeNode && isOneOf(name, 'kubelet') ? ' --whole-node' : ''}`);
+  const usesDocker = isCompose && !graph.has('command.given');
+  return `To bring ${listText(names)} back, run: ${usesDocker ? `docker compose start ${names.join(' ')}` : commands.join('; ')}`;
+}
+
+/** Explains what decided the time to recovery, other than timers. */
+export function notesOf(
+  assessment: Assessment,
+  { cpuShortages }: ClusterModel,
+  recoveredMs: number | undefined,
+): string[] {
+  const { graph, services } = assessment;
+  const { startMs, lastMs } = graph;
+  const notes = services
+    .flatMap(({ switchover }) => switchover ?? [])
+    .map(
+      ({ name, pods = [], timeMs }) =>
+        `${servicesText([name])} switched to ${listText(pods.map(nameOf))} after ${spanText(timeMs - startMs)}.`,
+    );
+  const quorum = graph.conditions.find(({ type }) => type === 'noQuorum');
+  if (quorum !== undefined && !graph.has('cluster.ended')) {
+    notes.push(
+      quorum.closedBy === undefined
+        ? 'etcd cannot regain its quorum until a member comes back.'
+        : `etcd had no quorum for ${spanText(quorum.closedBy.timeMs - quorum.openedBy.timeMs)}.`,
+    );
+  }
+  const repair = manualRepair(assessment);
+  if (repair !== undefined && repair.timeMs - startMs > aftermathMs && repair.timeMs <= (recoveredMs ?? 0)) {
+    const names = listText(repair.targets.length > 0 ? repair.targets : [repair.instance]);
+    notes.push(
+      `The recovery had to wait ${spanText(repair.timeMs - startMs)} for ${names} to be brought back.`,
+    );
+  }
+  notes.push(...splitVotes(graph));
+  const period = { fromMs: startMs, toMs: recoveredMs ?? Math.min(lastMs, startMs + timeoutsMs) };
+  if (!graph.has('machine.overloaded') && cpuShortages.some((shortage) => overlap(shortage, period))) {
+    notes.push('The machine was short of CPU time, which slows every step.');
+  }
+  return notes.slice(0, sentencesMax);
+}
+
+/** A term with several candidates and no leader, which a later term has replaced. */
+function splitVotes(graph: IncidentGraph): string[] {
+  const termOf = ({ name }: Event) => Number.parseInt(name, 10);
+  const won = graph.events('raft.elected').map(termOf);
+  return [...Multimap.of(graph.events('raft.campaign'), (event) => [termOf(event)])]
+    .filter(
+      ([term, campaigns]) => campaigns.length > 1 && !won.includes(term) && won.some((later) => later > term),
+    )
+    .map(
+      ([term, campaigns]) =>
+        `Split vote in term ${term}: ${listText(campaigns.map(({ instance }) => instance))} voted for themselves.`,
+    );
+}
+
+/** Returns the start or resumption that the recovery depended on, unless kubelab did it automatically. */
+function manualRepair({ graph, progress }: Assessment): Event | undefined {
+  if (
+    graph.has(
+      'fault.injected',
+      'cluster.ended',
+      'component.failed',
+      'component.restarted',
+      'machine.overloaded',
+    )
+  )
+    return undefined;
+  const decisive = graph.conditions.findLast(({ type }) => type === 'noQuorum' || type === 'noInstance');
+  let repair: Event | undefined;
+  let event = decisive?.closedBy ?? progress.recovery;
+  // The member that restores the quorum may belong to another incident.
+  const member = event?.kind === 'raft.majorityBack' ? event.causes[1] : undefined;
+  if (event !== undefined && member !== undefined && graph.root.subject !== 'command/restore') {
+    return { ...event, targets: [nameOf(member.subject)] };
+  }
+  for (; event !== undefined; event = graph.links.get(event)?.[0]?.cause) {
+    if (is(event, 'command.mended')) return event.name === 'restore' ? undefined : event;
+    if (is(event, 'command.given')) return undefined;
+    if (is(event, 'component.started', 'component.answering')) repair ??= event;
+  }
+  return repair;
+}

@@ -1,0 +1,143 @@
+import { spanText } from '@kubelab/history/story-words';
+import type { StepKind } from '@kubelab/telemetry';
+import type { Assessment } from '../inference/assessment.js';
+import type { IncidentGraph } from '../inference/graph.js';
+import { type Event, is, isAbout, roleOf } from '../model/events.js';
+import { Multimap } from '../model/multimap.js';
+import { componentKindOf, isOneOf } from '../model/names.js';
+import { listText } from './phrases.js';
+import { eventText } from './steps.js';
+
+const commandVerbs: Readonly<Record<string, string>> = {
+  kill: 'killed',
+  pause: 'paused',
+  stop: 'stopped',
+  restart: 'restarted',
+  remove: 'removed',
+  replace: 'replaced',
+  expire: 'given an expired certificate',
+};
+
+const failureVerbs: Readonly<Partial<Record<StepKind, string>>> = {
+  'component.stopping': 'stopped',
+  'component.failed': 'crashed',
+  'component.ended': 'went down',
+  'component.exited': 'went down',
+  'component.silent': 'stopped responding',
+  'machine.ended': 'went down',
+  'machine.silent': 'stopped responding',
+  'container.unhealthy': 'failed a probe',
+  'container.crashed': 'crashed',
+};
+
+const descriptions: Readonly<Record<string, string>> = {
+  'etcd-raft': 'An etcd member',
+  apiserver: 'An API server',
+  endpoint: 'The API endpoint',
+  scheduler: 'A scheduler',
+  'controller-manager': 'A controller-manager',
+  kubelet: 'The kubelet of a node',
+  'kube-proxy': "A node's Service proxy",
+  'load-balancer': 'The load balancer for published Services',
+  dns: 'A cluster DNS server',
+  history: 'The recorder of incidents and logs',
+};
+
+interface Headline {
+  readonly title: string;
+  /** A sentence for a reader who does not know the components. */
+  readonly failure: string;
+}
+
+export function headlineOf({ graph, totalFailures }: Assessment): Headline {
+  const { title, failure } = describeRoot(graph);
+  const missing = totalFailures
+    .map(({ componentKind }) => componentKind)
+    .filter((kind) => kind !== 'etcd-raft');
+  const consequences = [
+    ...(graph.has('raft.majorityLost') ? ['etcd lost its quorum'] : []),
+    ...[...new Set(missing)].map((kind) => `no ${kind} was left`),
+  ];
+  const isObvious = consequences.length === 0 || graph.has('cluster.ended');
+  return { title, failure: isObvious ? `${failure}.` : `${failure}, so ${listText(consequences)}.` };
+}
+
+function describeRoot(graph: IncidentGraph): Headline {
+  const { root } = graph;
+  if (graph.has('machine.overloaded')) {
+    const failure = 'Components responded too late, probably because the machine was short of CPU time';
+    return { title: 'the machine was short of CPU time', failure };
+  }
+  if (is(root, 'cluster.ended')) {
+    return {
+      title: 'the whole cluster stopped unexpectedly',
+      failure: "The whole cluster stopped without a 'down' command",
+    };
+  }
+  if (is(root, 'fault.injected')) {
+    // Records of earlier versions have no title.
+    const title = root.wording?.title ?? eventText(root).replace(/^injects /, '');
+    return { title, failure: `Injected ${title}` };
+  }
+  const verb = verbOf(root);
+  if (verb === undefined || root.wording?.title !== undefined) {
+    const title = root.wording?.title ?? `${root.instance} ${eventText(root)}`;
+    return { title, failure: roleOf(root) === 'symptom' ? `For an unknown reason, ${title}` : title };
+  }
+  const title = isAbout(root, 'machine')
+    ? `${root.name} ${verb}, with ${root.name.replace('machine', 'node')} and its pods`
+    : victimsText(graph);
+  const isUnexplained =
+    is(root, 'component.silent', 'machine.silent') &&
+    graph.events('component.silent').every(({ untilMs }) => untilMs === undefined);
+  const doubt = isUnexplained ? ' (disconnected, paused or dead: the reason is unknown)' : '';
+  return { title, failure: `${singleVictimText(graph, verb) ?? title}${doubt}` };
+}
+
+function verbOf(event: Event): string | undefined {
+  return is(event, 'command.given') ? commandVerbs[event.name] : failureVerbs[event.kind];
+}
+
+const victimsOf = (event: Event) => (is(event, 'command.given') ? event.targets : [event.name]);
+
+function wasMissed(graph: IncidentGraph, kind: StepKind, name: string): boolean {
+  return graph.events(kind).some(({ causes }) => causes[0]?.subject === `component/${name}`);
+}
+
+/** Simultaneous failures may be of different kinds: `a went down, and b stopped responding`. */
+function victimsText(graph: IncidentGraph): string {
+  const { root, roots } = graph;
+  const label = (name: string) => {
+    if (isAbout(root, 'container')) return `pod ${name}`;
+    if (wasMissed(graph, 'raft.leaderLost', name)) return `${name} (the leader)`;
+    return wasMissed(graph, 'lease.holderLost', name) ? `${name} (the active one)` : name;
+  };
+  const failures = [root, ...roots].filter((event) => verbOf(event) !== undefined);
+  const byVerb = Multimap.of(failures, (event) => [verbOf(isAbout(root, 'component') ? event : root)]);
+  const clauses = [...byVerb].map(([verb, events]) => {
+    // Users know a machine by the name of its node.
+    const names = [...new Set(events.flatMap(victimsOf))].sort(
+      (a, b) => Number(isOneOf(b, 'kubelet')) - Number(isOneOf(a, 'kubelet')),
+    );
+    const auxiliary = names.length > 1 ? 'were ' : 'was ';
+    return `${listText(names.map(label))} ${is(root, 'command.given') ? auxiliary : ''}${verb}`;
+  });
+  return clauses.join(', and ');
+}
+
+function singleVictimText(graph: IncidentGraph, verb: string): string | undefined {
+  const { root, roots } = graph;
+  const victims = [...new Set([root, ...roots].flatMap(victimsOf))];
+  const nodes = victims.filter((victim) => isOneOf(victim, 'kubelet'));
+  if (root.includesPods && nodes.length === 1) return `The whole node ${nodes[0]} was ${verb}, with its pods`;
+  const [name] = victims;
+  const kind = name && componentKindOf(name);
+  if (name === undefined || kind === undefined || victims.length > 1) return undefined;
+  let description = descriptions[kind];
+  if (wasMissed(graph, 'raft.leaderLost', name)) description = 'The etcd leader';
+  if (wasMissed(graph, 'lease.holderLost', name)) description = `The active ${kind}`;
+  const who = description === undefined ? name : `${description}, ${name},`;
+  if (root.untilMs !== undefined)
+    return `${who} was paused or blocked for about ${spanText(root.untilMs - root.timeMs)}`;
+  return `${who} ${is(root, 'command.given') ? 'was ' : ''}${verb}`;
+}

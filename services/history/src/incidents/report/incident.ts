@@ -1,0 +1,92 @@
+import type { Effect } from '@kubelab/history/availability';
+import type { Incident } from '@kubelab/history/incidents';
+import { spansIn, type TargetStates, toTimeline } from '../availability/states.js';
+import type { Assessment } from '../inference/assessment.js';
+import type { IncidentGraph } from '../inference/graph.js';
+import type { ClusterModel } from '../model/cluster-model.js';
+import { is, roleOf } from '../model/events.js';
+import { intervalOf, type Span } from '../model/spans.js';
+import { conditionText, notesOf, remediesOf } from './advice.js';
+import { headlineOf } from './headline.js';
+import { impactText, notableServerStalls } from './impact.js';
+import { numberedSteps } from './steps.js';
+
+/** Limits of what an incident stores. Its sentences count everything. */
+const servicesMax = 20;
+const intervalsMax = 50;
+const timelinesMax = 10;
+const statesMax = 20;
+const openMax = 20;
+const subjectsMax = 100;
+
+export type Report = Omit<Incident, 'id' | 'gaps'>;
+
+export function reportOf(assessment: Assessment, model: ClusterModel): Report {
+  const { graph, progress, state, servedMs } = assessment;
+  const { title, failure } = headlineOf(assessment);
+  const steps = numberedSteps(assessment);
+  const takeoverMs = progress.recovery && Math.max(graph.startMs, progress.recovery.timeMs);
+  const recoveredMs = servedMs ?? (state === 'ongoing' ? undefined : takeoverMs);
+  return {
+    title,
+    subjects: subjectsOf(graph),
+    state,
+    startMs: graph.startMs,
+    recoveredMs,
+    repairedMs: progress.open.length > 0 ? undefined : progress.repairedMs,
+    effect: { failure, ...effectOf(assessment, model) },
+    lastMs: graph.lastMs,
+    open: [...new Set(progress.open.map(conditionText))].slice(0, openMax),
+    down: progress.open.filter(({ type }) => type === 'down').map(({ name }) => name),
+    stepCount: graph.links.size,
+    steps,
+    omitted: graph.links.size - steps.length,
+    notes: notesOf(assessment, model, recoveredMs),
+    remedies: remediesOf(assessment, model),
+  };
+}
+
+function subjectsOf({ root, roots, links }: IncidentGraph): string[] {
+  const failures = [root, ...roots, ...[...links.keys()].filter((event) => roleOf(event) === 'failure')];
+  const subjects = failures.flatMap((event) =>
+    is(event, 'command.given') ? event.targets.map((name) => `component/${name}`) : event.subject,
+  );
+  return [...new Set(subjects)].slice(0, subjectsMax);
+}
+
+function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'failure'> {
+  const { api, services, observed, servedMs } = assessment;
+  const kept = (spans: readonly Span[]) =>
+    [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(intervalOf);
+  const affected = new Set(services.map(({ measured }) => `service/${measured.service}`));
+  const interest = (port: TargetStates) =>
+    affected.has(port.target)
+      ? 4
+      : 2 * Math.sign(spansIn(port, 'down').length) + Math.sign(spansIn(port, 'up').length);
+  const ports = observed.services
+    .flatMap((service) => service.ports)
+    .sort((a, b) => interest(b) - interest(a));
+  return {
+    noticed: impactText(assessment, model),
+    noWrites: kept(api.writes),
+    noReads: kept(api.reads),
+    unmeasured: kept(spansIn(observed.api, 'not-observed')),
+    servers: notableServerStalls(assessment, model)
+      .slice(0, intervalsMax)
+      .map((span) => ({ server: span.server, ...intervalOf(span) })),
+    services: services
+      .slice(0, servicesMax)
+      .map(({ measured, noPod, failing, failed, succeeded, isRecoveryObserved }) => ({
+        service: measured.service,
+        noPod: kept(noPod),
+        failing: kept(failing),
+        failed,
+        succeeded,
+        isRecoveryObserved,
+      })),
+    timelines: [observed.api, ...observed.gateways, ...ports]
+      .slice(0, timelinesMax)
+      .map((states) => toTimeline(states, statesMax)),
+    servedMs,
+  };
+}

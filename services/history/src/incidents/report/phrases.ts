@@ -1,0 +1,24 @@
+import { spanText } from '@kubelab/history/story-words';
+import { lengthOf, type Span } from '../model/spans.js';
+
+const namesMax = 3;
+
+/** Returns `a, b and c`, or `a, b and 5 others`. */
+export function listText(names: readonly string[]): string {
+  const shown =
+    names.length > namesMax
+      ? [...names.slice(0, namesMax - 1), `${names.length - namesMax + 1} others`]
+      : names;
+  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
+}
+
+export function durationText(spans: readonly Span[], nowMs: number): string {
+  const periods = spans.length > 1 ? ` in ${spans.length} periods` : '';
+  return `${spanText(lengthOf(spans, nowMs))}${periods}${spans.some(({ toMs }) => toMs > nowMs) ? ' so far' : ''}`;
+}
+
+/** Returns `Service web` or `Services web and shop/db`. */
+export function servicesText(services: readonly string[]): string {
+  const names = services.map((service) => service.replace(/^default\//, ''));
+  return `${names.length === 1 ? 'Service' : 'Services'} ${listText(names)}`;
+}

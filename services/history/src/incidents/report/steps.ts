@@ -1,0 +1,70 @@
+import type { IncidentStep } from '@kubelab/history/incidents';
+import { type StepKind, traceIdOf } from '@kubelab/telemetry';
+import type { Assessment } from '../inference/assessment.js';
+import type { Event } from '../model/events.js';
+import { nameOf } from '../model/names.js';
+import { listText } from './phrases.js';
+
+/** A longer incident keeps its beginning, its end and its main chain. */
+const stepsMax = 500;
+
+const causeNames = ({ causes }: Event) => causes.map(({ subject }) => nameOf(subject));
+
+/** The texts of the events that the model derives. */
+const derivedTexts: Readonly<Partial<Record<StepKind, (event: Event) => string>>> = {
+  'component.ended': () => 'goes down',
+  'component.answering': () => 'resumes',
+  'machine.ended': () => 'goes down, with all its components and pods',
+  'machine.silent': () => 'stops responding, with all its components',
+  'raft.majorityLost': (event) =>
+    `loses its quorum without ${listText(causeNames(event).sort())}, and can neither read nor write`,
+  'raft.majorityBack': (event) => ['regains its quorum', ...causeNames(event).slice(1)].join(' with '),
+  'api.stalled': () => 'completes no writes',
+  'service.switched': ({ name, pods = [] }) =>
+    `sees that Service ${name} now points to ${listText(pods.map(nameOf))}`,
+};
+
+export function eventText(event: Event): string {
+  return event.wording?.text ?? derivedTexts[event.kind]?.(event) ?? event.kind;
+}
+
+export function numberedSteps({ graph, outcomes }: Assessment): IncidentStep[] {
+  const main = new Set(outcomes);
+  for (const event of main) {
+    const [link] = graph.links.get(event) ?? [];
+    if (link !== undefined) main.add(link.cause);
+  }
+  // Clocks differ, so an effect is shown no earlier than its causes.
+  const shownMs = new Map<Event, number>();
+  for (const [event, links] of graph.links) {
+    shownMs.set(
+      event,
+      Math.max(event.timeMs, ...links.map(({ cause }) => shownMs.get(cause) ?? cause.timeMs)),
+    );
+  }
+  const keepsMain = main.size <= stepsMax / 2;
+  const edge = Math.floor((stepsMax - (keepsMain ? main.size : 0)) / 2);
+  const kept = [...shownMs]
+    .sort(([, a], [, b]) => a - b)
+    .filter(
+      ([event], index, { length }) =>
+        length <= stepsMax || index < edge || index >= length - edge || (keepsMain && main.has(event)),
+    );
+  const numbers = new Map(kept.map(([event], index) => [event, index + 1]));
+  return kept.map(([event, timeMs], index) => ({
+    number: index + 1,
+    timeMs,
+    instance: event.actor ?? event.instance,
+    text: eventText(event),
+    kind: event.kind,
+    subject: event.subject,
+    causes: (graph.links.get(event) ?? []).flatMap(({ cause, rule }) => {
+      const step = numbers.get(cause);
+      return step === undefined ? [] : { step, inferred: rule !== undefined, rule };
+    }),
+    inferred: event.inferred === true,
+    wait: event.wait,
+    traceId: traceIdOf(event.trace),
+    isMain: main.has(event),
+  }));
+}

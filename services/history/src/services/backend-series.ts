@@ -1,0 +1,81 @@
+import type { EndpointSlice } from '@kubelab/api';
+import type { Backends } from '@kubelab/history/availability';
+import { serviceOf } from '../diagnosis/endpoints.js';
+
+/** Limits of Services, and of the changes of each. Those that changed least recently are forgotten. */
+const servicesMax = 2_000;
+const pointsMax = 100;
+/** A longer list is stored as an empty one. */
+const namesMax = 10;
+
+/** A line of the part `endpoints`. */
+export interface BackendRecord extends Backends {
+  readonly service: string;
+}
+
+interface Entry {
+  readonly points: Backends[];
+  readonly slices: Map<string, readonly Record<'pod' | 'node', string | undefined>[]>;
+}
+
+/** The pods and nodes behind each Service over time. */
+export class BackendSeries {
+  readonly #entries = new Map<string, Entry>();
+  readonly #changed: (record: BackendRecord) => void;
+
+  constructor(changed: (record: BackendRecord) => void) {
+    this.#changed = changed;
+  }
+
+  /** Adds a record without reporting it. */
+  load({ service, ...point }: BackendRecord): void {
+    const { points } = this.#entry(service);
+    if (points.push(point) > pointsMax) points.shift();
+  }
+
+  noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
+    const { name, namespace } = slice.metadata;
+    const service = serviceOf(slice);
+    const { slices, points } = this.#entry(service);
+    const ready = (slice.endpoints ?? [])
+      .filter(({ conditions }) => conditions?.ready !== false)
+      .slice(0, namesMax + 1)
+      .map(({ targetRef, nodeName }) => ({
+        pod: targetRef?.name && `${namespace}/${targetRef.name}`,
+        node: nodeName,
+      }));
+    if (isDeleted) slices.delete(name);
+    else slices.set(name, ready);
+    const all = [...slices.values()].flat();
+    const pods = completeList(all.map(({ pod }) => pod));
+    const nodes = pods.length === 0 ? [] : completeList(all.map(({ node }) => node));
+    const last = points.at(-1) ?? { timeMs, pods: [], nodes: [] };
+    if (`${last.pods} ${last.nodes}` === `${pods} ${nodes}`) return;
+    const record = { service, timeMs: Math.max(timeMs, last.timeMs), pods, nodes };
+    this.load(record);
+    this.#changed(record);
+  }
+
+  /** Returns the changes in a period, and the last one before it. */
+  within(service: string, period: { readonly sinceMs: number; readonly untilMs: number }): Backends[] {
+    return (this.#entries.get(service)?.points ?? []).filter(
+      ({ timeMs }, index, all) =>
+        timeMs <= period.untilMs && (all[index + 1]?.timeMs ?? period.sinceMs) >= period.sinceMs,
+    );
+  }
+
+  #entry(service: string): Entry {
+    const entry = this.#entries.get(service) ?? { points: [], slices: new Map() };
+    this.#entries.delete(service);
+    this.#entries.set(service, entry);
+    const [oldest = service] = this.#entries.keys();
+    if (this.#entries.size > servicesMax) this.#entries.delete(oldest);
+    return entry;
+  }
+}
+
+function completeList(names: readonly (string | undefined)[]): string[] {
+  const distinct = new Set(names);
+  const known = [...distinct].filter((name) => name !== undefined);
+  return known.length === distinct.size && known.length <= namesMax ? known.sort() : [];
+}

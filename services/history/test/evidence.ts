@@ -1,0 +1,53 @@
+import { deepStrictEqual } from 'node:assert';
+import type { ServiceAvailability } from '@kubelab/history/availability';
+import { brokenInvariants } from '@kubelab/history/invariants';
+import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
+import { explain } from '../src/incidents/explain.js';
+import type { Evidence } from '../src/incidents/model/evidence.js';
+
+export const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+export const components = [
+  ...members,
+  'apiserver-0',
+  'apiserver-1',
+  'endpoint-0',
+  'scheduler-0',
+  'scheduler-1',
+  'node-1',
+  'kube-proxy-1',
+  'node-2',
+  'kube-proxy-2',
+];
+export const at = (seconds: number) => 1e12 + seconds * 1_000;
+
+export function step(
+  seconds: number,
+  instance: string,
+  kind: StepKind,
+  more: Partial<StepRecord> = {},
+): StepRecord {
+  return { timeMs: at(seconds), instance, kind, subject: `component/${instance}`, text: kind, ...more };
+}
+
+export function stall(from: number, to: number, servers = ['apiserver-0', 'apiserver-1']): StepRecord[] {
+  return servers.flatMap((server) => [
+    step(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: at(from - 1) }),
+    step(to, server, 'api.served', { subject: `api/${server}/writes` }),
+  ]);
+}
+
+export const suspects = (...names: string[]) => ({
+  causes: names.map((name) => ({ ...failureOf(name), inferred: true }) as const),
+});
+
+/** Returns the incidents at second 200, and asserts their invariants. */
+export function reports(
+  records: readonly StepRecord[],
+  services: readonly ServiceAvailability[] = [],
+  more: Partial<Evidence> = {},
+) {
+  const evidence = { records, services, components, isCompose: true, nowMs: at(200), ...more };
+  const incidents = explain(evidence).map(({ incident }) => incident);
+  deepStrictEqual(incidents.flatMap(brokenInvariants), []);
+  return incidents;
+}

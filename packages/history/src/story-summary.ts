@@ -39,7 +39,7 @@ function causeTexts({ effect, steps }: Incident): string[] {
       ? []
       : [`${isCertain ? 'The change' : 'A change that fits (inferred)'}: ${change.instance} ${change.text}`]),
   ];
-  return texts.length > 0 ? texts : ['Not recorded.'];
+  return texts.length > 0 ? texts : ['Unknown.'];
 }
 
 function recoveryTexts(incident: Incident): string[] {

@@ -89,8 +89,11 @@ await t.test('a full disk is reported; incidents are still served, and storing r
   t.match((await ask<HistoryStatus>('status')).problem, /free on the disk/);
   t.equal(history.running.role(), 'not storing');
   t.match(await ask<IncidentList>('incidents'), { incidents: [{ id: 1, title: 'dns-0 went down' }] });
+  const impact = async () => (await ask<Incident>('incident', { id: 1 })).effect?.noticed;
+  t.match(await impact(), /^Not fully observed: history-0 cannot write to its disk/);
   history.faults.disk = undefined;
   await pass(10);
+  t.notMatch(await impact(), /disk/, 'the components have sent their records again');
   t.same(await stored(), upTo(100));
   t.equal((await ask<HistoryStatus>('status')).problem, undefined);
 });
@@ -168,7 +171,10 @@ await t.test(
       source.tracer.step({ kind, subject: 'component/dns-0', text: kind });
     step('component.exited');
     await pass(5);
-    t.match(await ask('incident', { id: 1 }), { state: 'ongoing', open: ['dns-0 is down', 'no dns runs'] });
+    t.match(await ask('incident', { id: 1 }), {
+      state: 'ongoing',
+      open: ['dns-0 is down', 'no dns is running'],
+    });
     step('component.ready');
     await pass(1);
     const { state, startMs, recoveredMs = 0 } = await ask<Incident>('incident', { id: 1 });

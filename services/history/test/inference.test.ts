@@ -281,6 +281,23 @@ t.test('with nftables, the end of a node is not told as harmless', async (t) => 
   t.match(noticed(failover), /No Service traffic was observed/);
 });
 
+t.test('a split vote is named, and inferred links name their rules', async (t) => {
+  const campaigns = members
+    .slice(1)
+    .map((name) => step(1, name, 'raft.campaign', { subject: `vote/2/${name}` }));
+  const lost = step(0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0'));
+  const won = (term: number) =>
+    reports([
+      ...failover,
+      lost,
+      ...campaigns,
+      step(4, 'etcd-raft-1', 'raft.elected', { subject: `term/${term}` }),
+    ])[0];
+  t.strictSame(won(3)?.notes, ['Split vote in term 2: etcd-raft-1 and etcd-raft-2 voted for themselves.']);
+  t.strictSame(won(2)?.notes, []);
+  t.match(won(3)?.steps.at(-1)?.causes, [{ inferred: true, rule: 'pending-election' }]);
+});
+
 t.test('a reshape changes no earlier story', async (t) => {
   const victims = ['etcd-raft-0', 'etcd-raft-1', 'scheduler-0', 'scheduler-1'];
   const failure = (seconds: number) => [

@@ -9,6 +9,7 @@ import type { ComponentParts } from '../component-parts.js';
 import { apiservers, tlsOf, wireAddressOf } from '../kubernetes/control-plane.js';
 
 const writeEveryMs = 300;
+const relapseMs = 1_000;
 const calmFactor = 7;
 const unsampled = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-00`;
 const connectEveryMs = 100;
@@ -52,6 +53,8 @@ export class SteadyWriter {
           kept ??= transport;
         } catch (error) {
           if (!(error instanceof ApiError)) throw error;
+          // A relapse often follows within the calm pause between two writes.
+          this.alertUntilMs = Math.max(this.alertUntilMs, clock.nowMs() + relapseMs);
         }
         if (kept !== transport) await transport.close();
       };

@@ -161,7 +161,7 @@ export class Chronicle {
     const startedMs = world.clock.monotonicMs();
     const explained = explain(evidence);
     // Once the disk accepts records again, the incidents lose their warning.
-    if (evidence.notStoringSinceMs !== undefined) this.#changed(evidence.notStoringSinceMs);
+    this.#changedMs ??= evidence.notStoringSinceMs;
     for (const { incident } of explained) {
       // Throwing would make the history unreadable for as long as these steps are stored.
       const broken = brokenInvariants(incident);

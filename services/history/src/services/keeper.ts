@@ -68,6 +68,8 @@ export async function keepServices(
   );
   const feed = new ObjectFeed(context, client, followedKinds, (sighting) => {
     context.sockets.directory.note(sighting);
+    const { object, timeMs, isDeleted } = sighting;
+    if (is('EndpointSlice', object)) backends.noteSlice(object, timeMs, isDeleted);
     noteObject(measurements, sighting);
   });
   changes.follow((found) => feed.take(found));

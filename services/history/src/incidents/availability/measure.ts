@@ -41,7 +41,11 @@ export function measure(model: ClusterModel): Measurements {
     services: services.map((service) => {
       const health = backendHealthOf(service, disturbances);
       const samples = [...service.connections, ...(service.observations ?? [])];
-      const byPort = Multimap.of(samples, ({ port }) => [port || undefined]);
+      const names = [...new Set(samples.flatMap(({ port }) => port || []))];
+      // A sample without a port name may concern any port.
+      const byPort = Multimap.of(samples, ({ port }) =>
+        port || names.length === 0 ? [port || undefined] : names,
+      );
       const ports = (byPort.size === 0 ? [undefined] : [...byPort.keys()]).map((port) => {
         const claims: Claim[] = [
           { state: 'down', method: 'endpoints', spans: health.empty },

@@ -1,12 +1,12 @@
 import type { IncidentState } from '@kubelab/history/incidents';
 import type { BlindSpot } from '../availability/blind-spots.js';
 import type { MeasuredService, Measurements } from '../availability/measure.js';
-import { during, type TargetStates } from '../availability/states.js';
+import { during, spansIn, type TargetStates } from '../availability/states.js';
 import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
 import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { isOneOf } from '../model/names.js';
-import { clipped, covers, forever, joined, type Span } from '../model/spans.js';
+import { clipped, covers, forever, joined, overlap, type Span } from '../model/spans.js';
 import { detectionMs, reactionMs, sampleGapMs, simultaneousMs, timeoutsMs } from '../model/tolerances.js';
 import { type ApiImpact, attributeApiOutages, fatalConditionsOf } from './api-impact.js';
 import type { IncidentGraph, Incidents } from './graph.js';
@@ -22,6 +22,15 @@ interface Impact {
   readonly totalFailures: readonly TotalFailure[];
   /** Outages that only a scenario's own checks can see, such as HTTP errors. */
   readonly failedChecks: readonly Disturbance[];
+  /** The Services, Ingresses and workloads that history-0 has diagnosed as broken. */
+  readonly symptoms: readonly Disturbance[];
+}
+
+interface ObservedService extends Pick<MeasuredService, 'service' | 'ports'> {
+  /** The outages that overlap the incident, in their full length. */
+  readonly outages: readonly Span[];
+/** Connections that succeeded only because kube-proxy tried another pod. */
+readonly retried: number;
 }
 
 /** All conclusions about one incident. The report adds only words. */
@@ -35,7 +44,7 @@ export interface Assessment extends Impact {
   readonly observed: {
     readonly api: TargetStates;
     readonly gateways: readonly TargetStates[];
-    readonly services: readonly Pick<MeasuredService, 'service' | 'ports'>[];
+    readonly services: readonly ObservedService[];
     readonly blindSpots: readonly BlindSpot[];
   };
 }
@@ -51,19 +60,15 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     nowMs,
   });
   return [...progresses].map(([graph, progress]) => {
+const symptoms = graph.conditions.filter(({ type }) => type === 'appFailing').map(({ openedBy, closedBy }) => ({ onset: openedBy, fromMs: openedBy.timeMs, toMs: closedBy?.timeMs ?? forever }));
     const impact: Impact = {
       graph,
       progress,
       api: apiImpactOf(graph),
       services: serviceImpacts.list(graph).toSorted((a, b) => b.failed - a.failed),
       totalFailures: model.totalFailures.filter(({ onset }) => ownerOf(onset) === graph),
-      failedChecks: graph.conditions
-        .filter(({ type, openedBy }) => type === 'appFailing' && isOneOf(openedBy.instance, 'chaos'))
-        .map(({ openedBy, closedBy }) => ({
-          onset: openedBy,
-          fromMs: openedBy.timeMs,
-          toMs: closedBy?.timeMs ?? forever,
-        })),
+      failedChecks: symptoms.filter(({ onset }) => isOneOf(onset.instance, 'chaos')),
+      symptoms: symptoms.filter(({ onset }) => !isOneOf(onset.instance, 'chaos')),
     };
     for (const { switchover } of impact.services) {
       if (switchover !== undefined) graph.add(switchover, [{ cause: graph.root, rule: 'switchover' }]);
@@ -159,7 +164,14 @@ function observedIn(
       .filter(({ spans }) => spans.some(({ state }) => state === 'down')),
     services: services
       .filter(exists)
-      .map(({ service, ports }) => ({ service, ports: ports.map((port) => during(port, period)) })),
+      .map(({ service, ports, connections }) => ({
+retried: connections.reduce((sum, { toMs, retried = 0 }) => sum + (covers(period, toMs) ? retried : 0), 0),
+        service,
+        outages: joined(ports.flatMap((port) => spansIn(port, 'down'))).filter((span) =>
+          overlap(span, period),
+        ),
+        ports: ports.map((port) => during(port, period)),
+      })),
     blindSpots: clipped(blindSpots, period),
   };
 }

@@ -1,9 +1,9 @@
 import { limits } from '@kubelab/wire';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Condition, type ConditionKey, ConditionLedger, keysOpenedBy } from '../model/conditions.js';
-import { byTime, canOpenIncident, type Event, is, isAbout, roleOf } from '../model/events.js';
+import { byTime, canOpenIncident, type Event, is, isAbout, removedBy, roleOf } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
-import { isOneOf } from '../model/names.js';
+import { componentKindOf, isOneOf } from '../model/names.js';
 import { aftermathMs, reactionMs, recurrenceMs } from '../model/tolerances.js';
 import { unexplainedStalls } from './api-impact.js';
 import { inCausalOrder } from './causal-order.js';
@@ -183,14 +183,18 @@ class Grouping {
   }
 
   #totalFailuresEndedBy(event: Event): ConditionKey[] {
-    if (!isAbout(event, 'component', 'command')) return [];
-    const names = [event.name, ...event.targets];
-    return this.#model.totalFailures
-      .filter(
-        ({ toMs, componentKind }) =>
-          toMs === event.timeMs && names.some((name) => isOneOf(name, componentKind)),
-      )
-      .map(({ componentKind }) => ['noInstance', componentKind]);
+    const isBack =
+      is(event, 'component.ready', 'component.answering') ||
+      (is(event, 'component.added') && !event.inferred);
+    const continues = (kind: string) =>
+      this.#model.totalFailures.some(
+        ({ componentKind, fromMs, toMs }) =>
+          componentKind === kind && fromMs <= event.timeMs && event.timeMs < toMs,
+      );
+    return (isBack ? [event.name] : removedBy(event))
+      .flatMap((name) => componentKindOf(name) ?? [])
+      .filter((kind) => !continues(kind))
+      .map((kind) => ['noInstance', kind]);
   }
 
   #isContext(event: Event): boolean {

@@ -2,7 +2,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
 import { machineNameOf } from '../model/names.js';
 import { covers } from '../model/spans.js';
-import { datingMs, detectionMs, expiryMs, simultaneousMs } from '../model/tolerances.js';
+import { datingMs, detectionMs, expiryMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
 import { progressOf } from './progress.js';
 import { threatensApi } from './rules.js';
@@ -43,8 +43,13 @@ export function simultaneousIncident(
     const between = { fromMs: graph.startMs, toMs: event.timeMs };
     return threatensApi(graph) && api.writes.some(({ toMs }) => covers(between, toMs));
   };
+  // Coincidence is not transitive: a series of failures must not grow into one incident.
+  const isTooLate = ({ root }: IncidentGraph) =>
+    is(event, 'component.silent') &&
+    machineNameOf(event.name) === undefined &&
+    event.timeMs - root.timeMs > sampleGapMs;
   return graphs.findLast(
-    (graph) => graph.roots.some((root) => coincide(root, event)) && !hasRecovered(graph),
+    (graph) => graph.roots.some((root) => coincide(root, event)) && !isTooLate(graph) && !hasRecovered(graph),
   );
 }
 

@@ -132,7 +132,10 @@ function impactOn(
   }: { podless: readonly Span[]; failures: readonly ConnectionCount[]; nowMs: number },
 ): ServiceImpact {
   const failing = runsOf(failures.map(failedPeriod), nowMs);
-  const successes = measured.samples.filter(({ succeeded }) => succeeded > 0);
+  const failedPorts = new Set(failures.map(({ port }) => port || undefined));
+  const isRelevant = ({ port }: ConnectionCount) =>
+    !port || failures.length === 0 || failedPorts.has(undefined) || failedPorts.has(port);
+  const successes = measured.samples.filter((sample) => sample.succeeded > 0 && isRelevant(sample));
   const successesIn = (span: Span) =>
     successes.filter(({ fromMs, toMs }) => covers(span, fromMs) && covers(span, toMs));
   const isConnection = ({ method }: ConnectionCount) => method === undefined;

@@ -133,10 +133,12 @@ export function datedByRequests(
   events: readonly Event[],
   outages: readonly (Span & { readonly earliestMs: number })[],
 ): Event[] {
+  // One failure suffices to begin an outage, so the outage says nothing about a second one.
+  const unused = new Set(outages);
   const dated = (event: Event): Event => {
     if (!is(event, 'component.silent') || !isOneOf(event.name, 'etcd-raft', 'apiserver')) return event;
     const outage = outages.find(({ fromMs }) => covers(rangeOf(event), fromMs));
-    if (outage === undefined) return event;
+    if (outage === undefined || !unused.delete(outage)) return event;
     return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };
   };
   return byTime(events.map(dated));

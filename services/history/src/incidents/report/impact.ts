@@ -44,6 +44,7 @@ export function impactText(assessment: Assessment, model: ClusterModel): string 
     .filter(({ hides }) => hides !== 'services')
     .map(({ observer, reason }) => `${observer} ${blindReasons[reason]}`);
   const unnamed = services.slice(servicesNamedMax).map(({ measured }) => measured.service);
+  const retried = observed.services.reduce((sum, service) => sum + service.retried, 0);
   const others = otherServices(assessment, nowMs);
   const failures = [
     blind.length > 0 &&
@@ -55,7 +56,9 @@ export function impactText(assessment: Assessment, model: ClusterModel): string 
       : pathTexts(assessment, model)),
     ...services.slice(0, servicesNamedMax).map((impact) => serviceOutageText(impact, nowMs)),
     unnamed.length > 0 && `The incident also affected ${servicesText(unnamed)}`,
+    ...symptomTexts(assessment, nowMs),
     ...others.failures,
+ retried > 0 && `kube-proxy retried ${counted(retried, 'connection')} that Kubernetes would have failed`,
   ];
   // A scenario sees failures that are not measured here, such as HTTP errors, so nothing is called healthy.
   const rest =
@@ -190,6 +193,13 @@ function serviceOutageText(
   return `${name} was ${isDegraded ? 'degraded' : 'down'} for ${durationText(down, nowMs)}${core}: ${findings.join(', ')}`;
 }
 
+/** Describes the broken objects whose traffic is not measured. */
+function symptomTexts({ symptoms, services }: Assessment, nowMs: number): string[] {
+  const measured = services.map((impact) => `service/${impact.measured.service}`);
+  const byTitle = Multimap.of(symptoms, ({ onset }) => (measured.includes(onset.subject) ? [] : [onset.wording?.title ?? onset.subject]));
+  return [...byTitle].slice(0, servicesNamedMax).map(([title, spans]) => `${title} (${durationText(joined(spans), nowMs)})`);
+}
+
 /** Describes the Services on which the incident has no known effect. */
 function otherServices({ graph, services, observed }: Assessment, nowMs: number) {
   const affected = new Set(services.map(({ measured }) => measured.service));
@@ -212,12 +222,13 @@ function otherServices({ graph, services, observed }: Assessment, nowMs: number)
       down.some(({ fromMs }) => fromMs > graph.startMs);
     return isNews ? ['empty'] : [];
   });
+  const failing = joined(byVerdict.list('failing').flatMap(({ outages }) => outages));
   const say = (verdict: string, sentence: (names: string) => string) =>
     byVerdict.has(verdict) && sentence(servicesText(byVerdict.list(verdict).map(({ service }) => service)));
   return {
     failures: [
       say('empty', (names) => `Meanwhile, ${names} had no ready pod`),
-      say('failing', (names) => `Meanwhile, requests to ${names} failed`),
+      say('failing', (names) => `Meanwhile, requests to ${names} failed for ${durationText(failing, nowMs)}`),
     ],
     rest: [
       say('unknown', (names) => `The impact on ${names} was not observed`),

@@ -1,0 +1,178 @@
+import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
+import { outcomeText } from '@kubelab/history/story-words';
+import type { StepRecord } from '@kubelab/telemetry';
+import t from 'tap';
+import { at, components, reports, stall, step } from './evidence.js';
+
+/** One sample a second. */
+function traffic(from: number, to: number, more: Partial<ConnectionCount> = {}): ConnectionCount[] {
+  return Array.from({ length: to - from }, (_, index) => ({
+    fromMs: at(from + index),
+    toMs: at(from + index + 1),
+    succeeded: more.failed === undefined ? 5 : 0,
+    failed: 0,
+    ...more,
+  }));
+}
+
+const primary = { timeMs: at(-100), pods: ['default/db-0'], nodes: ['node-1'] };
+const db = (more: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
+  {
+    service: 'default/db',
+    endpoints: [{ timeMs: at(-100), ready: 1 }],
+    backends: [primary],
+    connections: [],
+    ...more,
+  },
+];
+const pause = (name: string) => [step(0, name, 'component.stalled', { untilMs: at(8) })];
+const fault = (more: Partial<StepRecord>) => [
+  step(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
+  step(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
+];
+const apiOutage = [...pause('etcd-raft-0'), ...stall(0, 8)];
+
+/** Returns the first incident, with its timelines as `STATE SECONDS`. */
+function report(...input: Parameters<typeof reports>) {
+  const [incident] = reports(...input);
+  if (incident?.effect === undefined) throw new Error('there is no incident');
+  const { noticed, timelines = [] } = incident.effect;
+  const states = (target: string, port?: string) =>
+    timelines
+      .find((timeline) => timeline.target === target && timeline.port === port)
+      ?.intervals.map(({ state, fromMs }) => `${state} ${Math.round((fromMs - at(0)) / 1_000)}`);
+  return { ...incident, noticed, states, outcome: outcomeText({ id: 1, ...incident }) };
+}
+
+t.test('a Service is up only while successes are observed', async (t) => {
+  const idle = report(apiOutage, db());
+  t.match(idle.noticed, 'The impact on Service db was not observed.');
+  t.strictSame(idle.states('service/default/db'), ['not-observed 0']);
+  const fading = report(apiOutage, db({ connections: traffic(-5, 2) }));
+  t.match(fading.noticed, 'The impact on Service db was not observed.');
+  t.strictSame(fading.states('service/default/db'), ['up 0', 'not-observed 2']);
+  t.match(
+    report(apiOutage, db({ connections: traffic(-5, 20) })).noticed,
+    'Connections to Service db succeeded, which does not rule out application errors.',
+  );
+});
+
+t.test('failed client operations outrank working connections', async (t) => {
+  const observations = traffic(2, 9, { method: 'client', failed: 5 });
+  const { noticed, states } = report(apiOutage, db({ connections: traffic(-5, 20), observations }));
+  t.match(noticed, 'requests to Service db failed');
+  t.strictSame(states('service/default/db'), ['up 0', 'down 2', 'up 9']);
+});
+
+t.test('each port has its own states', async (t) => {
+  const connections = [
+    ...traffic(-5, 40, { port: 'metrics' }),
+    ...traffic(0, 30, { port: 'sql', failed: 1 }),
+  ];
+  const { noticed, states, outcome } = report(fault({}), db({ connections }));
+  t.match(noticed, /^Service db \(port sql\) was down for 30\.0 s/);
+  t.strictSame(states('service/default/db', 'metrics'), ['up 0']);
+  t.match(outcome, /^presumed recovered/, 'another port does not confirm the recovery');
+});
+
+t.test('a recovery needs an observed success', async (t) => {
+  const stalls = traffic(0, 30, { method: 'sockets', failed: 1 });
+  const partition = fault({ pods: primary.pods });
+  t.match(report(partition, db({ observations: stalls })), {
+    noticed: /^Service db was down for 30\.0 s: TCP connections stalled\./,
+    outcome: /^presumed recovered after 30\.0 s: no successful connection/,
+  });
+  t.equal(
+    report(partition, db({ observations: stalls, connections: traffic(31, 32) })).outcome,
+    'recovered after 30.0 s',
+  );
+});
+
+t.test('a paused load balancer makes published Services unreachable', async (t) => {
+  const { noticed, states } = report(pause('load-balancer-0'), db({ connections: traffic(-5, 20) }), {
+    components: [...components, 'load-balancer-0'],
+  });
+  t.match(noticed, /^Published Services were unreachable for 8\.0 s\./);
+  t.notMatch(noticed, 'succeeded');
+  t.strictSame(states('load-balancer'), ['down 0', 'not-observed 8']);
+});
+
+t.test('a frozen pod is down, although the kernel accepts its connections', async (t) => {
+  const service = db({ connections: traffic(-5, 40) });
+  t.match(report(pause('node-1'), service).noticed, /through node-1 hung .* Service db was down for 8\.0 s/);
+  t.match(
+    report(fault({ pods: primary.pods, sendsSignals: true }), service).noticed,
+    /^Service db was down for 30/,
+  );
+  const command = step(0, 'supervisor', 'command.given', { subject: 'command/pause', targets: ['node-1'] });
+  t.notMatch(
+    report([command, ...pause('node-1')], service).noticed,
+    /down|hung/,
+    'only the kubelet is paused',
+  );
+  const serving = db({ observations: traffic(-5, 40, { method: 'sockets' }) });
+  t.notMatch(report(pause('node-1'), serving).noticed, 'was down', 'observed data outranks the deduction');
+});
+
+t.test('the outage of a primary lasts from the loss of its node until the switchover', async (t) => {
+  const kill = { subject: 'command/kill', targets: ['node-1'], includesPods: true };
+  const backends = [primary, { timeMs: at(27), pods: ['default/db-1'], nodes: ['node-2'] }];
+  const { noticed, notes, steps } = report([step(0, 'supervisor', 'command.given', kill)], db({ backends }));
+  t.match(noticed, /^Service db was down for 27\.0 s/);
+  t.strictSame(notes, ['Service db switched to db-1 after 27.0 s.']);
+  t.match(steps.at(-1), { kind: 'service.switched', isMain: true, causes: [{ rule: 'switchover' }] });
+});
+
+t.test('the API is down until its endpoint reaches a ready apiserver', async (t) => {
+  const records = ['apiserver-0', 'apiserver-1'].flatMap((name) => [
+    step(0, name, 'component.ended'),
+    step(12, name, 'api.served', { subject: `api/${name}/writes` }),
+    step(20, name, 'component.ready'),
+  ]);
+  t.match(report(records), { recoveredMs: at(20), effect: { failure: /so no apiserver was left\.$/ } });
+  const { states } = report(records, [], { apiConnections: traffic(0, 33, { failed: 5 }) });
+  t.strictSame(states('api'), ['down 0', 'up 33']);
+});
+
+t.test('a dead, paused or full observer is the first thing that a report says', async (t) => {
+  const crash = [step(0, 'etcd-raft-0', 'component.ended')];
+  for (const { noticed, states, remedies } of [
+    report([step(0, 'history-0', 'component.ended')]),
+    report(pause('history-0')),
+    report(crash, [], { notStoringSinceMs: at(-1) }),
+    report(crash, [], { gaps: [{ source: 'apiserver-0', lane: 'steps', count: 9, timeMs: at(50) }] }),
+  ]) {
+    t.match(noticed, /^Not fully observed: .* The impact on API clients was not observed\./);
+    t.equal(states('api')?.[0], 'not-observed 0');
+    t.notMatch(remedies?.join(), 'start history-0');
+  }
+});
+
+t.test('the report of a broken workload names its Service that never had a pod', async (t) => {
+  const stuck = step(0, 'history-0', 'app.failing', {
+    subject: 'deployment/default/db',
+    title: 'db is stuck',
+  });
+  const empty = db({ endpoints: [{ timeMs: at(-4), ready: 0 }], backends: [] });
+  t.match(report([stuck], empty).noticed, 'Service db had no ready pod');
+  t.notMatch(report(apiOutage, empty).noticed, 'Service db');
+});
+
+t.test('a relapse is reported apart from the first recovery', async (t) => {
+  t.match(report([...fault({ targets: ['etcd-raft-0'] }), ...stall(0, 1), ...stall(10, 14)]), {
+    noticed: 'API writes stalled for 1.0 s, and again from +10.000 s for 4.0 s.',
+    outcome: 'recovered after 1.0 s, with a later relapse',
+  });
+});
+
+t.test('a timeline that is too long drops successes, and no outage', async (t) => {
+  const connections = Array.from({ length: 45 }, (_, index) =>
+    traffic(4 * index, 4 * index + 1, index % 2 === 0 ? { failed: 1 } : {}),
+  ).flat();
+  const intervals =
+    report(fault({}).slice(0, 1), db({ connections })).effect?.timelines?.[1]?.intervals ?? [];
+  const stateAt = ({ fromMs }: ConnectionCount) =>
+    intervals.findLast((interval) => interval.fromMs <= fromMs)?.state;
+  t.ok(intervals.length <= 20);
+  t.strictSame([...new Set(connections.filter(({ failed }) => failed > 0).map(stateAt))], ['down']);
+});

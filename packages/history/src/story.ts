@@ -45,7 +45,7 @@ export function storyRows({ steps }: Incident, { all }: { readonly all: boolean 
     .map((step) => ({ step, wait: waitOf(step, byNumber), folded: foldedInto.get(step) ?? [] }));
 }
 
-/** Returns the failures and the main chain, without its middle if it is long. Each timer is explained once. */
+/** Returns the failures and the main chain, less its middle if it is long. A timer is explained once. */
 export function mainRows(incident: Incident): StoryRow[] {
   const rows = storyRows(incident, { all: false }).filter(({ step }) => step.isMain || isFailure(step));
   const fewer = rows.length > mainRowsMax ? rows.filter(({ step }) => step.isMain) : rows;

@@ -33,8 +33,8 @@ interface Watcher {
 }
 
 /**
- * Records that a component exited or stopped responding, which it cannot report itself. history-0 sees both on its
- * connections, whatever the cause.
+ * Records that a component exited or stopped responding, which it cannot report itself. history-0 sees both
+ * on its connections, whatever the cause.
  */
 export async function watchSources(
   context: KeeperContext,

@@ -29,8 +29,8 @@ interface Impact {
 interface ObservedService extends Pick<MeasuredService, 'service' | 'ports'> {
   /** The outages that overlap the incident, in their full length. */
   readonly outages: readonly Span[];
-/** Connections that succeeded only because kube-proxy tried another pod. */
-readonly retried: number;
+  /** Connections that succeeded only because kube-proxy tried another pod. */
+  readonly retried: number;
 }
 
 /** All conclusions about one incident. The report adds only words. */
@@ -60,7 +60,13 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     nowMs,
   });
   return [...progresses].map(([graph, progress]) => {
-const symptoms = graph.conditions.filter(({ type }) => type === 'appFailing').map(({ openedBy, closedBy }) => ({ onset: openedBy, fromMs: openedBy.timeMs, toMs: closedBy?.timeMs ?? forever }));
+    const symptoms = graph.conditions
+      .filter(({ type }) => type === 'appFailing')
+      .map(({ openedBy, closedBy }) => ({
+        onset: openedBy,
+        fromMs: openedBy.timeMs,
+        toMs: closedBy?.timeMs ?? forever,
+      }));
     const impact: Impact = {
       graph,
       progress,
@@ -162,16 +168,15 @@ function observedIn(
     gateways: gateways
       .map((gateway) => during(gateway, period))
       .filter(({ spans }) => spans.some(({ state }) => state === 'down')),
-    services: services
-      .filter(exists)
-      .map(({ service, ports, connections }) => ({
-retried: connections.reduce((sum, { toMs, retried = 0 }) => sum + (covers(period, toMs) ? retried : 0), 0),
-        service,
-        outages: joined(ports.flatMap((port) => spansIn(port, 'down'))).filter((span) =>
-          overlap(span, period),
-        ),
-        ports: ports.map((port) => during(port, period)),
-      })),
+    services: services.filter(exists).map(({ service, ports, connections }) => ({
+      retried: connections.reduce(
+        (sum, { toMs, retried = 0 }) => sum + (covers(period, toMs) ? retried : 0),
+        0,
+      ),
+      service,
+      outages: joined(ports.flatMap((port) => spansIn(port, 'down'))).filter((span) => overlap(span, period)),
+      ports: ports.map((port) => during(port, period)),
+    })),
     blindSpots: clipped(blindSpots, period),
   };
 }

@@ -58,7 +58,7 @@ export function impactText(assessment: Assessment, model: ClusterModel): string 
     unnamed.length > 0 && `The incident also affected ${servicesText(unnamed)}`,
     ...symptomTexts(assessment, nowMs),
     ...others.failures,
- retried > 0 && `kube-proxy retried ${counted(retried, 'connection')} that Kubernetes would have failed`,
+    retried > 0 && `kube-proxy retried ${counted(retried, 'connection')} that Kubernetes would have failed`,
   ];
   // A scenario sees failures that are not measured here, such as HTTP errors, so nothing is called healthy.
   const rest =
@@ -196,8 +196,12 @@ function serviceOutageText(
 /** Describes the broken objects whose traffic is not measured. */
 function symptomTexts({ symptoms, services }: Assessment, nowMs: number): string[] {
   const measured = services.map((impact) => `service/${impact.measured.service}`);
-  const byTitle = Multimap.of(symptoms, ({ onset }) => (measured.includes(onset.subject) ? [] : [onset.wording?.title ?? onset.subject]));
-  return [...byTitle].slice(0, servicesNamedMax).map(([title, spans]) => `${title} (${durationText(joined(spans), nowMs)})`);
+  const byTitle = Multimap.of(symptoms, ({ onset }) =>
+    measured.includes(onset.subject) ? [] : [onset.wording?.title ?? onset.subject],
+  );
+  return [...byTitle]
+    .slice(0, servicesNamedMax)
+    .map(([title, spans]) => `${title} (${durationText(joined(spans), nowMs)})`);
 }
 
 /** Describes the Services on which the incident has no known effect. */

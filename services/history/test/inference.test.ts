@@ -364,3 +364,16 @@ t.test('an election that has just succeeded does not explain the next outage', a
   ]);
   t.match(incidents, [{ recoveredMs: at(2) }, { effect: { noticed: /^API writes stalled for 3\.1 s/ } }]);
 });
+
+t.test('an isolated node is an ongoing incident until it is declared lost or healed', async (t) => {
+  const subject = 'fault/f1';
+  const isolation = step(0, 'chaos-0', 'fault.injected', {
+    subject,
+    targets: ['node-1'],
+    includesPods: true,
+  });
+  t.match(reports([isolation]), [{ state: 'ongoing' }]);
+  t.match(reports([isolation, step(9, 'chaos-0', 'fault.healed', { subject })]), [
+    { state: 'resolved', recoveredMs: at(9) },
+  ]);
+});

@@ -18,6 +18,7 @@ const blocksRecovery = {
   noQuorum: true,
   leaseVacant: true,
   nodeUndetected: true,
+  nodeCutOff: true,
   evictionPending: true,
   podUnavailable: true,
   appFailing: true,
@@ -49,6 +50,9 @@ const ofReporter = keysFor(({ instance }) => [instance]);
 const ofEtcd = keysFor(() => ['etcd']);
 const ofKubelet = keysFor(({ name }) => (isOneOf(name, 'kubelet') ? [name] : []));
 const ofPaused = keysFor((event) => (isPauseCommand(event) ? event.targets : []));
+const ofCutNodes = keysFor(({ includesPods, sendsSignals, targets }) =>
+  includesPods && !sendsSignals ? targets.filter((name) => isOneOf(name, 'kubelet')) : [],
+);
 const ofResumed = keysFor(({ name, targets }) => (name === 'resume' ? targets : []));
 const ofReplacedPod = keysFor(({ causes }) => causes.slice(0, 1).map(({ subject }) => nameOf(subject)));
 
@@ -60,7 +64,7 @@ const pod = [named('podUnavailable')];
 
 /** What each kind of event opens and closes. */
 const table: Readonly<Partial<Record<StepKind, { readonly opens?: Keys[]; readonly closes?: Keys[] }>>> = {
-  'fault.injected': { opens: [named('faultActive')] },
+  'fault.injected': { opens: [named('faultActive'), ofCutNodes('nodeCutOff')] },
   'fault.healed': { closes: [named('faultActive')] },
   'command.given': { opens: [ofPaused('paused')] },
   'command.mended': { closes: [ofResumed('paused')] },
@@ -83,7 +87,7 @@ const table: Readonly<Partial<Record<StepKind, { readonly opens?: Keys[]; readon
   'lease.holderLost': { opens: [named('leaseVacant')] },
   'lease.acquired': { closes: [named('leaseVacant')] },
   'node.missed': { opens: [ofKubelet('nodeUndetected')] },
-  'node.lost': { opens: [named('evictionPending')], closes: [named('nodeUndetected')] },
+  'node.lost': { opens: [named('evictionPending')], closes: [named('nodeUndetected', 'nodeCutOff')] },
   'node.notReady': { opens: [named('nodeNotReady')] },
   'node.tainted': { closes: [named('evictionPending')] },
   'node.ready': nodeSettled,
@@ -136,6 +140,13 @@ export class ConditionLedger {
     // If a lost node is back before it is tainted, no controller reports that it is Ready again.
     if (event.kind === 'component.ready' && this.find(['evictionPending', event.name]).length > 0) {
       keys.push(['evictionPending', event.name], ['nodeNotReady', event.name]);
+    }
+    if (event.kind === 'fault.healed') {
+      keys.push(
+        ...this.find(['faultActive', event.name]).flatMap(({ openedBy }) =>
+          ofCutNodes('nodeCutOff')(openedBy),
+        ),
+      );
     }
     return [...keys, ...removedBy(event).flatMap(ofComponent)];
   }

@@ -2,8 +2,8 @@ import { byTime, createEvent, datedAt, type Event, is, isAbout, isExit, isPauseC
 import { guess, signalsTo } from './guesses.js';
 import { Multimap } from './multimap.js';
 import { isOneOf, nameOf } from './names.js';
-import { covers, type Span } from './spans.js';
-import { datingMs, sampleGapMs, simultaneousMs } from './tolerances.js';
+import { covers, type Span, widened } from './spans.js';
+import { clockErrorMs, datingMs, sampleGapMs, simultaneousMs } from './tolerances.js';
 
 /**
  * A failure is sighted by history-0, the supervisor, the component's peers and the component itself, each
@@ -137,7 +137,7 @@ export function datedByRequests(
   const unused = new Set(outages);
   const dated = (event: Event): Event => {
     if (!is(event, 'component.silent') || !isOneOf(event.name, 'etcd-raft', 'apiserver')) return event;
-    const outage = outages.find(({ fromMs }) => covers(rangeOf(event), fromMs));
+    const outage = outages.find(({ fromMs }) => covers(widened(rangeOf(event), 0, clockErrorMs), fromMs));
     if (outage === undefined || !unused.delete(outage)) return event;
     return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };
   };

@@ -35,6 +35,7 @@ const conditionTexts: Readonly<Record<ConditionType, (name: string, openedBy: Ev
   noQuorum: () => 'etcd has no quorum',
   leaseVacant: (name) => `nobody holds the Lease ${name}`,
   nodeUndetected: (name) => `${name} still counts as Ready`,
+  nodeCutOff: (name) => `${name} still counts as Ready`,
   evictionPending: (name) => `${name} is lost, and its pods are not being evicted`,
   podUnavailable: (name, { kind }) => podTexts[kind]?.(name) ?? `pod ${name} is not ready`,
   appFailing: (name, { wording }) => wording?.title ?? `${name} does not work`,

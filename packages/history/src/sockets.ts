@@ -41,7 +41,7 @@ export interface PodSockets {
   readonly uid: string;
   /** Empty with hostNetwork. */
   readonly addresses: readonly string[];
-  /** UDP entries may be 10 s old. */
+  /** UDP entries may be 15 s old. */
   readonly listening: readonly ListeningSocket[];
   readonly flows: readonly SocketFlow[];
   /** The kernel does not report UDP sockets. */

@@ -2,11 +2,12 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setSocketOptions } from '@kubelab/launcher/sockets';
+import { SocketTable, setSocketOptions } from '@kubelab/launcher/sockets';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
+import { NetworkReader } from '../src/stats/sockets/network-reader.js';
 import { SocketSampler } from '../src/stats/sockets/socket-sampler.js';
 
 const podIp = '127.96.9.1';
@@ -17,6 +18,29 @@ const program = `
     console.log(String(server.address().port));
     process.stdin.pipe(net.connect(process.argv[1], '${peerIp}')).pipe(process.stdout);
   });`;
+
+t.test('between scans, known connections and all listeners stay current', async (t) => {
+  const table = new SocketTable();
+  const reader = new NetworkReader(table, '');
+  const server = createServer((socket) => socket.on('error', () => undefined).pipe(socket)).listen(0, podIp);
+  await once(server, 'listening');
+  const port = Number(propertiesOf(server.address()).port);
+  const client = connect({ host: podIp, port, localAddress: peerIp });
+  t.teardown(() => {
+    client.destroy();
+    table.close();
+  });
+  const read = async () =>
+    (await reader.read({ scan: false })).tcp
+      .filter(({ local }) => local.address === podIp && local.port === port)
+      .map(({ state, receivedBytes }) => `${state} ${receivedBytes}`);
+  await once(server, 'connection');
+  t.strictSame(await read(), ['listening 0', 'connected 0']);
+  server.close();
+  client.write('hello');
+  await once(client, 'data');
+  t.strictSame(await read(), ['connected 5']);
+});
 
 t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => {
   const peer = createServer().listen(0, peerIp);

@@ -22,16 +22,17 @@ const bufferBytes = 32_768;
 const AF_NETLINK = 16;
 const SOCK_RAW = 3;
 const NETLINK_SOCK_DIAG = 4;
-const MSG = { DONTWAIT: 0x40, WAITALL: 0x100 };
+const MSG = { PEEK: 2, DONTWAIT: 0x40, WAITALL: 0x100 };
 
 /** An empty `namespacePath` selects the relay's own network namespace. */
 export function relayRequest(messages: Uint8Array, namespacePath: string): Uint8Array {
   if (messages.length > bufferBytes || Buffer.byteLength(namespacePath) >= headBytes - pathOffset)
     throw new RangeError('the sock_diag request is too long');
-  const head = Buffer.alloc(headBytes);
-  head.writeUInt32LE(messages.length);
-  head.write(namespacePath, pathOffset);
-  return Buffer.concat([head, messages]);
+  const request = Buffer.allocUnsafe(headBytes + messages.length).fill(0);
+  request.writeUInt32LE(messages.length);
+  request.write(namespacePath, pathOffset);
+  request.set(messages, headBytes);
+  return request;
 }
 
 export function relayPlan(architecture: Architecture): Uint8Array {
@@ -44,6 +45,9 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   const socket = plan.variable();
   plan.attempt('prctl', PR.SET_NAME, relayName);
   const ownNamespace = open(plan, '/proc/self/ns/net', O.RDONLY);
+  const output = plan.call('create a buffer', 'memfd_create', relayName, 0);
+  const send = (address: number, bytes: Value) =>
+    exitUnlessAll(plan, plan.attempt('write', output, address, bytes), bytes);
   plan.loop(() => {
     receiveOrExit(plan, head, headBytes);
     receiveOrExit(plan, buffer, requestBytes);
@@ -55,12 +59,15 @@ export function relayPlan(architecture: Architecture): Uint8Array {
       plan.loop((leave) => {
         plan.when(status, 'failed', leave);
         plan.set(status, plan.attempt('recvfrom', socket, buffer, bufferBytes, MSG.DONTWAIT));
-        plan.when(status, 'positive', () => sendOrExit(plan, buffer, status));
+        plan.when(status, 'positive', () => send(buffer, status));
       });
       plan.whenEqual(status, -errno.AGAIN, () => plan.set(status, 0));
       plan.attempt('close', socket);
     });
-    sendOrExit(plan, end, endBytes);
+    send(end, endBytes);
+    // Waking Node.js costs more than a response, so the output waits until no request is left.
+    const nextRequest = plan.attempt('recvfrom', 0, head, 1, MSG.PEEK | MSG.DONTWAIT);
+    plan.when(nextRequest, 'failed', () => flush(plan, output));
   });
   return plan.encode();
 }
@@ -90,8 +97,14 @@ function receiveOrExit(plan: Plan, address: number, bytes: number | Variable): v
   exitUnlessAll(plan, plan.attempt('recvfrom', 0, address, bytes, MSG.WAITALL), bytes);
 }
 
-function sendOrExit(plan: Plan, address: number, bytes: number | Variable): void {
-  exitUnlessAll(plan, plan.attempt('write', 1, address, bytes), bytes);
+function flush(plan: Plan, file: Variable): void {
+  const rewind = () => plan.call('rewind the buffer', 'lseek', file, 0, 0);
+  rewind();
+  plan.loop((leave) =>
+    plan.when(plan.call('send responses', 'sendfile', 1, file, 0, 2 ** 20), 'zero', leave),
+  );
+  plan.call('clear the buffer', 'ftruncate', file, 0);
+  rewind();
 }
 
 function exitUnlessAll(plan: Plan, transferred: Variable, wanted: Value): void {

@@ -60,14 +60,14 @@ const noInfo = Buffer.alloc(136);
 const maskOf = (bits: readonly number[]) => bits.reduce((mask, bit) => mask | (1 << bit), 0);
 
 /**
- * Requests all open TCP sockets. The older type of request covers both IP families in one pass over the
+ * Requests open TCP sockets. The older type of request covers both IP families in one pass over the
  * kernel's hash table, and that pass is most of the cost.
  */
-export function tcpSocketsRequest(): Buffer {
+export function tcpSocketsRequest(which: 'all' | 'listening'): Buffer {
   const body = Buffer.alloc(60);
   body[3] = maskOf([INET_DIAG_INFO - 1]);
   const states = [TCP.ESTABLISHED, TCP.SYN_SENT, TCP.FIN_WAIT1, TCP.FIN_WAIT2, TCP.CLOSE_WAIT, TCP.LISTEN];
-  body.writeUInt32LE(maskOf(states), 52);
+  body.writeUInt32LE(maskOf(which === 'all' ? states : [TCP.LISTEN]), 52);
   return netlinkMessage(TCPDIAG_GETSOCK, NLM_F.REQUEST | NLM_F.DUMP, body);
 }
 
@@ -94,12 +94,12 @@ export function tcpLookupRequest({ local, remote }: SocketPair): Buffer {
 
 /** Decodes an `inet_diag_msg` with its attributes. */
 export function decodeSocket(body: Buffer): KernelSocket {
-  const length = body[0] === AF.INET ? 4 : 16;
+  const addressAt = body[0] === AF.INET ? ipv4At : ipv6At;
   const info = tcpInfoOf(body);
   const finBytes = body[1] === TCP.CLOSE_WAIT ? 1 : 0;
   return {
-    local: { address: addressText(body.subarray(8, 8 + length)), port: body.readUInt16BE(4) },
-    remote: { address: addressText(body.subarray(24, 24 + length)), port: body.readUInt16BE(6) },
+    local: { address: addressAt(body, 8), port: body.readUInt16BE(4) },
+    remote: { address: addressAt(body, 24), port: body.readUInt16BE(6) },
     state: stateNames[body.readUInt8(1)] ?? 'connected',
     cookie: body.readUIntLE(44, 6),
     inode: body.readUInt32LE(68),
@@ -139,9 +139,12 @@ function addressBytes(address: string): Uint8Array {
   return Buffer.from(front + back.padStart(32 - front.length, '0'), 'hex');
 }
 
-function addressText(bytes: Buffer): string {
-  if (bytes.length === 4) return bytes.join('.');
-  const hex = bytes.toString('hex');
-  if (/^0{20}ffff/.test(hex)) return addressText(bytes.subarray(12));
+function ipv4At(bytes: Buffer, offset: number): string {
+  return `${bytes[offset]}.${bytes[offset + 1]}.${bytes[offset + 2]}.${bytes[offset + 3]}`;
+}
+
+function ipv6At(bytes: Buffer, offset: number): string {
+  const hex = bytes.toString('hex', offset, offset + 16);
+  if (/^0{20}ffff/.test(hex)) return ipv4At(bytes, offset + 12);
   return canonicalIpv6(hex.replace(/.{4}(?!$)/g, '$&:'));
 }

@@ -35,15 +35,20 @@ export class SocketTable {
   }
 
   /** Returns one entry for each `tcpLookupRequest`: undefined if the connection no longer exists. */
-  async lookUp(requests: readonly Uint8Array[]): Promise<(KernelSocket | undefined)[]> {
+  async lookUp(requests: readonly Uint8Array[], namespacePath = ''): Promise<(KernelSocket | undefined)[]> {
     const results: Result[] = [];
     for (let start = 0; start < requests.length; start += lookupsPerRequestMax) {
       results.push(
-        ...(await this.#send(Buffer.concat(requests.slice(start, start + lookupsPerRequestMax)), '')),
+        ...(await this.#send(
+          Buffer.concat(requests.slice(start, start + lookupsPerRequestMax)),
+          namespacePath,
+        )),
       );
     }
     return results.map((result) =>
-      typeof result !== 'number' && result.state === 'connected' ? result : undefined,
+      typeof result !== 'number' && (result.state === 'connected' || result.state === 'connecting')
+        ? result
+        : undefined,
     );
   }
 
@@ -61,9 +66,11 @@ export class SocketTable {
       const { stdin } = this.#relay;
       const request = relayRequest(messages, namespacePath);
       // Requests of the same tick share one system call.
-      stdin?.cork();
+      if (stdin?.writableCorked === 0) {
+        stdin.cork();
+        process.nextTick(() => stdin.uncork());
+      }
       stdin?.write(request);
-      process.nextTick(() => stdin?.uncork());
       this.#pending.push({ results: [], resolve, reject });
     });
   }

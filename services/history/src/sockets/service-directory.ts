@@ -1,6 +1,7 @@
 import type { EndpointSlice, KubeObject, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { SocketFlow } from '@kubelab/history/sockets';
+import { fallbackPortOffset } from '@kubelab/world/helpers';
 import { is } from '../diagnosis/workload-state.js';
 
 /** Limit of Services, and of EndpointSlices. Flows to further ones are not attributed. */
@@ -42,7 +43,10 @@ export class ServiceDirectory {
   targetsOf({ direction, peerAddress, port }: SocketFlow): ServiceTarget[] {
     if (direction === 'in') return [];
     this.#index ??= this.#buildIndex();
-    return [port, 'any'].flatMap((number) => this.#index?.get(`${peerAddress} ${number}`) ?? []);
+    // Without root, kube-proxy serves low ports at an offset.
+    return [port, port - fallbackPortOffset, 'any'].flatMap(
+      (number) => this.#index?.get(`${peerAddress} ${number}`) ?? [],
+    );
   }
 
   #noteService(service: Service, isDeleted: boolean): void {

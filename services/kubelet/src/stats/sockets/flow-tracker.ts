@@ -7,7 +7,10 @@ const stallMsMin = 1_000;
 
 export interface SocketLists {
   readonly tcp: readonly KernelSocket[];
-  readonly udp: readonly KernelSocket[];
+  /** Undefined if the kernel has no sock_diag for UDP. */
+  readonly udp: readonly KernelSocket[] | undefined;
+  /** Connections that appear for the first time may be older than the previous sample. */
+  readonly isLate?: boolean;
 }
 
 interface Tracked {
@@ -25,7 +28,10 @@ interface Moment {
 export class FlowTracker {
   #byCookie = new Map<number, Tracked>();
 
-  next({ tcp, udp }: SocketLists, moment: Moment): Pick<PodSockets, 'listening' | 'flows' | 'isTruncated'> {
+  next(
+    { tcp, udp = [], isLate }: SocketLists,
+    moment: Moment,
+  ): Pick<PodSockets, 'listening' | 'flows' | 'isTruncated'> {
     const listeners = tcp.filter(({ state }) => state === 'listening');
     const serverPorts = new Set(listeners.map(({ local }) => local.port));
     const earlier = this.#byCookie;
@@ -36,7 +42,8 @@ export class FlowTracker {
       const before = earlier.get(socket.cookie);
       // A connection keeps its direction when its listener closes.
       const direction = before?.flow.direction ?? (serverPorts.has(socket.local.port) ? 'in' : 'out');
-      const flow = flowOf(socket, { direction, before, ...moment });
+      const periodMs = isLate && before === undefined ? 0 : moment.periodMs;
+      const flow = flowOf(socket, { direction, before, periodMs, timeMs: moment.timeMs });
       const key = `${direction} ${flow.peerAddress} ${flow.port}`;
       this.#byCookie.set(socket.cookie, { socket, flow });
       byPeer.set(key, merged(flow, byPeer.get(key)));

@@ -22,20 +22,20 @@ export class SharedNetwork {
 
   /** Returns the sockets of each readable pod by its sandbox ID. */
   async split(all: SocketLists, pods: readonly SharedNetworkPod[]): Promise<Map<string, SocketLists>> {
-    const sockets = [...all.tcp, ...all.udp].filter(({ inode }) => inode !== 0);
+    const sockets = [...all.tcp, ...(all.udp ?? [])].filter(({ inode }) => inode !== 0);
     const isNew = ({ cookie }: KernelSocket) => !this.#searched.has(cookie);
     const needsSearch =
       all.tcp.some((socket) => socket.state === 'listening' && isNew(socket)) ||
       sockets.some((socket) => this.#seen.has(socket.cookie) && isNew(socket));
     this.#seen = new Set(sockets.map(({ cookie }) => cookie));
     if (needsSearch) await this.#search(pods);
-    const byPod = new Map<string, Record<keyof SocketLists, KernelSocket[]>>();
+    const byPod = new Map<string, { tcp: KernelSocket[]; udp: KernelSocket[] | undefined }>();
     for (const { sandbox } of pods) {
-      if (!this.#unreadable.has(sandbox.id)) byPod.set(sandbox.id, { tcp: [], udp: [] });
+      if (!this.#unreadable.has(sandbox.id)) byPod.set(sandbox.id, { tcp: [], udp: all.udp && [] });
     }
     for (const protocol of ['tcp', 'udp'] as const) {
-      for (const socket of all[protocol])
-        byPod.get(this.#owners.get(socket.inode) ?? '')?.[protocol].push(socket);
+      for (const socket of all[protocol] ?? [])
+        byPod.get(this.#owners.get(socket.inode) ?? '')?.[protocol]?.push(socket);
     }
     return byPod;
   }

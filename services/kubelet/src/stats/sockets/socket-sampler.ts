@@ -1,16 +1,18 @@
 import { type PodSockets, type SocketSample, socketSampleMs } from '@kubelab/history/sockets';
-import { SocketTable, tcpSocketsRequest, udpListenersRequest } from '@kubelab/launcher/sockets';
+import { SocketTable } from '@kubelab/launcher/sockets';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { Timer, Timers } from '@kubelab/world';
-import { codeOf } from '@kubelab/world/helpers';
 import type { ContainerRuntime } from '../../runtime/cri.js';
 import type { SocketSource } from '../../runtime/socket-sources.js';
 import { FlowTracker, type SocketLists } from './flow-tracker.js';
+import { NetworkReader } from './network-reader.js';
 import { SharedNetwork } from './shared-network.adapter.js';
 
 const retryMs = 30_000;
-/** UDP listeners rarely change, so only one in this many samples reads them. */
-const udpSampleInterval = 5;
+/** A node with more pods is sampled less often, to limit the cost. */
+const crowded = { pods: 10, sampleMs: 3_000 };
+/** On a node with more pods than this, they take turns at being scanned for new connections. */
+const scansPerSample = 5;
 
 interface SocketSamplerParts {
   readonly timers: Timers;
@@ -24,11 +26,11 @@ export class SocketSampler {
   readonly #parts: SocketSamplerParts;
   readonly #table = new SocketTable();
   readonly #shared = new SharedNetwork();
-  /** By the path of the network namespace. Undefined if the kernel has no sock_diag for UDP. */
-  readonly #udp = new Map<string, SocketLists['udp'] | undefined>();
+  readonly #nodeReader = new NetworkReader(this.#table, '');
+  /** By the path of the network namespace. */
+  #readers = new Map<string, NetworkReader>();
   #trackers = new Map<string, FlowTracker>();
   #previousMs: number | undefined;
-  #count = 0;
   #timer: Timer | undefined;
   #isStopped = false;
   #warning = '';
@@ -54,7 +56,6 @@ export class SocketSampler {
     const timeMs = Math.round(telemetry.tracer.nowMs());
     const moment = { timeMs, periodMs: Math.max(0, timeMs - (this.#previousMs ?? timeMs)) };
     const byPod = await this.#readPods(sources);
-    const lacksUdp = [...this.#udp.values()].includes(undefined) || undefined;
     const earlier = this.#trackers;
     this.#trackers = new Map();
     this.#previousMs = timeMs;
@@ -65,6 +66,7 @@ export class SocketSampler {
       const tracker = earlier.get(id) ?? new FlowTracker();
       this.#trackers.set(id, tracker);
       const addresses = hostNetwork ? [] : [ip, ...additionalIps];
+      const lacksUdp = lists.udp === undefined || undefined;
       return { pod: `${namespace}/${name}`, uid, addresses, lacksUdp, ...tracker.next(lists, moment) };
     });
     return { node: nodeName, ...moment, pods };
@@ -82,7 +84,7 @@ export class SocketSampler {
       const sample = await this.sample();
       if (hadPods || sample.pods.length > 0) journal.add('sockets', JSON.stringify(sample));
       this.#warning = '';
-      this.#schedule(socketSampleMs);
+      this.#schedule(sample.pods.length > crowded.pods ? crowded.sampleMs : socketSampleMs);
     } catch (error) {
       const isRepeated = String(error) === this.#warning;
       if (!isRepeated && !this.#isStopped)
@@ -95,42 +97,28 @@ export class SocketSampler {
 
   /** Returns the sockets by sandbox ID. It omits unreadable pods, and rejects if all are unreadable. */
   async #readPods(sources: readonly SocketSource[]): Promise<Map<string, SocketLists>> {
-    this.#count += 1;
-    if (this.#count % udpSampleInterval === 0) this.#udp.clear();
     if (sources.length === 0) this.#table.close();
     const sharing = sources.filter((source) => 'leaders' in source);
     const byPod =
       sharing.length === 0
         ? new Map<string, SocketLists>()
-        : await this.#shared.split(await this.#readNetwork(''), sharing);
+        : await this.#shared.split(await this.#nodeReader.read({ scan: true }), sharing);
+    const own = sources
+      .filter((source) => 'namespacePath' in source)
+      .map(({ sandbox: { id }, namespacePath: path }) => ({
+        id,
+        path,
+        reader: this.#readers.get(path) ?? new NetworkReader(this.#table, path),
+      }))
+      .sort((a, b) => b.reader.readingsSinceScan - a.reader.readingsSinceScan);
+    this.#readers = new Map(own.map(({ path, reader }) => [path, reader]));
     const reads = await Promise.allSettled(
-      sources
-        .filter((source) => 'namespacePath' in source)
-        .map(async ({ sandbox, namespacePath }) =>
-          byPod.set(sandbox.id, await this.#readNetwork(namespacePath)),
-        ),
+      own.map(async ({ id, reader }, index) =>
+        byPod.set(id, await reader.read({ scan: index < scansPerSample })),
+      ),
     );
     const failure = reads.find((read) => read.status === 'rejected');
     if (failure !== undefined && byPod.size === 0) throw failure.reason;
     return byPod;
-  }
-
-  async #readNetwork(path: string): Promise<SocketLists> {
-    const [tcp, udp] = await Promise.all([
-      this.#table.list(tcpSocketsRequest(), path),
-      this.#udp.has(path) ? this.#udp.get(path) : this.#readUdp(path),
-    ]);
-    this.#udp.set(path, udp);
-    return { tcp, udp: udp ?? [] };
-  }
-
-  async #readUdp(path: string): Promise<SocketLists['udp'] | undefined> {
-    const requests = [udpListenersRequest('INET'), udpListenersRequest('INET6')];
-    try {
-      return (await Promise.all(requests.map((request) => this.#table.list(request, path)))).flat();
-    } catch (error) {
-      if (codeOf(error) === 'ENOENT') return undefined;
-      throw error;
-    }
   }
 }

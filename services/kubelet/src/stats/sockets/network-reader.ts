@@ -1,0 +1,74 @@
+import {
+  type KernelSocket,
+  lookupsPerRequestMax,
+  type SocketTable,
+  tcpLookupRequest,
+  tcpSocketsRequest,
+  udpListenersRequest,
+} from '@kubelab/launcher/sockets';
+import { codeOf } from '@kubelab/world/helpers';
+import type { SocketLists } from './flow-tracker.js';
+
+/** UDP listeners rarely change, so only one in this many readings includes them. */
+const udpReadingInterval = 5;
+const allTcpRequest = tcpSocketsRequest('all');
+const tcpListenersRequest = tcpSocketsRequest('listening');
+const udpRequests = [udpListenersRequest('INET'), udpListenersRequest('INET6')];
+
+/**
+ * Reads the sockets of one network namespace. Finding new connections takes a scan of the whole machine's
+ * hash table, which costs up to a millisecond. Looking up known connections costs microseconds.
+ */
+export class NetworkReader {
+  readonly #table: SocketTable;
+  readonly #path: string;
+  #connections: readonly KernelSocket[] = [];
+  #lookups: readonly Uint8Array[] | undefined;
+  #udp: SocketLists['udp'];
+  #readings = 0;
+  readingsSinceScan = 0;
+
+  /** An empty `path` selects the kubelet's own namespace. */
+  constructor(table: SocketTable, path: string) {
+    this.#table = table;
+    this.#path = path;
+  }
+
+  async read({ scan }: { readonly scan: boolean }): Promise<SocketLists> {
+    const isScan = scan || this.#readings === 0 || this.#connections.length > lookupsPerRequestMax;
+    const isLate = this.readingsSinceScan > 0;
+    this.readingsSinceScan = isScan ? 0 : this.readingsSinceScan + 1;
+    const [tcp, udp] = await Promise.all([
+      isScan ? this.#scan() : this.#refresh(),
+      this.#readings % udpReadingInterval === 0 ? this.#readUdp() : this.#udp,
+    ]);
+    this.#udp = udp;
+    this.#readings += 1;
+    return { tcp, udp, isLate };
+  }
+
+  async #scan(): Promise<KernelSocket[]> {
+    const sockets = await this.#table.list(allTcpRequest, this.#path);
+    this.#connections = sockets.filter(({ state, inode }) => state !== 'listening' && inode !== 0);
+    this.#lookups = undefined;
+    return sockets;
+  }
+
+  async #refresh(): Promise<KernelSocket[]> {
+    this.#lookups ??= this.#connections.map(tcpLookupRequest);
+    const [listeners, connections] = await Promise.all([
+      this.#table.list(tcpListenersRequest, this.#path),
+      this.#table.lookUp(this.#lookups, this.#path),
+    ]);
+    return listeners.concat(connections.filter((socket) => socket !== undefined));
+  }
+
+  async #readUdp(): Promise<SocketLists['udp']> {
+    try {
+      return (await Promise.all(udpRequests.map((request) => this.#table.list(request, this.#path)))).flat();
+    } catch (error) {
+      if (codeOf(error) === 'ENOENT') return undefined;
+      throw error;
+    }
+  }
+}

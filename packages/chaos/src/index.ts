@@ -14,6 +14,7 @@ export type { LinkFault } from './kinds/link.js';
 export * from './loan.js';
 export * from './node-fault.js';
 export { placeOf } from './place.js';
+export * from './pod-cuts.js';
 export * from './pod-fault.js';
 export { describePodSet } from './pod-set.js';
 export * from './quantities.js';

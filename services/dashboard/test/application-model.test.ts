@@ -1,3 +1,6 @@
+import { labelMatcher } from '@kubelab/api/label-selector';
+import { activePodCuts, type PodCut } from '@kubelab/chaos';
+import { podFlows } from '@kubelab/history/pod-flows';
 import type { Connection, Hop } from '@kubelab/telemetry/connections';
 import t from 'tap';
 import { type Application, drawnRows, rowsOf } from '../page/src/model/application.js';
@@ -6,6 +9,7 @@ import { chartOf, shapeOf } from '../page/src/model/chart.js';
 import { waysOf } from '../page/src/model/connection-routes.js';
 import { fittedLayout, showsNodes } from '../page/src/model/layout.js';
 import { noMachine } from '../page/src/model/machine-layout.js';
+import { podLinksOf, podTroublesOf } from '../page/src/model/pod-traffic.js';
 import { unrepaired } from '../page/src/model/recent-connections.js';
 import type { Point } from '../page/src/model/routes.js';
 import { type PodCell, podCell } from '../page/src/objects/model/pods.js';
@@ -85,7 +89,56 @@ t.test('every pod has a place of its own in its node and its band', async (t) =>
 t.test('ten Services fit on a projector with the names of their 60 pods', async (t) => {
   const { layout, scale } = draw(applicationOf(10, 6), application);
   t.ok(scale >= 0.95 && layout.height * scale <= frame.height + 1);
-  t.ok(layout.bands.every(({ look }) => look === 'named'));
+  t.ok(layout.bands.every(({ look }) => look === 'wide'));
+});
+
+t.test('pods show their names and states where these fit', async (t) => {
+  t.ok(draw(applicationOf(12, 3)).layout.bands.every(({ look }) => look === 'line'));
+});
+
+t.test('a Service without a selector shows its endpoints', async (t) => {
+  const pods = applicationOf(1, 2).pods.map((pod, at) => ({ ...pod, addresses: [`10.0.0.${at}`] }));
+  const services = [{ key: 'default/db', namespace: 'default', selector: [] }];
+  const slices = [{ key: 'default/db-x', service: 'default/db', addresses: ['10.0.0.1', '192.0.2.1'] }];
+  const [row] = rowsOf({ pods, services, slices, ingresses: [] }, undefined);
+  t.strictSame(row?.heads[0]?.endpoints, ['app0-1', '192.0.2.1']);
+  t.strictSame(row?.pods, [pods[1]]);
+});
+
+t.test('stalls and cuts mark the pod that is cut off, and not its peers', async (t) => {
+  const objects = applicationOf(1, 3);
+  const replica = (index: number, stalled: number) => ({
+    direction: 'in' as const,
+    peerAddress: '',
+    peerPod: `default/app0-${index}`,
+    port: 5432,
+    connections: 1,
+    stalled,
+    sentBytes: stalled ? 0 : 600,
+    receivedBytes: 0,
+    retransmits: 0,
+  });
+  const primary = { pod: 'default/app0-0', uid: '', node: 'node-1', addresses: [], listening: [] };
+  const flows = podFlows([{ ...primary, timeMs: 0, periodMs: 2_000, flows: [replica(1, 0), replica(2, 1)] }]);
+  const shown = (cuts: PodCut[]) => [
+    ...podLinksOf(flows, cuts, draw(objects)).map(
+      ({ state, bytesPerSecond }) => `${state} ${bytesPerSecond}`,
+    ),
+    ...[...podTroublesOf(flows, cuts, [])].map(([key, { state }]) => `${key}: ${state}`),
+  ];
+  t.strictSame(shown([]), ['stalled 0', 'busy 300', 'default/app0-2: connections stalled']);
+  const from = { namespace: 'default', selector: 'app=app0' };
+  const fault = { kind: 'podPartition', from, to: { namespace: 'default', name: 'app0-2' } } as const;
+  const record = { id: 'f1', fault, text: '', origin: 'command', targets: [], injectedAtMs: 0 } as const;
+  const cuts = activePodCuts(
+    [
+      { ...record, state: 'active' },
+      { ...record, id: 'f0', state: 'healed' },
+    ],
+    objects.pods,
+    labelMatcher,
+  );
+  t.strictSame(shown(cuts), ['cut 0', 'busy 300', 'default/app0-2: partitioned (f1)']);
 });
 
 t.test('a scene with one pod draws it large, with its container', async (t) => {

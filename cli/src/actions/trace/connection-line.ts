@@ -8,6 +8,24 @@ import {
   stationsOf,
 } from '@kubelab/telemetry/connections';
 import { styled, type Terminal } from '@kubelab/terminal';
+import type { TrafficRecord } from '../../features/trace/pod-traffic.js';
+
+const trafficStyles = {
+  listening: 'green',
+  open: 'green',
+  healed: 'green',
+  closed: 'dim',
+  stalled: 'red',
+  cut: 'red',
+  'not observed': 'yellow',
+} as const;
+
+/** Formats a flow or a pod's state: `12:00:01.234  db-1 > db-0:5432  open  1 connection, idle`. */
+export function trafficLine(terminal: Terminal, { timeMs, traffic }: TrafficRecord): string {
+  const time = styled(terminal, 'dim', new Date(timeMs).toISOString().slice(11, 23));
+  const state = styled(terminal, trafficStyles[traffic.state], traffic.state);
+  return [time, traffic.subject, state, traffic.detail].join('  ').trimEnd();
+}
 
 /**
  * Formats a connection: `12:00:01.234  client > load-balancer-0 > kube-proxy-1 > web-0  tcp service/web  ok

@@ -10,8 +10,9 @@ import {
 import { styled, type Terminal } from '@kubelab/terminal';
 import { bytesText } from '@kubelab/world/helpers';
 import { isConnection } from '../../features/trace/connection-filter.js';
+import { isTraffic } from '../../features/trace/pod-traffic.js';
 import { componentName } from '../component-text.js';
-import { connectionLine } from './connection-line.js';
+import { connectionLine, trafficLine } from './connection-line.js';
 
 const messagesPerList = 1_000;
 const printedAnswersMax = 10_000;
@@ -23,6 +24,7 @@ const routeWidth = 40;
  */
 export function formatRecord(terminal: Terminal, record: MessageRecord): string {
   if (isConnection(record)) return connectionLine(terminal, record);
+  if (isTraffic(record)) return trafficLine(terminal, record);
   const time = new Date(record.timeMs).toISOString().slice(11, 23);
   const traceId = record.trace?.slice(3, 11) ?? '';
   const { from, to } = record;

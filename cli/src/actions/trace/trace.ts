@@ -16,6 +16,8 @@ import {
 } from '../../features/trace/message-filter.js';
 import { records } from '../../features/trace/message-records.js';
 import { PassingMessages } from '../../features/trace/passing-messages.js';
+import { isTraffic } from '../../features/trace/pod-traffic.js';
+import { readPodTraffic } from '../../features/trace/read-pod-traffic.js';
 import { RoutineMessages, routineName } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { BodyPrinter, formatRecord } from './message-lines.js';
@@ -87,6 +89,21 @@ export async function trace(
     take,
   };
   const readers = clients.map((client) => readFeed(host.world.timers, client, feed));
+  if (about?.kind.kind === 'Pod' && !filter.bodies) {
+    // The current state comes after the stored messages.
+    if (!filter.follow) await Promise.all(readers);
+    readers.push(
+      readPodTraffic({
+        ...feed,
+        context,
+        known,
+        pod: `${about.namespace}/${about.name}`,
+        clientOf: (kind) => clients[specs.findIndex((spec) => spec.kind === kind)],
+        take: (record) => merger.add(record),
+        warn: (text) => host.terminal.progress(text),
+      }),
+    );
+  }
   const flush = host.world.timers.setInterval(() => merger.flush(false), settleMs / 2);
   const hint = host.world.timers.setInterval(() => merger.explainSilence(), silentMs);
   const end = whenAllAreGone(host.world, clients, () => {
@@ -145,6 +162,10 @@ export class Merger {
   }
 
   add(record: MessageRecord): void {
+    if (isTraffic(record)) {
+      if (matches(record, { ...this.#filter, about: undefined })) this.#held.push(record);
+      return;
+    }
     if (record.direction !== 'send' && this.#components.has(record.from)) return;
     this.#passing.add(record);
     this.#routine.observe(record);
@@ -170,7 +191,7 @@ export class Merger {
   }
 
   #shows(record: MessageRecord): boolean {
-    return !this.#routine.hides(record, this.#filter);
+    return isTraffic(record) || !this.#routine.hides(record, this.#filter);
   }
 
   #overflow(): void {

@@ -12,7 +12,8 @@ import { hidesRoutine, isNamed, isOfKind, type TraceFilter } from './message-fil
 
 export const unseenConnections =
   'The kernel handles some connections alone, and these leave no record: those to a Service without endpoints, ' +
-  "to a pod's own address, and with --proxy-mode nftables all to a cluster IP";
+  "to a pod's own address, and with --proxy-mode nftables all to a cluster IP. " +
+  '--about pod/NAME shows all open connections of a pod';
 
 export function isConnection(record: MessageRecord): record is ConnectionRecord {
   return 'connection' in record;
@@ -23,7 +24,7 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
   const { hops, service, outcome, isUpdate } = connection;
   if (isUpdate && outcome === 'open' && lastHop(connection).stall === undefined) return false;
   // The DNS server's own message has the question.
-  if (service === systemServices.dns && !hasFailed(connection) && hidesRoutine(filter)) return false;
+  if (service === systemServices.dns && !hasFailed(connection) && hidesDns(filter)) return false;
   const [client = '', ...later] = stationsOf(connection);
   const passed = hops.map(({ by }) => by);
   const addresses = hops.map(({ source }) => source.replace(/^\[|\]?:\d+$/g, ''));
@@ -34,6 +35,12 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
     (filter.kind === undefined || isOfKind(kind, filter.kind)) &&
     (filter.about === undefined || isAbout(connection, filter.about))
   );
+}
+
+/** A pod's successful DNS queries would drown its other traffic. */
+function hidesDns(filter: TraceFilter): boolean {
+  const isPodText = filter.about?.kind.kind === 'Pod' && filter.output === 'text' && filter.to === undefined;
+  return hidesRoutine(isPodText ? { ...filter, about: undefined } : filter);
 }
 
 function isAbout({ hops }: Connection, { kind: { kind }, namespace, name }: NamedObject): boolean {

@@ -1,7 +1,7 @@
 import { goQuoted } from '../go/scalars.js';
 import { statusErrors } from '../status-errors.js';
 import { labelValue, qualifiedName } from '../validate/formats.js';
-import { int64Of, type Requirement } from './selectors.js';
+import { int64Of, matchesAll, type Requirement } from './selectors.js';
 
 /** The names in error messages follow k8s.io/apimachinery pkg/labels. */
 type TokenType =
@@ -162,4 +162,10 @@ function tokensOf(text: string): Token[] {
     type: symbols.find((symbol) => symbol === word) ?? 'identifier',
     text: word,
   }));
+}
+
+/** Parses a selector once, to test many sets of labels. */
+export function labelMatcher(text: string): (labels: Readonly<Record<string, string>>) => boolean {
+  const requirements = parseLabelSelector(text);
+  return (labels) => matchesAll(requirements, labels);
 }

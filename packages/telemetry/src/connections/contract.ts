@@ -19,6 +19,9 @@ export type AttemptResult =
   | 'unhealthy'
   | 'removed';
 
+/** An injected fault, or the side that has stopped responding. */
+export type StallCause = 'fault' | 'backend' | 'client';
+
 export interface Attempt {
   /** A pod in the Service's namespace, a node, a component, or else an address. */
   readonly name: string;
@@ -76,8 +79,8 @@ export interface Hop extends HopStart, HopClient {
   readonly outcome: Outcome;
   /** The cause of a failure, `no answer` for a silent UDP flow, or ''. */
   readonly reason: string;
-  /** In the record of an open connection that has just stalled or resumed. `detail` is for people. */
-  readonly stall?: { readonly isOver: boolean; readonly detail: string } | undefined;
+  /** In the record of an open connection that has just stalled, or has resumed: then it has no `cause`. */
+  readonly stall?: { readonly cause?: StallCause; readonly detail: string } | undefined;
   /** Earlier connections to this Service that were not recorded, because there were too many. */
   readonly skipped: number;
 }

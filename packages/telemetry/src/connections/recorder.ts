@@ -1,6 +1,6 @@
 import type { Timer, Timers } from '@kubelab/world';
 import type { Telemetry } from '../contract.js';
-import type { Attempt, AttemptResult, Hop, HopClient, HopStart, Outcome } from './contract.js';
+import type { Attempt, AttemptResult, Hop, HopClient, HopStart, Outcome, StallCause } from './contract.js';
 import { attemptText, hasFailed } from './words.js';
 
 /** Limits of recorded connections per second. Further ones are only counted. */
@@ -169,17 +169,17 @@ export class HopTrace {
   }
 
   /** Packets no longer pass. Further calls do nothing until resumed(). */
-  stalled(detail: string): void {
+  stalled(cause: StallCause, detail: string): void {
     if (this.#stalledAtMs !== undefined || this.#isOver) return;
     this.#stalledAtMs = this.#elapsedMs();
-    this.#record('open', '', { isOver: false, detail });
+    this.#record('open', '', { cause, detail });
   }
 
   resumed(): void {
     if (this.#stalledAtMs === undefined || this.#isOver) return;
     const seconds = (this.#elapsedMs() - this.#stalledAtMs) / 1_000;
     this.#stalledAtMs = undefined;
-    this.#record('open', '', { isOver: true, detail: `resumed after ${seconds.toFixed(1)} s` });
+    this.#record('open', '', { detail: `resumed after ${seconds.toFixed(1)} s` });
   }
 
   /** No backend has taken the connection. */

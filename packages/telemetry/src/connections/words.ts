@@ -72,7 +72,7 @@ export function remarkOn(connection: Connection): string {
 
 /** Like the outcome, but a success after a failed attempt is `rerouted`, and `open` may be `stalled`. */
 export function resultOf(connection: Connection): Connection['outcome'] | 'rerouted' | 'stalled' {
-  if (connection.outcome === 'open' && lastHop(connection).stall?.isOver === false) return 'stalled';
+  if (connection.outcome === 'open' && lastHop(connection).stall?.cause !== undefined) return 'stalled';
   return connection.outcome === 'ok' && failedAttempts(connection).length > 0
     ? 'rerouted'
     : connection.outcome;

@@ -6,6 +6,7 @@ import {
   tcpSocketsRequest,
 } from '@kubelab/launcher/sockets';
 import type { Logger } from '@kubelab/telemetry';
+import type { StallCause } from '@kubelab/telemetry/connections';
 import type { Timer, Timers } from '@kubelab/world';
 import { PeerState } from './peer-state.js';
 import type { TcpStream } from './tcp-stream.js';
@@ -18,8 +19,6 @@ const probedMax = 2_048;
 const retryMs = 10_000;
 /** About the time after which Linux gives up on unacknowledged data (`tcp_retries2`). */
 const giveUpMs = 15 * 60_000;
-
-export type StallCause = 'fault' | 'backend' | 'client';
 
 export interface MirroredConnection {
   /** Whether an injected fault separates the client from the backend. */
@@ -170,7 +169,7 @@ export class SilenceMirror {
 
   async #read(sides: readonly Side[]): Promise<void> {
     // A lookup fails in the same way for a closed socket and for a kernel without sock_diag. A list does not.
-    if (!this.#hasSockDiag) await this.#table.list(tcpSocketsRequest());
+    if (!this.#hasSockDiag) await this.#table.list(tcpSocketsRequest('listening'));
     this.#hasSockDiag = true;
     const sockets = await this.#table.lookUp(sides.map(({ lookup }) => lookup));
     for (const [index, side] of sides.entries()) {

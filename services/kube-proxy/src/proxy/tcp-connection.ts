@@ -1,10 +1,15 @@
-import { type CountedOutcome, type HopTrace, socketText } from '@kubelab/telemetry/connections';
+import {
+  type CountedOutcome,
+  type HopTrace,
+  type StallCause,
+  socketText,
+} from '@kubelab/telemetry/connections';
 import type { Timer, Timers } from '@kubelab/world';
 import type { ProxiedConnection } from '../policy/permits.js';
 import type { Backend } from '../rules/endpoints.js';
 import { DelayLine } from './delay-line.js';
 import type { Link, OpenLink, Way } from './link.js';
-import type { MirroredConnection, SilenceMirror, StallCause } from './silence-mirror.adapter.js';
+import type { MirroredConnection, SilenceMirror } from './silence-mirror.adapter.js';
 import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
 
 const connectTimeoutMs = 2_000;
@@ -50,7 +55,8 @@ export class TcpConnection implements MirroredConnection {
   readonly trace: HopTrace | undefined;
   readonly #options: TcpConnectionOptions;
   readonly #client: TcpStream;
-  readonly #openedMs: number;
+  /** The time under which the connection is counted. */
+  #openedMs: number;
   readonly #refused: Backend[] = [];
   #target: Backend | undefined;
   #backend: TcpStream | undefined;
@@ -109,14 +115,17 @@ export class TcpConnection implements MirroredConnection {
       backend: `${target.name} is not responding`,
       client: 'the client is not responding',
     };
-    this.trace?.stalled(reasons[cause]);
+    this.trace?.stalled(cause, reasons[cause]);
     if (cause !== 'client') this.#options.stalled?.(target);
   }
 
   #connectAfterPartition(target: Backend, link: Link, untilMs: number): void {
     const leftMs = untilMs - link.monotonicMs();
-    if (Number.isFinite(link.delayMs('toBackend'))) this.#connect(target);
-    else if (leftMs <= 0) {
+    if (Number.isFinite(link.delayMs('toBackend'))) {
+      // A success after the partition must not count as one during it.
+      this.#openedMs += Math.round(partitionedMsMax - leftMs);
+      this.#connect(target);
+    } else if (leftMs <= 0) {
       this.#options.settled('failed', this.#openedMs);
       this.trace?.tried(target, 'partitioned');
       this.trace?.giveUp();

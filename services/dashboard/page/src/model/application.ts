@@ -1,4 +1,4 @@
-import type { Ingress, IngressBackend, Service } from '@kubelab/api';
+import type { EndpointSlice, Ingress, IngressBackend, Service } from '@kubelab/api';
 import { shortKey, systemServices } from '@kubelab/telemetry/connections';
 import type { PodCell } from '../objects/model/pods.js';
 import { type Scene, shows } from './scene.js';
@@ -8,6 +8,14 @@ export interface ServiceCard {
   readonly key: string;
   readonly namespace: string;
   readonly selector: readonly (readonly [string, string])[];
+}
+
+/** An EndpointSlice that an application or a user maintains, for a Service without a selector. */
+export interface SliceCard {
+  readonly key: string;
+  readonly service: string;
+  /** The ready ones. */
+  readonly addresses: readonly string[];
 }
 
 export interface IngressCard {
@@ -22,7 +30,9 @@ export interface IngressCard {
 export interface Head extends Partial<IngressCard> {
   readonly kind: 'ingress' | 'service' | 'workload';
   readonly key: string;
-  /** Undefined if it selects no pods by their labels. */
+  /** For a Service without a selector: the pod name, or else the address, of each ready endpoint. */
+  readonly endpoints?: readonly string[];
+  /** Undefined if it has no selector, and no pod among its endpoints. */
   readonly pods?: readonly PodCell[] | undefined;
 }
 
@@ -35,6 +45,7 @@ export interface Row {
 export interface Application {
   readonly services: readonly ServiceCard[];
   readonly ingresses: readonly IngressCard[];
+  readonly slices?: readonly SliceCard[];
   readonly pods: readonly PodCell[];
 }
 
@@ -45,6 +56,16 @@ const drawnMax = { rows: 200, pods: 2_000, podsOfRow: 1_000 };
 
 export function serviceCard({ metadata: { namespace = '', name }, spec }: Service): ServiceCard {
   return { key: `${namespace}/${name}`, namespace, selector: Object.entries(spec?.selector ?? {}) };
+}
+
+export function sliceCard({ metadata: { namespace, name, labels }, endpoints }: EndpointSlice): SliceCard {
+  return {
+    key: `${namespace}/${name}`,
+    service: `${namespace}/${labels?.['kubernetes.io/service-name']}`,
+    addresses: (endpoints ?? []).flatMap(({ addresses, conditions }) =>
+      conditions?.ready === false ? [] : addresses,
+    ),
+  };
 }
 
 export function ingressCard({ metadata: { namespace, name }, spec, status }: Ingress): IngressCard {
@@ -73,7 +94,15 @@ export function rowsOf(application: Application, show: Scene['show']): Row[] {
   const byLabel = podsByLabel(application.pods);
   const services = application.services
     .filter(({ key }) => !system.includes(key))
-    .map((service): Head => ({ kind: 'service', key: service.key, pods: selected(service, byLabel) }));
+    .map(
+      (service): Head => ({
+        kind: 'service',
+        key: service.key,
+        ...(service.selector.length > 0
+          ? { pods: selected(service, byLabel) }
+          : endpointsOf(service, application)),
+      }),
+    );
   const loose = new Set(application.pods.filter((pod) => shows(show, partsOfPod(pod))));
   const rows: { heads: Head[]; pods: PodCell[] }[] = [];
   const rowOfPod = new Map<PodCell, (typeof rows)[number]>();
@@ -111,6 +140,21 @@ function selected(
   return fewest?.filter(
     (pod) => pod.namespace === namespace && selector.every(([name, value]) => pod.labels[name] === value),
   );
+}
+
+function endpointsOf(
+  { key }: ServiceCard,
+  { slices = [], pods }: Application,
+): Pick<Head, 'pods' | 'endpoints'> {
+  const addresses = slices.filter(({ service }) => service === key).flatMap((slice) => slice.addresses);
+  const owners = addresses.map((address) =>
+    pods.find((pod) => pod.tone !== 'done' && pod.addresses.includes(address)),
+  );
+  const found = owners.filter((pod) => pod !== undefined);
+  return {
+    pods: found.length === 0 ? undefined : found,
+    endpoints: [...new Set(addresses.map((address, index) => owners[index]?.name ?? address))],
+  };
 }
 
 function looseRows(pods: readonly PodCell[]): Row[] {

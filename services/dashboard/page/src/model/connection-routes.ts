@@ -5,6 +5,7 @@ import {
   hasFailed,
   lastHop,
   leadsOn,
+  resultOf,
 } from '@kubelab/telemetry/connections';
 import { type Box, bottomOf, gap } from './boxes.js';
 import type { Chart, PlacedHead, PlacedPod } from './chart.js';
@@ -19,7 +20,11 @@ import { type Point, type Route, rounded } from './routes.js';
 export interface Way {
   readonly route: Route;
   readonly isFailed: boolean;
+  /** The centre of the mark of a failure. */
+  readonly mark: Point;
 }
+
+const markRadius = 11;
 
 type Stop =
   | { readonly kind: 'entrance'; readonly box: Box }
@@ -36,10 +41,12 @@ export function waysOf(connection: Connection, chart: Chart): Way[] {
     podStop(chart, hops[0].clientPod) ?? (visitors && ({ kind: 'entrance', box: visitors } as const)),
   ];
   const ways: Way[] = [];
+  const isBroken = hasFailed(connection) || resultOf(connection) === 'stalled';
   const add = (end: Stop | undefined, isFailed: boolean) => {
     const shown = [...stops, end].filter((stop) => stop !== undefined);
     const corners = shown.flatMap((stop, at) => between(shown[at - 1], stop, chart));
-    if (corners.length > 1) ways.push({ route: rounded(corners), isFailed });
+    const last = shown.at(-1);
+    if (last && corners.length > 1) ways.push({ route: rounded(corners), isFailed, mark: markOf(last) });
   };
   for (const hop of hops) {
     const own = hop.role === 'ingress' ? headStop(chart, 'ingress', hop.ingress) : cardStop(chart, hop.by);
@@ -47,7 +54,7 @@ export function waysOf(connection: Connection, chart: Chart): Way[] {
     if (!leadsOn(hop) && (hop.role === 'ingress' || !places.has(hop.by))) stops.push(head);
     for (const attempt of hop.attempts) {
       const isLast = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
-      const isFailed = attempt.result !== 'connected' || (isLast && hasFailed(connection));
+      const isFailed = attempt.result !== 'connected' || (isLast && isBroken);
       const end = backendStop(chart, hop, attempt);
       // The lines to a pod disappear with it. A failure then stays at its Service.
       if (isFailed) add(end ?? (stops.includes(head) ? undefined : head), true);
@@ -56,6 +63,13 @@ export function waysOf(connection: Connection, chart: Chart): Way[] {
     if (hop.attempts.length === 0 && hasFailed(hop)) add(stops.includes(head) ? undefined : head, true);
   }
   return ways;
+}
+
+/** A mark is beside its card, where it covers no text and no card covers it. */
+function markOf(stop: Stop): Point {
+  const { x, y, width, height } = stop.box;
+  if (stop.kind === 'proxy') return { x: railOf(stop.machine), y: y + height + markRadius };
+  return stop.kind === 'pod' ? { x: x - 4, y: y + 2 } : { x: x + width + markRadius, y: y + height / 2 };
 }
 
 function podStop({ pods }: Chart, key = ''): Stop | undefined {

@@ -13,8 +13,8 @@ export interface Machine extends Box {
   readonly cardsHeight: number;
 }
 
-/** `containers` and `full` show a pod's state in words, `wide` its name, `named` the end of its name. */
-export type PodLook = 'containers' | 'full' | 'wide' | 'named' | 'small';
+/** `containers`, `full` and `line` show a pod's name and state, `wide` its name, `named` the end of it. */
+export type PodLook = 'containers' | 'full' | 'line' | 'wide' | 'named' | 'small';
 
 export interface RowShape {
   readonly heads: number;
@@ -75,6 +75,7 @@ const containerHeight = 40;
 const podSizes: Readonly<Record<PodLook, Size>> = {
   containers: { width: 204, height: 46 },
   full: { width: 190, height: 40 },
+  line: { width: 240, height: 26 },
   wide: { width: 130, height: 26 },
   named: { width: 62, height: 26 },
   small: { width: 14, height: 14 },
@@ -175,7 +176,10 @@ function bandShapes(
 
 function podsOf({ heads, containers }: RowShape, cell: { pods: number; width: number; isLarge: boolean }) {
   const large: PodLook[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
-  const looks: PodLook[] = [...large, heads === 0 ? 'wide' : 'named'];
+  const inOneLine = (['line', 'wide'] as const).filter(
+    (tried) => cell.pods * stepOf(podSizes[tried]).width <= cell.width - railWidth - 4,
+  );
+  const looks: PodLook[] = [...large, ...inOneLine, heads === 0 ? 'wide' : 'named'];
   const look = looks.find((tried) => cell.pods <= linesMax * perLine(podSizes[tried], cell.width)) ?? 'small';
   const { width, height } = podSizes[look];
   return {

@@ -1,11 +1,11 @@
-import { type Connection, failedAttempts, hasFailed } from '@kubelab/telemetry/connections';
+import { type Connection, failedAttempts, hasFailed, resultOf } from '@kubelab/telemetry/connections';
 
 /** Troubled connections have their own limit, so that good ones do not push them out. */
 const keptMax = { good: 1_000, troubled: 300 };
 
-/** The connection has failed, or an attempt on its way has. */
+/** The connection has failed or stalled, or an attempt on its way has failed. */
 export function isTroubled(connection: Connection): boolean {
-  return hasFailed(connection) || failedAttempts(connection).length > 0;
+  return hasFailed(connection) || resultOf(connection) === 'stalled' || failedAttempts(connection).length > 0;
 }
 
 export function lastSeenMs({ startMs, durationMs }: Connection): number {

@@ -8,6 +8,7 @@ import { lastSeenMs } from '../../model/recent-connections.js';
 import { connectionRates, connections, failures } from '../connections.js';
 import { boxStyle } from './box-style.js';
 import { onDemand } from './on-demand.js';
+import { podTroubles } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
 
 /** A Service stays red for this long after a connection has failed. */
@@ -31,15 +32,17 @@ export function Bands(props: {
   const outcomes = new Map(failed.map(({ service, outcome }) => [service, outcome]));
   const callers = callersOf(chart, sinceMs);
   const card = (placed: PlacedHead) => {
-    const { kind, key, pods } = placed.head;
+    const { kind, key, pods, endpoints } = placed.head;
     const [namespace, name] = key.split('/');
     const [failure, rate = 0] = kind === 'service' ? [outcomes.get(key), rates.get(key)] : [];
-    const isDown = kind === 'service' && pods?.every(({ tone }) => tone !== 'ready');
+    const isDown = kind === 'service' && !endpoints && pods?.every(({ tone }) => tone !== 'ready');
+    const isCutOff = kind === 'service' && pods?.every((pod) => podTroubles.value.has(pod.key));
+    const isBad = isDown || isCutOff || failure !== undefined || placed.head.isServed === false;
     return (
       <button
         type="button"
         key={`${kind}/${key}/${placed.band.machines[0]?.name}`}
-        class={`head head-${kind} ${isDown || failure ? 'head-bad' : ''} ${highlightClass(partsOfHead(placed.head))}`}
+        class={`head head-${kind} ${isBad ? 'head-bad' : ''} ${highlightClass(partsOfHead(placed.head))}`}
         style={boxStyle(placed)}
         title={`${kindTitles[kind]} ${key}`}
         data-service={kind === 'service' ? key : undefined}
@@ -102,10 +105,12 @@ function callersOf({ pods }: Chart, sinceMs: number): Map<string, Set<string>> {
   return callers;
 }
 
-function stateOf({ pods, rules, isServed }: Head): string {
+function stateOf({ pods, endpoints = [], rules, isServed }: Head): string {
   if (isServed === false) return 'no address';
   if (rules !== undefined) return rules.length === 1 ? '1 rule' : `${rules.length} rules`;
-  if (pods === undefined) return 'no selector';
+  if (endpoints.length > 0)
+    return endpoints.length === 1 ? `to ${endpoints[0]}` : `${endpoints.length} endpoints`;
+  if (pods === undefined) return 'no endpoints';
   const wanted = pods.filter(({ tone }) => tone !== 'deleting' && tone !== 'done');
   return `${wanted.filter(({ tone }) => tone === 'ready').length} of ${wanted.length} ready`;
 }

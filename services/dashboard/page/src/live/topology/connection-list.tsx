@@ -44,8 +44,8 @@ export function ConnectionList(props: {
   if (own.length === 0)
     return (
       <p class="side-text muted">
-        No connection has been seen yet. Only those that pass a proxy appear: none to a pod's own address,
-        none that the kernel refuses, and none that it forwards with nftables.
+        No connection has passed a proxy yet. This list omits connections to a pod's own address, and those
+        that the kernel refuses or forwards with nftables.
       </p>
     );
   return (

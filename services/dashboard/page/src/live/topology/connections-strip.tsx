@@ -15,8 +15,10 @@ export function ConnectionsStrip({ select }: { readonly select: (what: string) =
   const shown = failure && lastSeenMs(latest) - lastSeenMs(failure) < failureMs ? failure : latest;
   const rate = [...connectionRates().values()].reduce((sum, own) => sum + own, 0);
   const isBad = isTroubled(shown);
+  const result = isBad && resultOf(shown) === 'open' ? 'rerouted' : resultOf(shown);
+  const trouble = result === 'rerouted' ? 'Last retry' : 'Last failure';
   return (
-    <section class="connections-strip card" aria-label="Connections">
+    <section class="connections-strip" aria-label="Connections">
       <button type="button" class="badge number topology-links" onClick={() => select('connections')}>
         Connections: {rateText(rate)}/s
       </button>
@@ -26,10 +28,10 @@ export function ConnectionsStrip({ select }: { readonly select: (what: string) =
         onClick={() => select(`connection/${shown.id}`)}
       >
         <span class="muted">
-          {isBad ? 'Last failure' : 'Latest'}, {clockText(shown.startMs).slice(0, 8)}
+          {isBad ? trouble : 'Latest'}, {clockText(shown.startMs).slice(0, 8)}
         </span>{' '}
         <strong>
-          {shortKey(shown.service)} {resultOf(shown)}:
+          {shortKey(shown.service)} {result}:
         </strong>{' '}
         {isBad ? remarkOn(shown) : wayText(shown)}
       </button>

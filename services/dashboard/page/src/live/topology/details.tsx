@@ -6,6 +6,7 @@ import { EndpointsTab } from '../../objects/tabs/endpoints-tab.js';
 import { ComponentPanel } from './component-panel.js';
 import { ConnectionList } from './connection-list.js';
 import { ConnectionPanel } from './connection-panel.js';
+import { FlowList } from './flow-list.js';
 import { LinkPanel } from './link-panel.js';
 import { LinksList } from './links-list.js';
 import { SideHead } from './side-head.js';
@@ -37,6 +38,7 @@ export function Details(props: {
       return (
         <>
           <SideHead close={close}>Connections</SideHead>
+          <FlowList />
           <ConnectionList selected={selected} select={select} />
         </>
       );

@@ -31,7 +31,7 @@ export function HappeningsStrip() {
   return (
     <>
       <ServiceAlerts incidents={recent.incidents} />
-      <section class="card happenings" aria-label="What happened">
+      <section class="happenings" aria-label="What happened">
         {lines.length === 0 && isCalm ? (
           <p class="happenings-none">
             <strong>Your changes and all failures will appear here.</strong>{' '}

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { drawnRows, ingressCard, type Row, rowsOf, serviceCard } from '../../model/application.js';
+import { drawnRows, ingressCard, type Row, rowsOf, serviceCard, sliceCard } from '../../model/application.js';
 import { otherNodes } from '../../model/layout.js';
 import { type PodMove, PodMoves } from '../../model/pod-places.js';
 import type { Scene } from '../../model/scene.js';
@@ -21,6 +21,7 @@ export interface Placement {
   boxOf(node: string): string;
   readonly show: Scene['show'];
   readonly rows: readonly Row[];
+  readonly pods: readonly PodCell[];
   /** There are more rows or pods than the drawing takes. */
   readonly isCut: boolean;
   readonly hasOtherNodes: boolean;
@@ -33,6 +34,10 @@ export interface Placement {
   readonly error: string;
 }
 
+const slicesWithoutSelector = {
+  path: '/apis/discovery.k8s.io/v1/endpointslices',
+  labelSelector: 'endpointslice.kubernetes.io/managed-by!=endpointslice-controller.k8s.io',
+};
 const nothing: Load = { nodes: [], pods: [] };
 
 /** Follows the nodes and the application while the topology is shown. `names` are the components. */
@@ -45,6 +50,7 @@ export function usePlacement(names: readonly string[], show: Scene['show'], filt
   const owners = () => [...(sets?.items.items() ?? []), ...(statefulSets?.items.items() ?? [])];
   const services = useObjects({ path: '/api/v1/services' }, serviceCard).items;
   const ingresses = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, ingressCard).items;
+  const slices = useObjects(slicesWithoutSelector, sliceCard).items;
   const tracker = useMemo(() => new PodMoves(), []);
   const moves = useMemo(
     () => (podsVersion === 0 ? [] : tracker.look(pods, clusterNowMs(), owners())),
@@ -74,12 +80,13 @@ export function usePlacement(names: readonly string[], show: Scene['show'], filt
       foreignNodes,
       boxOf,
       show,
-      ...drawnRows(rowsOf({ services, ingresses, pods }, show), filter),
+      ...drawnRows(rowsOf({ services, ingresses, slices, pods }, show), filter),
       unscheduled: loads.get('')?.pods ?? [],
+      pods,
       moves,
       error,
     };
-  }, [names, pods, nodes, services, ingresses, moves, error, show?.join(), filter]);
+  }, [names, pods, nodes, services, ingresses, slices, moves, error, show?.join(), filter]);
 }
 
 function reportMoves(moves: readonly PodMove[]): void {

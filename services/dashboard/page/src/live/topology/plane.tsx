@@ -39,6 +39,7 @@ const liveClock: SparkClock = { nowMs: animationNowMs, isPaused: () => clockSpee
 const recordingClock: SparkClock = { nowMs: () => performance.now(), isPaused: () => false };
 
 const Bands = onDemand(async () => (await import('./bands.js')).Bands);
+const PodLinks = onDemand(async () => (await import('./pod-links.js')).PodLinks);
 
 const isObserver = (name: string) => instanceNamed(name)?.description.observer === true;
 
@@ -141,6 +142,9 @@ export function Plane(props: PlaneProps) {
         />
         <div class="plane-layer" style={scaled}>
           {chart?.heads.length ? <Bands chart={chart} selected={selected} select={select} /> : null}
+          {placement && chart?.pods.size ? (
+            <PodLinks chart={chart} pods={placement.pods} select={select} />
+          ) : null}
           {chart?.layout.machines.map((box) => (
             <MachineBox
               key={box.name}

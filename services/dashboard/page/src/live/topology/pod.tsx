@@ -5,6 +5,7 @@ import type { PodLook } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { podLink } from '../../objects/places.js';
 import { boxStyle } from './box-style.js';
+import { podTroubles } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
 
 /** A link to a pod, with the colour of its state. */
@@ -19,12 +20,14 @@ export function Pod(props: {
   const { uid, namespace, name, status, tone, restarts } = pod;
   const isUnknown = isLost && tone !== 'deleting' && tone !== 'done';
   const known = tone === 'starting' && status === 'Running' ? 'Running, not ready' : status;
-  const state = `${isUnknown ? `${pod.node} is NotReady` : known}${restarts > 0 ? `, ${restarts} restarts` : ''}`;
+  const trouble = tone === 'ready' || tone === 'starting' ? podTroubles.value.get(pod.key) : undefined;
+  const reported = isUnknown ? `${pod.node} is NotReady` : known;
+  const state = `${trouble?.state ?? reported}${restarts > 0 ? `, ${restarts} restarts` : ''}`;
   // The end of a name tells the pods of a workload apart, so a long name is cut before it.
   const end = name.slice(name.lastIndexOf('-') + 1).slice(-6);
   return (
     <a
-      class={`pod pod-${isUnknown ? 'lost' : tone} pod-${look} ${highlightClass(partsOfPod(pod))}`}
+      class={`pod pod-${isUnknown ? 'lost' : (trouble?.tone ?? tone)} pod-${look} ${highlightClass(partsOfPod(pod))}`}
       style={box && boxStyle(box)}
       href={podLink(namespace, name)}
       title={`${name}: ${state}`}
@@ -37,6 +40,7 @@ export function Pod(props: {
           {end}
         </span>
       )}
+      {look === 'line' ? <span class="pod-state">{state}</span> : null}
       {look === 'full' || look === 'containers' ? <span class="pod-state">Pod · {state}</span> : null}
       {(look === 'containers' ? pod.containers : []).map((container) => (
         <span key={container.name} class={`pod-container ${highlightClass(['containers'])}`}>

@@ -16,7 +16,7 @@ export function ServiceAlerts({ incidents }: { readonly incidents: readonly Inci
   const all = emptyServices.value.toSorted((a, b) => (storyOf(b)?.id ?? 0) - (storyOf(a)?.id ?? 0));
   if (all.length === 0) return null;
   return (
-    <ul class="card service-alerts" aria-label="Services without endpoints">
+    <ul class="service-alerts" aria-label="Services without endpoints">
       {all.slice(0, shownMax).map((service) => {
         const [namespace = '', name = ''] = service.split('/');
         const story = storyOf(service);

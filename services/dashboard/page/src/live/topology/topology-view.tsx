@@ -109,9 +109,6 @@ export default function TopologyView() {
             />
           )}
           {showsNodes(show) ? <Unscheduled pods={placement.unscheduled} /> : null}
-          {connections.value.length > 0 && placement.rows.some(({ heads }) => heads.length > 0) ? (
-            <ConnectionsStrip select={select} />
-          ) : null}
         </div>
         {selected === '' ? null : (
           <aside class="topology-side card" aria-label="Details">
@@ -119,7 +116,12 @@ export default function TopologyView() {
           </aside>
         )}
       </div>
-      {shows(guided, ['etcd-raft']) ? <HappeningsStrip /> : null}
+      <div class="topology-status card">
+        {connections.value.length > 0 && placement.rows.some(({ heads }) => heads.length > 0) ? (
+          <ConnectionsStrip select={select} />
+        ) : null}
+        {shows(guided, ['etcd-raft']) ? <HappeningsStrip /> : null}
+      </div>
     </div>
   );
 }

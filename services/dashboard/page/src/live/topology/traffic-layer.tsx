@@ -1,5 +1,5 @@
 import './connections.css';
-import { type Connection, remarkOn } from '@kubelab/telemetry/connections';
+import { type Connection, remarkOn, resultOf } from '@kubelab/telemetry/connections';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import type { Chart } from '../../model/chart.js';
@@ -50,10 +50,9 @@ export function TrafficLayer(props: {
   for (const connection of chosen ? [chosen] : connections.value.filter(isSelectedBy(selected))) {
     const ageMs = chosen ? 0 : nowMs - lastSeenMs(connection);
     for (const way of ageMs < markMs ? ways(connection) : []) {
-      if (ageMs < lineMs) lines.add(way);
-      const end = way.route.at(-1);
-      if (way.isFailed && marked.has(connection) && end !== undefined)
-        marks.set(`${end.x},${end.y}`, { connection, ...end });
+      if (ageMs < lineMs || resultOf(connection) === 'stalled') lines.add(way);
+      if (way.isFailed && marked.has(connection))
+        marks.set(`${way.mark.x},${way.mark.y}`, { connection, ...way.mark });
     }
   }
   // Beyond the limit, good lines are left out first.

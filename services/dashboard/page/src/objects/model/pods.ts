@@ -20,6 +20,8 @@ export interface PodCell {
   /** The name of its Deployment, StatefulSet, DaemonSet or Job, or else its own name. */
   readonly workload: string;
   readonly labels: Texts;
+  /** Empty with hostNetwork. */
+  readonly addresses: readonly string[];
   readonly containers: readonly { readonly name: string; readonly image: string }[];
   /** STATUS as printed by the apiserver. */
   readonly status: string;
@@ -52,6 +54,7 @@ export function podCell(pod: Pod, status: string): PodCell {
     owner: metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? '',
     workload: workloadOf(pod),
     labels: metadata.labels ?? {},
+    addresses: spec?.hostNetwork ? [] : (pod.status?.podIPs ?? []).map(({ ip }) => ip),
     containers: (spec?.containers ?? []).map(({ name, image = '' }) => ({ name, image })),
     status,
     tone: podTone(pod, status),

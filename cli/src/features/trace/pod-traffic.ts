@@ -1,0 +1,104 @@
+import type { PodCut } from '@kubelab/chaos';
+import { endText, flowText, involves, type PodFlow, podFlows } from '@kubelab/history/pod-flows';
+import type { ObservedPod } from '@kubelab/history/sockets';
+import type { MessageRecord } from '@kubelab/telemetry';
+import { shortKey, socketText } from '@kubelab/telemetry/connections';
+import { bytesText } from '@kubelab/world/helpers';
+
+/** A flow that is busy or stalled is printed again at this interval. */
+const repeatMs = 10_000;
+
+interface Fact {
+  readonly state: 'listening' | 'open' | 'stalled' | 'cut' | 'closed' | 'healed' | 'not observed';
+  /** The pod, or `CLIENT > SERVER:PORT`. */
+  readonly subject: string;
+  readonly detail: string;
+  readonly flow?: PodFlow;
+  readonly faultId?: string | undefined;
+}
+
+/** A line of `trace --about pod/NAME` that comes from sockets or faults, and not from a message. */
+export type TrafficRecord = MessageRecord & { readonly traffic: Fact };
+
+export interface TrafficEvidence {
+  readonly timeMs: number;
+  readonly pods: readonly ObservedPod[];
+  readonly cuts: readonly PodCut[];
+}
+
+export function isTraffic(record: MessageRecord): record is TrafficRecord {
+  return 'traffic' in record;
+}
+
+/** Reports how the sockets of one pod, and the faults that cut it off, change over time. */
+export class PodTraffic {
+  readonly #key: string;
+  readonly #printed = new Map<string, { readonly fact: Fact; readonly timeMs: number }>();
+
+  /** `key` is `NAMESPACE/NAME`. */
+  constructor(key: string) {
+    this.#key = key;
+  }
+
+  changes(evidence: TrafficEvidence): TrafficRecord[] {
+    const { timeMs, pods } = evidence;
+    const own = pods.find(({ pod }) => pod === this.#key);
+    const current = this.#factsOf(evidence, own);
+    const changes: Fact[] = [];
+    for (const [id, { fact }] of this.#printed) {
+      if (current.has(id)) continue;
+      this.#printed.delete(id);
+      if (fact.flow === undefined) changes.push({ ...fact, state: 'healed' });
+      else if (own !== undefined && !own.isTruncated) changes.push({ ...fact, state: 'closed', detail: '' });
+    }
+    for (const [id, fact] of current) {
+      const last = this.#printed.get(id);
+      const isDue = fact.flow === undefined || timeMs - (last?.timeMs ?? 0) >= repeatMs;
+      if (fact.state === last?.fact.state && (fact.detail === last.fact.detail || !isDue)) continue;
+      this.#printed.set(id, { fact, timeMs });
+      changes.push(fact);
+    }
+    return changes.map((traffic) => ({
+      timeMs,
+      direction: 'send',
+      from: traffic.flow ? endText(traffic.flow.client) : traffic.subject,
+      to: traffic.flow ? endText(traffic.flow.server) : traffic.subject,
+      kind: `sockets ${traffic.state}`,
+      key: this.#key,
+      bytes: 0,
+      trace: undefined,
+      traffic,
+    }));
+  }
+
+  #factsOf({ pods, cuts }: TrafficEvidence, own: ObservedPod | undefined): Map<string, Fact> {
+    const subject = shortKey(this.#key);
+    const facts = new Map<string, Fact>();
+    if (own !== undefined) {
+      const sockets = own.listening.map((socket) => `${socketText(socket)}/${socket.protocol.toLowerCase()}`);
+      facts.set('pod', { state: 'listening', subject, detail: sockets.join(', ') || 'on no port' });
+    } else if (this.#printed.has('pod')) {
+      facts.set('pod', { state: 'not observed', subject, detail: 'its sockets are no longer reported' });
+    }
+    for (const { id, text } of cuts.filter(({ targets }) => targets.has(this.#key))) {
+      facts.set(`fault ${id}`, { state: 'cut', subject, detail: `fault ${id}: ${text}`, faultId: id });
+    }
+    for (const flow of podFlows(pods).filter((each) => involves(each, { kind: 'pod', key: this.#key }))) {
+      facts.set(flow.id, flowFact(flow, cuts));
+    }
+    return facts;
+  }
+}
+
+function flowFact(flow: PodFlow, cuts: readonly PodCut[]): Fact {
+  const { client, server } = flow;
+  const isBetweenPods = client.kind === 'pod' && server.kind === 'pod';
+  const isSilent = flow.stalled > 0 || flow.receivedBytesPerSecond === 0;
+  const faultId =
+    isBetweenPods && isSilent
+      ? cuts.find((cut) => cut.blocks({ client: client.key, server: server.key }))?.id
+      : undefined;
+  const detail = flowText(flow, bytesText) + (faultId === undefined ? '' : `; fault ${faultId}`);
+  const unstalled = faultId === undefined ? 'open' : 'cut';
+  return { state: flow.stalled > 0 ? 'stalled' : unstalled, subject: flow.id, detail, flow, faultId };
+}

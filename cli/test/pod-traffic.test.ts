@@ -1,0 +1,45 @@
+import type { PodCut } from '@kubelab/chaos';
+import type { ObservedFlow, ObservedPod } from '@kubelab/history/sockets';
+import t from 'tap';
+import { PodTraffic } from '../src/features/trace/pod-traffic.js';
+
+const replication: ObservedFlow = {
+  direction: 'in',
+  peerAddress: '10.0.0.2',
+  peerPod: 'default/db-1',
+  port: 5432,
+  connections: 1,
+  stalled: 0,
+  sentBytes: 600,
+  receivedBytes: 80,
+  retransmits: 0,
+};
+
+t.test('the trace of a pod prints changes, and does not call unobserved flows closed', async (t) => {
+  const traffic = new PodTraffic('default/db-0');
+  const lines = (timeMs: number, flows: ObservedFlow[] | undefined, cuts: PodCut[] = []) => {
+    const listening = [{ protocol: 'TCP', address: '::', port: 5432 }] as const;
+    const pod = { pod: 'default/db-0', uid: '', node: '', addresses: [], listening, timeMs, periodMs: 2_000 };
+    const pods: ObservedPod[] = flows === undefined ? [] : [{ ...pod, flows }];
+    return traffic
+      .changes({ timeMs, pods, cuts })
+      .map(({ traffic: { subject, state, detail } }) => `${subject} ${state} ${detail}`.trim());
+  };
+  const open = 'db-1 > db-0:5432 open 1 connection, 40 B/s sent, 300 B/s received';
+  t.strictSame(lines(0, [replication]), ['db-0 listening [::]:5432/tcp', open]);
+  t.strictSame(lines(2_000, [{ ...replication, sentBytes: 9 }]), []);
+  const cut = {
+    id: 'f1',
+    text: 'isolate pod/db-0',
+    state: 'isolated',
+    targets: new Set(['default/db-0']),
+    blocks: () => true,
+  };
+  t.strictSame(lines(6_000, [{ ...replication, stalled: 1, stalledSinceMs: 3_000 }], [cut]), [
+    'db-0 cut fault f1: isolate pod/db-0',
+    'db-1 > db-0:5432 stalled 1 of 1 connection without a response for 3 s; fault f1',
+  ]);
+  t.strictSame(lines(8_000, []), ['db-1 > db-0:5432 closed', 'db-0 healed fault f1: isolate pod/db-0']);
+  t.strictSame(lines(10_000, [replication]), [open]);
+  t.strictSame(lines(12_000, undefined), ['db-0 not observed its sockets are no longer reported']);
+});

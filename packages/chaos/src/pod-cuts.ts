@@ -1,0 +1,88 @@
+import type { FaultRecord } from './contract.js';
+import type { FaultPod } from './effect.js';
+import type { PodSet } from './pod-fault.js';
+
+/** What an active fault cuts off, for the topology and for traces. Pods are `NAMESPACE/NAME`. */
+export interface PodCut {
+  readonly id: string;
+  readonly text: string;
+  /** The state of the targets, such as `powered off`. */
+  readonly state: string;
+  /** The pods that are cut off. Of a partition, they are the smaller side. */
+  readonly targets: ReadonlySet<string>;
+  /** Whether the fault blocks a connection that `client` has opened to `server`. */
+  blocks(ends: { readonly client: string; readonly server: string }): boolean;
+}
+
+interface LabelledPod extends FaultPod {
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/** Compiles a label selector. This package cannot import the API's parser. */
+type CompileSelector = (selector: string) => (labels: LabelledPod['labels']) => boolean;
+
+type Reach = Omit<PodCut, 'id' | 'text'>;
+
+export function activePodCuts(
+  records: readonly FaultRecord[],
+  pods: readonly LabelledPod[],
+  compile: CompileSelector,
+): PodCut[] {
+  return records.flatMap((record) => {
+    const reach = record.state === 'active' ? reachOf(record, pods, compile) : undefined;
+    return reach === undefined ? [] : { id: record.id, text: record.text, ...reach };
+  });
+}
+
+function reachOf(
+  { fault, nodes = [], pods: pinned = [] }: FaultRecord,
+  pods: readonly LabelledPod[],
+  compile: CompileSelector,
+): Reach | undefined {
+  const keysOf = (isWanted: (pod: LabelledPod) => boolean) =>
+    new Set(pods.filter(isWanted).map(({ namespace, name }) => `${namespace}/${name}`));
+  const selected = ({ namespace, name, selector = '' }: PodSet) => {
+    const matches = compile(selector);
+    return keysOf(
+      (pod) => pod.namespace === namespace && (name ?? pod.name) === pod.name && matches(pod.labels),
+    );
+  };
+  const onNodes = (names: readonly string[]) =>
+    keysOf(({ node }) => nodes.includes(node) && names.includes(node));
+  const targets = keysOf(({ node, uid }) => nodes.includes(node) || pinned.some((pod) => pod.uid === uid));
+  const blocks: Reach['blocks'] = ({ client, server }) => targets.has(client) !== targets.has(server);
+  switch (fault.kind) {
+    case 'powerOff':
+      return { state: 'powered off', targets, blocks };
+    case 'pause':
+      return nodes.length + pinned.length === 0 ? undefined : { state: 'paused', targets, blocks };
+    case 'kill':
+    case 'stop':
+      return nodes.length === 0 ? undefined : { state: 'node is down', targets, blocks };
+    case 'isolate':
+      return fault.from === 'api'
+        ? { state: 'cut from the API', targets, blocks: () => false }
+        : { state: 'isolated', targets, blocks };
+    case 'podPartition':
+      return partitioned([selected(fault.from), selected(fault.to)], fault.oneWay === true);
+    case 'partition': {
+      // The record lacks the groups of nodes that a zone or `*` has selected, so they count as one side.
+      const unnamed = nodes.filter((node) => !fault.groups.flat().includes(node));
+      const sides = [...fault.groups, unnamed].filter((group) => group.some((name) => nodes.includes(name)));
+      return unnamed.length === nodes.length ? undefined : partitioned(sides.map(onNodes), false);
+    }
+    default:
+      return undefined;
+  }
+}
+
+function partitioned(sides: readonly ReadonlySet<string>[], isOneWay: boolean): Reach {
+  const clientSides = isOneWay ? sides.slice(0, 1) : sides;
+  return {
+    state: 'partitioned',
+    targets: sides.reduce((smallest, side) => (side.size < smallest.size ? side : smallest)),
+    blocks: ({ client, server }) =>
+      client !== server &&
+      clientSides.some((own) => own.has(client) && sides.some((other) => other !== own && other.has(server))),
+  };
+}

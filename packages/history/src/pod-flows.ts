@@ -1,0 +1,84 @@
+import { shortKey } from '@kubelab/telemetry/connections';
+import type { ObservedFlow, ObservedPod } from './sockets.js';
+
+export interface FlowEnd {
+  readonly kind: 'pod' | 'service' | 'address';
+  /** `NAMESPACE/NAME`, or the address. */
+  readonly key: string;
+}
+
+/** The open TCP connections from one client to one port of a server. Bytes are from the client's view. */
+export interface PodFlow {
+  readonly id: string;
+  readonly client: FlowEnd;
+  readonly server: FlowEnd;
+  readonly port: number;
+  readonly connections: number;
+  readonly stalled: number;
+  readonly stalledMs: number;
+  readonly sentBytesPerSecond: number;
+  readonly receivedBytesPerSecond: number;
+  readonly retransmits: number;
+}
+
+/** Joins the reports of both ends of each flow. Often only the end that sends notices a stall. */
+export function podFlows(pods: readonly ObservedPod[]): PodFlow[] {
+  const byId = new Map<string, PodFlow>();
+  for (const flow of pods.flatMap((pod) => pod.flows.map((own) => flowOf(pod, own)))) {
+    if (flow.stalled > (byId.get(flow.id)?.stalled ?? -1)) byId.set(flow.id, flow);
+  }
+  return [...byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+export function endText({ kind, key }: FlowEnd): string {
+  return `${kind === 'service' ? 'service/' : ''}${shortKey(key)}`;
+}
+
+export function involves({ client, server }: PodFlow, end: FlowEnd): boolean {
+  return [client, server].some(({ kind, key }) => kind === end.kind && key === end.key);
+}
+
+/** `2 connections, 300 B/s sent, 80 B/s received` */
+export function flowText(flow: PodFlow, bytesText: (bytes: number) => string): string {
+  const {
+    connections,
+    stalled,
+    stalledMs,
+    sentBytesPerSecond: sent,
+    receivedBytesPerSecond: received,
+    retransmits,
+  } = flow;
+  const count = `${connections} connection${connections === 1 ? '' : 's'}`;
+  if (stalled > 0) return `${stalled} of ${count} without a response for ${Math.round(stalledMs / 1_000)} s`;
+  const traffic =
+    sent + received === 0 ? 'idle' : `${bytesText(sent)}/s sent, ${bytesText(received)}/s received`;
+  return `${count}, ${traffic}${retransmits === 0 ? '' : `, ${retransmits} retransmitted`}`;
+}
+
+function flowOf({ pod, timeMs, periodMs }: ObservedPod, flow: ObservedFlow): PodFlow {
+  const { port, connections, stalled, stalledSinceMs = timeMs, sentBytes, receivedBytes, retransmits } = flow;
+  const isClient = flow.direction === 'out';
+  const own: FlowEnd = { kind: 'pod', key: pod };
+  const client = isClient ? own : peerOf(flow);
+  const server = isClient ? peerOf(flow) : own;
+  const perSecond = (bytes: number) => (periodMs === 0 ? 0 : Math.ceil((bytes * 1_000) / periodMs));
+  return {
+    id: `${endText(client)} > ${endText(server)}:${port}`,
+    client,
+    server,
+    port,
+    connections,
+    stalled,
+    stalledMs: timeMs - stalledSinceMs,
+    sentBytesPerSecond: perSecond(isClient ? sentBytes : receivedBytes),
+    receivedBytesPerSecond: perSecond(isClient ? receivedBytes : sentBytes),
+    retransmits,
+  };
+}
+
+function peerOf({ peerPod, peerService, peerAddress }: ObservedFlow): FlowEnd {
+  if (peerPod !== undefined) return { kind: 'pod', key: peerPod };
+  return peerService === undefined
+    ? { kind: 'address', key: peerAddress }
+    : { kind: 'service', key: peerService };
+}

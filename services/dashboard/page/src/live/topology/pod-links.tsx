@@ -1,0 +1,107 @@
+import './pod-links.css';
+import { labelMatcher } from '@kubelab/api/label-selector';
+import { activePodCuts } from '@kubelab/chaos';
+import { flowText, podFlows } from '@kubelab/history/pod-flows';
+import { type SocketsAnswer, socketSampleMs } from '@kubelab/history/sockets';
+import { type Connection, lastHop } from '@kubelab/telemetry/connections';
+import { useEffect, useMemo } from 'preact/hooks';
+import { ApiError } from '../../api.js';
+import { clusterNowMs } from '../../cluster-clock.js';
+import type { Chart } from '../../model/chart.js';
+import { bytesText } from '../../model/format.js';
+import { isBroken, type PodLink, podLinksOf, podTroublesOf } from '../../model/pod-traffic.js';
+import { lastSeenMs } from '../../model/recent-connections.js';
+import { poll } from '../../objects/clock.js';
+import type { PodCell } from '../../objects/model/pods.js';
+import { askHistory } from '../../past.js';
+import { tab } from '../../tab/tab.js';
+import { activeFaults } from '../chaos/chaos.js';
+import { failures } from '../connections.js';
+import { flowsError, observedFlows, podTroubles } from './pod-traffic-state.js';
+
+/** With more links, only the broken ones get a label. */
+const labelledMax = 16;
+/** A kube-proxy that dies never reports the end of a stall, so its reports expire. */
+const stallReportMs = 60_000;
+
+/** Draws the open connections between pods, and finds the pods that are cut off. */
+export function PodLinks(props: {
+  readonly chart: Chart;
+  /** Includes the pods that are not drawn. */
+  readonly pods: readonly PodCell[];
+  readonly select: (what: string) => void;
+}) {
+  const { chart, pods, select } = props;
+  useEffect(followFlows, []);
+  const flows = observedFlows.value;
+  const cuts = useMemo(
+    () => activePodCuts(activeFaults.value, pods, labelMatcher),
+    [activeFaults.value, pods],
+  );
+  const links = useMemo(() => podLinksOf(flows, cuts, chart), [flows, cuts, chart]);
+  useEffect(() => {
+    const troubles = podTroublesOf(flows, cuts, failures.peek().flatMap(silentPodOf));
+    // Each assignment renders all pods again.
+    if (JSON.stringify([...troubles]) !== JSON.stringify([...podTroubles.peek()]))
+      podTroubles.value = troubles;
+  }, [flows, cuts]);
+  const labelled = links.filter(
+    (link) => isBroken(link) || (link.state === 'busy' && links.length <= labelledMax),
+  );
+  return (
+    <>
+      <svg class="pod-links" width="1" height="1" aria-hidden="true">
+        {links.toReversed().map(({ key, state, path }) => (
+          <path key={key} class={`pod-link-${state}`} d={path} />
+        ))}
+      </svg>
+      {labelled.toReversed().map((link) => (
+        <button
+          type="button"
+          key={link.key}
+          class={`pod-link-label number pod-link-${link.state}`}
+          style={{ left: `${link.label.x}px`, top: `${link.label.y}px` }}
+          title={titleOf(link)}
+          onClick={() => select('connections')}
+        >
+          {isBroken(link) ? `✕ ${link.state}` : `${bytesText(link.bytesPerSecond)}/s`}
+        </button>
+      ))}
+    </>
+  );
+}
+
+function titleOf({ flows, cut }: PodLink): string {
+  const lines = flows.map((flow) => `${flow.id}: ${flowText(flow, bytesText)}`);
+  return lines.concat(cut === undefined ? [] : `fault ${cut.id}: ${cut.text}`).join('\n');
+}
+
+function silentPodOf(connection: Connection): string[] {
+  const { stall, attempts, service } = lastHop(connection);
+  const isSilent = stall?.cause === 'backend' && clusterNowMs() - lastSeenMs(connection) < stallReportMs;
+  return isSilent ? [`${service.split('/')[0]}/${attempts.at(-1)?.name}`] : [];
+}
+
+function followFlows(): () => void {
+  const gone = new AbortController();
+  const refresh = async () => {
+    // Simulated pods have no kernel sockets.
+    if (tab.peek() !== undefined) return;
+    try {
+      observedFlows.value = podFlows((await askHistory<SocketsAnswer>('sockets', {}, gone.signal)).pods);
+      flowsError.value = '';
+    } catch (error) {
+      if (gone.signal.aborted) return;
+      if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
+      observedFlows.value = [];
+      flowsError.value = error.message;
+    }
+  };
+  const stop = poll(refresh, socketSampleMs);
+  return () => {
+    gone.abort();
+    stop();
+    observedFlows.value = [];
+    podTroubles.value = new Map();
+  };
+}

@@ -1,0 +1,62 @@
+import type { Box } from './boxes.js';
+import type { Point } from './routes.js';
+
+/** A cubic Bézier curve: its start, two control points and its end. */
+type Curve = readonly [Point, Point, Point, Point];
+
+/** The places along a curve that are tried for its label, best first. */
+const labelPlaces = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8];
+const labelSize = { width: 56, height: 14 };
+
+export interface DrawnCurve {
+  readonly path: string;
+  /** The centre of the label. */
+  readonly label: Point;
+}
+
+/** Joins two boxes. If possible, the label avoids the boxes in `taken`. It is then added to them. */
+export function drawCurve(ends: { readonly from: Box; readonly to: Box }, taken: Box[]): DrawnCurve {
+  const curve = curveBetween(ends.from, ends.to);
+  const isFree = (box: Box) => !taken.some((other) => overlap(box, other));
+  const label =
+    labelPlaces.map((place) => pointOn(curve, place)).find((point) => isFree(labelAt(point))) ??
+    pointOn(curve, 0.5);
+  taken.push(labelAt(label));
+  const [start, ...rest] = curve.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`);
+  return { path: `M${start}C${rest.join(' ')}`, label };
+}
+
+/** Boxes in one line or column are joined by an arc, which passes the boxes between them. */
+function curveBetween(a: Box, b: Box): Curve {
+  const [upper, lower] = a.y <= b.y ? [a, b] : [b, a];
+  const side = Math.sign(lower.x - upper.x);
+  if (side === 0) {
+    const top = { x: upper.x + upper.width, y: upper.y + upper.height / 2 };
+    const bottom = { x: lower.x + lower.width, y: lower.y + lower.height / 2 };
+    const x = Math.max(top.x, bottom.x) + Math.min(90, 36 + (bottom.y - top.y) / 8);
+    return [top, { x, y: top.y }, { x, y: bottom.y }, bottom];
+  }
+  const isLevel = lower.y < upper.y + upper.height;
+  const start = { x: upper.x + upper.width * (0.5 + side / 4), y: upper.y + upper.height };
+  const end = { x: lower.x + lower.width * (0.5 - side / 4), y: lower.y + (isLevel ? lower.height : 0) };
+  const sag = isLevel ? Math.min(26, 6 + Math.abs(end.x - start.x) / 16) : 0;
+  const y = (start.y + end.y) / 2 + sag;
+  return [start, { x: start.x, y }, { x: end.x, y }, end];
+}
+
+function pointOn([start, first, second, end]: Curve, place: number): Point {
+  const rest = 1 - place;
+  const along = (axis: 'x' | 'y') =>
+    rest ** 3 * start[axis] +
+    3 * rest * place * (rest * first[axis] + place * second[axis]) +
+    place ** 3 * end[axis];
+  return { x: along('x'), y: along('y') };
+}
+
+function labelAt({ x, y }: Point): Box {
+  return { x: x - labelSize.width / 2, y: y - labelSize.height / 2, ...labelSize };
+}
+
+function overlap(a: Box, b: Box): boolean {
+  return a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
+}

@@ -1,0 +1,107 @@
+import type { PodCut } from '@kubelab/chaos';
+import type { FlowEnd, PodFlow } from '@kubelab/history/pod-flows';
+import type { Box } from './boxes.js';
+import type { Chart } from './chart.js';
+import { type DrawnCurve, drawCurve } from './pod-curves.js';
+
+/** Limit of drawn links. Broken links are kept first, then busy ones. */
+const linksMax = 200;
+
+/** Why a pod is not drawn as healthy, whatever the API says about it. */
+export interface PodTrouble {
+  readonly tone: 'cut' | 'stalled';
+  readonly state: string;
+}
+
+/** All flows between two pods, or from a pod to a Service, as one curve. */
+export interface PodLink extends DrawnCurve {
+  readonly key: string;
+  readonly state: 'busy' | 'idle' | 'stalled' | 'cut';
+  readonly flows: readonly PodFlow[];
+  readonly cut: PodCut | undefined;
+  readonly bytesPerSecond: number;
+}
+
+const rateOf = (flow: PodFlow) => flow.sentBytesPerSecond + flow.receivedBytesPerSecond;
+const podsOf = ({ client, server }: PodFlow) =>
+  [client, server].flatMap(({ kind, key }) => (kind === 'pod' ? key : []));
+
+/** Traffic that still passes outranks the fault that should stop it. */
+function cutOf(flow: PodFlow, cuts: readonly PodCut[]): PodCut | undefined {
+  const [client, server] = podsOf(flow);
+  if (client === undefined || server === undefined) return undefined;
+  if (flow.stalled === 0 && flow.receivedBytesPerSecond > 0) return undefined;
+  return cuts.find((cut) => cut.blocks({ client, server }));
+}
+
+/**
+ * Marks the targets of faults, and pods that have stalled flows and no working ones. `silent` are the pods
+ * that do not respond to a kube-proxy.
+ */
+export function podTroublesOf(
+  flows: readonly PodFlow[],
+  cuts: readonly PodCut[],
+  silent: readonly string[],
+): Map<string, PodTrouble> {
+  const working = new Set(
+    flows.filter((flow) => flow.stalled < flow.connections && rateOf(flow) > 0).flatMap(podsOf),
+  );
+  const stalled = flows.filter(
+    (flow) => flow.stalled > 0 && podsOf(flow).length === 2 && cutOf(flow, cuts) === undefined,
+  );
+  const troubles = new Map<string, PodTrouble>();
+  for (const key of [...stalled.flatMap(podsOf), ...silent]) {
+    if (!working.has(key)) troubles.set(key, { tone: 'stalled', state: 'connections stalled' });
+  }
+  for (const { id, state, targets } of cuts) {
+    for (const key of targets) troubles.set(key, { tone: 'cut', state: `${state} (${id})` });
+  }
+  return troubles;
+}
+
+export function podLinksOf(all: readonly PodFlow[], cuts: readonly PodCut[], chart: Chart): PodLink[] {
+  const boxOf = ({ kind, key }: FlowEnd) =>
+    kind === 'pod'
+      ? chart.pods.get(key)
+      : chart.heads.find(({ head }) => head.kind === kind && head.key === key);
+  const pairs = new Map<string, { from: Box; to: Box; flows: PodFlow[] }>();
+  // A working connection to a Service is already drawn, through its kube-proxy or to its pod.
+  for (const flow of all.filter(({ server, stalled }) => server.kind === 'pod' || stalled > 0)) {
+    const from = boxOf(flow.client);
+    const to = boxOf(flow.server);
+    if (from === undefined || to === undefined || from === to) continue;
+    const key = [flow.client, flow.server]
+      .map((end) => `${end.kind}/${end.key}`)
+      .sort()
+      .join(' ');
+    pairs.set(key, { from, to, flows: [...(pairs.get(key)?.flows ?? []), flow] });
+  }
+  const links = [...pairs].map(([key, { from, to, flows }]) => {
+    const cut = flows.map((flow) => cutOf(flow, cuts)).find((found) => found !== undefined);
+    const bytesPerSecond = flows.reduce((sum, flow) => sum + rateOf(flow), 0);
+    return {
+      key,
+      flows,
+      cut,
+      bytesPerSecond,
+      state: stateOf(flows, cut),
+      from,
+      to,
+    };
+  });
+  const taken: Box[] = [...chart.pods.values(), ...chart.heads, ...chart.layout.places.values()];
+  return links
+    .sort((a, b) => Number(isBroken(b)) - Number(isBroken(a)) || b.bytesPerSecond - a.bytesPerSecond)
+    .slice(0, linksMax)
+    .map((link) => ({ ...link, ...drawCurve(link, taken) }));
+}
+
+export function isBroken({ state }: Pick<PodLink, 'state'>): boolean {
+  return state === 'cut' || state === 'stalled';
+}
+
+function stateOf(flows: readonly PodFlow[], cut: PodCut | undefined): PodLink['state'] {
+  if (cut !== undefined) return 'cut';
+  if (flows.some(({ stalled }) => stalled > 0)) return 'stalled';
+  return flows.some((flow) => rateOf(flow) > 0) ? 'busy' : 'idle';
+}

@@ -108,7 +108,12 @@ function seenByClients(measured: Measurements, span: ReportSpan): Seen {
     podFigures(measured, span),
   ] as const;
   const [{ text: ofStore, ...store }, { text: ofWatch, ...watch }, { text: ofPods, ...pods }] = parts;
-  const text = [...ofStore, ...ofWatch, ...ofPods, `failed Service requests: ${failedRequests}`];
+  const text = [
+    ...ofStore,
+    ...ofWatch,
+    ...ofPods,
+    `failed requests to kubelab's own test Service: ${failedRequests}`,
+  ];
   return { ...store, ...watch, ...pods, failedRequests, text };
 }
 
@@ -129,7 +134,7 @@ function storeFigures(
   const lostWrites = operations.lostWrites(fromMs, untilMs) ?? null;
   const ambiguousWrites = operations.ambiguousWrites(fromMs, untilMs);
   const lost = lostWrites ?? 'unknown, because no watch has reported them yet';
-  const writes = `acknowledged writes lost: ${lost}; writes whose outcome is unknown: ${ambiguousWrites}`;
+  const writes = `kubelab's own test writes to etcd: acknowledged but lost: ${lost}; outcome unknown: ${ambiguousWrites}`;
   return { lostWrites, ambiguousWrites, longestSilenceMs, text: [silence, writes] };
 }
 

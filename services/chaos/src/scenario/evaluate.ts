@@ -228,6 +228,13 @@ const figures: Readonly<Record<Metric, (report: FailoverReport) => number | null
   longestSilence: (report) => report.longestSilenceMs,
 };
 
+/** These figures could be mistaken for those of the user's application. */
+const metricSubjects: Readonly<Partial<Record<Metric, string>>> = {
+  lostWrites: " (kubelab's own test writes to etcd)",
+  ambiguousWrites: " (kubelab's own test writes to etcd)",
+  failedRequests: " (requests to kubelab's own test Service)",
+};
+
 /** The result is final once the report exists. An unknown figure fulfils no expectation. */
 export function reportMeets(condition: Condition & { is: 'report' }, fault: FaultRecord | undefined): Seen {
   if (fault === undefined) return { holds: false, saw: 'nothing was broken before this step', isFinal: true };
@@ -242,7 +249,8 @@ export function reportMeets(condition: Condition & { is: 'report' }, fault: Faul
     return { holds: false, saw: `${metric} cannot be told (${why})`, isFinal: true };
   }
   const holds = compare(value, comparison, wanted);
-  return { holds, saw: `${metric} was ${describeMetric(metric, value)}`, isFinal: true };
+  const subject = metricSubjects[metric] ?? '';
+  return { holds, saw: `${metric} was ${describeMetric(metric, value)}${subject}`, isFinal: true };
 }
 
 async function object(condition: Condition & { is: 'object' }, client: Client): Promise<Seen> {

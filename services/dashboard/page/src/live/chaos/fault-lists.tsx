@@ -113,10 +113,11 @@ function Hits({ record }: { readonly record: FaultRecord }) {
 
 function ReportBadge({ report }: { readonly report: FailoverReport }) {
   if (report.lostWrites === null) return <span class="badge">writes not checked</span>;
-  if (report.lostWrites > 0) return <span class="badge badge-bad">{report.lostWrites} writes lost</span>;
+  if (report.lostWrites > 0)
+    return <span class="badge badge-bad">{report.lostWrites} etcd test writes lost</span>;
   if (report.leaderlessMs !== null && report.leaderlessMs > 0)
     return <span class="badge badge-warn">leaderless {durationText(report.leaderlessMs)}</span>;
-  return <span class="badge badge-good">no writes lost</span>;
+  return <span class="badge badge-good">no etcd test writes lost</span>;
 }
 
 function Details({ record }: { readonly record: FaultRecord }) {

@@ -97,7 +97,11 @@ export const liveMethods = {
   loan: 'lab.loan.get',
   /** {} -> {}: continues the scenario that waits at a lesson. With { id, error? }: after a loan. */
   proceed: 'scenario.proceed',
+  /** { observations: Observation[] } -> {}: passes what a failover test's client saw on to history-0. */
+  observe: 'scenario.observe',
 } as const;
+
+export const observationsPerCallMax = 100;
 
 export interface HealAnswer {
   /** Ids of faults, and names of components on which others had set faults. */

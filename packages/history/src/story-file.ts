@@ -1,7 +1,7 @@
 import { redactText } from '@kubelab/telemetry/redaction';
 import type { Incident } from './incidents.js';
 import { storyRows } from './story.js';
-import { element, htmlOf } from './story-markup.js';
+import { element, htmlOf, type Markup } from './story-markup.js';
 import { fileStyles, storyStyles } from './story-styles.js';
 import { headingMarkup, storyMarkup } from './story-view.js';
 
@@ -10,26 +10,35 @@ import { headingMarkup, storyMarkup } from './story-view.js';
  * the steps, and nothing else of the cluster: no objects, log lines or credentials.
  */
 export function storyFile(recorded: Incident, options: { readonly all: boolean }): string {
-  // Titles, remedies and the steps that earlier releases recorded have not passed the tracer's filter.
-  const incident: Incident = JSON.parse(JSON.stringify(recorded), (_key, value: unknown) =>
+  const incident = redactIncident(recorded);
+  const footer = element('footer', {}, 'Recorded by kubelab. Times count from the failure.');
+  const body = element('main', { class: 'story' }, ...savedStory(incident, options), footer);
+  return htmlFile({ title: `Incident ${incident.id}: ${incident.title}`, body, styles: '' });
+}
+
+/** Titles, remedies and the steps that earlier releases recorded have not passed the tracer's filter. */
+export function redactIncident(recorded: Incident): Incident {
+  return JSON.parse(JSON.stringify(recorded), (_key, value: unknown) =>
     typeof value === 'string' ? redactText(value) : value,
   );
+}
+
+/** Renders a redacted incident for an element of the class `story`. */
+export function savedStory(incident: Incident, options: { readonly all: boolean }): Markup[] {
   const links = { step: (number: number) => `#step-${number}`, beside: () => [] };
-  const body = element(
-    'main',
-    { class: 'story' },
-    headingMarkup(incident),
-    storyMarkup(incident, storyRows(incident, options), links),
-    element('footer', {}, 'Recorded by kubelab. Times count from the failure.'),
-  );
+  return [headingMarkup(incident), storyMarkup(incident, storyRows(incident, options), links)];
+}
+
+/** `styles` is trusted CSS, in addition to that of incidents. */
+export function htmlFile({ title, body, styles }: { title: string; body: Markup; styles: string }): string {
   return [
     '<!doctype html>',
     '<html lang="en">',
     '<meta charset="utf-8">',
     `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`,
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
-    htmlOf(element('title', {}, `Incident ${incident.id}: ${incident.title}`)),
-    `<style>${fileStyles}${storyStyles}</style>`,
+    htmlOf(element('title', {}, title)),
+    `<style>${fileStyles}${storyStyles}${styles}</style>`,
     htmlOf(body),
     '</html>\n',
   ].join('\n');

@@ -2,6 +2,7 @@ import { kindOf, liveMethods, type VerdictReport } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
 import { requireOperator } from '@kubelab/component';
 import { connectStore, type Store, StoreError } from '@kubelab/store';
+import { recordObservation } from '@kubelab/telemetry/connections';
 import { type MayChange, noBytes, type WireContext, WireError, type WireService } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
@@ -9,6 +10,7 @@ import type { ComponentCalls } from './component-calls.js';
 import type { ChaosEngine } from './engine.js';
 import { exerciseService } from './exercise/service.js';
 import type { ProcessControl } from './process-control.js';
+import { observationsIn } from './scenario/observations.js';
 import type { ScenarioParts } from './scenario/parts.js';
 import { Scenarios } from './scenario/service.js';
 import type { httpFailure } from './verdict/http.adapter.js';
@@ -49,6 +51,11 @@ export function startLive(parts: LiveParts): { readonly services: WireService[];
     unary: {
       [liveMethods.start]: ({ head }) => answer(verdict.start(clientsOf(head))),
       [liveMethods.stop]: async () => answer(await verdict.stop()),
+      [liveMethods.observe]: ({ head }) => {
+        for (const observation of observationsIn(head))
+          recordObservation(context.telemetry.journal, observation);
+        return answer({});
+      },
       [liveMethods.status]: () => answer(verdict.status()),
     },
     stream: {

@@ -136,3 +136,14 @@ t.test('a condition compares the hits of the last fault', async (t) => {
     { passed: 2, failed: 1 },
   ]);
 });
+
+t.test('only the command line runs a failover test, by default without the verdict', async (t) => {
+  const text = 'client: {}\nnamespace: shop\nsteps:\n  - delete: pod/a\n';
+  const options = { isFailoverTest: true };
+  t.throws(() => parseScenario(text), /line 1: this is a failover test/);
+  t.match(parseScenario(text, {}, options), {
+    hasVerdict: false,
+    steps: [{ targets: [{ namespace: 'shop' }] }],
+  });
+  t.equal(parseScenario(`${text}  - expect: lostWrites == 0`, {}, options).hasVerdict, true);
+});

@@ -9,17 +9,26 @@ export interface ScenarioFile<T = Scenario> {
   readonly scenario: T;
 }
 
-/** Reads a scenario and the files that it applies. Rejects with DiskError or UserFileError. */
-export function readScenarioFile(disk: Disk, path: string, options?: ParseOptions): Promise<ScenarioFile> {
-  return readWithFiles(disk, path, (text, files) => parseScenario(text, files, options));
+/**
+ * Reads a scenario and the files that it applies. Pass `text` if the file has been read before, because it
+ * may be a pipe. Rejects with DiskError or UserFileError.
+ */
+export function readScenarioFile(
+  disk: Disk,
+  path: string,
+  options?: ParseOptions,
+  text?: string,
+): Promise<ScenarioFile> {
+  return readWithFiles(disk, path, (content, files) => parseScenario(content, files, options), text);
 }
 
 export async function readWithFiles<T>(
   disk: Disk,
   path: string,
   parse: (text: string, files: ScenarioFiles) => T,
+  known?: string,
 ): Promise<ScenarioFile<T>> {
-  const text = await readUserFile(disk, path);
+  const text = known ?? (await readUserFile(disk, path));
   try {
     const files: Record<string, string> = {};
     for (const name of filesOf(text)) {

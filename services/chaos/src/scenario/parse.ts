@@ -41,7 +41,7 @@ const withinMsDefaults: Readonly<Partial<Record<Condition['is'], number>>> = {
   report: 45_000,
   writes: 3_000,
 };
-const stepKinds = [
+export const stepKinds = [
   'apply',
   'patch',
   'delete',
@@ -62,7 +62,19 @@ const furtherFields: Readonly<Partial<Record<StepKind, readonly string[]>>> = {
   delete: ['namespace'],
   certificate: ['namespace'],
 };
-const scenarioFields = ['title', 'goal', 'look', 'steps', 'verdict', 'tab', ...stageFields];
+export const scenarioFields = ['title', 'goal', 'look', 'steps', 'verdict', 'tab', ...stageFields];
+/** The fields of a failover test. The command line carries them out, with the user's own permissions. */
+export const failoverFields = [
+  'cluster',
+  'images',
+  'namespace',
+  'manifests',
+  'workload',
+  'client',
+  'expect',
+  'suite',
+  'timeout',
+] as const;
 
 /** The contents of files, by name, from which `apply` steps take their manifests. */
 export type ScenarioFiles = Readonly<Record<string, string>>;
@@ -72,17 +84,23 @@ export interface ParseOptions {
   readonly customKinds?: boolean;
   /** For objects and conditions that name no namespace. Default: `default`. */
   readonly namespace?: string;
+  /** The caller takes care of the `failoverFields`. Otherwise they are refused. */
+  readonly isFailoverTest?: boolean;
 }
 
 /** Parses a scenario. Throws ScenarioError with the line. */
 export function parseScenario(text: string, files: ScenarioFiles = {}, options: ParseOptions = {}): Scenario {
   const top = topOf(text);
   if (top.fields.has('symptom')) throw errorAt(top, "this is an exercise; 'kubelab exercise start' runs it");
-  onlyFields(top, scenarioFields, 'a scenario');
-  const parser = new StepParser(files, options);
+  const client = top.fields.get('client');
+  if (client !== undefined && !options.isFailoverTest)
+    throw errorAt(client, "this is a failover test; run it with 'kubelab test --scenario FILE'");
+  onlyFields(top, [...scenarioFields, ...(options.isFailoverTest ? failoverFields : [])], 'a scenario');
+  const parser = new StepParser(files, { namespace: textOf(top, 'namespace'), ...options });
   const steps = itemsOf(top, 'steps', stepsMax).map((step) => parser.step(step));
-  const hasVerdict = choice(top, 'verdict', [true, false]);
   const judged = steps.find((step) => step.do === 'expect' && needsVerdict(step.expectation.condition));
+  const usesVerdict = client === undefined || judged !== undefined;
+  const hasVerdict = choice(top, 'verdict', [usesVerdict, !usesVerdict]);
   if (!hasVerdict && judged !== undefined)
     throw errorAt(judged, "this condition needs the live verdict; remove 'verdict: false'");
   return {
@@ -91,6 +109,7 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
     look: textsOf(top, 'look'),
     stage: stageOf(top),
     hasVerdict,
+    hasClient: client !== undefined,
     runsInTab: choice(top, 'tab', [true, false]),
     steps,
   };
@@ -121,6 +140,9 @@ export function topOf(text: string): YamlMap {
       top?.line ?? 1,
       `a scenario is a map with the fields ${scenarioFields.join(', ')}`,
     );
+  // Checked here, so that an oversized file is parsed only once.
+  const steps = fieldOf(top, 'steps');
+  if (steps?.is === 'list' && steps.items.length > 0) itemsOf(top, 'steps', stepsMax);
   return top;
 }
 

@@ -58,7 +58,7 @@ export class ScenarioRun {
 
   async run(signal: AbortSignal): Promise<void> {
     const { verdict, world, tracer } = this.#parts;
-    const { hasVerdict, steps, title } = this.#scenario;
+    const { hasVerdict, hasClient, steps, title } = this.#scenario;
     const wasOff = hasVerdict && verdict.status().state === 'off';
     const startedMs = world.clock.monotonicMs();
     let passed = 0;
@@ -84,10 +84,12 @@ export class ScenarioRun {
         at(index + 1, 'running', step.text);
         try {
           const beganMs = tracer.nowMs();
+          if (hasClient) await runner.requireTargets(step);
           const saw = await runner.take(step, signal);
           await incident.passed(step, beganMs, saw);
           passed += 1;
           at(index + 1, 'passed', saw === '' ? step.text : `${step.text}: ${saw}`);
+          if (hasClient && step === steps.at(-1)) await runner.untilFaultsExpire(signal);
         } catch (error) {
           if (!isStepError(error)) throw error;
           failed += 1;
@@ -97,7 +99,7 @@ export class ScenarioRun {
       }
     } finally {
       const left = await undo(this.#parts, this.#leftovers);
-      await this.#untilReported(runner.faultIds);
+      if (hasVerdict || !hasClient) await this.#untilReported(runner.faultIds);
       // stop() judges the last operations too, so a verdict that was started here covers the whole run.
       const report = wasOff ? await verdict.stop() : verdict.status();
       const last = this.#scenario.steps.length + 1;

@@ -12,6 +12,8 @@ export interface Scenario {
   readonly stage: Stage;
   /** Whether the live verdict runs beside the steps. */
   readonly hasVerdict: boolean;
+  /** The caller measures its own client during the steps, so each of them must take full effect. */
+  readonly hasClient: boolean;
   readonly runsInTab: boolean;
   readonly steps: readonly Step[];
 }

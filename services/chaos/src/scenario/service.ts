@@ -122,7 +122,7 @@ export class Scenarios {
 }
 
 async function readScenario(head: unknown, labs: Labs): Promise<Scenario> {
-  const { scenario, files, lab } = isRecord(head) ? head : {};
+  const { scenario, files, lab, isFailoverTest } = isRecord(head) ? head : {};
   try {
     if (typeof lab === 'string') {
       const found = await labs.read(lab);
@@ -137,7 +137,9 @@ async function readScenario(head: unknown, labs: Labs): Promise<Scenario> {
         'invalidArgument',
         'expected { scenario: text, files?: { NAME: text } } or { lab: name }',
       );
-    return parseScenario(scenario, filesOfRequest(scenario, files));
+    return parseScenario(scenario, filesOfRequest(scenario, files), {
+      isFailoverTest: isFailoverTest === true,
+    });
   } catch (error) {
     return refuseWrongFile(error);
   }

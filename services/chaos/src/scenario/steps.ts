@@ -1,7 +1,7 @@
 import { Certificates } from './certificates.js';
 import { evaluate, type Surroundings } from './evaluate.js';
 import { Leftovers } from './leftovers.js';
-import { type Borrow, ObjectWriter, patchObject } from './objects.js';
+import { type Borrow, ObjectWriter, patchObject, readObject } from './objects.js';
 import { setOutOfService } from './out-of-service.js';
 import { patiently, type ScenarioParts, StepFailure } from './parts.js';
 import type { Expectation, Step } from './scenario.js';
@@ -69,6 +69,26 @@ export class StepRunner {
         return this.expect(step.expectation, signal);
       default:
         return step satisfies never;
+    }
+  }
+
+  /** Rejects with StepFailure if the step would delete an object that does not exist. */
+  async requireTargets(step: Step): Promise<void> {
+    const { world, client } = this.#parts;
+    for (const target of step.do === 'delete' ? step.targets : []) {
+      const object = await patiently(world, () => readObject(client, target));
+      if (object === undefined) throw new StepFailure(`${target.kind.kind} ${target.name} does not exist`);
+    }
+  }
+
+  /** Waits until the faults that have a duration have lasted that long. */
+  async untilFaultsExpire(signal: AbortSignal): Promise<void> {
+    const { world, engine } = this.#parts;
+    for (const id of this.faultIds) {
+      const record = engine.find(id);
+      if (record?.state !== 'active') continue;
+      const leftMs = record.injectedAtMs + (record.fault.durationMs ?? 0) - world.clock.nowMs();
+      await this.#sleep(Math.max(0, leftMs), signal);
     }
   }
 

@@ -1,0 +1,37 @@
+import { observationsPerCallMax } from '@kubelab/chaos';
+import type { Observation } from '@kubelab/telemetry/connections';
+import { WireError } from '@kubelab/wire';
+import { propertiesOf } from '@kubelab/world/helpers';
+
+/** Reads the request of `scenario.observe`. Throws WireError. */
+export function observationsIn(head: unknown): Observation[] {
+  const { observations } = propertiesOf(head);
+  if (Array.isArray(observations) && observations.length <= observationsPerCallMax)
+    return observations.map(observationOf);
+  throw new WireError('invalidArgument', `expected a list of at most ${observationsPerCallMax} observations`);
+}
+
+function observationOf(given: unknown): Observation {
+  const fields = propertiesOf(given);
+  const invalid = (name: string) => new WireError('invalidArgument', `an observation has an invalid ${name}`);
+  const text = (name: string, pattern: RegExp) => {
+    const value = fields[name];
+    if (typeof value === 'string' && pattern.test(value)) return value;
+    throw invalid(name);
+  };
+  const number = (name: string) => {
+    const value = fields[name];
+    if (typeof value === 'number' && Number.isFinite(value) && value >= 0) return value;
+    throw invalid(name);
+  };
+  return {
+    service: text('service', /^[-a-z0-9]{1,63}\/[-a-z0-9]{1,63}$/),
+    port: text('port', /^[-a-z0-9]{0,63}$/),
+    method: 'client',
+    fromMs: number('fromMs'),
+    toMs: number('toMs'),
+    succeeded: number('succeeded'),
+    failed: number('failed'),
+    ...(number('failed') > 0 && { failedFromMs: number('failedFromMs'), failedToMs: number('failedToMs') }),
+  };
+}

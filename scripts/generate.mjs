@@ -9,7 +9,9 @@ const { commandReference } = await import('../cli/dist/src/reference/command-ref
 const { generatedTables } = await import('../packages/api/dist/src/generated-tables.adapter.js');
 const { runtimeBehaviourPage } = await import('../services/kubelet/dist/test/runtime-suite/table.js');
 const { withContractTable } = await import('../e2e/dist/src/fault-contract/table.js');
+const { scenarioSchema } = await import('../cli/dist/src/features/failover/file/schema.js');
 const files = {
+  'examples/failover/scenario.schema.json': scenarioSchema(),
   ...generatedTables(),
   ...generatedFiles(),
   'docs/chaos.md': withContractTable(readFileSync(join(root, 'docs/chaos.md'), 'utf8')),

@@ -11,7 +11,7 @@ import { addIncidents } from './commands/incidents.js';
 import { addKill, otherControls } from './commands/kill.js';
 import { addLogs } from './commands/logs.js';
 import { addMetrics } from './commands/metrics.js';
-import { addScenario } from './commands/scenario.js';
+import { scenarioCommands } from './commands/scenario.js';
 import { addStatus } from './commands/status.js';
 import { addTrace } from './commands/trace.js';
 import { addVerdict } from './commands/verdict.js';
@@ -103,7 +103,7 @@ function programOf(given: TabHost, withCode: (work: Promise<number>) => Promise<
     addTrace,
     addWhy,
     addVerdict,
-    addScenario,
+    scenarioCommands(),
     addChaos,
     exerciseCommands(),
   ];

@@ -33,7 +33,7 @@ import { addRemove } from './remove.js';
 import { addReplace } from './replace.js';
 import { addRestore } from './restore.js';
 import { addRoles } from './roles.js';
-import { addScenario } from './scenario.js';
+import { addScenario } from './scenario-with-tests.js';
 import { addServices } from './services.js';
 import { addShake } from './shake.js';
 import { addSite } from './site.js';

@@ -1,35 +1,44 @@
 import type { ActionHost } from '../actions/action-host.js';
+import type { ScenarioOptions } from '../actions/faults/scenario.js';
 import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { withEngineOptions } from '../flags/engine-options.js';
+import { addFailoverOptions } from '../flags/failover-options.js';
 import { examples, outputOption } from '../flags/help.js';
 
-export const addScenario: AddCommand<ActionHost> = (program, host, data, withCode) => {
-  const scenario = program
-    .command('scenario')
-    .description('run labs, or scenarios of your own: faults and expectations in order');
-  withEngineOptions(scenario.command('run'))
-    .description('run a lab or a file; exits with 1 if an expectation is not met')
-    .argument('<file-or-lab>', "file, or name of a lab ('kubelab scenario list')")
-    .option('--step', 'explain each part, ask what you expect, and continue when you press Enter', false)
-    .addOption(outputOption('text'))
-    .addHelpText(
-      'after',
-      examples(
-        'kubelab scenario run leader-failover --step',
-        'kubelab scenario run leader-failover',
-        'kubelab scenario run ./mine.yaml -o json',
-      ),
-    )
-    .action(async (scenario: string, options: EngineOptions & { output: 'text' | 'json'; step: boolean }) => {
-      const { runScenario } = host.actions ?? (await import('../actions/faults/scenario.js'));
-      await withCode(runScenario(host, data(), { ...options, scenario }));
-    });
-  withEngineOptions(scenario.command('list'))
-    .description('list the labs (examples/labs)')
-    .addOption(outputOption('text'))
-    .action(async (options: EngineOptions & { output: 'text' | 'json' }) => {
-      const { listLabs } = host.actions ?? (await import('../actions/faults/scenario.js'));
-      await listLabs(host, data(), options);
-    });
-};
+/** `runWithTests` takes over `scenario run` where failover tests are possible. */
+export const scenarioCommands =
+  (runWithTests?: (options: ScenarioOptions) => Promise<number>): AddCommand<ActionHost> =>
+  (program, host, data, withCode) => {
+    const scenario = program
+      .command('scenario')
+      .description('run labs, or scenarios of your own: faults and expectations in order');
+    const run = withEngineOptions(scenario.command('run'))
+      .description('run a lab or a file; exits with 1 if an expectation is not met')
+      .argument('<file-or-lab>', "file, or name of a lab ('kubelab scenario list')")
+      .option('--step', 'explain each part, ask what you expect, and continue when you press Enter', false)
+      .addOption(outputOption('text'))
+      .addHelpText(
+        'after',
+        examples(
+          'kubelab scenario run leader-failover --step',
+          'kubelab scenario run leader-failover',
+          'kubelab scenario run ./mine.yaml -o json',
+        ),
+      )
+      .action(
+        async (scenario: string, options: EngineOptions & { output: 'text' | 'json'; step: boolean }) => {
+          if (runWithTests !== undefined) return withCode(runWithTests({ ...options, scenario }));
+          const { runScenario } = host.actions ?? (await import('../actions/faults/scenario.js'));
+          await withCode(runScenario(host, data(), { ...options, scenario }));
+        },
+      );
+    if (runWithTests !== undefined) addFailoverOptions(run);
+    withEngineOptions(scenario.command('list'))
+      .description('list the labs (examples/labs)')
+      .addOption(outputOption('text'))
+      .action(async (options: EngineOptions & { output: 'text' | 'json' }) => {
+        const { listLabs } = host.actions ?? (await import('../actions/faults/scenario.js'));
+        await listLabs(host, data(), options);
+      });
+  };

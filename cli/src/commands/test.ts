@@ -1,18 +1,40 @@
+import { proxyModes } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
+import { timingsNames } from '@kubelab/world';
+import { type Command, Option } from 'commander';
+import type { NewClusterFlags } from '../actions/failover/in-new-cluster.js';
 import type { TestFlags } from '../actions/test-run/run.adapter.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { addClusterFlags } from '../flags/cluster-options.js';
+import { addFailoverOptions } from '../flags/failover-options.js';
 import { examples } from '../flags/help.js';
+
+const scenarioFlags = ['scenario', 'only', 'report', 'timings', 'proxyMode'];
+const sharedFlags = ['manifests', 'keep', 'directory', 'port', 'kubernetesVersion'];
 
 export const addTest: AddCommand = (program, host, _data, withCode) => {
   const test = program
     .command('test')
     .description(
-      'run a command with KUBECONFIG set to a new, light cluster; exits with the code of the command',
+      "run a command with KUBECONFIG set to a new, light cluster; exits with the code of the command. With --scenario, test your application's failover",
     )
-    .usage('[options] -- <command...>')
-    .argument('<command...>', 'a program and its arguments');
-  addClusterFlags(test)
+    .usage('[options] (-- <command...> | --scenario <file>)')
+    .argument('[command...]', 'a program and its arguments')
+    .option(
+      '--scenario <file>',
+      'run a failover test in a new cluster with real containers; exits with 1 if it fails, and 3 if its setup does (docs/failover.md)',
+    )
+    .addOption(
+      new Option('--timings <name>', "with --scenario: use kubelab's or Kubernetes' timeouts").choices(
+        timingsNames,
+      ),
+    )
+    .addOption(
+      new Option('--proxy-mode <mode>', 'with --scenario: how Services forward connections').choices(
+        proxyModes,
+      ),
+    );
+  addClusterFlags(addFailoverOptions(test))
     .option('--no-fault-objects', 'do not serve the kind Fault, with which tests inject faults')
     .option(
       '--keep',
@@ -22,16 +44,37 @@ export const addTest: AddCommand = (program, host, _data, withCode) => {
     .addHelpText(
       'after',
       examples(
+        'kubelab test --scenario failover.yaml --report report',
         'kubelab test --crds config/crd -- pytest',
         'kubelab test --simulated-nodes 3 --keep -- npm test',
         'kubelab test --simulated-nodes 1 -- bash',
       ),
     )
-    .action(async (command: string[], flags: TestFlags) => {
+    .action(async (command: string[], flags: TestFlags & Partial<NewClusterFlags>) => {
       const { name, data } = program.opts<{ name?: string; data?: string }>();
       if (data !== undefined)
         throw new UsageError('a test cluster has no use for --data; --directory chooses its place', 2);
+      const { scenario } = flags;
+      requireFittingArguments(test, scenario !== undefined);
+      if (scenario !== undefined) {
+        const { testInNewCluster } = await import('../actions/failover/in-new-cluster.js');
+        return withCode(testInNewCluster(host, { ...flags, scenario }));
+      }
       const { runTest } = await import('../actions/test-run/run.adapter.js');
       await withCode(runTest(host, command, { ...flags, name }));
     });
 };
+
+function requireFittingArguments(test: Command, hasScenario: boolean): void {
+  if (!hasScenario && test.args.length === 0) test.error("error: missing required argument 'command'");
+  if (hasScenario && test.args.length > 0) throw new UsageError('give either --scenario or a command', 2);
+  for (const option of test.options) {
+    const name = option.attributeName();
+    const fits = sharedFlags.includes(name) || scenarioFlags.includes(name) === hasScenario;
+    if (fits || test.getOptionValueSource(name) !== 'cli') continue;
+    const reason = hasScenario
+      ? 'does not apply to --scenario; describe the cluster in the file'
+      : 'needs --scenario';
+    throw new UsageError(`${option.long} ${reason}`, 2);
+  }
+}

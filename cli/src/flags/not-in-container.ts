@@ -10,6 +10,11 @@ export function refuseTestsInContainer(program: Command, host: CommandHost): voi
   for (const command of program.commands) {
     if (!commandsNeedingHost.includes(command.name())) continue;
     command.hook('preAction', () => {
+      if (command.getOptionValue('scenario') !== undefined)
+        throw new UsageError(
+          "this wrapper cannot start a temporary cluster; './kubelab scenario run FILE' runs the same test in the Compose cluster",
+          2,
+        );
       throw new UsageError(
         `${command.name()} works with the programs of your machine, and this wrapper runs in a container. With Node.js 20.19+ or 22.12+, use npx kubelab ${command.name()} (docs/testing-operators.md)`,
         2,

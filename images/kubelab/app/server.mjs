@@ -1,12 +1,14 @@
 // A web application whose failure modes are set by environment variables (images/README.md).
 import { existsSync } from 'node:fs';
 import { createServer, get } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const { env } = process;
 const { PORT = '8080', MESSAGE = 'hello', UPSTREAM, REQUIRED_ENV = '', REQUIRED_FILE } = env;
 const upstreamMs = 1_000;
 /** Proxies learn of the deletion at the same time as the pod, so requests still arrive after SIGTERM. */
-const drainMs = 1_000;
+const drainMs = Number(env.SHUTDOWN_SECONDS ?? 1) * 1000;
+const responseMs = Number(env.RESPONSE_MS) || 0;
 
 function fail(message) {
   console.error(`fatal: ${message}`);
@@ -39,6 +41,7 @@ const server = createServer(async (request, response) => {
   const [path] = request.url.split('?');
   if (path === '/healthz') return end(200, 'ok');
   if (path !== '/' && path !== '/ready') return end(404, 'not found');
+  if (path === '/' && responseMs > 0) await sleep(responseMs);
   const failure = UPSTREAM ? await upstreamFailure() : undefined;
   if (failure === undefined) return end(200, path === '/' ? MESSAGE : 'ok');
   console.log(`GET ${UPSTREAM} failed: ${failure}`);

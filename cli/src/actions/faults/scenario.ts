@@ -5,6 +5,7 @@ import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
 import { withWrapper } from '../../cluster/data-directory.js';
 import { ask, type EngineOptions, withEngine } from '../../features/faults/engine.js';
+import { eventOf } from '../../features/faults/scenario-events.js';
 import { patchAsUser } from '../../features/faults/user-patch.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { wrapped } from '../../host/words.js';
@@ -16,6 +17,8 @@ const introductionWidth = 100;
 export interface ScenarioOptions extends EngineOptions {
   /** The path of a file, or the name of a lab. */
   readonly scenario: string;
+  /** The content of the file, if it has been read already. */
+  readonly text?: string;
   /** Explains each part and waits for the user before it. */
   readonly step?: boolean;
   readonly output: 'text' | 'json';
@@ -29,7 +32,7 @@ export async function runScenario(
 ): Promise<number> {
   const { step = false } = options;
   if (step && options.output === 'json') throw new UsageError('--step is for people: leave out -o json', 2);
-  const given = await readScenario(host, options.scenario);
+  const given = await readScenario(host, options);
   const head = { ...given.head, ...(step ? { step } : {}) };
   return withEngine(host, dataDirectory, options, async (client) => {
     if (options.output === 'text') {
@@ -141,14 +144,22 @@ interface GivenScenario {
   readonly about: About | undefined;
 }
 
-/** Reads a scenario file and the files that it names. A single word is the name of a lab. */
-async function readScenario(host: CommandHost, given: string): Promise<GivenScenario> {
-  // A teacher's lab is named after its folder, which may have any name.
-  const isName = async () =>
-    !/[/\\]|\.(ya?ml|json)$/i.test(given) && !(await host.world.disk.exists(host.resolvePath(given)));
-  if (/^[a-z0-9-]+$/.test(given) || (await isName())) return { head: { lab: given }, about: undefined };
+/** A single word is the name of a lab. A teacher's lab is named after its folder, which may have any name. */
+export async function isLabName(host: CommandHost, given: string): Promise<boolean> {
+  if (/^[a-z0-9-]+$/.test(given)) return true;
+  return !/[/\\]|\.(ya?ml|json)$/i.test(given) && !(await host.world.disk.exists(host.resolvePath(given)));
+}
+
+async function readScenario(host: CommandHost, options: ScenarioOptions): Promise<GivenScenario> {
+  const given = options.scenario;
+  if (await isLabName(host, given)) return { head: { lab: given }, about: undefined };
   try {
-    const { text, files, scenario } = await readScenarioFile(host.world.disk, host.resolvePath(given));
+    const { text, files, scenario } = await readScenarioFile(
+      host.world.disk,
+      host.resolvePath(given),
+      {},
+      options.text,
+    );
     return { head: { scenario: text, files }, about: scenario };
   } catch (error) {
     if (error instanceof UserFileError) throw new UsageError(error.message, 2);
@@ -172,15 +183,6 @@ function eventLines(terminal: Terminal, event: ScenarioEvent): string[] {
     '',
     styled(terminal, event.failed === 0 ? 'green' : 'red', summary),
   ];
-}
-
-function eventOf(head: unknown): ScenarioEvent {
-  if (isEvent(head)) return head;
-  throw new Error('chaos-0 sent a malformed scenario step');
-}
-
-function isEvent(head: unknown): head is ScenarioEvent {
-  return typeof head === 'object' && head !== null && ('done' in head || 'step' in head);
 }
 
 async function labsOf(client: WireClient): Promise<readonly LabSummary[]> {

@@ -6,7 +6,7 @@ import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab
 import { nodeSettingsOf } from './node-settings.js';
 
 /** The fields that stand for the options of `kubelab up` with the same names. */
-const optionFields = [
+export const optionFields = [
   'port',
   'runtime',
   'hollowNodes',
@@ -44,6 +44,10 @@ export function parseClusterConfig(text: string, folder: string): ClusterConfig 
   const [root, second] = yamlNodes(text);
   if (root === undefined) throw new UserFileError({}, "the file is empty; write for example 'nodes: 3'");
   if (second !== undefined) throw mistake(second, 'the file describes one cluster, in one document');
+  return clusterConfigOf(root, folder);
+}
+
+export function clusterConfigOf(root: YamlNode, folder: string): ClusterConfig {
   for (const [name, wanted] of Object.entries(header)) {
     const given = root.is === 'map' ? root.fields.get(name)?.node : undefined;
     if (given !== undefined && textOf(given, name) !== wanted)

@@ -1,0 +1,87 @@
+/** What `kubelab test --scenario` and `kubelab scenario run` share. */
+import { join } from 'node:path';
+import { humanDuration } from '@kubelab/chaos';
+import { shellQuote, UsageError } from '@kubelab/terminal';
+import { DiskError, readUserFile, UserFileError } from '@kubelab/world';
+import { exitCodes, type FailoverTest, type TestReport } from '../../features/failover/contract.js';
+import type { TestSource } from '../../features/failover/file/read.js';
+import { htmlReport } from '../../features/failover/report/html.js';
+import { junitReport } from '../../features/failover/report/junit.js';
+import { reportLines } from '../../features/failover/report/text.js';
+import type { CommandHost } from '../../host/command-host.js';
+
+export interface FailoverFlags {
+  readonly scenario: string;
+  readonly only?: string;
+  readonly report?: string;
+  readonly output?: 'text' | 'json';
+}
+
+/** Turns a problem with a file into an exit code other than 1, which means that the test failed. */
+export function exitWith(code: number): (error: unknown) => never {
+  return (error) => {
+    if (error instanceof DiskError) throw new UsageError(`${error.path}: ${error.message}`, code);
+    throw error instanceof UserFileError ? new UsageError(error.message, code) : error;
+  };
+}
+
+export async function readSource(host: CommandHost, { scenario }: FailoverFlags): Promise<TestSource> {
+  const path = host.resolvePath(scenario);
+  return { path, text: await readUserFile(host.world.disk, path) };
+}
+
+/** Applies `--only`, and creates the folder of `--report` before the test takes its time. */
+export async function applyFlags(
+  host: CommandHost,
+  test: FailoverTest,
+  { only, report }: FailoverFlags,
+): Promise<FailoverTest> {
+  const names: readonly string[] = test.cases.map(({ name }) => name);
+  const wanted = only?.split(',') ?? names;
+  const unknown = wanted.find((name) => !names.includes(name));
+  if (unknown !== undefined)
+    throw new UsageError(
+      `--only: this test has no '${unknown}'; it has ${names.join(', ')}`,
+      exitCodes.invalid,
+    );
+  if (report !== undefined) await host.world.disk.makeDirectory(host.resolvePath(report));
+  return { ...test, cases: test.cases.filter(({ name }) => wanted.includes(name)) };
+}
+
+export function commandLine({ env }: CommandHost, words: readonly string[]): string {
+  return [env.KUBELAB_COMMAND ?? 'npx kubelab', ...words.map(shellQuote)].join(' ');
+}
+
+export function progressOf({ world, terminal }: CommandHost): (text: string) => void {
+  const startedMs = world.clock.monotonicMs();
+  return (text) =>
+    terminal.progress(`${humanDuration(world.clock.monotonicMs() - startedMs).padStart(7)}  ${text}`);
+}
+
+/** Prints and saves the report. Returns the exit code. */
+export async function publish(
+  host: CommandHost,
+  report: TestReport,
+  logs: ReadonlyMap<string, readonly string[]>,
+  flags: FailoverFlags,
+): Promise<number> {
+  const { terminal, world } = host;
+  for (const line of flags.output === 'json' ? [JSON.stringify(report)] : reportLines(terminal, report))
+    terminal.print(line);
+  if (report.error !== undefined) terminal.progress(`kubelab: ${report.error}`);
+  if (flags.report !== undefined) {
+    const files = new Map([
+      ['report.html', htmlReport(report)],
+      ['report.json', `${JSON.stringify(report, null, 2)}\n`],
+      ['junit.xml', junitReport(report)],
+    ]);
+    for (const [name, lines] of logs) files.set(`client-${name}.log`, `${lines.join('\n')}\n`);
+    for (const [name, text] of files) {
+      await world.disk
+        .writeFileAtomic(host.resolvePath(join(flags.report, name)), text)
+        .catch(exitWith(exitCodes['setup-failed']));
+    }
+    terminal.progress(`Report: ${join(flags.report, 'report.html')}`);
+  }
+  return exitCodes[report.verdict];
+}

@@ -1,0 +1,84 @@
+import type { KubeObject } from '@kubelab/api';
+import { hyphenated } from '@kubelab/chaos';
+import { aborted, parseUserFile } from '@kubelab/world';
+import { exitCodes, type FailoverTest } from '../../features/failover/contract.js';
+import { parseObjects, readObjects } from '../../features/failover/file/manifests.js';
+import { readFailoverTest } from '../../features/failover/file/read.js';
+import { TemporaryCluster } from '../../features/failover/run/temporary-cluster.adapter.js';
+import { TestRun } from '../../features/failover/run/test-run.js';
+import type { CommandHost } from '../../host/command-host.js';
+import { interruptible } from '../../host/signals.adapter.js';
+import {
+  applyFlags,
+  commandLine,
+  exitWith,
+  type FailoverFlags,
+  progressOf,
+  publish,
+  readSource,
+} from './command.js';
+
+/** These flags override the fields of the same names under `cluster`. */
+const clusterFlags = ['timings', 'proxyMode', 'kubernetesVersion', 'port'] as const;
+/** /tmp is often in memory, where images and volumes do not belong. */
+const defaultDirectory = '/var/tmp';
+
+export interface NewClusterFlags
+  extends FailoverFlags,
+    Partial<Record<(typeof clusterFlags)[number], string | number>> {
+  readonly manifests?: readonly string[];
+  readonly directory?: string;
+  readonly keep: boolean;
+}
+
+/** Runs `kubelab test --scenario`, and returns its exit code. */
+export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags): Promise<number> {
+  const test = await readTest(host, flags).catch(exitWith(exitCodes.invalid));
+  const overrides = clusterFlags.flatMap((name) =>
+    flags[name] === undefined ? [] : [[name, String(flags[name])] as const],
+  );
+  const command = commandLine(host, [
+    'test',
+    '--scenario',
+    flags.scenario,
+    ...(flags.manifests ?? []).flatMap((path) => ['--manifests', path]),
+    ...overrides.flatMap(([name, value]) => [`--${hyphenated(name)}`, value]),
+  ]);
+  const config = { ...test.cluster, ...Object.fromEntries(overrides) };
+  const parent = host.resolvePath(flags.directory ?? (host.env.TMPDIR || defaultDirectory));
+  const progress = progressOf(host);
+  return interruptible(async (signal) => {
+    const cluster = new TemporaryCluster(host);
+    const run = new TestRun({ host, test, signal, progress, command, isTemporary: true });
+    try {
+      progress('starting a temporary cluster');
+      const report = await run.run(() => cluster.start(config, parent, signal));
+      const code = await publish(host, report, run.logs, flags);
+      if (flags.keep && code !== exitCodes.passed && !signal.aborted && cluster.dataDirectory !== undefined) {
+        progress(
+          `the cluster runs until you press Ctrl-C: ${commandLine(host, ['--data', cluster.dataDirectory, 'dashboard'])}`,
+        );
+        await aborted(signal);
+      }
+      return code;
+    } finally {
+      progress('removing the cluster');
+      const failure = await cluster.remove();
+      if (failure !== undefined) progress(`warning: the cluster was not removed: ${failure}`);
+    }
+  });
+}
+
+async function readTest(host: CommandHost, flags: NewClusterFlags): Promise<FailoverTest> {
+  const { disk } = host.world;
+  const objects: KubeObject[] = [];
+  for (const path of flags.manifests ?? []) {
+    if (path === '-') objects.push(...parseUserFile('standard input', await host.readStdin(), parseObjects));
+    else objects.push(...(await readObjects(disk, host.resolvePath(path))));
+  }
+  return applyFlags(
+    host,
+    await readFailoverTest(disk, await readSource(host, flags), { objects, isNewCluster: true }),
+    flags,
+  );
+}

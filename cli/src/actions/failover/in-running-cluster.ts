@@ -1,0 +1,48 @@
+import { UsageError } from '@kubelab/terminal';
+import { clusterFlag } from '../../cluster/data-directory.js';
+import { exitCodes } from '../../features/failover/contract.js';
+import { isFailoverTest, readFailoverTest } from '../../features/failover/file/read.js';
+import { TestRun } from '../../features/failover/run/test-run.js';
+import type { CommandHost } from '../../host/command-host.js';
+import { interruptible } from '../../host/signals.adapter.js';
+import { isLabName, runScenario, type ScenarioOptions } from '../faults/scenario.js';
+import {
+  applyFlags,
+  commandLine,
+  exitWith,
+  type FailoverFlags,
+  progressOf,
+  publish,
+  readSource,
+} from './command.js';
+
+/** Runs `kubelab scenario run`, and returns its exit code. chaos-0 runs labs and plain scenarios alone. */
+export async function runScenarioOrTest(
+  host: CommandHost,
+  dataDirectory: string,
+  flags: ScenarioOptions & FailoverFlags,
+): Promise<number> {
+  const refuse = exitWith(exitCodes.invalid);
+  const hasTestFlags = (flags.only ?? flags.report) !== undefined;
+  if (await isLabName(host, flags.scenario)) {
+    if (hasTestFlags)
+      throw new UsageError('--only and --report need a file, not the name of a lab', exitCodes.invalid);
+    return runScenario(host, dataDirectory, flags);
+  }
+  const source = await readSource(host, flags).catch(refuse);
+  if (!hasTestFlags && !(await isFailoverTest(source).catch(refuse)))
+    return runScenario(host, dataDirectory, { ...flags, text: source.text });
+  if (flags.step || (flags.engine ?? flags.kubeconfig) !== undefined)
+    throw new UsageError(
+      'a failover test does not take --step, --engine or --kubeconfig; select its cluster with --data or --name',
+      exitCodes.invalid,
+    );
+  const test = await readFailoverTest(host.world.disk, source)
+    .then((whole) => applyFlags(host, whole, flags))
+    .catch(refuse);
+  const command = `${commandLine(host, ['scenario', 'run', flags.scenario])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
+  return interruptible(async (signal) => {
+    const run = new TestRun({ host, test, signal, progress: progressOf(host), command, isTemporary: false });
+    return publish(host, await run.run(async () => dataDirectory), run.logs, flags);
+  });
+}

@@ -1,0 +1,118 @@
+/** Passes the client's operations to history-0, where they count as evidence in incidents. */
+import { matchesSelector, type Pod, type Service, serviceKind } from '@kubelab/api';
+import { liveMethods, observationsPerCallMax } from '@kubelab/chaos';
+import type { Observation } from '@kubelab/telemetry/connections';
+import { WireError } from '@kubelab/wire';
+import type { Timer } from '@kubelab/world';
+import { takingTurns } from '@kubelab/world/helpers';
+import { ask } from '../../faults/engine.js';
+import type { Period } from '../contract.js';
+import type { Session } from '../session.js';
+import { gapsOf } from './figures.js';
+import type { Operation } from './log.js';
+
+const periodMs = 1_000;
+
+type ServicePort = Pick<Observation, 'service' | 'port'>;
+
+/** Finds the Service that the client names, or else the only one that selects the pod. */
+export async function findService(
+  { api, test }: Session,
+  pod: Pod | undefined,
+): Promise<ServicePort | undefined> {
+  const [host, port] = test.client?.service?.split(':') ?? [];
+  const [name, namespace = test.namespace] = host?.split('.') ?? [];
+  const { items } = await api.for<Service>(serviceKind).list({ namespace });
+  const selectsPod = ({ spec }: Service) =>
+    spec?.selector !== undefined &&
+    matchesSelector({ matchLabels: spec.selector }, pod?.metadata.labels ?? {});
+  const [service, other] = items.filter((item) =>
+    name === undefined ? selectsPod(item) : item.metadata.name === name,
+  );
+  if (service === undefined || other !== undefined) return undefined;
+  const ports = service.spec?.ports ?? [];
+  const chosen =
+    ports.length === 1 ? ports[0] : ports.find((item) => item.name === port || String(item.port) === port);
+  return { service: `${namespace}/${service.metadata.name}`, port: chosen?.name ?? '' };
+}
+
+/** Summarizes each second after `fromMs`. A stall counts as one failure in each of its seconds. Pure. */
+export function observationsOf(
+  operations: readonly Operation[],
+  period: Period,
+  target: ServicePort,
+): Observation[] {
+  const recent = operations.filter(({ timeMs }) => timeMs > period.fromMs);
+  const disturbances = gapsOf(operations, period.toMs).filter(
+    (gap) => gap.isDisturbed && gap.toMs > period.fromMs,
+  );
+  const observations: Observation[] = [];
+  for (let startMs = period.fromMs; startMs < period.toMs; startMs += periodMs) {
+    const toMs = Math.min(startMs + periodMs, period.toMs);
+    const own = recent.filter(({ timeMs }) => timeMs > startMs && timeMs <= toMs);
+    const succeeded = own.filter(({ outcome }) => outcome === 'ok').length;
+    const gaps = disturbances.filter((gap) => gap.toMs > startMs && gap.fromMs < toMs);
+    const failed = Math.max(own.length - succeeded, Math.min(gaps.length, 1));
+    const failing = failed > 0 && {
+      failedFromMs: Math.max(startMs, gaps[0]?.fromMs ?? startMs),
+      failedToMs: Math.min(toMs, gaps.at(-1)?.toMs ?? toMs),
+    };
+    if (succeeded + failed > 0)
+      observations.push({
+        ...target,
+        method: 'client',
+        fromMs: startMs,
+        toMs,
+        succeeded,
+        failed,
+        ...failing,
+      });
+  }
+  return observations;
+}
+
+/** Sends observations while the case runs, up to the latest operation: later silence may be an unread log. */
+export class EvidenceFeed {
+  readonly #session: Session;
+  readonly #operations: readonly Operation[];
+  readonly #target: ServicePort;
+  readonly #timer: Timer;
+  readonly #inTurn = takingTurns();
+  #sentToMs: number;
+  #isSending = false;
+
+  constructor(session: Session, operations: readonly Operation[], target: ServicePort, sinceMs: number) {
+    this.#session = session;
+    this.#operations = operations;
+    this.#target = target;
+    this.#sentToMs = sinceMs;
+    this.#timer = session.host.world.timers.setInterval(() => {
+      if (!this.#isSending) void this.#inTurn(() => this.#send(0));
+    }, periodMs);
+  }
+
+  /** Sends the rest. Returns the reason if that failed. */
+  close(endMs = 0): Promise<string | undefined> {
+    this.#timer.cancel();
+    return this.#inTurn(() => this.#send(endMs));
+  }
+
+  async #send(endMs: number): Promise<string | undefined> {
+    const toMs = Math.max(endMs, this.#operations.at(-1)?.timeMs ?? 0);
+    const unsent = observationsOf(this.#operations, { fromMs: this.#sentToMs, toMs }, this.#target);
+    this.#isSending = true;
+    try {
+      while (unsent.length > 0) {
+        const observations = unsent.splice(0, observationsPerCallMax);
+        await ask(this.#session.engine, liveMethods.observe, { observations });
+        this.#sentToMs = observations.at(-1)?.toMs ?? toMs;
+      }
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      return error.message;
+    } finally {
+      this.#isSending = false;
+    }
+  }
+}

@@ -1,0 +1,135 @@
+/** Computes figures from a client's operations. Pure. */
+import type { Bucket, Figures, Period } from '../contract.js';
+import type { ClientLog, Operation } from './log.js';
+
+/** A client has to complete an operation each second. It has stalled if it succeeds in none for this long. */
+export const stallMs = 1_500;
+/** A client is healthy once it has had neither an error nor a stall for this long. */
+export const healthyMs = 3_000;
+const bucketsMax = 300;
+const bucketStepMs = 250;
+const examplesMax = 5;
+
+/** The time between two successes, or after the last one. */
+export interface Gap extends Period {
+  /** It has an error, or is a stall. */
+  readonly isDisturbed: boolean;
+  /** No success ends it. */
+  readonly isOpen: boolean;
+}
+
+export function gapsOf(operations: readonly Operation[], endMs: number): Gap[] {
+  const gaps: Gap[] = [];
+  let fromMs: number | undefined;
+  let hasError = false;
+  const close = (toMs: number, isOpen: boolean) => {
+    if (fromMs !== undefined)
+      gaps.push({ fromMs, toMs, isOpen, isDisturbed: hasError || toMs - fromMs > stallMs });
+  };
+  for (const { outcome, timeMs } of operations) {
+    if (outcome === 'ok') {
+      close(timeMs, false);
+      fromMs = timeMs;
+    }
+    hasError = outcome !== 'ok';
+  }
+  close(Math.max(endMs, fromMs ?? endMs), true);
+  return gaps;
+}
+
+/** Whether the client is healthy at the end of the period, judged only by operations within it. */
+export function isHealthy(operations: readonly Operation[], { fromMs, toMs }: Period): boolean {
+  const latestMs = operations.at(-1)?.timeMs ?? toMs;
+  let nextMs = toMs;
+  for (let index = operations.length - 1; index >= 0; index -= 1) {
+    const operation = operations[index];
+    if (operation?.outcome !== 'ok' || operation.timeMs < fromMs || nextMs - operation.timeMs > stallMs)
+      return false;
+    if (latestMs - operation.timeMs >= healthyMs) return true;
+    nextMs = operation.timeMs;
+  }
+  return false;
+}
+
+/** `faults` are sorted by their start. `endMs` is when the client was told to stop, or exited. */
+export function figuresOf(log: ClientLog, faults: readonly Period[], endMs: number): Figures {
+  const startMs = faults[0]?.fromMs ?? endMs;
+  const operations = log.operations.filter(({ timeMs }) => timeMs >= startMs);
+  const errors = operations.filter(({ outcome }) => outcome !== 'ok');
+  const failed = errors.filter(({ outcome }) => outcome === 'fail').length;
+  const gaps = gapsOf(log.operations, endMs).filter(({ toMs }) => toMs >= startMs);
+  const latencies = latenciesOf(operations);
+  const lost = lostValues(log, Math.max(...faults.map(({ toMs }) => toMs)));
+  return {
+    succeeded: operations.length - errors.length,
+    failed,
+    unknown: errors.length - failed,
+    errorRate: operations.length === 0 ? null : errors.length / operations.length,
+    outageMs: Math.round(gaps.reduce((longest, { fromMs, toMs }) => Math.max(longest, toMs - fromMs), 0)),
+    latencyP99Ms: latencies[Math.ceil(latencies.length * 0.99) - 1] ?? null,
+    recoveryMs: recoveryMs(gaps, faults),
+    acknowledgedWrites: log.acknowledged.size,
+    lostWrites: lost?.length ?? null,
+    lostValues: lost?.slice(0, examplesMax) ?? [],
+    errors: commonMessages(errors),
+  };
+}
+
+/** A disturbance belongs to the latest fault that had started a stall's length into it, or by its end. */
+function recoveryMs(gaps: readonly Gap[], faults: readonly Period[]): number | null {
+  let longestMs = 0;
+  for (const gap of gaps.filter(({ isDisturbed }) => isDisturbed)) {
+    if (gap.isOpen) return null;
+    const noticedMs = Math.min(gap.toMs, gap.fromMs + stallMs);
+    const cause = faults.findLast(({ fromMs }) => fromMs <= noticedMs) ?? gap;
+    longestMs = Math.max(longestMs, gap.toMs - cause.fromMs);
+  }
+  return Math.round(longestMs);
+}
+
+/** A read during a fault proves nothing: it may come from a primary whose data is discarded later. */
+function lostValues({ acknowledged, readBack }: ClientLog, healedMs: number): string[] | undefined {
+  if (acknowledged.size === 0 || readBack === undefined || readBack.timeMs < healedMs) return undefined;
+  return [...acknowledged].filter((value) => !readBack.values.has(value));
+}
+
+function latenciesOf(operations: readonly Operation[]): number[] {
+  return operations
+    .flatMap(({ outcome, latencyMs }) => (outcome === 'ok' ? (latencyMs ?? []) : []))
+    .sort((a, b) => a - b);
+}
+
+function commonMessages(errors: readonly Operation[]): Figures['errors'] {
+  const counts = new Map<string, number>();
+  for (const error of errors) {
+    const message = error.message || error.outcome;
+    counts.set(message, (counts.get(message) ?? 0) + 1);
+  }
+  return [...counts]
+    .map(([message, count]) => ({ message, count }))
+    .sort((a, b) => b.count - a.count)
+    .slice(0, examplesMax);
+}
+
+export function timelineOf(operations: readonly Operation[], endMs: number): Bucket[] {
+  const startMs = operations[0]?.timeMs;
+  if (startMs === undefined) return [];
+  const spanMs = Math.max(endMs, operations.at(-1)?.timeMs ?? endMs) - startMs + 1;
+  // With fewer than about four operations in a bucket, a steady rate would look uneven.
+  const evenMs = Math.min(1_000, (4 * spanMs) / operations.length);
+  const bucketMs = Math.ceil(Math.max(spanMs / bucketsMax, evenMs) / bucketStepMs) * bucketStepMs;
+  const groups = Array.from({ length: Math.ceil(spanMs / bucketMs) }, (): Operation[] => []);
+  for (const operation of operations)
+    groups[Math.floor((operation.timeMs - startMs) / bucketMs)]?.push(operation);
+  return groups.map((group, index) => {
+    const succeeded = group.filter(({ outcome }) => outcome === 'ok').length;
+    const fromMs = startMs + index * bucketMs;
+    return {
+      fromMs,
+      toMs: fromMs + bucketMs,
+      succeeded,
+      errors: group.length - succeeded,
+      latencyMaxMs: latenciesOf(group).at(-1) ?? null,
+    };
+  });
+}

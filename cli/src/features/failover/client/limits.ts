@@ -1,0 +1,66 @@
+import { humanDuration } from '@kubelab/chaos';
+import { type Figures, type LimitName, type Limits, limitNames } from '../contract.js';
+
+interface Measure {
+  readonly label: string;
+  readonly read: (figures: Figures) => number | null;
+  readonly format: (value: number) => string;
+  /** The reason for a value of null. */
+  readonly missing?: string;
+}
+
+export const percentText = (rate: number): string => `${Number((rate * 100).toPrecision(3))}%`;
+
+const measures: Readonly<Record<LimitName, Measure>> = {
+  outage: { label: 'longest outage', read: ({ outageMs }) => outageMs, format: humanDuration },
+  errorRate: {
+    label: 'error rate',
+    read: ({ errorRate }) => errorRate,
+    format: percentText,
+    missing: 'the client reported no operation after the fault',
+  },
+  latency: {
+    label: 'p99 latency',
+    read: ({ latencyP99Ms }) => latencyP99Ms,
+    format: humanDuration,
+    missing: 'no successful operation has ms=',
+  },
+  recovery: {
+    label: 'time to recover',
+    read: ({ recoveryMs }) => recoveryMs,
+    format: humanDuration,
+    missing: 'the client did not recover',
+  },
+  lostWrites: {
+    label: 'lost client writes',
+    read: ({ lostWrites }) => lostWrites,
+    format: String,
+    missing: "this needs 'kubelab ok write=VALUE' lines, and a complete 'kubelab read' at the end",
+  },
+};
+
+/** A client that writes must not lose anything, unless the test allows it. */
+export function limitsFor(figures: Figures | null, limits: Limits): Limits {
+  return figures?.acknowledgedWrites ? { ...limits, lostWrites: limits.lostWrites ?? 0 } : limits;
+}
+
+/** Describes each limit that the figures do not meet. */
+export function unmetLimits(figures: Figures, limits: Limits): string[] {
+  return limitNames.flatMap((name) => {
+    const { label, read, format, missing } = measures[name];
+    const limit = limits[name];
+    const value = read(figures);
+    if (limit === undefined) return [];
+    if (value === null) return `${label}: unknown; ${missing}`;
+    return value > limit ? `${label}: ${format(value)}, above the limit of ${format(limit)}` : [];
+  });
+}
+
+export function limitsText(limits: Limits): string {
+  return limitNames
+    .flatMap((name) => {
+      const limit = limits[name];
+      return limit === undefined ? [] : `${measures[name].label} ${measures[name].format(limit)}`;
+    })
+    .join(', ');
+}

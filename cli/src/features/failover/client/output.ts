@@ -1,0 +1,45 @@
+/** Prepares a client's output for reports, which people share. */
+import { type Pod, type Secret, secretKind } from '@kubelab/api';
+import type { Client } from '@kubelab/client';
+import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { printable } from '@kubelab/telemetry';
+import { redactOutput, secretNames } from '@kubelab/telemetry/redaction';
+
+const excerptLinesMax = 20;
+const lineLengthMax = 300;
+/** Most lines have only numbers, which need no masking. */
+const numericLine = /^kubelab (ok( (write|ms)=[\d.]+){0,2}|read[ \d]*)$/;
+
+export type Redact = (text: string) => string;
+
+/** Returns a function that masks the pod's credentials and escapes control characters. */
+export async function redactorFor(api: Client, pod: Pod): Promise<Redact> {
+  const secrets = await Promise.all(
+    secretNames(pod).map((name) =>
+      api.for<Secret>(secretKind).get(pod.metadata.namespace, name).catch(ifNotFound),
+    ),
+  );
+  const secretValues = secrets
+    .flatMap((secret) => Object.values(secret?.data ?? {}))
+    .map((value) => Buffer.from(value, 'base64').toString());
+  return (text) => (numericLine.test(text) ? text : printable(redactOutput(text, { pod, secretValues })));
+}
+
+/** Each line begins with its timestamp. */
+export function redactLines(lines: readonly string[], redact: Redact): string[] {
+  return lines.map((line) => line.replace(/(?<= ).*/s, (text) => redact(text)));
+}
+
+/** Leaves out successes, reads and immediate repetitions, so that they do not push out a stack trace. */
+export function excerptOf(lines: readonly string[]): string[] {
+  const essence = (line = '') => line.replace(/^\S+ | (write|ms)=\S+/g, '');
+  return lines
+    .filter((line) => !/^\S+ kubelab (ok( (write|ms)=\S+){0,2}$|read\b)/.test(line))
+    .filter((line, index, kept) => essence(line) !== essence(kept[index + 1]))
+    .slice(-excerptLinesMax)
+    .map(shorten);
+}
+
+export function shorten(text: string): string {
+  return text.length > lineLengthMax ? `${text.slice(0, lineLengthMax)}...` : text;
+}

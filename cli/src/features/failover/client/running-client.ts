@@ -1,0 +1,192 @@
+import { ApiError, configMapKind, objectPath, type Pod, podKind } from '@kubelab/api';
+import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { UsageError } from '@kubelab/terminal';
+import type { ClientSpec } from '../contract.js';
+import { hasFinished, isReady, podState } from '../readiness.js';
+import { persist, pollMs, type Session, TestFailure, uninterruptible, waitOut } from '../session.js';
+import { healthyMs, isHealthy } from './figures.js';
+import { ClientLog } from './log.js';
+import { clientPod } from './pod.js';
+
+/** The exit codes after SIGKILL, and after a SIGTERM without a handler. */
+const killedCode = 137;
+const terminatedCode = 143;
+
+/** The pod of the client during one case, and its log. Call remove() in any event. */
+export class RunningClient {
+  readonly log = new ClientLog();
+  /** As it was last read. */
+  pod: Pod;
+  /** When the client was told to stop, or was found to have exited. */
+  endMs: number | undefined;
+  readonly #session: Session;
+  readonly #spec: ClientSpec;
+  readonly #unfollow = new AbortController();
+  #following: Promise<void> | undefined;
+
+  constructor(session: Session, spec: ClientSpec, node: string) {
+    const runId = session.host.world.clock.nowMs().toFixed(0);
+    this.#session = session;
+    this.#spec = spec;
+    this.pod = clientPod(spec, { namespace: session.test.namespace, node, runId });
+  }
+
+  get #pods() {
+    return this.#session.api.for<Pod>(podKind);
+  }
+
+  get #state() {
+    return this.pod.status?.containerStatuses?.[0]?.state;
+  }
+
+  /** Rejects with UsageError or ApiError if the container does not start. */
+  async start(): Promise<void> {
+    const { namespace, name } = this.pod.metadata;
+    if (Object.keys(this.#spec.files).length > 0) {
+      const files = {
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { namespace, name },
+        data: this.#spec.files,
+      };
+      await this.#session.api.for(configMapKind).create(files);
+    }
+    await this.#pods.create(this.pod);
+    const hasStarted = () => (this.#state?.running ?? this.#state?.terminated) !== undefined;
+    await waitOut(this.#session, async () => {
+      await this.#refresh();
+      return hasStarted() || hasFinished(this.pod) ? undefined : `the client: ${podState(this.pod)}`;
+    });
+    if (!hasStarted()) throw new UsageError(`the client did not start: ${podState(this.pod)}`);
+    const exit = this.#state?.terminated;
+    if (exit?.reason === 'StartError') throw new UsageError(`the client did not start: ${exit.message}`);
+    this.#following = this.#follow();
+  }
+
+  /** Says why the client has not become healthy since that time. Rejects with TestFailure if it never can. */
+  async healthObstacle(sinceMs: number): Promise<string | undefined> {
+    await this.#refresh();
+    const nowMs = this.#session.host.world.clock.nowMs();
+    const { defect, operations } = this.log;
+    const exit = this.#state?.terminated;
+    if (exit !== undefined)
+      throw new TestFailure(`the client exited with code ${exit.exitCode} before the test was over`);
+    if (defect !== undefined) throw new TestFailure(defect);
+    if (!this.#spec.printsOperations)
+      return isReady(this.pod) && nowMs - sinceMs >= healthyMs ? undefined : "the client's pod is not ready";
+    const last = operations.at(-1);
+    if (last === undefined)
+      return "the client reported nothing; it must print and flush a line such as 'kubelab ok' for each operation";
+    if (isHealthy(operations, { fromMs: sinceMs, toMs: nowMs })) return undefined;
+    if (nowMs - last.timeMs > healthyMs)
+      return `the client hangs: it has reported nothing for ${Math.round((nowMs - last.timeMs) / 1_000)} s`;
+    return "the client's operations fail or stall";
+  }
+
+  /** Lets the client finish, and reads the rest of its log. Rejects with TestFailure unless it exits well. */
+  async stop(): Promise<void> {
+    const { clock } = this.#session.host.world;
+    const { runsForMs } = this.#spec;
+    this.endMs = clock.nowMs();
+    const wasRunning = this.#state?.terminated === undefined;
+    const isOverdue = runsForMs !== undefined && (await this.#awaitExit(runsForMs)) !== undefined;
+    const isSignalled = wasRunning && (runsForMs === undefined || isOverdue);
+    if (isSignalled) await this.#terminate();
+    await this.#finishLog();
+    if (runsForMs !== undefined) {
+      // The API rounds the time of the exit down to a second.
+      const exitedMs = Date.parse(this.#state?.terminated?.finishedAt ?? '') || clock.nowMs();
+      this.endMs = Math.max(this.endMs, this.log.readBack?.timeMs ?? exitedMs);
+    }
+    const code = this.#state?.terminated?.exitCode;
+    // Part of a read would count the rest as lost.
+    if (code === killedCode) this.log.readBack = undefined;
+    if (isOverdue) throw new TestFailure('the client hung: it did not exit after runsFor');
+    if (isSignalled && code === killedCode)
+      throw new TestFailure('the client hung or ignored SIGTERM, and was killed');
+    if (isSignalled && code === terminatedCode)
+      throw new TestFailure('the client exited with code 143; it must handle SIGTERM and exit with 0');
+    if (wasRunning && code !== 0) throw new TestFailure(`the client exited with code ${code}`);
+    if (this.log.defect !== undefined) throw new TestFailure(this.log.defect);
+    if (this.log.lines.length === 0) throw new TestFailure('the client printed nothing');
+  }
+
+  async remove(): Promise<void> {
+    this.#unfollow.abort();
+    await this.#following;
+    await persist(uninterruptible(this.#session), async () => {
+      await this.#pods.delete(this.pod.metadata, { gracePeriodSeconds: 0 }).catch(ifNotFound);
+      await this.#session.api.for(configMapKind).delete(this.pod.metadata).catch(ifNotFound);
+    });
+  }
+
+  /** An expired deadline sends SIGTERM as a deletion does, but keeps the exit code and the log. */
+  async #terminate(): Promise<void> {
+    const expire = { spec: { activeDeadlineSeconds: 1 } };
+    await persist(this.#session, () =>
+      this.#pods.patch(this.pod.metadata, 'merge', expire).catch(ifNotFound),
+    );
+    const obstacle = await this.#awaitExit((this.pod.spec?.terminationGracePeriodSeconds ?? 0) * 1_000);
+    if (obstacle !== undefined) throw new TestFailure(obstacle);
+  }
+
+  #awaitExit(expectedMs: number): Promise<string | undefined> {
+    const findObstacle = async () => {
+      await this.#refresh();
+      return this.#state?.terminated === undefined ? 'the client has not exited' : undefined;
+    };
+    return waitOut(this.#session, findObstacle, expectedMs + this.#session.test.timeoutMs);
+  }
+
+  async #refresh(): Promise<void> {
+    const pod = await this.#pods.get(this.pod.metadata.namespace, this.pod.metadata.name).catch(ifNotFound);
+    if (pod === undefined) throw new TestFailure("the client's pod was deleted");
+    this.pod = pod;
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#unfollow;
+    while (!signal.aborted && !this.log.isFull) {
+      try {
+        await this.#readLog({ follow: true, signal });
+      } catch (error) {
+        // The stream breaks in an API outage. The node keeps the lines, and #finishLog() insists on them.
+        if (!signal.aborted && !(error instanceof ApiError)) throw error;
+      }
+      if (!signal.aborted) await this.#session.host.world.timers.sleep(pollMs);
+    }
+  }
+
+  async #finishLog(): Promise<void> {
+    this.#unfollow.abort();
+    await this.#following;
+    const obstacle = await waitOut(this.#session, () =>
+      this.#readLog({ follow: false, signal: this.#session.signal }),
+    );
+    if (obstacle !== undefined) throw new TestFailure(`the client's output could not be read: ${obstacle}`);
+    this.log.endLine();
+  }
+
+  /** Reads from the start and skips the known bytes, so that no line is missed or counted twice. */
+  async #readLog({ follow, signal }: { follow: boolean; signal: AbortSignal }): Promise<string | undefined> {
+    const { metadata, spec } = this.pod;
+    const stream = await this.#session.api.transport.stream({
+      method: 'GET',
+      path: `${objectPath(podKind, metadata.namespace, metadata.name)}/log`,
+      query: { container: spec?.containers[0]?.name, timestamps: 'true', follow: String(follow) },
+      signal,
+    });
+    try {
+      if (stream.code !== 200) return `the request for the log got status ${stream.code}`;
+      let position = 0;
+      for await (const { bytes } of stream) {
+        this.log.append(bytes.subarray(this.log.bytes - position));
+        position += bytes.length;
+        if (this.log.isFull) break;
+      }
+      return undefined;
+    } finally {
+      stream.cancel();
+    }
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * A failover test runs the user's client during faults, and judges what that client saw (docs/failover.md).
+ * It runs in the command line, so manifests and logs need only the user's own permissions. chaos-0 injects
+ * the faults and runs the steps.
+ *
+ *     file/     reads and validates the test
+ *     client/   runs the client, and computes figures from its lines
+ *     run/      sets up the cluster, and runs each case with a new client
+ *     report/   renders the result
+ *
+ * A figure without evidence is null, and null never meets a limit. Times are milliseconds since the epoch.
+ */
+import type { KubeObject, PodTemplateSpec } from '@kubelab/api';
+import type { ObjectName, ScenarioFile } from '@kubelab/chaos-engine/scenario';
+import type { Incident } from '@kubelab/history/incidents';
+
+export const suiteFaults = [
+  'rolling-restart',
+  'pod-deletion',
+  'crash',
+  'freeze',
+  'drain',
+  'power-off',
+  'isolation',
+  'api-outage',
+] as const;
+export type SuiteFault = (typeof suiteFaults)[number];
+
+export const limitNames = ['outage', 'errorRate', 'latency', 'recovery', 'lostWrites'] as const;
+export type LimitName = (typeof limitNames)[number];
+/** Inclusive upper limits: milliseconds, a fraction, or a count. */
+export type Limits = Readonly<Partial<Record<LimitName, number>>>;
+
+/** Labels the client's pod. Also the label and the taint of a node that is reserved for it. */
+export const clientKey = 'kubelab.dev/client';
+
+export const exitCodes = { passed: 0, failed: 1, invalid: 2, 'setup-failed': 3, interrupted: 130 } as const;
+
+export interface ClientSpec {
+  /** Has one container. */
+  readonly template: PodTemplateSpec;
+  /** Mounted at /client, by name. */
+  readonly files: Readonly<Record<string, string>>;
+  /** False: only the exit code is judged. */
+  readonly printsOperations: boolean;
+  /** Set for a client that exits by itself after about this time. Other clients get SIGTERM. */
+  readonly runsForMs: number | undefined;
+  readonly node: string | undefined;
+  /** The Service for which the client's operations are evidence, as `NAME[.NAMESPACE][:PORT]`. */
+  readonly service: string | undefined;
+}
+
+export interface SuiteCase {
+  readonly name: SuiteFault;
+  readonly limits: Limits;
+  readonly workload: ObjectName;
+  /** A label selector that chooses among the workload's pods. */
+  readonly target: string | undefined;
+  readonly durationMs: number;
+}
+
+export interface StepsCase extends ScenarioFile {
+  readonly name: 'steps';
+  readonly limits: Limits;
+}
+
+export type TestCase = SuiteCase | StepsCase;
+
+export interface FailoverTest {
+  readonly title: string;
+  /** The file of `kubelab up --config`, for a temporary cluster. */
+  readonly cluster: Readonly<Record<string, unknown>>;
+  readonly images: readonly { readonly path: string; readonly name: string | undefined }[];
+  readonly namespace: string;
+  readonly objects: readonly KubeObject[];
+  readonly workload: ObjectName | undefined;
+  readonly client: ClientSpec | undefined;
+  /** Limits each wait: for the application, the client and the recovery. */
+  readonly timeoutMs: number;
+  readonly cases: readonly TestCase[];
+}
+
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export interface FaultPeriod extends Period {
+  readonly text: string;
+}
+
+/** What the client saw from the first fault on. Writes count from the client's start. */
+export interface Figures {
+  readonly succeeded: number;
+  readonly failed: number;
+  readonly unknown: number;
+  readonly errorRate: number | null;
+  /** The longest time between two successes, or from the last success to the end. */
+  readonly outageMs: number;
+  readonly latencyP99Ms: number | null;
+  /** From the start of a fault until the errors and stalls stopped. Null if they did not. */
+  readonly recoveryMs: number | null;
+  readonly acknowledgedWrites: number;
+  readonly lostWrites: number | null;
+  /** The first few. */
+  readonly lostValues: readonly string[];
+  /** The most frequent messages. */
+  readonly errors: readonly { readonly message: string; readonly count: number }[];
+}
+
+export interface Bucket extends Period {
+  readonly succeeded: number;
+  readonly errors: number;
+  readonly latencyMaxMs: number | null;
+}
+
+export interface CaseResult extends Period {
+  readonly name: TestCase['name'];
+  readonly verdict: 'passed' | 'failed' | 'skipped';
+  readonly failures: readonly string[];
+  readonly notes: readonly string[];
+  readonly limits: Limits;
+  readonly faults: readonly FaultPeriod[];
+  readonly figures: Figures | null;
+  readonly timeline: readonly Bucket[];
+  /** The end of the client's output, without its successes. */
+  readonly output: readonly string[];
+  readonly incidents: readonly Incident[];
+  readonly rerun: string;
+}
+
+/** The content of report.json. */
+export interface TestReport {
+  readonly format: 1;
+  readonly title: string;
+  readonly verdict: Exclude<keyof typeof exitCodes, 'invalid'>;
+  /** Why the test could not be completed. */
+  readonly error?: string | undefined;
+  readonly cases: readonly CaseResult[];
+  readonly notes: readonly string[];
+}

@@ -1,0 +1,121 @@
+import { ApiError, parseLabelSelector, type YamlMap } from '@kubelab/api';
+import { parseRate } from '@kubelab/chaos';
+import {
+  errorAt,
+  fieldOf,
+  itemsOf,
+  type ObjectName,
+  plainValue,
+  type ScenarioFile,
+  type Step,
+  textOf,
+} from '@kubelab/chaos-engine/scenario';
+import { lasts } from '../../faults/engine.js';
+import {
+  type ClientSpec,
+  type Limits,
+  limitNames,
+  type StepsCase,
+  type SuiteCase,
+  type SuiteFault,
+  suiteFaults,
+} from '../contract.js';
+import { countOf, durationOf, fieldError, mapOf } from './values.js';
+
+const defaultLimits: Limits = { outage: 30_000 };
+/** Longer than the 40 to 55 s after which a silent node becomes NotReady. */
+const defaultDurationMs = 60_000;
+/** By default a fault outlasts the limits by this much, so that healing it cannot make the test pass. */
+const durationMarginMs = 10_000;
+
+export function suiteCases(top: YamlMap, workload: ObjectName, client: ClientSpec): SuiteCase[] {
+  const suite = mapOf(top, 'suite', ['faults', 'target', 'duration']);
+  const expect = mapOf(top, 'expect', [...limitNames, ...suiteFaults]);
+  const common = commonLimits(top, expect, client);
+  const all = suiteFaults.map((name) => {
+    const limits = { ...common, ...limitsOf(mapOf(expect, name, limitNames)) };
+    const outlastingMs = Math.max(limits.outage ?? 0, limits.recovery ?? 0) + durationMarginMs;
+    const durationMs = durationOf(suite, 'duration', 1_000) ?? Math.max(defaultDurationMs, outlastingMs);
+    return { name, limits, workload, target: targetOf(suite), durationMs };
+  });
+  return faultNames(suite).flatMap((name) => all.filter((suiteCase) => suiteCase.name === name));
+}
+
+export function stepsCase(top: YamlMap, file: ScenarioFile, client: ClientSpec | undefined): StepsCase {
+  if (top.fields.has('suite')) throw fieldError(top, 'suite', 'a test has either steps or a suite');
+  const limits = commonLimits(top, mapOf(top, 'expect', limitNames), client);
+  const { steps } = file.scenario;
+  if (client !== undefined) {
+    if (!steps.some(isDisruptive))
+      throw fieldError(top, 'steps', 'no step disrupts anything; add a fault, delete, patch or apply');
+    const fleeting = steps.find(
+      (step, index) => isOpenEnded(step) && (steps[index + 1]?.do ?? 'heal') === 'heal',
+    );
+    if (fleeting !== undefined)
+      throw errorAt(
+        fleeting,
+        'this fault would be healed at once; give it a duration, or add a sleep or wait after it',
+      );
+  }
+  return { ...file, name: 'steps', limits };
+}
+
+export function isDisruptive(step: Step): boolean {
+  return ['fault', 'delete', 'patch', 'apply', 'outOfService'].includes(step.do);
+}
+
+function isOpenEnded(step: Step): boolean {
+  return step.do === 'fault' && lasts(step.fault) && step.fault.durationMs === undefined;
+}
+
+function commonLimits(top: YamlMap, expect: YamlMap, client: ClientSpec | undefined): Limits {
+  if (client?.printsOperations) return { ...defaultLimits, ...limitsOf(expect) };
+  if (top.fields.has('expect'))
+    throw fieldError(top, 'expect', 'expect needs a client that prints its operations');
+  return {};
+}
+
+function limitsOf(map: YamlMap): Limits {
+  const limits = {
+    outage: durationOf(map, 'outage'),
+    errorRate: errorRateOf(map),
+    latency: durationOf(map, 'latency'),
+    recovery: durationOf(map, 'recovery', 0),
+    lostWrites: countOf(map, 'lostWrites', { min: 0, max: 1_000_000 }),
+  };
+  return Object.fromEntries(Object.entries(limits).filter(([, limit]) => limit !== undefined));
+}
+
+function errorRateOf(map: YamlMap): number | undefined {
+  const node = fieldOf(map, 'errorRate');
+  if (node === undefined) return undefined;
+  const text = node.is === 'scalar' ? String(node.value) : '';
+  // A bare 1 could mean 1% or 100%.
+  const rate = text === '0' || text.endsWith('%') ? parseRate(text) : undefined;
+  if (rate === undefined) throw errorAt(node, 'errorRate must be a percentage such as 0.5%');
+  return rate;
+}
+
+function faultNames(suite: YamlMap): readonly SuiteFault[] {
+  if (!suite.fields.has('faults')) return suiteFaults;
+  const names: SuiteFault[] = [];
+  for (const item of itemsOf(suite, 'faults', suiteFaults.length)) {
+    const name = suiteFaults.find((known) => known === plainValue(item));
+    if (name === undefined) throw errorAt(item, `the faults of the suite are ${suiteFaults.join(', ')}`);
+    if (names.includes(name)) throw errorAt(item, `${name} is listed twice`);
+    names.push(name);
+  }
+  return names;
+}
+
+function targetOf(suite: YamlMap): string | undefined {
+  const target = textOf(suite, 'target');
+  try {
+    parseLabelSelector(target ?? '');
+    return target;
+  } catch (error) {
+    throw error instanceof ApiError
+      ? fieldError(suite, 'target', `target must be a label selector: ${error.message}`)
+      : error;
+  }
+}

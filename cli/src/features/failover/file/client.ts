@@ -1,0 +1,144 @@
+import { basename } from 'node:path';
+import type { Container, Job, KubeObject, PodTemplateSpec, YamlMap } from '@kubelab/api';
+import { choice, errorAt, fieldOf, onlyFields, requiredText, textOf } from '@kubelab/chaos-engine/scenario';
+import { readUserFile } from '@kubelab/world';
+import type { ClientSpec } from '../contract.js';
+import { objectsOf } from './manifests.js';
+import {
+  countOf,
+  durationOf,
+  existingPath,
+  fieldError,
+  mapOf,
+  optionalItems,
+  stringOf,
+  type TestFolder,
+} from './values.js';
+
+const probeFields = ['rate', 'timeout', 'keepAlive', 'response', 'node', 'service'] as const;
+const programFields = ['files', 'operations', 'runsFor', 'node', 'service'] as const;
+const clientKinds = ['http', 'tcp', 'image', 'job'] as const;
+/** The further fields of each kind of client. */
+export const clientFields = {
+  http: probeFields,
+  tcp: ['send', ...probeFields],
+  image: ['command', 'args', 'env', ...programFields],
+  job: programFields,
+} as const;
+export const probeRates = { min: 1, max: 200 };
+const pendingRequestsMax = 1_000;
+/** The limit of a ConfigMap. */
+const filesBytesMax = 2 ** 20;
+
+export async function readClient(folder: TestFolder, map: YamlMap): Promise<ClientSpec> {
+  const [kind, second] = clientKinds.filter((name) => map.fields.has(name));
+  if (kind === undefined || second !== undefined)
+    throw errorAt(map, `client needs exactly one of ${clientKinds.join(', ')}`);
+  onlyFields(map, [kind, ...clientFields[kind]], `a client with '${kind}'`);
+  const common = {
+    files: await readFiles(folder, map),
+    printsOperations: choice(map, 'operations', [true, false]),
+    runsForMs: durationOf(map, 'runsFor'),
+    node: textOf(map, 'node'),
+    service: textOf(map, 'service'),
+  };
+  if (kind === 'job') return { ...common, template: await jobTemplate(folder, map) };
+  if (kind === 'image') return { ...common, template: { spec: { containers: [imageContainer(map)] } } };
+  const url = probeUrl(map, kind);
+  const port = url.port || (url.protocol === 'https:' ? '443' : '80');
+  return {
+    ...common,
+    service: common.service ?? `${url.hostname}:${port}`,
+    template: { spec: { containers: [probeContainer(map, url)] } },
+  };
+}
+
+function probeUrl(map: YamlMap, kind: 'http' | 'tcp'): URL {
+  const given = requiredText(map, kind);
+  const text = kind === 'tcp' ? `tcp://${given}` : given;
+  const form = kind === 'tcp' ? /^[^/]+:[1-9]\d*$/ : /^https?:\/\//;
+  if (form.test(given) && URL.canParse(text)) return new URL(text);
+  throw fieldError(
+    map,
+    kind,
+    `${kind} must be an address such as ${kind === 'tcp' ? 'db:5432' : 'http://web:8080/'}`,
+  );
+}
+
+function probeContainer(map: YamlMap, url: URL): Container {
+  const exactText = (field: string) => {
+    const node = fieldOf(map, field);
+    return (node && stringOf(node, field)) || undefined;
+  };
+  const probe = {
+    url: url.href,
+    rate: countOf(map, 'rate', probeRates) ?? 20,
+    timeoutMs: durationOf(map, 'timeout') ?? 1_000,
+    keepAlive: choice(map, 'keepAlive', [false, true]),
+    send: exactText('send'),
+    response: exactText('response'),
+  };
+  if ((probe.rate * probe.timeoutMs) / 1_000 > pendingRequestsMax)
+    throw fieldError(
+      map,
+      'timeout',
+      `rate and timeout allow more than ${pendingRequestsMax} open requests; lower one of them`,
+    );
+  if (
+    url.protocol === 'tcp:' &&
+    probe.keepAlive &&
+    (probe.send === undefined || probe.response === undefined)
+  )
+    throw fieldError(
+      map,
+      'keepAlive',
+      'a TCP probe with keepAlive needs send and response, because an idle connection proves nothing',
+    );
+  // The kubelet would expand $(NAME) and $$ in an argument.
+  return { name: 'client', image: 'kubelab/probe', args: [JSON.stringify(probe).replaceAll('$', '\\u0024')] };
+}
+
+function imageContainer(map: YamlMap): Container {
+  const words = (field: string) =>
+    optionalItems(map, field).map((item) => stringOf(item, `an item of ${field}`));
+  return {
+    name: 'client',
+    image: requiredText(map, 'image'),
+    command: words('command'),
+    args: words('args'),
+    env: [...mapOf(map, 'env').fields].map(([name, { node }]) => ({ name, value: stringOf(node, name) })),
+  };
+}
+
+async function jobTemplate(folder: TestFolder, map: YamlMap): Promise<PodTemplateSpec> {
+  const isJob = (object: KubeObject): object is Job => object.kind === 'Job';
+  const [job, other] = await objectsOf(folder, fieldOf(map, 'job') ?? map);
+  if (job === undefined || other !== undefined || !isJob(job))
+    throw fieldError(map, 'job', 'job must be a single Job; list other objects under manifests');
+  const template = job.spec?.template;
+  if (template?.spec?.containers?.length !== 1)
+    throw fieldError(
+      map,
+      'job',
+      'the Job needs exactly one container; declare sidecars under initContainers',
+    );
+  return template;
+}
+
+async function readFiles(folder: TestFolder, map: YamlMap): Promise<Record<string, string>> {
+  const files = new Map<string, string>();
+  let bytes = 0;
+  for (const item of optionalItems(map, 'files')) {
+    const path = await existingPath(folder, item);
+    const name = basename(path);
+    if (files.has(name) || !/^[-.\w]+$/.test(name))
+      throw errorAt(item, "files need distinct names of letters, digits, '-', '_' and '.'");
+    // A shell cannot run a script that was saved with CRLF.
+    const text = (await readUserFile(folder.disk, path)).replaceAll('\r\n', '\n');
+    bytes += Buffer.byteLength(text);
+    if (bytes > filesBytesMax)
+      throw errorAt(item, 'files may have 1 MiB in total; put larger ones in the image');
+    files.set(name, text);
+  }
+  return Object.fromEntries(files);
+}

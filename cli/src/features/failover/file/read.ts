@@ -1,0 +1,133 @@
+import { basename, dirname } from 'node:path';
+import { findResourceByName, type KubeObject, type YamlMap } from '@kubelab/api';
+import {
+  errorAt,
+  failoverFields,
+  fieldOf,
+  type ObjectName,
+  onlyFields,
+  readScenarioFile,
+  scenarioFields,
+  textOf,
+  topOf,
+} from '@kubelab/chaos-engine/scenario';
+import { type Disk, withFileName } from '@kubelab/world';
+import type { FailoverTest } from '../contract.js';
+import { stepsCase, suiteCases } from './cases.js';
+import { readClient } from './client.js';
+import { clusterOf } from './cluster.js';
+import { builtInKind, isInstalled, objectsOf } from './manifests.js';
+import { durationOf, existingPath, fieldError, mapOf, optionalItems, type TestFolder } from './values.js';
+
+const defaultTimeoutMs = 180_000;
+const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'];
+
+interface ReadOptions {
+  /** The objects of `--manifests`. */
+  readonly objects?: readonly KubeObject[];
+  /** In a new cluster, the workload can only come from the manifests. */
+  readonly isNewCluster?: boolean;
+}
+
+export interface TestSource {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** Whether a scenario has fields that chaos-0 cannot run alone. Rejects with UserFileError. */
+export function isFailoverTest(source: TestSource): Promise<boolean> {
+  return withDocument(
+    source,
+    async ({ fields }) => !fields.has('symptom') && failoverFields.some((name) => fields.has(name)),
+  );
+}
+
+/** Parses a test, and reads the files that it names. Rejects with DiskError or UserFileError. */
+export function readFailoverTest(
+  disk: Disk,
+  source: TestSource,
+  options: ReadOptions = {},
+): Promise<FailoverTest> {
+  const { path, text } = source;
+  return withDocument(source, async (top) => {
+    onlyFields(top, [...failoverFields, ...scenarioFields], 'a scenario');
+    const folder = { disk, path: dirname(path) };
+    const setup = await readSetup(folder, top, options);
+    const client = top.fields.has('client') ? await readClient(folder, mapOf(top, 'client')) : undefined;
+    const test = { ...setup, client, title: textOf(top, 'title') ?? basename(path) };
+    if (top.fields.has('steps')) {
+      const file = await readScenarioFile(disk, path, { isFailoverTest: true }, text);
+      return { ...test, cases: [stepsCase(top, file, client)] };
+    }
+    if (client === undefined || test.workload === undefined)
+      throw errorAt(top, 'a test needs steps, or a workload and a client for the standard suite');
+    return { ...test, cases: suiteCases(top, test.workload, client) };
+  });
+}
+
+async function withDocument<T>({ path, text }: TestSource, read: (top: YamlMap) => Promise<T>): Promise<T> {
+  try {
+    return await read(topOf(text));
+  } catch (error) {
+    throw withFileName(path, error);
+  }
+}
+
+async function readSetup(folder: TestFolder, top: YamlMap, options: ReadOptions) {
+  const namespace = textOf(top, 'namespace') ?? 'default';
+  if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace))
+    throw fieldError(top, 'namespace', "namespace must consist of lowercase letters, digits and '-'");
+  const listed: KubeObject[] = [];
+  for (const item of optionalItems(top, 'manifests')) listed.push(...(await objectsOf(folder, item)));
+  const objects = [...listed, ...(options.objects ?? [])].filter(isInstalled);
+  const workload = workloadOf(top, namespace);
+  if (options.isNewCluster && workload !== undefined) requireWorkload(top, workload, objects);
+  return {
+    cluster: clusterOf(top, folder.path),
+    images: await imagesOf(folder, top),
+    timeoutMs: durationOf(top, 'timeout', 5_000) ?? defaultTimeoutMs,
+    namespace,
+    objects,
+    workload,
+  };
+}
+
+function workloadOf(top: YamlMap, namespace: string): ObjectName | undefined {
+  const text = textOf(top, 'workload');
+  if (text === undefined) return undefined;
+  const [, resource = '', name = ''] = /^([\w.]+)\/([a-z0-9][-a-z0-9.]*)$/.exec(text) ?? [];
+  const kind = findResourceByName(resource.toLowerCase());
+  if (kind !== undefined && workloadKinds.includes(kind.kind)) return { kind, namespace, name };
+  throw fieldError(top, 'workload', 'workload must be deployment/NAME, statefulset/NAME or daemonset/NAME');
+}
+
+function requireWorkload(
+  top: YamlMap,
+  { kind, namespace, name }: ObjectName,
+  objects: readonly KubeObject[],
+): void {
+  // An operator may create the workload for a custom resource.
+  if (objects.some((object) => builtInKind(object) === undefined)) return;
+  const wanted = `${kind.kind} ${namespace}/${name}`;
+  const found = objects
+    .filter((object) => workloadKinds.includes(object.kind))
+    .map((object) => `${object.kind} ${object.metadata.namespace ?? namespace}/${object.metadata.name}`);
+  if (!found.includes(wanted))
+    throw fieldError(
+      top,
+      'workload',
+      `the manifests have no ${wanted}; they have ${found.join(', ') || 'no workload'}`,
+    );
+}
+
+function imagesOf(folder: TestFolder, top: YamlMap): Promise<FailoverTest['images']> {
+  return Promise.all(
+    optionalItems(top, 'images').map(async (item) => {
+      if (item.is !== 'map') return { path: await existingPath(folder, item), name: undefined };
+      onlyFields(item, ['file', 'name'], 'an image');
+      const file = fieldOf(item, 'file');
+      if (file === undefined) throw errorAt(item, 'an image needs a file');
+      return { path: await existingPath(folder, file), name: textOf(item, 'name') };
+    }),
+  );
+}

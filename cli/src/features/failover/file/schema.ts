@@ -1,0 +1,135 @@
+/** The JSON Schema of scenario files, for editors. `npm run generate` writes it. */
+import { faultDefinition } from '@kubelab/chaos';
+import { type failoverFields, scenarioFields, stepKinds, stepsMax } from '@kubelab/chaos-engine/scenario';
+import { proxyModes } from '@kubelab/supervisor/cluster';
+import { scalableKinds } from '@kubelab/supervisor/kinds';
+import { timingsNames } from '@kubelab/world';
+import { propertiesOf } from '@kubelab/world/helpers';
+import { optionFields } from '../../reshape/config-file.js';
+import { type LimitName, suiteFaults } from '../contract.js';
+import { clientFields, probeRates } from './client.js';
+
+type ClientField = keyof typeof clientFields | (typeof clientFields)[keyof typeof clientFields][number];
+
+const text = (description: string) => ({ type: 'string', description });
+const flag = (description: string) => ({ type: 'boolean', description });
+const duration = (description: string) => ({ ...text(description), pattern: '^([0-9.]+(ms|s|m|h))+$' });
+const list = (description: string, items: object = { type: 'string' }) => ({
+  type: 'array',
+  description,
+  items,
+});
+const map = (description: string, properties: object) => ({
+  type: 'object',
+  description,
+  properties,
+  additionalProperties: false,
+});
+const each = (names: readonly string[], schema: object = {}) =>
+  Object.fromEntries(names.map((name) => [name, schema]));
+
+const limits: Record<LimitName, object> = {
+  outage: duration('The longest time without a successful operation. Default: 30s.'),
+  errorRate: {
+    description: 'The share of failed and unknown operations.',
+    anyOf: [{ type: 'string', pattern: '^[0-9.]+%$' }, { const: 0 }],
+  },
+  latency: duration('The 99th percentile of successful operations.'),
+  recovery: duration('The time from the start of a fault until errors and stalls stop.'),
+  lostWrites: {
+    type: 'integer',
+    minimum: 0,
+    description: 'Acknowledged writes that are not read back. Default: 0.',
+  },
+};
+
+const client: Record<ClientField, object> = {
+  http: text('The URL for the built-in HTTP probe.'),
+  tcp: text('HOST:PORT for the built-in TCP probe.'),
+  image: text('The image of your own client.'),
+  job: { type: ['string', 'object'], description: 'A Job or its file. Its pod is the client.' },
+  rate: {
+    type: 'integer',
+    minimum: probeRates.min,
+    maximum: probeRates.max,
+    description: 'Requests per second. Default: 20.',
+  },
+  timeout: duration('The time limit of a request. Default: 1s.'),
+  keepAlive: flag('Reuse connections. Default: false.'),
+  send: text('The text that a TCP probe sends.'),
+  response: text('A text that the response must contain.'),
+  command: list("Replaces the image's entrypoint."),
+  args: list('The arguments of the command.'),
+  env: { type: 'object', description: 'Environment variables.', additionalProperties: { type: 'string' } },
+  files: list('Text files to mount in /client.'),
+  operations: flag('Set to false if the client prints no operations. Only its exit code is judged then.'),
+  runsFor: duration('The client exits by itself after this time, and gets no SIGTERM.'),
+  node: text('The node on which the client runs.'),
+  service: text("NAME[:PORT] of the Service for which the client's operations are evidence in incidents."),
+};
+
+const node = map('A node.', each(['zone', 'cpu', 'memory', 'labels', 'taints']));
+
+const test: Record<(typeof failoverFields)[number], object> = {
+  cluster: map('The temporary cluster, as for kubelab up --config.', {
+    ...each(['apiVersion', 'kind', 'without', ...scalableKinds.map(({ field }) => field), ...optionFields]),
+    nodes: { type: ['integer', 'array'], items: node },
+    timings: { enum: timingsNames },
+    proxyMode: { enum: proxyModes },
+  }),
+  images: list('Image archives or OCI layouts to load.', {
+    anyOf: [
+      { type: 'string' },
+      map('An image.', { file: text('Its path.'), name: text('The name to give it.') }),
+    ],
+  }),
+  namespace: text('The namespace of the application and the client. Default: default.'),
+  manifests: list('Files, folders or objects to apply first.', { type: ['string', 'object'] }),
+  workload: text('deployment/NAME, statefulset/NAME or daemonset/NAME.'),
+  client: {
+    ...map('The client that runs during the faults.', client),
+    oneOf: Object.keys(clientFields).map((kind) => ({ required: [kind] })),
+  },
+  expect: map('Upper limits for what the client sees.', {
+    ...limits,
+    ...each(suiteFaults, { $ref: '#/definitions/limits' }),
+  }),
+  suite: map('Settings of the standard suite.', {
+    faults: list('The faults to run. Default: all.', { enum: suiteFaults }),
+    target: text('A label selector for the pod to hit, such as role=primary.'),
+    duration: duration('How long each fault lasts. Default: 60s, or 10s more than the limits.'),
+  }),
+  timeout: duration('The longest wait for the application, the client or a recovery. Default: 3m.'),
+};
+
+/** Scenarios accept more spellings than Fault objects, such as `5%`, so the types are left open. */
+function faultSchema(): object {
+  const fields = faultDefinition.spec.versions[0]?.schema.openAPIV3Schema.properties.spec.properties ?? {};
+  const properties = Object.entries(fields)
+    .filter(([name]) => name !== 'schedule' && name !== 'reason')
+    .map(([name, field]) => [
+      name,
+      { description: propertiesOf(field).description, enum: propertiesOf(field).enum },
+    ]);
+  return { type: 'object', required: ['kind'], properties: Object.fromEntries(properties) };
+}
+
+export function scenarioSchema(): string {
+  const step = {
+    type: 'object',
+    properties: { ...each([...stepKinds, 'as']), fault: faultSchema() },
+    oneOf: stepKinds.map((kind) => ({ required: [kind] })),
+  };
+  const schema = {
+    $schema: 'http://json-schema.org/draft-07/schema#',
+    ...map('A kubelab scenario or failover test.', {
+      ...each(scenarioFields),
+      ...test,
+      title: text('The name in reports.'),
+      steps: { ...list('Steps to run instead of the standard suite.', step), maxItems: stepsMax },
+    }),
+    anyOf: [{ required: ['steps'] }, { required: ['workload', 'client'] }],
+    definitions: { limits: map('Limits for this fault only.', limits) },
+  };
+  return `${JSON.stringify(schema, null, 2)}\n`;
+}

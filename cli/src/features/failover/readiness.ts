@@ -1,0 +1,52 @@
+import { findKind, type KindInfo, type KubeObject, type Node, type Pod } from '@kubelab/api';
+import type { ObjectName } from '@kubelab/chaos-engine/scenario';
+import { listOf, valueAt } from '@kubelab/world/helpers';
+
+export function kindInfo({ kind }: ObjectName): KindInfo {
+  const info = findKind(kind);
+  if (info === undefined) throw new Error(`expected ${kind.kind} to be a built-in kind`);
+  return info;
+}
+
+export function isReady(object: Pod | Node): boolean {
+  return listOf(object.status?.conditions).some(
+    (condition) => valueAt(condition, 'type') === 'Ready' && valueAt(condition, 'status') === 'True',
+  );
+}
+
+export function hasFinished({ status }: Pod): boolean {
+  return status?.phase === 'Succeeded' || status?.phase === 'Failed';
+}
+
+/** Says why a pod is not ready. */
+export function podState({ metadata, status }: Pod): string {
+  if (metadata.deletionTimestamp !== undefined) return 'terminating';
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const cause =
+    containers.find(({ state }) => state?.waiting !== undefined)?.state?.waiting ??
+    status?.conditions?.find((condition) => condition.status === 'False' && condition.reason) ??
+    status;
+  return [cause?.reason ?? status?.phase, cause?.message].filter(Boolean).join(': ');
+}
+
+/** Returns undefined if all pods of a Deployment, StatefulSet or DaemonSet are ready and up to date. */
+export function rolloutObstacle(workload: KubeObject): string | undefined {
+  const count = (...path: string[]) => Number(valueAt(workload, ...path) ?? 0);
+  if (count('status', 'observedGeneration') < count('metadata', 'generation'))
+    return 'its controller has not seen it yet';
+  const isDaemonSet = workload.kind === 'DaemonSet';
+  const wanted = isDaemonSet ? count('status', 'desiredNumberScheduled') : count('spec', 'replicas');
+  const ready = count('status', isDaemonSet ? 'numberReady' : 'readyReplicas');
+  if (ready !== wanted) return `${ready} of ${wanted} pods are ready`;
+  const updated = count('status', isDaemonSet ? 'updatedNumberScheduled' : 'updatedReplicas');
+  return rollsOut(workload) && updated < wanted ? `${updated} of ${wanted} pods are updated` : undefined;
+}
+
+/** Whether a change of the template replaces all pods. */
+export function rollsOut({ spec }: KubeObject): boolean {
+  return (
+    valueAt(spec, 'updateStrategy', 'type') !== 'OnDelete' &&
+    !valueAt(spec, 'updateStrategy', 'rollingUpdate', 'partition') &&
+    !valueAt(spec, 'paused')
+  );
+}

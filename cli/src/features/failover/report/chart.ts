@@ -1,0 +1,133 @@
+/** Draws the client's operations and latency over time, with the faults shaded. */
+import { humanDuration } from '@kubelab/chaos';
+import { element, type Markup } from '@kubelab/history/story-markup';
+import type { Bucket, CaseResult, Period } from '../contract.js';
+
+const plot = { left: 60, width: 1_020, top: 22, bottom: 222 };
+const operationsPanel = { base: 122, height: 96 };
+const latencyPanel = { base: plot.bottom, height: 66 };
+const tickSeconds = [1, 2, 5, 10, 30, 60, 300, 1_800];
+const ticksMax = 12;
+
+type Scale = (timeMs: number) => number;
+
+export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefined {
+  const [first] = timeline;
+  if (first === undefined) return undefined;
+  const span = { fromMs: first.fromMs, toMs: (timeline.at(-1) ?? first).toMs };
+  const x: Scale = (timeMs) => plot.left + (plot.width * (timeMs - span.fromMs)) / (span.toMs - span.fromMs);
+  const chart = element(
+    'svg',
+    { viewBox: '0 0 1100 246', role: 'img', 'aria-label': "The client's operations and latency over time" },
+    ...faults.map((fault) =>
+      bar('fault', x, fault, { base: plot.bottom, height: plot.bottom - plot.top, title: fault.text }),
+    ),
+    ...operationBars(timeline, x, first.toMs - first.fromMs),
+    ...latencyBars(timeline, x),
+    ...timeAxis(span, faults[0]?.fromMs ?? span.fromMs, x),
+  );
+  const legend = Object.entries({
+    ok: 'succeeded',
+    error: 'failed or unknown',
+    latency: 'latency',
+    fault: 'fault',
+  });
+  return element(
+    'figure',
+    {},
+    chart,
+    element(
+      'figcaption',
+      {},
+      ...legend.map(([name, text]) => element('span', { class: `chart-${name}` }, text)),
+    ),
+  );
+}
+
+function operationBars(timeline: readonly Bucket[], x: Scale, bucketMs: number): Markup[] {
+  const most = Math.max(1, ...timeline.map(({ succeeded, errors }) => succeeded + errors));
+  const { base } = operationsPanel;
+  const unit = operationsPanel.height / most;
+  const bars = timeline.flatMap((bucket) => {
+    const { succeeded, errors } = bucket;
+    return [
+      bar('ok', x, bucket, { base, height: succeeded * unit, title: `${succeeded} succeeded` }),
+      bar('error', x, bucket, {
+        base: base - succeeded * unit,
+        height: errors * unit,
+        title: `${errors} failed or unknown`,
+      }),
+    ];
+  });
+  return [
+    ...bars,
+    ...frame(operationsPanel, {
+      name: 'Operations per second',
+      maximum: String(Math.round((most * 1_000) / bucketMs)),
+    }),
+  ];
+}
+
+function latencyBars(timeline: readonly Bucket[], x: Scale): Markup[] {
+  if (timeline.every(({ latencyMaxMs }) => latencyMaxMs === null))
+    return frame(latencyPanel, { name: 'No latency was reported', maximum: '' });
+  const slowestMs = Math.max(1, ...timeline.map(({ latencyMaxMs }) => latencyMaxMs ?? 0));
+  const bars = timeline.map((bucket) => {
+    const ms = bucket.latencyMaxMs ?? 0;
+    return bar('latency', x, bucket, {
+      base: latencyPanel.base,
+      height: (latencyPanel.height * ms) / slowestMs,
+      title: humanDuration(ms),
+    });
+  });
+  return [
+    ...bars,
+    ...frame(latencyPanel, { name: 'Slowest successful operation', maximum: humanDuration(slowestMs) }),
+  ];
+}
+
+function bar(
+  name: string,
+  x: Scale,
+  { fromMs, toMs }: Period,
+  { base, height, title }: { base: number; height: number; title: string },
+): Markup {
+  if (height === 0) return '';
+  const shown = Math.max(height, 1.5);
+  const width = Math.max(2, x(toMs) - x(fromMs) - 1);
+  const box = {
+    x: x(fromMs).toFixed(1),
+    y: (base - shown).toFixed(1),
+    width: width.toFixed(1),
+    height: shown.toFixed(1),
+  };
+  return element('rect', { class: `chart-${name}`, ...box }, element('title', {}, title));
+}
+
+function frame(
+  { base, height }: typeof latencyPanel,
+  { name, maximum }: Record<'name' | 'maximum', string>,
+): Markup[] {
+  return [
+    element('line', { x1: plot.left, x2: plot.left + plot.width, y1: base, y2: base }),
+    element('text', { x: plot.left, y: base - height - 10 }, name),
+    element('text', { x: plot.left - 6, y: base - height + 8, 'text-anchor': 'end' }, maximum),
+    element('text', { x: plot.left - 6, y: base, 'text-anchor': 'end' }, '0'),
+  ];
+}
+
+function timeAxis({ fromMs, toMs }: Period, originMs: number, x: Scale): Markup[] {
+  const stepMs =
+    1_000 * (tickSeconds.find((seconds) => seconds * 1_000 * ticksMax >= toMs - fromMs) ?? 3_600);
+  const ticks: Markup[] = [];
+  for (let ms = Math.ceil((fromMs - originMs) / stepMs) * stepMs; originMs + ms <= toMs; ms += stepMs) {
+    ticks.push(
+      element(
+        'text',
+        { x: x(originMs + ms).toFixed(1), y: plot.bottom + 18, 'text-anchor': 'middle' },
+        `${ms / 1_000} s`,
+      ),
+    );
+  }
+  return ticks;
+}

@@ -1,0 +1,122 @@
+import type { Incident } from '@kubelab/history/incidents';
+import { htmlFile, savedStory } from '@kubelab/history/story-file';
+import { element, type Markup } from '@kubelab/history/story-markup';
+import { limitsText } from '../client/limits.js';
+import type { CaseResult, TestReport } from '../contract.js';
+import { chartMarkup } from './chart.js';
+import { cellsOf, detailsOf, headings, totalsOf } from './summary.js';
+
+const styles = `
+.case { margin-top: 14px; padding: 14px 18px; overflow-x: auto; }
+.case > p { margin-top: 4px; overflow-wrap: anywhere; }
+.case > table { width: 100%; border-collapse: collapse; white-space: nowrap; margin-bottom: 10px; }
+.case > table :is(th, td) { padding: 6px 16px 6px 0; text-align: left; border-bottom: 1px solid var(--line); }
+.case > table a, .case > details > summary { color: var(--accent); cursor: pointer; }
+.case > details, .case > details > :not(summary) { margin-top: 8px; }
+.case > details > pre { padding: 10px; background: var(--sunken); overflow-x: auto; font: 12px var(--mono); }
+.case > figure { margin: 12px 0; min-width: 680px; }
+.case > figure text { fill: var(--ink-2); font-size: 12px; }
+.case > figure line { stroke: var(--line-strong); }
+.case > figure rect { fill: var(--mark); }
+.case > figure span::before { content: "■"; margin: 0 5px 0 16px; color: var(--mark); }
+.chart-ok { --mark: var(--good); }
+.chart-error { --mark: var(--bad); }
+.chart-latency { --mark: var(--accent); }
+.chart-fault { --mark: #f0b25255; }
+.verdict-passed { color: var(--good); font-weight: 600; }
+.verdict-failed { color: var(--bad); font-weight: 600; }
+.case-note { color: var(--warn); }
+`;
+
+/** Returns one file that needs no network and no scripts. */
+export function htmlReport(report: TestReport): string {
+  const { title, cases, notes, error } = report;
+  const body = element(
+    'main',
+    {},
+    element(
+      'header',
+      { class: 'story-heading' },
+      element('h1', {}, title),
+      element('p', {}, `Failover test: ${totalsOf(report)}`),
+    ),
+    element(
+      'section',
+      { class: 'story-card case' },
+      element(
+        'table',
+        {},
+        element('tr', {}, ...headings.map((text) => element('th', {}, text))),
+        ...cases.map(tableRow),
+      ),
+      ...paragraphs(error === undefined ? [] : [error], 'verdict-failed'),
+      ...paragraphs(notes, 'case-note'),
+    ),
+    ...cases.map(caseMarkup),
+    element(
+      'footer',
+      {},
+      "Recorded by kubelab. The table and the charts show the test client's own operations.",
+    ),
+  );
+  return htmlFile({ title, body, styles });
+}
+
+function tableRow(result: CaseResult): Markup {
+  const cells = cellsOf(result);
+  return element(
+    'tr',
+    {},
+    element('td', {}, element('a', { href: `#${result.name}` }, result.name)),
+    ...cells.slice(1, -1).map((text) => element('td', {}, text)),
+    element('td', { class: `verdict-${result.verdict}` }, cells.at(-1)),
+  );
+}
+
+function caseMarkup(result: CaseResult): Markup {
+  const { name, verdict, faults, failures, notes, output, incidents, rerun } = result;
+  const limits = limitsText(result.limits);
+  return element(
+    'section',
+    { class: 'story-card case', id: name },
+    element('h2', {}, `${name}: `, element('span', { class: `verdict-${verdict}` }, verdict)),
+    ...paragraphs(faults.map(({ text }) => text)),
+    ...paragraphs(failures, 'verdict-failed'),
+    chartMarkup(result),
+    ...paragraphs([...detailsOf(result), ...(limits === '' ? [] : [`Limits: ${limits}`])]),
+    ...paragraphs(notes, 'case-note'),
+    element('p', {}, 'Rerun: ', element('code', {}, rerun)),
+    output.length === 0
+      ? undefined
+      : folded("End of the client's output", element('pre', {}, output.join('\n'))),
+    ...incidents.map((incident) => incidentMarkup(incident, `${name}-${incident.id}-`)),
+  );
+}
+
+function incidentMarkup(incident: Incident, prefix: string): Markup {
+  const story = element('div', { class: 'story' }, ...savedStory(incident, { all: false }));
+  return folded(`Incident ${incident.id}: ${incident.title}`, withAnchorPrefix(story, prefix));
+}
+
+/** Each incident numbers its steps from 1, so their anchors would collide in one file. */
+function withAnchorPrefix(markup: Markup, prefix: string): Markup {
+  if (typeof markup === 'string') return markup;
+  const { id, href } = markup.attributes;
+  return {
+    ...markup,
+    attributes: {
+      ...markup.attributes,
+      id: id && `${prefix}${id}`,
+      href: href && String(href).replace(/^#/, `#${prefix}`),
+    },
+    children: markup.children.map((child) => withAnchorPrefix(child, prefix)),
+  };
+}
+
+function folded(summary: string, content: Markup): Markup {
+  return element('details', {}, element('summary', {}, summary), content);
+}
+
+function paragraphs(texts: readonly string[], className?: string): Markup[] {
+  return texts.map((text) => element('p', { class: className }, text));
+}

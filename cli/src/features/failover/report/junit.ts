@@ -1,0 +1,51 @@
+import { element, htmlOf, type Markup } from '@kubelab/history/story-markup';
+import type { CaseResult, TestReport } from '../contract.js';
+import { cellsOf, countOf, detailsOf, headings } from './summary.js';
+
+/** XML 1.0 cannot hold these characters, not even as references. */
+const forbidden = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
+
+export function junitReport(report: TestReport): string {
+  const { title, cases, error, notes } = report;
+  const errors =
+    error === undefined
+      ? []
+      : [element('testcase', { classname: title, name: 'setup' }, element('error', { message: error }))];
+  const suite = element(
+    'testsuite',
+    {
+      name: title,
+      tests: cases.length + errors.length,
+      failures: countOf(report, 'failed'),
+      errors: errors.length,
+      skipped: countOf(report, 'skipped'),
+      time: secondsOf(cases),
+    },
+    ...errors,
+    ...cases.map((result) => testCase(title, result)),
+    element('system-out', {}, notes.join('\n')),
+  );
+  return `<?xml version="1.0" encoding="UTF-8"?>\n${htmlOf(element('testsuites', {}, suite)).replace(forbidden, '\ufffd')}\n`;
+}
+
+function testCase(classname: string, result: CaseResult): Markup {
+  const { name, verdict, failures, notes, output, rerun } = result;
+  const figures = cellsOf(result).map((cell, index) => `${headings[index]}: ${cell}`);
+  return element(
+    'testcase',
+    { classname, name, time: secondsOf([result]) },
+    verdict === 'skipped' ? element('skipped', {}) : undefined,
+    verdict === 'failed'
+      ? element(
+          'failure',
+          { message: failures[0] },
+          [...failures, ...detailsOf(result), ...output].join('\n'),
+        )
+      : undefined,
+    element('system-out', {}, [...figures, ...notes, `Rerun: ${rerun}`].join('\n')),
+  );
+}
+
+function secondsOf(cases: readonly CaseResult[]): string {
+  return (cases.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0) / 1_000).toFixed(3);
+}

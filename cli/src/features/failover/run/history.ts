@@ -1,0 +1,72 @@
+/** Adds what history-0 knows to the results. */
+import type { Availability } from '@kubelab/history/availability';
+import type { Incident, IncidentList } from '@kubelab/history/incidents';
+import { redactIncident } from '@kubelab/history/story-file';
+import type { StepKind } from '@kubelab/telemetry';
+import { UsageError } from '@kubelab/terminal';
+import { type HistoryClient, withHistory } from '../../../cluster/history-client.js';
+import type { CaseResult } from '../contract.js';
+import type { Session } from '../session.js';
+
+const incidentsPerCaseMax = 5;
+/** The timers of other steps, such as those of probes, come from the user's own manifests. */
+const shortenedSteps: readonly StepKind[] = ['node.lost', 'pod.evicted'];
+
+export async function withIncidents(
+  { host, dataDirectory }: Session,
+  result: CaseResult,
+): Promise<CaseResult> {
+  if (result.faults.length === 0) return result;
+  try {
+    return await withHistory(host, dataDirectory, async (history) => {
+      const incidents = await incidentsOf(history, result);
+      const notes = [...(await retryNotes(history, result)), ...timingNotes(incidents)];
+      return { ...result, incidents, notes: [...result.notes, ...notes] };
+    });
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return {
+      ...result,
+      notes: [...result.notes, `Incidents and proxy retries are unknown: ${error.message}`],
+    };
+  }
+}
+
+async function incidentsOf(
+  history: HistoryClient,
+  { fromMs, toMs, faults }: CaseResult,
+): Promise<Incident[]> {
+  const { incidents } = await history.ask<IncidentList>('incidents', {
+    sinceMs: faults[0]?.fromMs ?? fromMs,
+    untilMs: toMs,
+  });
+  return Promise.all(
+    incidents
+      .slice(0, incidentsPerCaseMax)
+      .map(({ id }) => history.ask<Incident>('incident', { id }).then(redactIncident)),
+  );
+}
+
+async function retryNotes(history: HistoryClient, { fromMs, toMs }: CaseResult): Promise<string[]> {
+  const { services } = await history.ask<Availability>('availability', { sinceMs: fromMs, untilMs: toMs });
+  return services.flatMap(({ service, connections }) => {
+    const count = connections.reduce((sum, { retried = 0 }) => sum + retried, 0);
+    return count === 0
+      ? []
+      : `kube-proxy rescued ${count} of the connections to ${service} by using another pod. In Kubernetes they would have failed.`;
+  });
+}
+
+/** Names the timers that ran out during the incidents, and whose values are not those of Kubernetes. */
+function timingNotes(incidents: readonly Incident[]): string[] {
+  const waits = incidents
+    .flatMap(({ steps }) => steps)
+    .flatMap(({ kind, wait }) => (shortenedSteps.includes(kind) ? (wait ?? []) : []));
+  const notes = waits
+    .filter(({ value, kubernetes }) => !kubernetes.startsWith(value))
+    .map(
+      ({ setting, value, kubernetes }) =>
+        `The cluster waited ${value} for ${setting}. In Kubernetes: ${kubernetes}.`,
+    );
+  return [...new Set(notes)];
+}

@@ -1,0 +1,116 @@
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer, type Server } from 'node:net';
+import { join } from 'node:path';
+import { portSpan, subnetOf } from '@kubelab/supervisor/cluster';
+import { shellQuote, UsageError } from '@kubelab/terminal';
+import { subnetClaimAddress } from '@kubelab/topology';
+import { messageOf } from '@kubelab/world/helpers';
+import type { CommandHost } from '../../../host/command-host.js';
+import { isPortInUse } from '../../machine/port.adapter.js';
+import { requireSystem } from '../../machine/system.js';
+import { startProcessTree } from '../../test-run/process-tree.adapter.js';
+import type { FailoverTest } from '../contract.js';
+
+/** One block of ports for each of the 31 subnets, below the NodePorts and the kernel's ephemeral ports. */
+const blocks = { first: 11_600, count: 31, size: portSpan + 1 };
+/** An offset within a block that no component uses (docs/ports.md). */
+const reservationOffset = 99;
+const stopGraceMs = 30_000;
+const errorTextMax = 4_096;
+
+/** A cluster of `kubelab up` in a new folder. It also stops if this process is killed. */
+export class TemporaryCluster {
+  readonly #host: CommandHost;
+  #folder: string | undefined;
+  #reservation: Server | undefined;
+  /** Set once the cluster runs. */
+  dataDirectory: string | undefined;
+
+  constructor(host: CommandHost) {
+    this.#host = host;
+  }
+
+  /** Returns the data directory. Rejects with UsageError. Call remove() in any event. */
+  async start(config: FailoverTest['cluster'], parent: string, signal: AbortSignal): Promise<string> {
+    requireSystem(this.#host);
+    try {
+      await mkdir(parent, { recursive: true });
+      this.#folder = await mkdtemp(join(parent, 'kubelab-'));
+    } catch (error) {
+      throw new UsageError(`${messageOf(error)}; choose another folder with --directory`);
+    }
+    const file = join(this.#folder, 'config.json');
+    const data = join(this.#folder, 'data');
+    await writeFile(file, JSON.stringify({ ...config, port: config.port ?? (await this.#reservePorts()) }));
+    const failure = await this.#kubelab(
+      ['up', '--detach', '--data', data, '--config', file, '--until-exit-of', String(this.#host.pid)],
+      signal,
+    );
+    if (failure !== undefined) throw new UsageError(`the cluster did not start: ${failure}`);
+    this.dataDirectory = data;
+    return data;
+  }
+
+  /** Returns advice if something is left. */
+  async remove(): Promise<string | undefined> {
+    if (this.#folder === undefined) return undefined;
+    const data = join(this.#folder, 'data');
+    const hasStarted = await this.#host.world.disk.exists(join(data, 'cluster.json'));
+    const failure = hasStarted ? await this.#kubelab(['down', '--wipe', '--data', data]) : undefined;
+    this.#reservation?.close();
+    if (failure !== undefined)
+      return `${failure}; to try again, run: kubelab down --wipe --data ${shellQuote(data)}`;
+    return rm(this.#folder, { recursive: true, force: true }).then(() => undefined, messageOf);
+  }
+
+  /** Holds one port of the block, so that a test that starts at the same moment takes another block. */
+  async #reservePorts(): Promise<number> {
+    for (let index = 0; index < blocks.count; index += 1) {
+      const port = blocks.first + index * blocks.size;
+      this.#reservation = await tryListen(port + reservationOffset);
+      if (this.#reservation !== undefined && (await isBlockFree(port))) return port;
+      this.#reservation?.close();
+    }
+    throw new UsageError('there are no free ports for another cluster; choose them with --port');
+  }
+
+  /** Runs a command in its own process group, out of the reach of Ctrl-C. Returns its error message. */
+  async #kubelab(args: readonly string[], signal?: AbortSignal): Promise<string | undefined> {
+    const { node, cliEntry, env } = this.#host;
+    let errors = '';
+    const onOutput = (bytes: Uint8Array, stream: string) => {
+      if (stream === 'stderr') errors = `${errors}${Buffer.from(bytes)}`.slice(-errorTextMax);
+    };
+    const tree = await startProcessTree({ command: [node, cliEntry, ...args], env, onOutput });
+    const interrupt = () => void tree.end(stopGraceMs);
+    if (signal?.aborted) interrupt();
+    signal?.addEventListener('abort', interrupt);
+    const code = await tree.exited;
+    signal?.removeEventListener('abort', interrupt);
+    await tree.end(stopGraceMs);
+    return code === 0
+      ? undefined
+      : errors
+          .split(/^kubelab: /m)
+          .at(-1)
+          ?.trim() || `exit code ${code}`;
+  }
+}
+
+function tryListen(port: number): Promise<Server | undefined> {
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once('error', () => resolve(undefined)).listen(port, '127.0.0.1', () => resolve(server));
+  });
+}
+
+async function isBlockFree(first: number): Promise<boolean> {
+  const subnet = subnetOf(first);
+  // Subnet 0 is left to the default cluster, which may start later.
+  if (subnet === 0 || (await isPortInUse(subnetClaimAddress(subnet)))) return false;
+  for (let offset = 0; offset < blocks.size; offset += 1) {
+    if (offset !== reservationOffset && (await isPortInUse({ host: '127.0.0.1', port: first + offset })))
+      return false;
+  }
+  return true;
+}

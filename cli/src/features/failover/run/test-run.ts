@@ -1,0 +1,126 @@
+import { withApiClient } from '@kubelab/supervisor/api-client';
+import type { ClusterOptions } from '@kubelab/supervisor/cluster';
+import { redactText } from '@kubelab/telemetry/redaction';
+import { clusterOf, requireRunning } from '../../../cluster/running-cluster.js';
+import { withEngine } from '../../faults/engine.js';
+import type { CaseResult, TestCase, TestReport } from '../contract.js';
+import { isSetupError, type Session } from '../session.js';
+import { CaseRun } from './case.js';
+import { withIncidents } from './history.js';
+import { Installation } from './installation.js';
+
+/** Components pass their records to history-0 about once a second. */
+const historyDelayMs = 2_000;
+
+interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress'> {
+  /** The command line that runs this test. */
+  readonly command: string;
+  /** Nothing has to be removed from a temporary cluster. */
+  readonly isTemporary: boolean;
+}
+
+/** Runs all cases of a test. There is also a report if the setup fails, and after Ctrl-C. */
+export class TestRun {
+  /** The client's output in each case. */
+  readonly logs = new Map<string, readonly string[]>();
+  readonly #options: RunOptions;
+  readonly #notes: string[] = [];
+  #results: CaseResult[] = [];
+
+  constructor(options: RunOptions) {
+    this.#options = options;
+  }
+
+  /** `openCluster` returns the data directory of a running cluster. */
+  async run(openCluster: () => Promise<string>): Promise<TestReport> {
+    const { host, signal } = this.#options;
+    try {
+      const dataDirectory = await openCluster();
+      const known = await clusterOf(host, dataDirectory);
+      await requireRunning(host.world, known);
+      await withApiClient(host.wireContext('kubelab'), known, (api) =>
+        withEngine(host, dataDirectory, {}, (engine) =>
+          this.#runIn({ ...this.#options, dataDirectory, api, engine }, known.cluster),
+        ),
+      );
+      return this.#report(this.#results.every(({ verdict }) => verdict === 'passed') ? 'passed' : 'failed');
+    } catch (error) {
+      if (signal.aborted) return this.#report('interrupted', 'the test was interrupted');
+      if (!isSetupError(error)) throw error;
+      return this.#report('setup-failed', `the setup failed: ${redactText(error.message)}`);
+    }
+  }
+
+  async #runIn(session: Session, cluster: ClusterOptions): Promise<void> {
+    const installation = new Installation(session);
+    try {
+      await installation.install();
+      this.#notes.push(...this.#differences(cluster));
+      for (const testCase of session.test.cases) {
+        const run = new CaseRun(session, testCase);
+        this.#results.push({ ...(await run.run()), incidents: [], rerun: this.#rerun(testCase) });
+        if (session.test.client !== undefined) this.logs.set(testCase.name, run.log);
+        if (!run.canContinue) break;
+      }
+      await session.host.world.timers.sleep(historyDelayMs, session.signal);
+      this.#results = await Promise.all(this.#results.map((result) => withIncidents(session, result)));
+    } finally {
+      if (!this.#options.isTemporary) {
+        session.progress('removing the objects that the test created');
+        const left = await installation.remove();
+        if (left !== undefined) this.#notes.push(`The cleanup is incomplete: ${left}`);
+      }
+    }
+  }
+
+  #differences({ timings, proxyMode, containers }: ClusterOptions): string[] {
+    const differences = [
+      ...(timings === 'kubernetes' ? [] : ['shorter timeouts than Kubernetes']),
+      ...(proxyMode === 'nftables' ? [] : ['a kube-proxy that retries failed connections']),
+    ];
+    if (differences.length === 0) return [];
+    const { isTemporary, command } = this.#options;
+    const flags = '--timings kubernetes --proxy-mode nftables';
+    // Compose passes these settings to the containers only, so cluster.json does not have them.
+    const subject = containers ? 'By default, a Compose cluster' : 'This cluster';
+    const restart = containers
+      ? 'KUBELAB_TIMINGS=kubernetes KUBELAB_PROXY_MODE=nftables docker compose up -d'
+      : `kubelab up ${flags}`;
+    const advice = isTemporary ? `run: ${command} ${flags}` : `restart the cluster with: ${restart}`;
+    return [`${subject} has ${differences.join(' and ')}.`, `For Kubernetes' behaviour, ${advice}`];
+  }
+
+  #rerun({ name }: TestCase): string {
+    return name === 'steps' ? this.#options.command : `${this.#options.command} --only ${name}`;
+  }
+
+  #report(verdict: TestReport['verdict'], error?: string): TestReport {
+    const { test, host } = this.#options;
+    const nowMs = host.world.clock.nowMs();
+    const skipped = test.cases.slice(this.#results.length).map(
+      (testCase): CaseResult => ({
+        name: testCase.name,
+        verdict: 'skipped',
+        fromMs: nowMs,
+        toMs: nowMs,
+        faults: [],
+        failures: [],
+        notes: [],
+        limits: testCase.limits,
+        figures: null,
+        timeline: [],
+        output: [],
+        incidents: [],
+        rerun: this.#rerun(testCase),
+      }),
+    );
+    return {
+      format: 1,
+      title: test.title,
+      verdict,
+      error,
+      cases: [...this.#results, ...skipped],
+      notes: this.#notes,
+    };
+  }
+}

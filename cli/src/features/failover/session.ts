@@ -1,0 +1,71 @@
+import { ApiError } from '@kubelab/api';
+import type { Client } from '@kubelab/client';
+import { UsageError } from '@kubelab/terminal';
+import { type WireClient, WireError } from '@kubelab/wire';
+import type { CommandHost } from '../../host/command-host.js';
+import type { FailoverTest } from './contract.js';
+
+export const pollMs = 500;
+const noticeEveryMs = 15_000;
+
+/** A test's access to its cluster. */
+export interface Session {
+  readonly host: CommandHost;
+  readonly dataDirectory: string;
+  readonly test: FailoverTest;
+  readonly api: Client;
+  readonly engine: WireClient;
+  /** Aborted by Ctrl-C. Waits then reject. */
+  readonly signal: AbortSignal;
+  readonly progress: (text: string) => void;
+}
+
+/** The application or its client failed the test. A failed setup is a UsageError instead. */
+export class TestFailure extends Error {
+  override readonly name = 'TestFailure';
+}
+
+export function isSetupError(error: unknown): error is Error {
+  return error instanceof UsageError || error instanceof ApiError || error instanceof WireError;
+}
+
+/** For cleanup, which also has to run after Ctrl-C. */
+export function uninterruptible(session: Session): Session {
+  return { ...session, signal: new AbortController().signal };
+}
+
+/**
+ * Polls until `findObstacle` finds none. Returns the last obstacle if the time is over first. An unavailable
+ * API counts as an obstacle.
+ */
+export async function waitOut(
+  session: Session,
+  findObstacle: () => Promise<string | undefined>,
+  timeoutMs = session.test.timeoutMs,
+): Promise<string | undefined> {
+  const { clock, timers } = session.host.world;
+  const startedMs = clock.monotonicMs();
+  let noticedMs = startedMs;
+  for (;;) {
+    session.signal.throwIfAborted();
+    const obstacle = await findObstacle().catch(describeUnavailable);
+    const nowMs = clock.monotonicMs();
+    if (obstacle === undefined || nowMs - startedMs >= timeoutMs) return obstacle;
+    if (nowMs - noticedMs >= noticeEveryMs) {
+      session.progress(`waiting: ${obstacle}`);
+      noticedMs = nowMs;
+    }
+    await timers.sleep(pollMs, session.signal);
+  }
+}
+
+/** Repeats an idempotent request while the API is unavailable. */
+export async function persist(session: Session, request: () => Promise<unknown>): Promise<void> {
+  const obstacle = await waitOut(session, () => request().then(() => undefined));
+  if (obstacle !== undefined) throw new UsageError(obstacle);
+}
+
+function describeUnavailable(error: unknown): string {
+  if (error instanceof ApiError && (error.code >= 500 || error.code === 429)) return error.message;
+  throw error;
+}

@@ -1,0 +1,173 @@
+import t from 'tap';
+import { observationsOf } from '../src/features/failover/client/evidence.js';
+import { figuresOf, isHealthy, timelineOf } from '../src/features/failover/client/figures.js';
+import { limitsFor, unmetLimits } from '../src/features/failover/client/limits.js';
+import { ClientLog } from '../src/features/failover/client/log.js';
+import { excerptOf } from '../src/features/failover/client/output.js';
+import { clientKey, type TestReport } from '../src/features/failover/contract.js';
+import { htmlReport } from '../src/features/failover/report/html.js';
+import { junitReport } from '../src/features/failover/report/junit.js';
+import { faultDefect } from '../src/features/failover/run/findings.js';
+
+const fault = { text: 'a fault', fromMs: 1_500, toMs: 6_000 };
+
+/** Each line begins with its time in seconds. The log arrives byte by byte, with CRLF and no final break. */
+function logOf(...lines: string[]): ClientLog {
+  const stamped = lines.map((line) =>
+    line.replace(/^\S+/, (seconds) => `${new Date(Number(seconds) * 1_000).toISOString()} kubelab`),
+  );
+  const log = new ClientLog();
+  for (const byte of Buffer.from(stamped.join('\r\n'))) log.append(Uint8Array.of(byte));
+  log.endLine();
+  return log;
+}
+
+t.test('the figures of a failover that loses a write', async (t) => {
+  const log = logOf(
+    '0 fail starting',
+    '1 ok write=a ms=900',
+    '2 ok write=ä ms=5',
+    '3 unknown write=c reset',
+    '4 fail reset',
+    '7 ok write=d ms=40',
+    '8 read a',
+    '8 read d',
+  );
+  const figures = figuresOf(log, [fault], 7_500);
+  t.strictSame(figures, {
+    succeeded: 2,
+    failed: 1,
+    unknown: 1,
+    errorRate: 0.5,
+    outageMs: 5_000,
+    latencyP99Ms: 40,
+    recoveryMs: 5_500,
+    acknowledgedWrites: 3,
+    lostWrites: 1,
+    lostValues: ['ä'],
+    errors: [{ message: 'reset', count: 2 }],
+  });
+  t.strictSame(
+    unmetLimits(figures, { outage: 5_000, errorRate: 0.5, latency: 40, recovery: 5_500, lostWrites: 1 }),
+    [],
+  );
+  t.equal(
+    unmetLimits(figures, limitsFor(figures, { outage: 4_999, errorRate: 0.4, latency: 39, recovery: 5_499 }))
+      .length,
+    5,
+  );
+});
+
+t.test('a client that hangs has an outage until the end, and meets no limit', async (t) => {
+  const figures = figuresOf(logOf('1 ok'), [fault], 61_000);
+  t.equal(figures.outageMs, 60_000);
+  t.equal(unmetLimits(figures, { errorRate: 1, latency: 1e9, recovery: 1e9, lostWrites: 9 }).length, 4);
+});
+
+t.test('each fault has its own time to recover', async (t) => {
+  const log = logOf('1 ok', '2 fail', '3 ok', '4 ok', '5 ok', '6 ok', '7 ok', '10 ok');
+  t.equal(figuresOf(log, [fault, { fromMs: 7_200, toMs: 8_000 }], 10_000).recoveryMs, 2_800);
+});
+
+t.test('only a read after the fault and after the last write counts', async (t) => {
+  const lost = (...lines: string[]) => figuresOf(logOf('1 ok write=a', ...lines), [fault], 9_000).lostWrites;
+  t.equal(lost(), null);
+  t.equal(lost('2 read a'), null);
+  t.equal(lost('7 read a', '8 ok write=b'), null);
+  t.equal(lost('2 read a', '8 ok write=b', '9 read b'), 1);
+  t.equal(lost('9 read'), 1);
+});
+
+t.test('health needs three recent seconds of successes', async (t) => {
+  const { operations } = logOf('0 fail', '1 ok', '2 ok', '3 ok', '4 ok');
+  t.equal(isHealthy(operations, { fromMs: 0, toMs: 4_100 }), true);
+  t.equal(isHealthy(operations, { fromMs: 2_000, toMs: 4_100 }), false);
+  t.equal(isHealthy(operations, { fromMs: 0, toMs: 6_000 }), false);
+  t.equal(isHealthy(operations.slice(0, -1), { fromMs: 0, toMs: 3_100 }), false);
+  t.equal(isHealthy([], { fromMs: 0, toMs: 9_000 }), false);
+});
+
+t.test('malformed and excessive output is a defect', async (t) => {
+  for (const line of ['failed', 'ok wrote=b', 'ok write=', 'ok write=a', 'ok ms=fast', 'ok ms=']) {
+    t.match(logOf('1 ok write=a', `2 ${line}`).defect, /^line 2 /, line);
+  }
+  const log = new ClientLog();
+  log.append(new Uint8Array(21 * 2 ** 20));
+  t.match(log.defect, /more than 20 MiB/);
+  t.ok(
+    excerptOf(Array.from({ length: 1_000 }, (_, index) => `${index}`.repeat(900))).join('').length < 7_000,
+  );
+});
+
+t.test('a stall is evidence of an outage', async (t) => {
+  const observations = observationsOf(
+    logOf('0.5 ok', '2.5 ok', '3.5 ok').operations,
+    { fromMs: 0, toMs: 3_500 },
+    { service: 'a/b' },
+  );
+  t.strictSame(
+    observations.map(({ succeeded, failed, failedFromMs, failedToMs }) => [
+      succeeded,
+      failed,
+      failedFromMs,
+      failedToMs,
+    ]),
+    [
+      [1, 1, 500, 1_000],
+      [0, 1, 1_000, 2_000],
+      [1, 1, 2_000, 2_500],
+      [1, 0, undefined, undefined],
+    ],
+  );
+});
+
+t.test('a fault must hit the application, and spare the client', async (t) => {
+  const pod = (nodeName: string, labels = {}) => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'a', labels },
+    spec: { nodeName, containers: [] },
+  });
+  const pods = [pod('node-1'), pod('node-2', { [clientKey]: 'true' })];
+  t.equal(faultDefect({ text: '', nodes: ['node-1'] }, pods), undefined);
+  t.match(faultDefect({ text: '', nodes: ['node-2'] }, pods), /client's own node/);
+  t.match(faultDefect({ text: '', nodes: ['node-3'] }, pods), /hit nothing/);
+  t.match(faultDefect({ text: '', hits: 0 }, pods), /hit nothing/);
+});
+
+t.test("the client's output stays text in HTML and XML", async (t) => {
+  const text = '"><script>]]>\u0001\uffff';
+  const log = logOf('1 ok ms=1', `2 fail ${text}`, '7 ok');
+  const texts = {
+    failures: [text],
+    notes: [text],
+    output: [text],
+    rerun: text,
+    faults: [{ ...fault, text }],
+  };
+  const measured = { figures: figuresOf(log, [fault], 7_000), timeline: timelineOf(log.operations, 7_000) };
+  const report: TestReport = {
+    format: 1,
+    title: text,
+    verdict: 'setup-failed',
+    error: text,
+    notes: [text],
+    cases: [
+      {
+        name: 'crash',
+        verdict: 'failed',
+        fromMs: 0,
+        toMs: 7_000,
+        limits: {},
+        incidents: [],
+        ...texts,
+        ...measured,
+      },
+    ],
+  };
+  t.notMatch(htmlReport(report), /<script|NaN/);
+  t.match(htmlReport(report), '&#60;script&#62;');
+  t.notMatch(junitReport(report), /<script|]]>|\uffff/);
+  t.notOk(junitReport(report).includes('\u0001'));
+  t.match(junitReport(report), 'tests="2" failures="1" errors="1" skipped="0" time="7.000"');
+});

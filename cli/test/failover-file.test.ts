@@ -1,0 +1,101 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { suiteFaults } from '../src/features/failover/contract.js';
+import { isFailoverTest, readFailoverTest } from '../src/features/failover/file/read.js';
+import { scenarioSchema } from '../src/features/failover/file/schema.js';
+
+const { disk } = createRealWorld({ host: 'test' });
+const examples = fileURLToPath(new URL('../../../examples/failover', import.meta.url));
+const path = join(examples, 'web/test.yaml');
+const application = 'manifests: [naive-app.yaml]\nworkload: deploy/web\n';
+const probe = 'client: { http: "http://web/" }\n';
+const read = (text: string) => readFailoverTest(disk, { path, text }, { isNewCluster: true });
+const errorOf = (reading: Promise<unknown>) => reading.catch((error: unknown) => error);
+
+t.test('three lines describe the whole suite, whose faults outlast the limits', async (t) => {
+  const { cases } = await read(`${application}${probe}expect: { freeze: { outage: 2m } }`);
+  t.strictSame(
+    cases.map(({ name }) => name),
+    suiteFaults,
+  );
+  t.has(cases[0], { limits: { outage: 30_000 }, durationMs: 60_000 });
+  t.has(cases[3], { limits: { outage: 120_000 }, durationMs: 130_000 });
+  t.equal(await isFailoverTest({ path, text: 'steps: [{ sleep: 1s }]' }), false);
+});
+
+t.test('a mistake is reported with its line and cause', async (t) => {
+  const mistakes: readonly (readonly [string, RegExp])[] = [
+    ['clients: {}', /no field 'clients'/],
+    ['client: { http: web }', /http must be an address/],
+    ['client: { tcp: db }', /db:5432/],
+    ['client: { tcp: "db:1", keepAlive: true }', /needs send and response/],
+    ['client: { tcp: "db:1", rate: 0 }', /from 1 to 200/],
+    ['client: { tcp: "db:1", image: a }', /exactly one of/],
+    ['client: { image: a, rate: 5 }', /no field 'rate'/],
+    ['client: { image: a, files: [gone.py] }', /gone.py does not exist/],
+    ['client: { job: naive-app.yaml }', /a single Job/],
+    ['expect: { outage: 1s }\nclient: { image: a, operations: false }', /prints its operations/],
+    [`expect: { outage: 5 }\n${probe}`, /must be a duration/],
+    [`expect: { errorRate: 1 }\n${probe}`, /percentage/],
+    [`suite: { faults: [fire] }\n${probe}`, /rolling-restart, pod-deletion/],
+    [`suite: { target: "a in" }\n${probe}`, /label selector/],
+    [`cluster: { nodes: 99 }\n${probe}`, /nodes must be/],
+    [`cluster: { proxyMode: ipvs }\n${probe}`, /userspace, nftables/],
+    [`steps: [{ sleep: 1s }]\n${probe}`, /no step disrupts/],
+    [`steps: [{ fault: { kind: stop, target: apiserver } }]\n${probe}`, /healed at once/],
+    [`steps: [${'{ sleep: 1s },'.repeat(501)}]`, /at most 500/],
+  ];
+  for (const [text, reason] of mistakes)
+    t.match(await errorOf(read(`${application}${text}`)), { file: path, line: 3, reason }, reason.source);
+  t.match(await errorOf(read(`workload: sts/web\n${probe}`)), {
+    line: 1,
+    reason: /have no StatefulSet default\/web/,
+  });
+});
+
+t.test("a folder with Helm's output, saved by PowerShell", async (t) => {
+  const pod = (name: string, hook: string) =>
+    `---\r\napiVersion: v1\r\nkind: Pod\r\nmetadata: { name: ${name}, annotations: { helm.sh/hook: "${hook}" } }\r\n`;
+  const folder = t.testdir({
+    chart: {
+      'all.yaml': Buffer.from(
+        `\ufeff---\r\n# Source: empty\r\n${pod('check', 'test')}${pod('migrate', 'pre-upgrade,pre-install')}`,
+        'utf16le',
+      ),
+    },
+    'wrong.yaml': `${pod('a', '')}spec:\n  nodeNam: a\n`,
+  });
+  const readIn = (name: string) =>
+    readFailoverTest(disk, {
+      path: join(folder, 'test.yaml'),
+      text: `manifests: [${name}]\nsteps: [{ sleep: 1s }]`,
+    });
+  t.strictSame(
+    (await readIn('chart')).objects.map(({ metadata }) => metadata.name),
+    ['migrate'],
+  );
+  t.match(await errorOf(readIn('wrong.yaml')), {
+    file: /wrong.yaml$/,
+    line: 6,
+    reason: /unknown field "spec.nodeNam"/,
+  });
+});
+
+t.test('the examples are valid, and the published schema is current', async (t) => {
+  for (const name of [
+    'web/naive',
+    'web/hardened',
+    'postgres/naive',
+    'postgres/hardened',
+    'key-value/redis',
+    'key-value/etcd',
+  ]) {
+    const file = join(examples, `${name}.yaml`);
+    const text = readFileSync(file, 'utf8').replace(/^images: .*/m, '');
+    await t.resolves(readFailoverTest(disk, { path: file, text }, { isNewCluster: true }), name);
+  }
+  t.equal(readFileSync(join(examples, 'scenario.schema.json'), 'utf8'), scenarioSchema(), 'npm run generate');
+});

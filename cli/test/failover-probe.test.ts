@@ -1,0 +1,51 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer as httpServer } from 'node:http';
+import { createServer, type Server, type Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { listeningPort } from '@kubelab/world/helpers';
+import t from 'tap';
+
+const program = fileURLToPath(new URL('../../../images/kubelab/probe/probe.mjs', import.meta.url));
+const requests = 10;
+const web = (status: number) => httpServer((_, response) => response.writeHead(status).end('hello'));
+const echo = () => createServer((socket) => socket.pipe(socket));
+
+const rows: readonly (readonly [string, Server, object, string])[] = [
+  ['http', web(200), {}, 'ok'],
+  ['http', web(200), { keepAlive: true, response: 'ell' }, 'ok'],
+  ['http', web(503), {}, 'fail status 503'],
+  ['http', web(200), { response: 'bye' }, 'fail unexpected response'],
+  ['tcp', echo(), {}, 'ok'],
+  ['tcp', echo(), { keepAlive: true, send: 'ping', response: 'ping' }, 'ok'],
+  // Like a frozen pod, whose kernel still completes handshakes.
+  ['tcp', createServer({ allowHalfOpen: true }), { timeoutMs: 100 }, 'fail timeout'],
+];
+
+for (const [protocol, server, options, expected] of rows) {
+  t.test(`${protocol} ${JSON.stringify(options)}: ${expected}`, async (t) => {
+    const sockets: Socket[] = [];
+    await once(server.on('connection', (socket) => sockets.push(socket)).listen(0, '127.0.0.1'), 'listening');
+    const url = `${protocol}://127.0.0.1:${listeningPort(server)}`;
+    const child = spawn(process.execPath, [
+      program,
+      JSON.stringify({ url, rate: 50, timeoutMs: 20_000, keepAlive: false, ...options }),
+    ]);
+    const lines: string[] = [];
+    const keepsAlive = 'keepAlive' in options;
+    createInterface(child.stdout).on('line', (line) => {
+      lines.push(line.replace(/ ms=[\d.]+/, ''));
+      // On a busy machine, the first requests overlap, and cannot share a connection.
+      const isEnough =
+        lines.length >= (keepsAlive && sockets.length >= lines.length ? 50 * requests : requests);
+      if (isEnough && !child.killed) child.kill('SIGTERM');
+    });
+    t.strictSame(await once(child, 'close'), [0, null]);
+    t.strictSame([...new Set(lines)], [`kubelab ${expected}`]);
+    if (expected === 'ok')
+      t.equal(sockets.length < lines.length, keepsAlive, 'only keepAlive reuses connections');
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
+}

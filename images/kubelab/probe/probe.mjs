@@ -1,0 +1,93 @@
+// The built-in client of failover tests (docs/failover.md). It starts requests at a fixed rate, whether or not
+// earlier ones have finished, and never retries.
+import http from 'node:http';
+import https from 'node:https';
+import { connect } from 'node:net';
+
+const { url, rate, timeoutMs, keepAlive, send, response } = JSON.parse(process.argv[2]);
+const target = new URL(url);
+const transport = target.protocol === 'https:' ? https : http;
+// Like the kubelet's probes, it accepts any certificate.
+const agent = new transport.Agent({ keepAlive, rejectUnauthorized: false });
+const idleSockets = new Set();
+
+/** Returns a function that takes the next chunk, and reports whether the expected response has appeared. */
+function responseMatcher() {
+  let isFound = response === undefined;
+  let tail = '';
+  return (chunk) => {
+    if (!isFound) {
+      isFound = (tail + chunk).includes(response);
+      tail = (tail + chunk).slice(-response.length);
+    }
+    return isFound;
+  };
+}
+
+async function httpRequest(signal) {
+  const reply = await new Promise((resolve, reject) => {
+    transport.get(target, { agent, signal }, resolve).on('error', reject);
+  });
+  const matches = responseMatcher();
+  for await (const chunk of reply.setEncoding('utf8')) matches(chunk);
+  if (reply.statusCode >= 400) throw new Error(`status ${reply.statusCode}`);
+  if (!matches('')) throw new Error('unexpected response');
+}
+
+function takeSocket() {
+  const [idle] = idleSockets;
+  if (idleSockets.delete(idle)) return idle;
+  const socket = connect({ host: target.hostname.replace(/^\[|\]$/g, ''), port: Number(target.port) });
+  const discard = () => idleSockets.delete(socket);
+  return socket.setEncoding('utf8').on('error', discard).on('end', discard);
+}
+
+/**
+ * A handshake proves little: kube-proxy, or the kernel of a frozen pod, completes it too. With nothing to send
+ * or to expect, the probe therefore closes its side, and waits until the server sends data or closes as well.
+ */
+function tcpRequest(signal) {
+  const socket = takeSocket();
+  const matches = responseMatcher();
+  const isBare = send === undefined && response === undefined;
+  return new Promise((resolve, reject) => {
+    const onData = (chunk) => matches(chunk) && finish();
+    const onEnd = () => finish(isBare ? undefined : new Error('closed without the expected response'));
+    const onAbort = () => finish(signal.reason);
+    function finish(error) {
+      socket.off('data', onData).off('end', onEnd).off('error', finish);
+      signal.removeEventListener('abort', onAbort);
+      if (keepAlive && error === undefined) idleSockets.add(socket);
+      else socket.destroy();
+      if (error === undefined) resolve();
+      else reject(error);
+    }
+    socket.on('data', onData).on('end', onEnd).on('error', finish);
+    signal.addEventListener('abort', onAbort);
+    if (send !== undefined) socket.write(send);
+    if (isBare) socket.end();
+  });
+}
+
+async function probe() {
+  const startedMs = performance.now();
+  const signal = AbortSignal.timeout(timeoutMs);
+  const latency = () => `ms=${(performance.now() - startedMs).toFixed(1)}`;
+  try {
+    await (target.protocol === 'tcp:' ? tcpRequest(signal) : httpRequest(signal));
+    console.log(`kubelab ok ${latency()}`);
+  } catch (error) {
+    console.log(`kubelab fail ${latency()} ${signal.aborted ? 'timeout' : (error.code ?? error.message)}`);
+  }
+}
+
+const pending = new Set();
+const timer = setInterval(() => {
+  const request = probe().then(() => pending.delete(request));
+  pending.add(request);
+}, 1000 / rate);
+process.on('SIGTERM', async () => {
+  clearInterval(timer);
+  await Promise.all(pending);
+  process.stdout.write('', () => process.exit(0));
+});

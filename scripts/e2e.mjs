@@ -7,6 +7,7 @@ import { prepare, root } from './prepare.mjs';
 import { runTests, testEnvironment } from './test-runner/run-tests.mjs';
 
 const usage = `usage: npm run e2e -- containers           the cluster in docker compose; needs a Docker engine
+       npm run e2e -- failover [NAME...]   examples/failover, KUBELAB_REPEAT times; the databases need root and umoci
        npm run e2e -- swarm                the Swarm stack on three engines of its own; needs root and a Docker engine
        npm run e2e -- systems [NAME...]    on other Linux systems (e2e/systems/table.ts); needs root and debootstrap
        npm run e2e -- vm [NAME...]         in a VM with cgroup v2, systemd and AppArmor; needs root, debootstrap and Docker
@@ -16,6 +17,7 @@ The cluster as processes is part of npm test.`;
 const [suite, ...names] = process.argv.slice(2);
 const environments = {
   containers: prepareContainers,
+  failover: () => ({ KUBELAB_SCENARIOS: names.join(' ') }),
   swarm: prepareSwarm,
   systems: prepareSystems,
   vm: () => ({ ...prepareSwarm(), KUBELAB_SCENARIOS: names.join(' ') }),
@@ -24,6 +26,9 @@ if (!Object.hasOwn(environments, suite)) fail(usage, 2);
 prepare();
 const file = `e2e/dist/${suite}/${suite}.test.js`;
 const limitSeconds = 2400;
+const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
+if (!Number.isInteger(repetitions) || repetitions < 1)
+  fail('KUBELAB_REPEAT must be a positive whole number', 2);
 const env = { ...testEnvironment(), ...environments[suite]() };
 if (suite === 'swarm') {
   // Bypasses runTests, whose SIGKILL would keep isolate.sh from cleaning up.
@@ -33,7 +38,7 @@ if (suite === 'swarm') {
   });
   process.exit(0);
 }
-const failed = await runTests([file], { jobs: 1, limitSeconds, env });
+const failed = await runTests([file], { jobs: 1, limitSeconds: limitSeconds * repetitions, env });
 process.exit(failed.length === 0 ? 0 : 1);
 
 /** If no image can be pulled, the base image is built here. */

@@ -20,9 +20,9 @@ jobs:
       names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v5
-      # These runners already have what the VM provides.
+      # These runners already have what the VM provides. The database examples need the packages of Debian 12.
       - id: list
-        run: .ci/run --list | jq -Rnr '"names=\([inputs | split(" ")[0]] - ["vm"])"' >>"$GITHUB_OUTPUT"
+        run: .ci/run --list | jq -Rnr '"names=\([inputs | split(" ")[0]] - ["vm", "failover"])"' >>"$GITHUB_OUTPUT"
 
   step:
     name: ${{ matrix.step }}

@@ -1,0 +1,25 @@
+// Runs each example of examples/failover KUBELAB_REPEAT times, and the tests that must not pass by accident.
+// KUBELAB_SCENARIOS selects them by words in their names.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { checkExample, expectedFailures, failoverExamples } from '../src/failover.js';
+import { mustRun } from '../src/run.js';
+import { checkGuards } from './guards.js';
+
+const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
+const words = (process.env.KUBELAB_SCENARIOS ?? '').split(' ');
+const isSelected = (name: string) => words.some((word) => name.includes(word));
+const names = Object.keys(expectedFailures).filter(isSelected);
+const archive = join(failoverExamples, 'databases.tar');
+const timeout = 1_000_000;
+
+t.setTimeout(0);
+if (names.some((name) => !name.startsWith('web/')) && !existsSync(archive)) {
+  const script = join(failoverExamples, '../../e2e/failover/build-image.sh');
+  await mustRun('bash', [script, join(failoverExamples, 'Dockerfile'), archive], { timeoutMs: timeout });
+}
+for (let round = 1; round <= repetitions; round += 1) {
+  for (const name of names) await t.test(`${name}, run ${round}`, { timeout }, (t) => checkExample(t, name));
+}
+if (isSelected('guards')) await t.test('guards', { timeout }, checkGuards);

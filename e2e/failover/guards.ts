@@ -1,0 +1,116 @@
+/** Broken clients and idle faults, with `kubelab scenario run` in the cluster that `--keep` has left. */
+import { readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Test } from 'tap';
+import { failoverExamples, kubelabEntry, scratchFolder } from '../src/failover.js';
+import { mustRun, run, runInBackground, until } from '../src/run.js';
+
+const succeeding = "setInterval(() => console.log('kubelab ok'), 100);";
+const exitsWith = (code: number) => `process.on('SIGTERM', () => process.exit(${code}));`;
+const script = (code: string) => ({ image: 'kubelab/node', args: ['-e', code] });
+const job = (code: string) => ({
+  apiVersion: 'batch/v1',
+  kind: 'Job',
+  metadata: { name: 'client' },
+  spec: {
+    template: { spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'main', ...script(code) }] } },
+  },
+});
+const harmless = { patch: { object: 'service/web', merge: { metadata: { labels: { touched: 'yes' } } } } };
+const base = {
+  workload: 'deployment/web',
+  client: { http: 'http://web/healthz' },
+  timeout: '15s',
+  steps: [harmless],
+};
+
+const rows: readonly (readonly [name: string, fields: object, code: number, output: RegExp])[] = [
+  [
+    'a TCP probe, with an object to remove',
+    {
+      client: { tcp: 'web:80' },
+      manifests: [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'own' } }],
+    },
+    0,
+    /1 passed/,
+  ],
+  ['never healthy', { client: { http: 'http://web/missing' } }, 1, /not healthy before.*status 404/s],
+  ['silent', { client: script(`setInterval(() => {}, 100); ${exitsWith(0)}`) }, 1, /reported nothing/],
+  ['exits early', { client: script("console.log('goodbye')") }, 1, /exited with code 0 before.*goodbye/s],
+  [
+    'ignores SIGTERM',
+    { client: { job: job(`${succeeding} process.on('SIGTERM', () => {})`) } },
+    1,
+    /hung or ignored/,
+  ],
+  [
+    'judged by its exit code, with a password in its output',
+    {
+      client: {
+        ...script(`console.log('tried', process.env.PASSWORD); setTimeout(process.exit, 15000, 7)`),
+        env: { PASSWORD: 'hunter2' },
+        operations: false,
+        runsFor: '15s',
+      },
+    },
+    1,
+    /exited with code 7\n.*tried (?!hunter2)/s,
+  ],
+  ['deletes nothing', { steps: [{ delete: 'pod/missing' }] }, 1, /Pod missing does not exist/],
+  [
+    'cuts no traffic',
+    { steps: [{ fault: { kind: 'podPartition', from: 'app=web', to: 'app=web', duration: '1s' } }] },
+    1,
+    /hit nothing/,
+  ],
+  ['cannot start', { client: { ...base.client, node: 'node-9' } }, 3, /setup failed.*node-9/],
+];
+
+export async function checkGuards(t: Test): Promise<void> {
+  const folder = await scratchFolder(t);
+  const file = join(folder, 'test.json');
+  const first = {
+    cluster: { nodes: 1 },
+    manifests: [join(failoverExamples, 'web/naive-app.yaml')],
+    client: script(''),
+    timeout: '2m',
+  };
+  await writeFile(file, JSON.stringify({ ...base, ...first }));
+  const kept = runInBackground(process.execPath, [
+    kubelabEntry,
+    'test',
+    '--scenario',
+    file,
+    '--directory',
+    folder,
+    '--keep',
+  ]);
+  try {
+    const data = await until(
+      'the cluster is kept',
+      async () => /--data (\S+)/.exec(kept.output().stderr)?.[1],
+      { timeoutMs: 180_000 },
+    );
+    const kubelab = [kubelabEntry, '--data', data];
+    for (const [name, fields, code, output] of rows) {
+      await writeFile(file, JSON.stringify({ ...base, ...fields }));
+      const result = await run(process.execPath, [...kubelab, 'scenario', 'run', file], {
+        timeoutMs: 120_000,
+      });
+      t.equal(result.code, code, `${name}: exit code ${code}`, result);
+      t.match(result.stdout + result.stderr, output, `${name}: the reason`);
+    }
+    const left = await mustRun(process.execPath, [
+      ...kubelab,
+      'kubectl',
+      'get',
+      'pods,secrets',
+      '-o',
+      'name',
+    ]);
+    t.match(left, /^(pod\/web-\S+\n){2}$/, 'only the objects from before are left');
+  } finally {
+    await kept.interrupt();
+  }
+  t.strictSame(await readdir(folder), ['test.json'], 'Ctrl-C removes the cluster');
+}

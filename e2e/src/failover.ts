@@ -1,0 +1,80 @@
+/** Runs failover tests as a user does, and checks their reports against the client's own log. */
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Test } from 'tap';
+import { run } from './run.js';
+
+export const kubelabEntry = fileURLToPath(new URL('../../../cli/bin/kubelab.mjs', import.meta.url));
+export const failoverExamples = fileURLToPath(new URL('../../../examples/failover', import.meta.url));
+
+export interface ReportedCase {
+  readonly name: string;
+  readonly verdict: string;
+  readonly failures: readonly string[];
+  readonly faults: readonly { readonly fromMs: number }[];
+  readonly figures: Readonly<Record<'failed' | 'unknown' | 'outageMs' | 'lostWrites', number>> | null;
+}
+
+/** The cases of each example that must fail, with their reasons. All others must pass. */
+export const expectedFailures: Readonly<Record<string, Readonly<Record<string, RegExp>>>> = {
+  'web/naive': {
+    'rolling-restart': /error rate/,
+    'pod-deletion': /error rate/,
+    drain: /error rate/,
+    'power-off': /longest outage/,
+    isolation: /longest outage/,
+  },
+  'web/hardened': {},
+  'postgres/naive': { steps: /^longest outage.*\nlost client writes: [1-9].*$/ },
+  'postgres/hardened': {},
+  'key-value/redis': { steps: /^lost client writes: [1-9].*$/ },
+  'key-value/etcd': {},
+};
+
+export async function scratchFolder(t: Test): Promise<string> {
+  const folder = await mkdtemp('/var/tmp/failover-');
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+export async function checkExample(t: Test, name: string, only = ''): Promise<void> {
+  const folder = await scratchFolder(t);
+  const report = join(folder, 'report');
+  const flags = ['--directory', folder, '--report', report, ...(only === '' ? [] : ['--only', only])];
+  const args = [kubelabEntry, 'test', '--scenario', join(failoverExamples, `${name}.yaml`), ...flags];
+  const { code, stdout, stderr } = await run(process.execPath, args, { timeoutMs: 900_000 });
+  const expected = expectedFailures[name] ?? {};
+  t.comment(stdout);
+  t.equal(code, Object.keys(expected).length === 0 ? 0 : 1, 'the exit code', { stderr });
+  t.strictSame(await readdir(folder), ['report'], 'the cluster is removed');
+  const { cases }: { cases: ReportedCase[] } = JSON.parse(
+    await readFile(join(report, 'report.json'), 'utf8'),
+  );
+  for (const result of cases) {
+    const reason = expected[result.name];
+    t.equal(result.verdict, reason === undefined ? 'passed' : 'failed', `the verdict of ${result.name}`);
+    t.match(result.failures.join('\n'), reason ?? /^$/, 'its reason');
+    if (result.figures !== null)
+      checkFigures(t, result, await readFile(join(report, `client-${result.name}.log`), 'utf8'));
+  }
+}
+
+function checkFigures(t: Test, { faults, figures }: ReportedCase, log: string): void {
+  const faultMs = faults[0]?.fromMs ?? 0;
+  const captures = (pattern: RegExp) => Array.from(log.matchAll(pattern), ([, text = '']) => text);
+  const errors = captures(/^(\S+) kubelab (?:fail|unknown)/gm).filter((time) => Date.parse(time) >= faultMs);
+  const successes = captures(/^(\S+) kubelab ok/gm).map(Date.parse);
+  const gaps = successes.map((ms, index) => (ms < faultMs ? 0 : ms - (successes[index - 1] ?? ms)));
+  const read = new Set(captures(/kubelab read (.*)/g).flatMap((values) => values.split(' ')));
+  const lost = captures(/kubelab ok write=(\S+)/g).filter((value) => !read.has(value));
+  t.strictSame(
+    figures && {
+      errors: figures.failed + figures.unknown,
+      outageMs: figures.outageMs,
+      lost: figures.lostWrites ?? 0,
+    },
+    { errors: errors.length, outageMs: Math.max(...gaps), lost: lost.length },
+    "the figures match the client's log",
+  );
+}

@@ -69,6 +69,21 @@ t.test('a database gets no URL for HTTP', async (t) => {
   );
 });
 
+t.test('a web interface that is named after a database gets a URL for HTTP', async (t) => {
+  for (const [name, port, scheme] of [
+    ['mongo-express', 80, 'http'],
+    ['kafka-ui', 9000, 'http'],
+    ['postgrest', 3001, 'http'],
+    ['redis-stats', 443, 'https'],
+    ['mongodb', 80, 'tcp'],
+    ['redis-sentinel', 26_379, 'tcp'],
+  ] as const) {
+    const services = [service('db', { type: 'LoadBalancer', ports: [{ name, port }] }, '127.160.0.1')];
+    const [row] = serviceUrls({ services, ingresses: [], ingressService: undefined, inContainers: false });
+    t.equal(row?.url?.split(':')[0], scheme, name);
+  }
+});
+
 t.test('in containers, URLs have the published ports', async (t) => {
   t.same(lines(true, '10.97.0'), [
     'NAME   TYPE           PORT      URL',

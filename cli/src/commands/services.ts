@@ -1,5 +1,5 @@
 import type { ServicesOptions } from '../actions/access/services.js';
-import { chosenNamespace } from '../features/kubeconfig/chosen-namespace.js';
+import { namespaceOfObject } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
@@ -18,7 +18,9 @@ export const addServices: AddCommand = (program, host, data, withCode) => {
         options: Omit<ServicesOptions, 'name' | 'namespace'> & { namespace?: string },
       ) => {
         const { services } = await import('../actions/access/services.js');
-        const namespace = await chosenNamespace(host, data(), options.namespace);
+        const objects =
+          name === undefined || options.allNamespaces ? [] : [`service/${name}`, `ingress/${name}`];
+        const namespace = await namespaceOfObject(host, data(), options.namespace, objects);
         await withCode(services(host, data(), { ...options, name, namespace }));
       },
     );

@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { InvalidArgumentError } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
-import { chosenNamespace } from '../features/kubeconfig/chosen-namespace.js';
+import { chosenNamespace, namespaceOfObject } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 import { duration, wholeNumber } from '../host/option-values.js';
@@ -68,7 +68,10 @@ export const addTrace: AddCommand<ActionHost> = (program, host, data, withCode) 
     )
     .action(
       async (object: string | undefined, given: Omit<TraceOptions, 'namespace'> & { namespace?: string }) => {
-        const options = { ...given, namespace: await chosenNamespace(host, data(), given.namespace) };
+        // A followed object may not exist yet, so its absence says nothing about its namespace.
+        const named = object ?? (given.follow || given.bodies ? undefined : given.about);
+        const namespace = await namespaceOfObject(host, data(), given.namespace, named ? [named] : []);
+        const options = { ...given, namespace };
         if (object === undefined) {
           const { trace } = host.actions ?? (await import('../actions/trace/trace.js'));
           return trace(host, data(), { ...options, object: options.about });

@@ -98,6 +98,17 @@ const otherServers = {
   grpc: 50_051,
 };
 
+/** Web interfaces and exporters are named after their server: `mongo-express`, `kafka-ui`. */
+const webSuffix =
+  /(express|ui|web|https?|admin|console|dashboard|commander|insight|manager|management|exporter|metrics|rest|api|gateway|connect)$/;
+const webPorts = [80, 443, 3000, 8000, 8080, 8081, 8443];
+
+/** `mongodb` and `redis-sentinel` name a server's own protocol. `redis-stats` on port 80 does not. */
+function namesProtocol(name: string, server: string, port: number): boolean {
+  if (!name.startsWith(server) || webSuffix.test(name)) return false;
+  return /^(db|ql|d|s|x)?(-(tcp|tls|port|\d+))?$/.test(name.slice(server.length)) || !webPorts.includes(port);
+}
+
 /** Without `appProtocol`, guesses from the port's name and numbers. Most Services speak HTTP. */
 function schemeOf({ protocol = 'TCP', appProtocol, name = '', port, targetPort }: ServicePort): string {
   if (protocol !== 'TCP') return protocol.toLowerCase();
@@ -107,7 +118,7 @@ function schemeOf({ protocol = 'TCP', appProtocol, name = '', port, targetPort }
     ([server, number]) =>
       port === number ||
       targetPort === number ||
-      [name, String(targetPort)].some((text) => text.startsWith(server)),
+      [name, String(targetPort)].some((text) => namesProtocol(text, server, port)),
   );
   if (isOther && !name.startsWith('http')) return 'tcp';
   return name.startsWith('https') || port === 443 || port === 8443 ? 'https' : 'http';

@@ -11,3 +11,21 @@ export async function chosenNamespace(
   const { contextNamespace } = await import('./context-namespace.js');
   return contextNamespace(host, dataDirectory);
 }
+
+/**
+ * Like chosenNamespace, for commands that read a named object. Scripts for kubelab 0.11 and earlier expect
+ * `default`, so that namespace is used if only it has the object. `objects` are the candidates, as KIND/NAME.
+ */
+export async function namespaceOfObject(
+  host: CommandHost,
+  dataDirectory: string,
+  given: string | undefined,
+  objects: readonly string[],
+): Promise<string> {
+  const namespace = await chosenNamespace(host, dataDirectory, given);
+  if (given !== undefined || namespace === 'default' || objects.length === 0) return namespace;
+  const { isOnlyInDefault } = await import('./default-fallback.js');
+  if (!(await isOnlyInDefault(host, dataDirectory, { namespace, objects }))) return namespace;
+  host.terminal.progress(`${objects.join(' or ')} is not in namespace ${namespace}; using namespace default`);
+  return 'default';
+}

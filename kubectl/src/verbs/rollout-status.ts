@@ -1,5 +1,5 @@
 import type { DaemonSet, Deployment, KubeObject, StatefulSet } from '@kubelab/api';
-import { isObject } from '@kubelab/api';
+import { type RolloutStage, rolloutStage } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { requireRollouts } from '../revisions.js';
 import type { Verb } from '../session.js';
@@ -31,15 +31,15 @@ export const rolloutStatus: Verb = {
 
 /** Returns kubectl's line for a workload. It begins with "Waiting" until the rollout is complete. */
 function progressOf(object: KubeObject): string {
-  const { kind, metadata, status } = object;
-  const observed = isObject(status) ? Number(status.observedGeneration ?? 0) : 0;
-  if (observed < (metadata.generation ?? 0))
+  const { kind } = object;
+  const stage = rolloutStage(object);
+  if (stage === 'unobserved')
     return `Waiting for ${kind === 'DaemonSet' ? 'daemon set' : kind.toLowerCase()} spec update to be observed...`;
-  if (kind === 'Deployment') return ofDeployment(object);
-  return kind === 'DaemonSet' ? ofDaemonSet(object) : ofStatefulSet(object);
+  if (kind === 'Deployment') return ofDeployment(object, stage);
+  return kind === 'DaemonSet' ? ofDaemonSet(object, stage) : ofStatefulSet(object, stage);
 }
 
-function ofDeployment({ metadata: { name }, spec, status }: Deployment): string {
+function ofDeployment({ metadata: { name }, spec, status }: Deployment, stage: RolloutStage): string {
   const {
     replicas = 0,
     updatedReplicas: updated = 0,
@@ -50,13 +50,15 @@ function ofDeployment({ metadata: { name }, spec, status }: Deployment): string 
     throw new KubectlError(`deployment "${name}" exceeded its progress deadline`);
   const waiting = `Waiting for deployment "${name}" rollout to finish:`;
   const wanted = spec?.replicas ?? 1;
-  if (updated < wanted) return `${waiting} ${updated} out of ${wanted} new replicas have been updated...`;
-  if (replicas > updated) return `${waiting} ${replicas - updated} old replicas are pending termination...`;
-  if (available < updated) return `${waiting} ${available} of ${updated} updated replicas are available...`;
+  if (stage === 'updating') return `${waiting} ${updated} out of ${wanted} new replicas have been updated...`;
+  if (stage === 'terminating')
+    return `${waiting} ${replicas - updated} old replicas are pending termination...`;
+  if (stage === 'unavailable')
+    return `${waiting} ${available} of ${updated} updated replicas are available...`;
   return `deployment "${name}" successfully rolled out`;
 }
 
-function ofDaemonSet({ metadata: { name }, spec, status }: DaemonSet): string {
+function ofDaemonSet({ metadata: { name }, spec, status }: DaemonSet, stage: RolloutStage): string {
   requireRolling(spec?.updateStrategy?.type);
   const {
     desiredNumberScheduled: wanted = 0,
@@ -64,12 +66,12 @@ function ofDaemonSet({ metadata: { name }, spec, status }: DaemonSet): string {
     numberAvailable: available = 0,
   } = status ?? {};
   const waiting = `Waiting for daemon set "${name}" rollout to finish:`;
-  if (updated < wanted) return `${waiting} ${updated} out of ${wanted} new pods have been updated...`;
-  if (available < wanted) return `${waiting} ${available} of ${wanted} updated pods are available...`;
+  if (stage === 'updating') return `${waiting} ${updated} out of ${wanted} new pods have been updated...`;
+  if (stage === 'unavailable') return `${waiting} ${available} of ${wanted} updated pods are available...`;
   return `daemon set "${name}" successfully rolled out`;
 }
 
-function ofStatefulSet({ spec, status }: StatefulSet): string {
+function ofStatefulSet({ spec, status }: StatefulSet, stage: RolloutStage): string {
   requireRolling(spec?.updateStrategy?.type);
   const {
     readyReplicas: ready = 0,
@@ -79,13 +81,13 @@ function ofStatefulSet({ spec, status }: StatefulSet): string {
     updateRevision,
   } = status ?? {};
   const wanted = spec?.replicas ?? 1;
-  if (ready < wanted) return `Waiting for ${wanted - ready} pods to be ready...`;
+  if (stage === 'unavailable') return `Waiting for ${wanted - ready} pods to be ready...`;
   const partition = spec?.updateStrategy?.rollingUpdate?.partition;
   if (partition !== undefined)
-    return updated < wanted - partition
+    return stage === 'updating'
       ? `Waiting for partitioned roll out to finish: ${updated} out of ${wanted - partition} new pods have been updated...`
       : `partitioned roll out complete: ${updated} new pods have been updated...`;
-  return updateRevision === currentRevision
+  return stage === 'complete'
     ? `statefulset rolling update complete ${currentReplicas} pods at revision ${currentRevision}...`
     : `Waiting for statefulset rolling update to complete ${updated} pods at revision ${updateRevision}...`;
 }

@@ -7,6 +7,7 @@ import {
   type KindInfo,
   type KubeObject,
   objectPath,
+  rolloutStage,
   type Service,
   serviceKind,
 } from '@kubelab/api';
@@ -135,23 +136,19 @@ async function isServed(
  * Reports whether an object is ready, by the same rules as `kubectl rollout status` and `kubectl wait`. Kinds
  * without such a rule are ready when they exist.
  */
-export function isReady({ kind, metadata, spec, status }: KubeObject): boolean {
+export function isReady(object: KubeObject): boolean {
+  const { kind, metadata, spec, status } = object;
   const wanted = isObject(spec) ? spec : {};
   const seen = isObject(status) ? status : {};
   const number = (value: unknown, fallback: number) => (typeof value === 'number' ? value : fallback);
   const observed = number(seen.observedGeneration, 0) >= (metadata.generation ?? 0);
   switch (kind) {
     case 'Deployment':
-    case 'StatefulSet': {
-      const replicas = number(wanted.replicas, 1);
-      return (
-        observed && number(seen.readyReplicas, 0) >= replicas && number(seen.updatedReplicas, 0) >= replicas
-      );
-    }
+    case 'StatefulSet':
+    case 'DaemonSet':
+      return rolloutStage(object) === 'complete';
     case 'ReplicaSet':
       return observed && number(seen.readyReplicas, 0) >= number(wanted.replicas, 1);
-    case 'DaemonSet':
-      return observed && number(seen.numberReady, 0) >= number(seen.desiredNumberScheduled, 0);
     case 'Pod': {
       const conditions = Array.isArray(seen.conditions) ? seen.conditions : [];
       return conditions.some(

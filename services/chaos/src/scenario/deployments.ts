@@ -5,6 +5,7 @@ import {
   configMapKind,
   type Deployment,
   deploymentKind,
+  isDeploymentSettled,
   type Service,
   serviceKind,
 } from '@kubelab/api';
@@ -16,7 +17,8 @@ export async function deploymentMeets(
   { namespace, name, count, image }: Condition & { is: 'deployment' },
   client: Client,
 ): Promise<Seen> {
-  const { metadata, spec, status } = await client.for<Deployment>(deploymentKind).get(namespace, name);
+  const deployment = await client.for<Deployment>(deploymentKind).get(namespace, name);
+  const { metadata, spec, status } = deployment;
   const wanted = spec?.replicas ?? 1;
   const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {};
   if (wanted < count) return { holds: false, saw: `${name} asks for ${wanted} of ${count} pods` };
@@ -25,7 +27,7 @@ export async function deploymentMeets(
   if (observedGeneration !== metadata.generation)
     return { holds: false, saw: `the status of ${name} is older than its last change` };
   return {
-    holds: [replicas, updatedReplicas, availableReplicas].every((number) => number === wanted),
+    holds: isDeploymentSettled(deployment),
     saw: `pods of ${name}: ${wanted} wanted, ${replicas} present, ${updatedReplicas} up to date, ${availableReplicas} available`,
   };
 }

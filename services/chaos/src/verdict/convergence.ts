@@ -4,6 +4,7 @@ import {
   type EndpointSlice,
   type Endpoints,
   ipFamilyOf,
+  isDeploymentSettled,
   type KubeObject,
   matchesSelector,
   type Pod,
@@ -43,12 +44,13 @@ export function waitingFor(objects: ClusterObjects): string[] {
   ];
 }
 
-function deployment({ metadata, spec, status }: Deployment): string[] {
+function deployment(object: Deployment): string[] {
+  const { metadata, spec, status } = object;
   if (spec?.paused === true) return [];
   const wanted = spec?.replicas ?? 1;
   const { updatedReplicas = 0, availableReplicas = 0, replicas = 0 } = status ?? {};
   if (!isObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not looked at yet`];
-  if ([updatedReplicas, availableReplicas, replicas].every((count) => count === wanted)) return [];
+  if (isDeploymentSettled(object)) return [];
   const figures = `${availableReplicas} of ${wanted} available, ${updatedReplicas} updated, ${replicas} in all`;
   return [`Deployment ${nameOf(metadata)}: ${figures}${why(status?.conditions)}`];
 }

@@ -4,6 +4,7 @@ import type { Arguments } from './arguments.js';
 import { type KubectlContext, KubectlError, RefusedError } from './contract.js';
 import { goTemplate } from './go-template/render.js';
 import { fieldPath, jsonPathTemplate } from './json-path-template.js';
+import { kyamlOutput } from './kyaml-output.js';
 import { readText } from './user-files.js';
 import { yamlOutput } from './yaml-output.js';
 
@@ -56,7 +57,7 @@ export function listPrinter(terminal: Terminal, args: Arguments): Printer | unde
     return objectPrinter(
       terminal,
       args,
-      'custom-columns,go-template,json,jsonpath,jsonpath-as-json,name,wide,yaml',
+      'custom-columns,go-template,json,jsonpath,jsonpath-as-json,kyaml,name,wide,yaml',
     );
   const { header, cellsOf } = customColumns(output.slice('custom-columns='.length));
   const table = continuedTable(args);
@@ -69,7 +70,7 @@ export function listPrinter(terminal: Terminal, args: Arguments): Printer | unde
 export function objectPrinter(
   terminal: Terminal,
   args: Arguments,
-  formats = 'go-template,json,jsonpath,jsonpath-as-json,name,yaml',
+  formats = 'go-template,json,jsonpath,jsonpath-as-json,kyaml,name,yaml',
 ): Printer | undefined {
   const output = args.text('output') ?? '';
   const shown = (value: KubeObject | ObjectList) =>
@@ -84,6 +85,8 @@ export function objectPrinter(
       return (value) => terminal.print(jsonOutput(shown(value)));
     case 'yaml':
       return (value) => terminal.print(`${printed++ > 0 ? '---\n' : ''}${yamlOutput(shown(value))}`);
+    case 'kyaml':
+      return (value) => terminal.print(kyamlOutput(shown(value)));
     case 'name':
       return (value) => {
         for (const { apiVersion, kind, metadata } of itemsOf(value))

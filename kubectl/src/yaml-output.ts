@@ -12,8 +12,9 @@ const otherTypes = [
   /^\d{4}-\d\d?-\d\d?([Tt][\d:.]{5,}(Z|[-+]\d\d:\d\d)| [\d:.]{5,})?$/,
 ];
 const looksLikeSyntax = /^(---|\.\.\.|[ #,[\]{}&*!|>'"%@`]|[?-]( |$))|:( |$)| #| $/;
+const needsEscape = new RegExp(`${unprintable.source}|[\\n"\\\\]`, 'gu');
 const escapes = new Map(
-  [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\u2028\u2029'].map((from, at) => [from, '0abtnvfre"\\NLP'[at]]),
+  [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\xa0\u2028\u2029'].map((from, at) => [from, '0abtnvfre"\\N_LP'[at]]),
 );
 
 /** The text has no line break at its end. */
@@ -32,7 +33,7 @@ function written(value: unknown, indent: string, column: number): string {
     return value.map((item) => `- ${written(item, inner, inner.length)}`).join(`\n${indent}`) || '[]';
   if (!isObject(value)) return jsonPathText(value);
   const entry = (key: string) => {
-    const head = `${key.includes('\n') ? escaped(key) : scalar(key, '', Number.NEGATIVE_INFINITY)}:`;
+    const head = `${key.includes('\n') ? doubleQuoted(key) : scalar(key, '', Number.NEGATIVE_INFINITY)}:`;
     const item = value[key];
     if (Array.isArray(item) && item.length > 0) return `${head}\n${indent}${written(item, indent, 0)}`;
     return `${head}${keysOf(item).length > 0 ? `\n${inner}` : ' '}${written(item, inner, indent.length + head.length + 1)}`;
@@ -56,12 +57,8 @@ function naturally(a: string, b: string): number {
 
 function scalar(text: string, indent: string, column: number): string {
   const hasLines = text.includes('\n');
-  if (
-    unprintable.test(text) ||
-    (hasLines && / (\n|$)/.test(text)) ||
-    otherTypes.some((type) => type.test(text))
-  )
-    return folded(escaped(text).split(/(?<! |^") (?!"$)/), indent, column);
+  if (unprintable.test(text) || (hasLines && / (\n|$)/.test(text)) || isOtherType(text))
+    return folded(doubleQuoted(text).split(/(?<! |^") (?!"$)/), indent, column);
   if (hasLines) {
     const ending = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';
     return `|${/^[ \n]/.test(text) ? '2' : ''}${ending}\n${text.replace(/\n$/, '').replace(/^(?=.)/gm, indent)}`;
@@ -70,7 +67,12 @@ function scalar(text: string, indent: string, column: number): string {
   return folded(`'${text.replaceAll("'", "''")}'`.split(/(?<! |^') (?! |'$)/), indent, column);
 }
 
-function escaped(text: string): string {
+export function isOtherType(text: string): boolean {
+  return otherTypes.some((type) => type.test(text));
+}
+
+/** `special` matches the characters to escape. */
+export function doubleQuoted(text: string, special: RegExp = needsEscape): string {
   const code = (character: string) => {
     const hex = (character.codePointAt(0) ?? 0).toString(16).toUpperCase();
     return hex.length <= 2
@@ -79,7 +81,6 @@ function escaped(text: string): string {
         ? `u${hex.padStart(4, '0')}`
         : `U${hex.padStart(8, '0')}`;
   };
-  const special = new RegExp(`${unprintable.source}|[\\n"\\\\]`, 'gu');
   return `"${text.replace(special, (character) => `\\${escapes.get(character) ?? code(character)}`)}"`;
 }
 

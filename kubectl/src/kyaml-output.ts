@@ -1,0 +1,44 @@
+/** Writes KYAML (KEP-5295): YAML with braces, brackets and double-quoted strings. */
+import { isObject, jsonPathText } from '@kubelab/api';
+import { doubleQuoted, isOtherType } from './yaml-output.js';
+
+const bareKey = /^[\p{L}\p{N}_]([\p{L}\p{N}_./-]*[\p{L}\p{N}_])?$/u;
+/** Go reads these words as booleans, null or numbers. */
+const reservedKey = /^([tfyn]|true|false|yes|no|on|off|null|nan|inf|infinity)$/i;
+const unprintable = /["\\]|[^ \t\p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
+
+/** The text has no line break at its end. */
+export function kyamlOutput(value: unknown): string {
+  return `---\n${render(value, '')}`;
+}
+
+function render(value: unknown, indent: string): string {
+  const inner = `${indent}  `;
+  const block = (lines: readonly string[]) =>
+    lines.length === 0 ? '' : `\n${lines.map((line) => `${inner}${line},\n`).join('')}${indent}`;
+  if (typeof value === 'string') return value.includes('\n') ? multiline(value, inner) : quote(value);
+  if (Array.isArray(value)) {
+    const hasScalars = value.some((item) => !isObject(item) && !Array.isArray(item));
+    const items = value.map((item) => render(item, hasScalars ? inner : indent));
+    return `[${hasScalars ? block(items) : items.join(', ')}]`;
+  }
+  if (!isObject(value)) return jsonPathText(value);
+  const keys = Object.keys(value).filter((key) => value[key] !== undefined);
+  return `{${block(keys.sort().map((key) => `${renderKey(key)}: ${render(value[key], inner)}`))}}`;
+}
+
+function renderKey(key: string): string {
+  return bareKey.test(key) && !reservedKey.test(key) && !isOtherType(key) ? key : quote(key);
+}
+
+function quote(text: string): string {
+  return doubleQuoted(text, unprintable);
+}
+
+/** YAML drops the spaces at the start of a continued line, unless a backslash precedes them. */
+function multiline(text: string, indent: string): string {
+  const lines = text
+    .split(/(?<=\n)/)
+    .map((line) => `${/^[ \t]/.test(line) ? '\\' : ' '}${quote(line).slice(1, -1)}`);
+  return ['"', ...lines, '"'].join(`\\\n${indent}`);
+}

@@ -1,6 +1,6 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
-import { parseJson, parseManifests, parseYaml, yamlTextOf } from '../src/index.js';
+import { parseFirstDocument, parseJson, parseManifests, parseYaml, yamlTextOf } from '../src/index.js';
 import { refusal } from './support.js';
 
 const tooDeep = /^400 error converting YAML to JSON: nested deeper than 100 levels$/;
@@ -299,4 +299,9 @@ t.test('indentation means nothing within brackets and quotes, like in go-yaml', 
     refusal(() => parseYaml(`a: [\n${'1,\n'.repeat(600)}]`)),
     /line 501: deficient indentation/,
   );
+});
+
+t.test('!!binary is decoded, as kubectl does', async (t) => {
+  t.strictSame(parseFirstDocument('a: !!binary aGk=\nb: !!binary |\n  aG\n  k=\n'), { a: 'hi', b: 'hi' });
+  t.throws(() => parseFirstDocument('a: !!binary "%%%"'), /binary/);
 });

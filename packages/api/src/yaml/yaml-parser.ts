@@ -45,6 +45,17 @@ const integerTag = defineScalarTag('tag:yaml.org,2002:int', {
   identify: () => false,
 });
 
+/** Kubernetes converts YAML to JSON, so binary data becomes text. */
+const binaryTag = defineScalarTag('tag:yaml.org,2002:binary', {
+  resolve: (text) => {
+    const base64 = text.replaceAll(/[\r\n]/g, '');
+    if (base64.length % 4 !== 0 || !/^[a-z\d+/]*={0,2}$/i.test(base64)) return NOT_RESOLVED;
+    const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+    return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
+  },
+  identify: () => false,
+});
+
 /** Unknown tags are ignored, like in Kubernetes: `!Ref a` is the text `a`. */
 const unknownTags = ['!', 'tag:'].flatMap((prefix) => [
   defineScalarTag(prefix, { matchByTagPrefix: true, resolve: (text) => text, identify: () => false }),
@@ -52,7 +63,7 @@ const unknownTags = ['!', 'tag:'].flatMap((prefix) => [
   defineMappingTag(prefix, { ...mapTag, matchByTagPrefix: true }),
 ]);
 
-const scalarTags = [strTag, nullCoreTag, boolYaml11Tag, integerTag, floatCoreTag, mergeTag];
+const scalarTags = [strTag, nullCoreTag, boolYaml11Tag, integerTag, floatCoreTag, mergeTag, binaryTag];
 
 /** Returns the values of all documents. For `duplicates`, see parseYaml. */
 export function parseDocuments(text: string, duplicates?: string[]): unknown[] {

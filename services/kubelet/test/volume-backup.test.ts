@@ -36,6 +36,8 @@ function fill(folder: string): void {
   fs.linkSync(`${deep}/large`, `${folder}/second name`);
   fs.writeFileSync(Buffer.from(`${folder}/no-utf8-\xff`, 'latin1'), '', { mode: 0o640 });
   fs.symlinkSync(`/etc/${'x'.repeat(150)}`, `${folder}/link`);
+  fs.linkSync(`${folder}/link`, `${folder}/same link`);
+  fs.lutimesSync(`${folder}/link`, new Date('1960-01-01'), new Date('1960-01-01'));
   fs.utimesSync(`${deep}/large`, 1_000_000, 1_000_000);
   if (process.getuid?.() === 0) fs.chownSync(`${deep}/large`, 3_000_000, 999);
   fs.chmodSync(`${deep}/large`, 0o4750);

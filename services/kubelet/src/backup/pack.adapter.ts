@@ -52,9 +52,10 @@ async function* pack(source: Buffer, path: string, walk: Walk): Parts {
   if (found === undefined) return yield removed(path);
   if (found.isSymbolicLink()) {
     const target = await readlink(source, 'latin1').catch(unlessChanged(path));
-    return yield target === undefined
-      ? removed(path)
-      : tarHeader({ ...headerOf(path, found), type: 'symlink', target });
+    if (target === undefined) return yield removed(path);
+    return yield* asHardLink(path, found, walk) ?? [
+      tarHeader({ ...headerOf(path, found), type: 'symlink', target }),
+    ];
   }
   if (!(found.isFile() || found.isDirectory()))
     return yield { isGap: false, text: `${shown(path)} is left out: it is a socket, a pipe or a device` };
@@ -62,7 +63,8 @@ async function* pack(source: Buffer, path: string, walk: Walk): Parts {
   if (handle === undefined) return yield removed(path);
   try {
     const opened = { source, path, handle, stats: await handle.stat() };
-    if (opened.stats.isFile()) yield* packFileOrLink(opened, walk);
+    if (opened.stats.isFile())
+      yield* asHardLink(path, opened.stats, walk) ?? packFile(handle, path, opened.stats);
     else if (opened.stats.isDirectory()) yield* packDirectory(opened, walk);
     else yield removed(path);
   } finally {
@@ -85,13 +87,14 @@ async function* packDirectory({ source, path, handle, stats }: Opened, walk: Wal
     yield gapAt(path, 'got or lost files while the volume was read');
 }
 
-async function* packFileOrLink({ path, handle, stats }: Opened, { linked }: Walk): Parts {
+/** Returns the entries for an inode that is already packed. Otherwise remembers it, and returns undefined. */
+function asHardLink(path: string, stats: Stats, { linked }: Walk): Buffer[] | undefined {
   // The key includes the birth time, because the inodes of deleted files are reused.
   const inode = `${stats.dev} ${stats.ino} ${stats.birthtimeMs}`;
   const target = linked.get(inode);
   // A folder that changes can list a name twice, and a link to itself could not be restored.
-  if (target === path) return;
-  if (target !== undefined) return yield tarHeader({ ...headerOf(path, stats), type: 'link', target });
+  if (target === path) return [];
+  if (target !== undefined) return [tarHeader({ ...headerOf(path, stats), type: 'link', target })];
   if (stats.nlink > 1 && linked.size < linkedFilesMax) linked.set(inode, path);
-  yield* packFile(handle, path, stats);
+  return undefined;
 }

@@ -83,7 +83,7 @@ function blockOf(
   writeNumber(block, fields.uid, uid);
   writeNumber(block, fields.gid, gid);
   writeNumber(block, fields.size, sizeBytes);
-  writeNumber(block, fields.mtime, Math.max(0, Math.floor(mtimeSeconds)));
+  writeNumber(block, fields.mtime, Math.floor(mtimeSeconds));
   block.write(`${' '.repeat(8)}${flags[type]}`, 148, 'latin1');
   block.write(target, 157, nameBytes, 'latin1');
   block.write(magic, 257, 'latin1');
@@ -95,7 +95,11 @@ function blockOf(
 /** A number that does not fit as octal digits is written in binary, and marked by its first bit. */
 function writeNumber(block: Buffer, [start, length]: readonly [number, number], value: number): void {
   const digits = value.toString(8).padStart(length - 1, '0');
-  if (digits.length < length) block.write(digits, start, 'latin1');
+  if (value < 0) {
+    // Two's complement, as GNU tar writes times before 1970.
+    block.fill(0xff, start, start + length);
+    block.writeBigInt64BE(BigInt(value), start + length - 8);
+  } else if (digits.length < length) block.write(digits, start, 'latin1');
   else {
     block.writeBigUInt64BE(BigInt(value), start + length - 8);
     block.writeUInt8(0x80, start);
@@ -107,10 +111,12 @@ export type Attributes = Pick<Header, 'mode' | 'uid' | 'gid' | 'mtimeSeconds'>;
 /** Reads the attributes from a TarEntry's `header`, whose last block follows the extension headers. */
 export function attributesOf(header: Buffer): Attributes {
   const block = header.subarray(-blockBytes);
-  const read = ([start, length]: readonly [number, number]) =>
-    block[start] === 0x80
-      ? block.subarray(start + 1, start + length).reduce((value, byte) => value * 256 + byte, 0)
-      : Number.parseInt(block.toString('latin1', start, start + length), 8) || 0;
+  const read = ([start, length]: readonly [number, number]) => {
+    const rest = block.subarray(start + 1, start + length);
+    if (block[start] === 0xff) return Number(block.readBigInt64BE(start + length - 8));
+    if (block[start] === 0x80) return rest.reduce((value, byte) => value * 256 + byte, 0);
+    return Number.parseInt(block.toString('latin1', start, start + length), 8) || 0;
+  };
   const [uid, gid] = [read(fields.uid), read(fields.gid)];
   return { mode: read(fields.mode) & 0o7777, uid, gid, mtimeSeconds: read(fields.mtime) };
 }

@@ -124,7 +124,9 @@ class Unpacker {
     const parts = target.split('/');
     for (let length = this.#volume.split('/').length + 1; length <= parts.length; length += 1) {
       const found = await lstat(this.#pathOf(parts.slice(0, length).join('/')));
-      if (!(length < parts.length ? found.isDirectory() : found.isFile()))
+      // Only on Linux does link() never follow a symbolic link, which could lead out of the volume.
+      const isLinkable = found.isFile() || (found.isSymbolicLink() && process.platform === 'linux');
+      if (!(length < parts.length ? found.isDirectory() : isLinkable))
         throw new TarError(`${shown(path)} is a hard link to something other than a file of its volume`);
     }
     return this.#pathOf(target);
@@ -141,6 +143,7 @@ class Unpacker {
       if (entry.type === 'file') allowed = 0o1777;
     });
     if (entry.type !== 'symlink') await chmod(path, mode & allowed);
-    await lutimes(path, mtimeSeconds, mtimeSeconds);
+    // Node.js replaces a negative number with the current time, but accepts it as a string.
+    await lutimes(path, String(mtimeSeconds), String(mtimeSeconds));
   }
 }

@@ -203,7 +203,7 @@ class TunnelAgent extends HttpsAgent {
       ...(key === undefined ? {} : { key }),
     });
     return this.#secured(socket, {
-      servername: /^[\d.]+$|:/.test(target.host) ? '' : target.host,
+      servername: serverName(target.host),
       secureContext: this.#context,
       rejectUnauthorized: !skipVerify,
       host: target.host,
@@ -215,7 +215,7 @@ class TunnelAgent extends HttpsAgent {
     const socket = await dial(this.#options, at);
     const carrier =
       proxy.protocol === 'https:'
-        ? await this.#secured(socket, { servername: at.host, host: at.host, ca: authorities() })
+        ? await this.#secured(socket, { servername: serverName(at.host), host: at.host, ca: authorities() })
         : socket;
     return tunnel(carrier, target, proxyAuthorization(proxy));
   }
@@ -311,4 +311,9 @@ function tunnel(socket: Duplex, { host, port }: Target, headers: Record<string, 
     });
     request.end();
   });
+}
+
+/** RFC 6066 forbids an IP address as the TLS server name, and Node.js 26 throws for one. */
+function serverName(host: string): string {
+  return /^[\d.]+$|:/.test(host) ? '' : host;
 }

@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import { connect } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream';
+import { createServer as createTlsServer } from 'node:tls';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { listeningPort, messageOf } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
@@ -75,6 +76,25 @@ for (const { title, folders, before = '' } of certificateCases)
     write(resolve(directory, file), before.replace(section, `${section}\n${line}`));
     await t.resolves(pull('nginx', { proxies, ...folders }));
   });
+
+t.test("an HTTPS proxy's IP address is not sent as the TLS server name", async (t) => {
+  const { pull } = await setUp(t);
+  const names: string[] = [];
+  const proxy = createTlsServer({
+    cert,
+    key,
+    SNICallback: (name, done) => {
+      names.push(name);
+      done(null);
+    },
+  });
+  await new Promise<void>((done) => void proxy.listen(0, '127.0.0.1', done));
+  t.teardown(() => proxy.close());
+  resolveLocally(t);
+  const proxies = proxySettings({ HTTPS_PROXY: `https://127.0.0.1:${listeningPort(proxy)}` });
+  t.match(await failureOf(pull('mirror.example/app', { proxies })), /certificate/);
+  t.strictSame(names, []);
+});
 
 t.test('the advice for a registry without TLS works, and leaves _default alone', async (t) => {
   const { registry, pull, hosts, host, directory } = await setUp(t);

@@ -59,6 +59,8 @@ t.test('a kubeconfig gives certificates and tokens, also in files beside it', as
   t.equal(await userOf(kubeconfigWith({ tokenFile: 'token' })), robot);
   const misnamed = new Client(await connect(kubeconfigWith({ token }, { 'tls-server-name': 'other' })));
   await t.rejects(misnamed.for(namespaceKind).list(), { code: 503, message: /cannot be reached.*altnames/ });
+  t.equal(await userOf(kubeconfigWith({ token }, { 'tls-server-name': '127.0.0.1' })), robot);
+  await t.rejects(userOf(kubeconfigWith({ token }, { 'tls-server-name': '127.9.9.9' })), /altnames/);
 });
 
 t.test('a kubeconfig that cannot be used is refused, with its name and the reason', async (t) => {

@@ -1,4 +1,6 @@
-import { createSecureContext } from 'node:tls';
+import { Agent, type RequestOptions } from 'node:https';
+import { isIP } from 'node:net';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { ApiError, statusErrors } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import { readPemFile, UserFileError, type World } from '@kubelab/world';
@@ -46,7 +48,7 @@ export async function connectKubeconfig(
   const transport = httpsTransport({
     url: server,
     userAgent,
-    tls: { ...tls, servername: context.serverName, rejectUnauthorized: !context.skipsVerification },
+    tls: { ...tls, ...serverIdentity(context.serverName), rejectUnauthorized: !context.skipsVerification },
     token: readToken,
     broken: (error, wasSent) => {
       const message = `the apiserver cannot be reached: ${error.message}`;
@@ -93,4 +95,15 @@ async function followToken({ disk, clock }: World, path: string, warn: (problem:
     }
     return token;
   };
+}
+
+/** An IP address is checked against the certificate, but must not be sent as the TLS server name. */
+function serverIdentity(name: string | undefined): Pick<RequestOptions, 'servername' | 'agent'> {
+  if (name === undefined || isIP(name) === 0) return { servername: name };
+  // The global agent would reuse connections that were verified for another name.
+  const agent = new Agent({
+    keepAlive: true,
+    checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate),
+  });
+  return { servername: '', agent };
 }

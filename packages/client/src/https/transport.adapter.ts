@@ -6,7 +6,7 @@ import type { ApiRequest, ApiTransport } from '../transport.js';
 export interface HttpsServer {
   /** `https://HOST:PORT`, with an optional path prefix. */
   readonly url: string;
-  readonly tls: Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'>;
+  readonly tls: Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'servername' | 'agent' | 'rejectUnauthorized'>;
   readonly userAgent: string;
   /** Returns the bearer token. It is called for each request, because tokens in files are renewed. */
   readonly token?: (() => Promise<string>) | undefined;

@@ -25,6 +25,8 @@ const metrics = (
       averageValue: 1}}}]`;
 const scaled = 'maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}';
 const alpha = 'autoscaling.alpha.kubernetes.io';
+/** With the short name `hpa`, kubectl ignores the version. */
+const autoscalerV1 = 'horizontalpodautoscalers.v1.autoscaling';
 
 export const strategyScenarios: readonly Scenario[] = [
   {
@@ -52,12 +54,32 @@ export const strategyScenarios: readonly Scenario[] = [
       '[{"type":"External","external":{"metricName":"a","targetValue":0.5}}]'}}, spec: {${scaled}}}
     kubectl get hpa b -o jsonpath={.spec}{.metadata.annotations}`,
   ),
+  scripted(
+    'strategy-autoscaler-cpu-through-v1',
+    `
+    POST autoscaling/v2/horizontalpodautoscalers quiet {metadata: {name: a}, spec: {${scaled}, metrics: [
+      {type: Resource, resource: {name: memory, target: {type: Utilization, averageUtilization: 70}}},
+      {type: External, external: {metric: {name: queue}, target: {type: Value, value: 5}}}]}}
+    condition horizontalpodautoscalers/a FailedGetScale
+    kubectl patch ${autoscalerV1} a -p {"spec":{"targetCPUUtilizationPercentage":70}}
+    kubectl get hpa a -o jsonpath={.spec}
+    kubectl patch ${autoscalerV1} a --type=merge -p {"spec":{"targetCPUUtilizationPercentage":80}}
+    kubectl get hpa a -o jsonpath={.spec}
+    kubectl patch ${autoscalerV1} a -p {"spec":{"targetCPUUtilizationPercentage":null}}
+    kubectl get hpa a -o jsonpath={.spec}`,
+  ),
+  scripted(
+    'strategy-taken-in-dry-run',
+    `
+    ${tryService('clusterIP: 10.96.0.1')}
+    POST v1/services quiet {metadata: {name: a}, spec: {type: NodePort, ports: [{port: 1, nodePort: 30044}]}}
+    POST v1/services?dryRun=All quiet {metadata: {name: b}, spec: {type: NodePort, ports: [{port: 1, nodePort: 30044}]}}`,
+  ),
   {
-    divergence: 'a Service with a taken address or port',
+    divergence: 'a Service with a taken `healthCheckNodePort`',
     ...scripted(
       'strategy-taken-ports',
       `
-    ${tryService('clusterIP: 10.96.0.1')}
     POST v1/services {metadata: {name: a}, spec: {type: LoadBalancer, externalTrafficPolicy: Local, healthCheckNodePort: 30043,
       ports: [{port: 1, nodePort: 30043}]}}`,
     ),

@@ -184,6 +184,13 @@ t.test('objects', async (t) => {
     t.match(ip, /^127\.96\./);
     const same = await call('POST', services, { body: service('two', { clusterIP: ip }) });
     t.match(failed(same), { code: 422, message: /provided IP is already allocated/ });
+    const dryRun = (spec: unknown) =>
+      call('POST', services, { body: { metadata: { name: 'two' }, spec }, query: { dryRun: 'All' } });
+    t.equal((await dryRun({ clusterIP: ip, ports: [{ port: 80 }] })).code, 201);
+    t.match(failed(await dryRun(made.at('spec'))), {
+      code: 422,
+      message: /provided port is already allocated/,
+    });
     const put = await call('PUT', `${services}/one`, {
       body: service('one', { type: 'NodePort', selector: { a: 'b' } }),
     });

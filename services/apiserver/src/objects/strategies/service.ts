@@ -103,9 +103,9 @@ export class ServiceAllocator {
     scope?: { readonly dryRun: boolean },
   ): Promise<Companions> {
     const old = allocationKeys(before as Service | undefined);
-    // Like in Kubernetes, a dry run does not check the range of NodePorts.
+    // As in Kubernetes, a dry run accepts a taken address, and a NodePort outside of the range.
     const unchecked = scope?.dryRun
-      ? [...allocationKeys(after)].filter((key) => this.#isOutOfRange(key))
+      ? [...allocationKeys(after)].filter((key) => key.startsWith(ipPrefix) || this.#isOutOfRange(key))
       : [];
     if (scope?.dryRun && after !== undefined) await this.#checkDryRun(after, old);
     if (after !== undefined) await this.#allocate(after as Service, new Set([...old, ...unchecked]));

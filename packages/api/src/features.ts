@@ -25,6 +25,7 @@ const alpha: Feature = { since: never };
  */
 const table = {
   KubeletPSI: { since: 34 },
+  PreventStaticPodAPIReferences: { since: 34 },
 
   AuthorizePodWebsocketUpgradeCreatePermission: { since: 35, isEarly: true },
   ClearingNominatedNodeNameAfterBinding: { since: 35 },
@@ -53,6 +54,7 @@ const table = {
   PodTopologyLabelsAdmission: { since: 35 },
   PreferCloseWarning: { since: 35 },
 
+  AuditGroupWildcard: { since: 36, isEarly: true },
   ComponentFlagz: { since: 36 },
   ComponentStatusz: { since: 36 },
   ConstrainedImpersonation: { since: 36 },
@@ -100,7 +102,9 @@ const table = {
     isEarly: true,
     kinds: ['MutatingAdmissionPolicy', 'MutatingAdmissionPolicyBinding'],
   },
+  NodeArchitectureColumn: { since: 36 },
   NodeDeclaredFeatures: { since: 36, fields: 'NodeStatus.declaredFeatures' },
+  PodResizeValidator: { since: 36 },
   RelaxedServiceNameValidation: { since: 36 },
   ResourceHealthStatus: {
     since: 36,
@@ -130,7 +134,6 @@ const table = {
     kinds: ['PodCertificateRequest'],
     fields: 'PodCertificateProjection.userAnnotations VolumeProjection.podCertificate',
   },
-  PreventStaticPodAPIReferences: { since: 37 },
   SafeTcpTuningSysctls: { since: 37 },
   StorageCapacityScoring: { since: 37 },
   StorageVersionMigrator: { since: 37, kinds: ['StorageVersionMigration'] },
@@ -142,6 +145,7 @@ const table = {
   ChangeContainerStatusOnKubeletRestart: { until: 34 },
   DynamicKubeletConfig: { until: 21, fields: 'NodeSpec.configSource NodeStatus.config' },
   EndpointTopology: { until: 24, fields: 'Endpoint.deprecatedTopology' },
+  PlainKernelVersionColumn: { until: 35 },
   ServiceAccountSecretsColumn: { until: 34 },
 } satisfies Record<string, Feature>;
 
@@ -158,7 +162,7 @@ export function hasFeature(cluster: Versioned, name: FeatureName): boolean {
 }
 
 /**
- * Whether a feature refuses input that the oldest version accepts. If the feature is on and this is false,
+ * Whether a feature refuses input that lenient clusters accept. If the feature is on and this is false,
  * the caller warns instead.
  */
 export function isEnforced(cluster: Versioned, name: FeatureName): boolean {

@@ -9,7 +9,7 @@ const onByDefault = names(`NamespaceLifecycle LimitRanger ServiceAccount TaintNo
   Priority DefaultTolerationSeconds DefaultStorageClass StorageObjectInUseProtection RuntimeClass
   PersistentVolumeClaimResize CertificateApproval CertificateSigning CertificateSubjectRestriction
   DefaultIngressClass MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy
-  ValidatingAdmissionWebhook ResourceQuota ClusterTrustBundleAttest PodTopologyLabels`);
+  ValidatingAdmissionWebhook ResourceQuota ClusterTrustBundleAttest PodTopologyLabels PodResizeValidator`);
 const offByDefault = names('AlwaysAdmit NodeRestriction OwnerReferencesPermissionEnforcement');
 const missingInKubelab = names(`AlwaysDeny AlwaysPullImages DenyServiceExternalIPs
   EventRateLimit ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology

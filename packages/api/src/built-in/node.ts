@@ -23,6 +23,15 @@ function nodeRoles(object: Node): string {
   return [...all].sort().join(',') || none;
 }
 
+function kernelVersion(object: Node): string {
+  return object.status?.nodeInfo?.kernelVersion || '<unknown>';
+}
+
+function kernelAndArchitecture(object: Node): string {
+  const architecture = object.status?.nodeInfo?.architecture;
+  return architecture ? `${kernelVersion(object)} (${architecture})` : kernelVersion(object);
+}
+
 export const node: BuiltInKind = {
   apiVersion: 'v1',
   kind: 'Node',
@@ -38,7 +47,8 @@ export const node: BuiltInKind = {
     column<Node>('Internal-IP', (object) => nodeAddress(object, 'InternalIP'), wide),
     column<Node>('External-IP', (object) => nodeAddress(object, 'ExternalIP'), wide),
     column<Node>('OS-Image', (object) => object.status?.nodeInfo?.osImage || '<unknown>', wide),
-    column<Node>('Kernel-Version', (object) => object.status?.nodeInfo?.kernelVersion || '<unknown>', wide),
+    column<Node>('Kernel-Version', kernelVersion, { ...wide, feature: 'PlainKernelVersionColumn' }),
+    column<Node>('Kernel-Version', kernelAndArchitecture, { ...wide, feature: 'NodeArchitectureColumn' }),
     column<Node>(
       'Container-Runtime',
       (object) => object.status?.nodeInfo?.containerRuntimeVersion || '<unknown>',

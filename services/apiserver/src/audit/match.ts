@@ -24,7 +24,7 @@ function matchesResource(
   { group, resources, resourceNames }: GroupResources,
   request: ResourceAttributes,
 ): boolean {
-  if (group !== request.group || !admits(resourceNames, request.name)) return false;
+  if ((group !== '*' && group !== request.group) || !admits(resourceNames, request.name)) return false;
   const { resource, subresource } = request;
   const exact = subresource === '' ? [resource] : [`${resource}/${subresource}`, `*/${subresource}`];
   return ['*', `${resource}/*`, ...exact].some((name) => admits(resources, name));

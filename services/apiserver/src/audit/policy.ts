@@ -58,8 +58,8 @@ function resourcesOf(node: YamlNode): GroupResources {
   const group = fields.text('group');
   const resources = fields.texts('resources');
   const resourceNames = fields.texts('resourceNames');
-  if (!/^[a-z\d.-]*$/.test(group))
-    throw mistake(node, 'group must be the name of an API group, without a version');
+  if (!/^([a-z\d.-]*|\*)$/.test(group))
+    throw mistake(node, 'group must be * or the name of an API group, without a version');
   if (resourceNames.length > 0 && resources.length === 0) throw mistake(node, 'resourceNames need resources');
   return { group, resources, resourceNames };
 }

@@ -34,10 +34,12 @@ t.test('rules select requests as in Kubernetes', async (t) => {
     policy(`{level: None, ${selector}}`).some((rule) => matchesRule(rule, admin, request));
   for (const name of ['pods/log', 'pods/*', '*/log', '*'])
     t.ok(selects(`resources: [{resources: ['${name}']}]`), name);
+  t.ok(selects("resources: [{group: '*'}]"));
   t.ok(selects('userGroups: [system:masters], namespaces: [a], verbs: [get]'));
   for (const other of [
     'resources: [{resources: [pods]}]',
     'resources: [{group: apps}]',
+    "resources: [{group: '*', resources: [secrets]}]",
     "namespaces: ['']",
     "nonResourceURLs: ['*']",
     'users: [ada]',

@@ -91,6 +91,24 @@ t.test('several versions in one process', async (t) => {
     t.same(await ask('GET', `${core}/pods/image`, has('north')), [false, true, true]);
   });
 
+  t.test('a node shows its architecture, and limits a resize', async (t) => {
+    const status = { allocatable: { cpu: '2' }, nodeInfo: { kernelVersion: '6.1', architecture: 'arm64' } };
+    await ask('PATCH', '/api/v1/nodes/n/status', code, { headers: merge, body: { status } });
+    const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+    const cells = await ask('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), { headers });
+    t.strictSame(cells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
+    const sized = (cpu: string) => ({ containers: [{ ...containers[0], resources: { requests: { cpu } } }] });
+    await create(`${core}/pods`, 'sized', { nodeName: 'n', ...sized('1') }, code);
+    const resize = (cpu: string, select: (answer: Answer) => unknown) =>
+      ask('PATCH', `${core}/pods/sized/resize`, select, {
+        headers: { 'content-type': 'application/strategic-merge-patch+json' },
+        body: { spec: sized(cpu) },
+      });
+    t.strictSame(await resize('2', code), [200, 200, 200]);
+    t.strictSame(await resize('3', code), [200, 403, 200]);
+    t.match(await resize('4', warning), ['none', 'none', 'cpu, requested: 4000, allocatable: 2000']);
+  });
+
   t.test('a definition reports the generation that the server has seen', async (t) => {
     const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
     const { name = '', spec } = samples.CustomResourceDefinition ?? {};

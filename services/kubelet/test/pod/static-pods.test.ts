@@ -196,13 +196,14 @@ t.test(
   },
 );
 
-t.test('a reference to the API is refused in 1.37, if the user has named that version', async (t) => {
+t.test('a reference to the API is refused if the user has named a version', async (t) => {
   const { options, write, pass, warnings } = await setUp();
   await write('web.yaml', manifest('web, envFrom: [{ secretRef: { name: a } }]'));
   for (const [minor, isStrict, pods, warned] of [
-    [36, true, 1, 0],
-    [37, false, 1, 1],
-    [37, true, 0, 2],
+    [34, false, 1, 1],
+    [34, true, 0, 2],
+    [37, false, 1, 3],
+    [37, true, 0, 4],
   ] as const) {
     const world = { ...options.world, kubernetesVersion: { minor, isStrict } };
     const read = new StaticPodFolder({ ...options, world }).read('/manifests');

@@ -16,6 +16,7 @@ import { limitRanger } from './limit-ranger.js';
 import { namespaceLifecycle } from './namespace-lifecycle.js';
 import { nodeRestriction } from './node-restriction.js';
 import { ownerReferencesPermissionEnforcement } from './owner-references.js';
+import { podResizeValidator } from './pod-resize.js';
 import { podSecurity } from './pod-security.js';
 import { priority } from './priority.js';
 import { resourceQuota } from './resource-quota.js';
@@ -52,6 +53,7 @@ export function admissionPlugins(parts: PluginParts): readonly AdmissionPlugin[]
     certificateSubjectRestriction,
     defaultIngressClass(parts),
     podTopologyLabels(parts),
+    podResizeValidator(parts),
     mutatingPolicies(parts),
     mutatingWebhooks(parts),
     validatingPolicies(parts),

@@ -5,7 +5,6 @@ import {
   applyLateRules,
   decodeObject,
   firstReference,
-  hasFeature,
   isEnforced,
   type KubeObject,
   lineOfField,
@@ -144,7 +143,7 @@ function parseStaticPod(text: string, origin: Origin): Pod {
   if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, world);
   const [invalid] = validate(podKind, pod, undefined, '', warn, world);
   if (invalid !== undefined) throw refuse(invalid.field, `${invalid.field}: ${invalid.message}`);
-  const referenced = hasFeature(world, 'PreventStaticPodAPIReferences') ? firstReference(pod) : undefined;
+  const referenced = firstReference(pod);
   if (referenced === undefined) return pod;
   const fault = `static pods may not reference ${referenced}`;
   if (isEnforced(world, 'PreventStaticPodAPIReferences')) throw refuse('spec', fault);

@@ -1,0 +1,48 @@
+import {
+  deepEqual,
+  hasFeature,
+  isEnforced,
+  type Node,
+  type Pod,
+  podKind,
+  podResources,
+  quantityValue,
+  statusErrors,
+} from '@kubelab/api';
+import type { AdmissionPlugin, PluginParts } from '../contract.js';
+
+/** Messages count CPU in millicores and memory in bytes. */
+const scales = { cpu: 1_000, memory: 1 };
+
+/** Rejects a resize that can never fit the pod's node. Before 1.36, the kubelet marks it Infeasible. */
+export function podResizeValidator({ authorizer }: PluginParts): AdmissionPlugin {
+  return {
+    name: 'PodResizeValidator',
+    kinds: [podKind],
+    operations: ['UPDATE'],
+    validate: ({ scope, subresource, object, old }) => {
+      if (subresource !== 'resize' || old === undefined || !hasFeature(scope.world, 'PodResizeValidator'))
+        return;
+      const pod: Pod = object;
+      const node: Node | undefined = authorizer.graph.node(pod.spec?.nodeName ?? '');
+      if (node === undefined || deepEqual(requests(pod), requests(old))) return;
+      const shortages = Object.entries(scales).flatMap(([name, scale]) => {
+        const requested = Math.round(quantityValue(requests(pod)[name]) * scale);
+        const allocatable = Math.round(quantityValue(node.status?.allocatable?.[name]) * scale);
+        return requested > allocatable
+          ? [`${name}, requested: ${requested}, allocatable: ${allocatable}`]
+          : [];
+      });
+      if (shortages.length === 0) return;
+      const message = `node didn't have enough allocatable resources: ${shortages.join('; ')}`;
+      if (isEnforced(scope.world, 'PodResizeValidator')) {
+        throw statusErrors.forbidden(podKind, pod.metadata.name, message, [{ reason: 'NodeCapacity' }]);
+      }
+      scope.warn(message);
+    },
+  };
+}
+
+function requests({ spec = { containers: [] } }: Pod) {
+  return podResources(spec, 'requests');
+}

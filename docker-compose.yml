@@ -28,6 +28,10 @@ x-component: &component
     # An additional trace collector, such as http://jaeger:4318 with the `tracing` profile.
     OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
     OTEL_EXPORTER_OTLP_HEADERS: ${OTEL_EXPORTER_OTLP_HEADERS:-}
+    OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: ${OTEL_EXPORTER_OTLP_TRACES_ENDPOINT:-}
+    OTEL_EXPORTER_OTLP_TRACES_HEADERS: ${OTEL_EXPORTER_OTLP_TRACES_HEADERS:-}
+    OTEL_TRACES_EXPORTER: ${OTEL_TRACES_EXPORTER:-}
+    OTEL_SDK_DISABLED: ${OTEL_SDK_DISABLED:-}
     # `./kubelab logs` shows the full logs. With `text` or `json`, the containers print them too.
     KUBELAB_LOG_FORMAT: ${KUBELAB_LOG_FORMAT:-brief}
     # The component writes its status files here for the health check.

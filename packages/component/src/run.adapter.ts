@@ -6,6 +6,7 @@ import { oldestVersion, parseVersion, versionRange, versionText } from '@kubelab
 import { expiryOf, loadTls } from '@kubelab/pki/load';
 import {
   createTelemetry,
+  exportSettings,
   exportSpans,
   formatLogLine,
   type LogLevel,
@@ -362,9 +363,8 @@ function logAndExit(telemetry: Telemetry, what: string, error: unknown): void {
 
 /** Starts the export of spans if OpenTelemetry's own variables are set. */
 function exporterOf({ tracer, log, metrics }: Telemetry): { stop(): Promise<void> } | undefined {
-  const endpoint = process.env.OTEL_EXPORTER_OTLP_ENDPOINT ?? '';
-  const headers = process.env.OTEL_EXPORTER_OTLP_HEADERS;
-  return endpoint === '' ? undefined : exportSpans({ endpoint, headers, tracer, log, metrics });
+  const settings = exportSettings('traces', process.env, log);
+  return settings && exportSpans({ ...settings, tracer, log, metrics });
 }
 
 function stopOnSignals(

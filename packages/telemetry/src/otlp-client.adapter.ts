@@ -26,11 +26,6 @@ export type OtlpAnswer =
 /** Sends one request. It never rejects. */
 export type OtlpPost = (body: string | Uint8Array, signal?: AbortSignal) => Promise<OtlpAnswer>;
 
-/** Returns the address of a signal at the collector that OTEL_EXPORTER_OTLP_ENDPOINT names. */
-export function otlpUrl(endpoint: string, signal: 'traces' | 'logs'): string {
-  return `${endpoint.replace(/\/+$/, '')}/v1/${signal}`;
-}
-
 /** A client of OTLP/HTTP (https://opentelemetry.io/docs/specs/otlp/). */
 export function otlpClient(options: OtlpClientOptions): OtlpPost {
   const headers = headersOf(options);

@@ -1,11 +1,13 @@
 import type { AttributeValue, Logger, SpanRecord, Tracer } from './contract.js';
 import type { Metrics } from './metrics.js';
-import { otlpClient, otlpUrl } from './otlp-client.adapter.js';
+import { otlpClient } from './otlp-client.adapter.js';
+import type { ExportSettings } from './otlp-settings.js';
 import { parseTraceparent } from './trace-context.js';
 
 const queueMax = 4_096;
 const batchMax = 512;
 const everyMs = 2_000;
+const retryMsMax = 30_000;
 
 const kinds: Readonly<Record<SpanRecord['kind'], number>> = {
   internal: 1,
@@ -15,32 +17,24 @@ const kinds: Readonly<Record<SpanRecord['kind'], number>> = {
   consumer: 5,
 };
 
-export interface ExporterOptions {
-  /** OTEL_EXPORTER_OTLP_ENDPOINT: base address of a collector. Spans are sent to its `/v1/traces`. */
-  readonly endpoint: string;
-  /**
-   * OTEL_EXPORTER_OTLP_HEADERS: sent with the spans, such as a collector's key.
-   * `name=value,name=value`, percent-encoded.
-   */
-  readonly headers?: string | undefined;
+export interface ExporterOptions extends Pick<ExportSettings, 'url' | 'headers'> {
   readonly tracer: Tracer;
   readonly log: Logger;
   readonly metrics: Metrics;
 }
 
 /**
- * Sends spans by OTLP/HTTP with JSON (https://opentelemetry.io/docs/specs/otlp/). Spans are dropped and
- * counted if the collector does not accept them in time, or if 4,096 are already waiting, so that
- * tracing never delays the component.
+ * Sends spans by OTLP/HTTP with JSON (https://opentelemetry.io/docs/specs/otlp/). After a temporary
+ * failure they are retried with back-off. Spans are dropped and counted if the collector rejects them, or if
+ * 4,096 are already waiting, so that tracing never delays the component.
  */
 export function exportSpans(options: ExporterOptions): { readonly dropped: number; stop(): Promise<void> } {
-  const { endpoint, tracer, log } = options;
-  const url = otlpUrl(endpoint, 'traces');
-  const headers = { variable: 'OTEL_EXPORTER_OTLP_HEADERS', value: options.headers ?? '' };
+  const { url, headers, tracer, log } = options;
   const post = otlpClient({ url, headers, contentType: 'application/json', deadlineMs: 5_000, log });
-  let queue: SpanRecord[] = [];
+  const queue: SpanRecord[] = [];
   let dropped = 0;
-  let failing = false;
+  let failures = 0;
+  let timer: NodeJS.Timeout | undefined;
   let sending: Promise<void> = Promise.resolve();
   // The name that OpenTelemetry's SDKs use for their own metric, as written by its Prometheus exporter.
   const exported = options.metrics.counter(
@@ -57,31 +51,41 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
     if (queue.length >= queueMax) drop(1, 'queue_full');
     else queue.push(span);
   });
-  const flush = async () => {
+  /** Returns the delay until the next attempt. */
+  const flush = async (): Promise<number> => {
     while (queue.length > 0) {
       const batch = queue.slice(0, batchMax);
-      queue = queue.slice(batchMax);
-      const { problem: error } = await post(JSON.stringify(otlpOf(batch)));
-      if (error !== undefined && !failing)
-        log.warn({ error, url }, 'the collector does not accept spans; they are dropped until it does');
-      failing = error !== undefined;
-      if (failing) return drop(batch.length, 'not_taken');
-      exported.add({ error_type: '' }, batch.length);
+      const response = await post(JSON.stringify(otlpOf(batch)));
+      if ('body' in response) {
+        failures = 0;
+        exported.add({ error_type: '' }, batch.length);
+      } else {
+        if (failures === 0) log.warn({ error: response.problem, url }, 'the collector does not accept spans');
+        failures += 1;
+        if (response.isRetryable)
+          return Math.min(retryMsMax, response.retryAfterMs ?? everyMs * 2 ** (failures - 1));
+        drop(batch.length, 'not_taken');
+      }
+      queue.splice(0, batch.length);
     }
+    return everyMs;
   };
-  const timer = setInterval(() => {
-    sending = sending.then(flush);
-  }, everyMs);
-  timer.unref();
+  const schedule = (delayMs: number) => {
+    timer = setTimeout(() => {
+      sending = flush().then(schedule);
+    }, delayMs).unref();
+  };
+  schedule(everyMs);
   return {
     get dropped() {
       return dropped;
     },
     stop: async () => {
-      clearInterval(timer);
       unsubscribe();
-      sending = sending.then(flush);
       await sending;
+      clearTimeout(timer);
+      await flush();
+      if (queue.length > 0) drop(queue.splice(0).length, 'not_taken');
     },
   };
 }

@@ -4,6 +4,7 @@ import t from 'tap';
 import {
   childTraceparent,
   createTracer,
+  exportSettings,
   exportSpans,
   isSampled,
   joinTrace,
@@ -165,7 +166,10 @@ t.test('spans are exported by OTLP; refused ones are dropped and counted', async
   const endpoint = `http://127.0.0.1:${port}/`;
   const metrics = new Metrics();
   const headers = 'x-api-key=a=b%2C c, authorization=Bearer%20secret,no value,b\u00fcro=1';
-  const exporter = exportSpans({ endpoint, headers, tracer, log, metrics });
+  const env = { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint, OTEL_EXPORTER_OTLP_HEADERS: headers };
+  const settings = exportSettings('traces', env, log);
+  if (settings === undefined) throw new Error('the export is off');
+  const exporter = exportSpans({ ...settings, tracer, log, metrics });
   const root = rootTraceparent(world.random, 1);
   const span = tracer.adopt('GET pods', 'server', root, undefined);
   span?.set('http.response.status_code', 500);
@@ -187,10 +191,29 @@ t.test('spans are exported by OTLP; refused ones are dropped and counted', async
   t.equal(got.links[0].spanId, root.slice(36, 52));
 
   code = 503;
-  const failing = exportSpans({ endpoint, tracer, log, metrics });
+  const failing = exportSpans({ ...settings, tracer, log, metrics });
   tracer.adopt('GET', 'server', root, undefined)?.end();
   await failing.stop();
   t.equal(failing.dropped, 1);
   t.match(metrics.text(), /^otel_sdk_exporter_span_exported_total\{error_type=""\} 1$/m);
   t.match(metrics.text(), /^otel_sdk_exporter_span_exported_total\{error_type="not_taken"\} 1$/m);
+
+  const retrying = exportSpans({ ...settings, tracer, log, metrics });
+  tracer.adopt('retried', 'server', root, undefined)?.end();
+  await new Promise((resolve) =>
+    server.once('request', (_request, response) => response.on('finish', resolve)),
+  );
+  code = 200;
+  await retrying.stop();
+  t.strictSame([retrying.dropped, bodies.filter((body) => body.includes('retried')).length], [0, 2]);
+});
+
+t.test("OpenTelemetry's variables select the endpoint of traces, or turn the export off", async (t) => {
+  const { log } = silentTelemetry(world, 'tester', 'tester-0');
+  const own = { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://collector/spans' };
+  const url = (env: Record<string, string>) => exportSettings('traces', env, log)?.url;
+  t.equal(url({}), undefined);
+  t.equal(url({ ...own, OTEL_EXPORTER_OTLP_ENDPOINT: 'http://other' }), 'http://collector/spans');
+  t.equal(url({ ...own, OTEL_TRACES_EXPORTER: 'none' }), undefined);
+  t.equal(url({ ...own, OTEL_SDK_DISABLED: 'TRUE' }), undefined);
 });

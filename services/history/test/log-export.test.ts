@@ -1,14 +1,13 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { type OtlpPost, otlpClient, silentTelemetry } from '@kubelab/telemetry';
+import { exportSettings, type OtlpPost, otlpClient, silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
 import { encodings } from '../src/logs/export/encodings.js';
 import { startExport } from '../src/logs/export/exporter.js';
 import { type ResourceLogs, resourceLogsOf } from '../src/logs/export/records.js';
-import { exportSettings } from '../src/logs/export/settings.js';
 import { originOf, simulatedStore } from './log-store.js';
 
 const { log } = silentTelemetry(createRealWorld({ host: 'test' }), 'history', 'history-0');
@@ -22,7 +21,7 @@ t.test('the variables of OpenTelemetry choose the receiver', (t) => {
     OTEL_EXPORTER_OTLP_HEADERS: 'a=1',
   };
   const own = { ...general, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://loki/otlp/v1/logs' };
-  const settings = (otel: Record<string, string | undefined>) => exportSettings(otel, log);
+  const settings = (otel: Record<string, string | undefined>) => exportSettings('logs', otel, log);
   t.equal(
     settings({ ...general, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: '' }),
     undefined,

@@ -31,7 +31,7 @@ export function environmentOf(
   given: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
   const env: Record<string, string> = { ...allocatorSettings, ...ownAllocatorSettings(kind), ...given };
-  const exportsSpans = (given.OTEL_EXPORTER_OTLP_ENDPOINT ?? '') !== '';
+  const exportsSpans = given.OTEL_EXPORTER_OTLP_ENDPOINT || given.OTEL_EXPORTER_OTLP_TRACES_ENDPOINT;
   if (exportsSpans || descriptionOf(kind).process?.callsOutside) return env;
   const { SSL_CERT_FILE: _, ...others } = env;
   return others;

@@ -13,7 +13,9 @@ export function containerStart(): string {
     if (flags.length > 0) commands.push(`set -- ${flags.join(' ')} "$@"`);
     // Loading Node.js' own certificate authorities takes 25 ms, and only calls to the outside need them.
     if (!descriptionOf(kind).process?.callsOutside)
-      commands.push('[ -n "$OTEL_EXPORTER_OTLP_ENDPOINT" ] || set -- --use-openssl-ca "$@"');
+      commands.push(
+        '[ -n "$OTEL_EXPORTER_OTLP_ENDPOINT$OTEL_EXPORTER_OTLP_TRACES_ENDPOINT" ] || set -- --use-openssl-ca "$@"',
+      );
     return commands.length === 0 ? [] : [`  dist/${kind}.mjs) ${commands.join('; ')} ;;`];
   });
   // The first default of a variable applies, so those of a kind come before the general ones.

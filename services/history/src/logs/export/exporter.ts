@@ -1,4 +1,4 @@
-import { type Counter, type OtlpPost, otlpClient } from '@kubelab/telemetry';
+import { type Counter, exportSettings, type OtlpPost, otlpClient } from '@kubelab/telemetry';
 import { aborted, DiskError } from '@kubelab/world';
 import type { KeeperContext } from '../../keeper.js';
 import { type Followed, follow, placesOf, positionOf } from '../follow.js';
@@ -8,7 +8,6 @@ import { everything } from '../selection.js';
 import type { LogStore, Place } from '../store.js';
 import { type Encoding, encodings } from './encodings.js';
 import { resourceLogsOf } from './records.js';
-import { exportSettings } from './settings.js';
 
 const batchLimits = { linesMax: 4_096, bytesMax: 2 ** 20 };
 /** Lines are gathered for this long. */
@@ -37,7 +36,7 @@ export async function startExport(
   const { world, telemetry, folder, otel } = context;
   const { log } = telemetry;
   const path = `${folder.path}/logs-exported`;
-  const settings = exportSettings(otel, log);
+  const settings = exportSettings('logs', otel, log);
   const hasPosition = await world.disk.exists(path);
   if (settings === undefined) {
     // Forget the position, so that enabling the export later does not send old lines.

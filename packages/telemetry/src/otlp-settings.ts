@@ -1,0 +1,52 @@
+import type { Logger } from './contract.js';
+
+/** OpenTelemetry's default endpoint. */
+const defaultEndpoint = 'http://localhost:4318';
+
+export interface ExportSettings {
+  readonly url: string;
+  readonly protocol: 'http/protobuf' | 'http/json';
+  readonly headers: { readonly variable: string; readonly value: string };
+}
+
+/**
+ * Reads OpenTelemetry's variables (https://opentelemetry.io/docs/specs/otel/protocol/exporter/). An empty
+ * variable counts as absent. Returns undefined if the signal is not to be exported.
+ *
+ * In an SDK, the exporter is `otlp` by default. Here that default applies only if an endpoint is set. Logs
+ * need their own endpoint, because the general one often takes only traces, as Jaeger does.
+ */
+export function exportSettings(
+  signal: 'traces' | 'logs',
+  env: Readonly<Record<string, string | undefined>>,
+  log: Logger,
+): ExportSettings | undefined {
+  const value = (name: string) => env[name]?.trim() || undefined;
+  const refuse = (message: string) => void log.error({}, `${message}; ${signal} are not exported`);
+  if (value('OTEL_SDK_DISABLED')?.toLowerCase() === 'true') return undefined;
+  const prefix = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}`;
+  const selector = `OTEL_${signal.toUpperCase()}_EXPORTER`;
+  const endpoint = value(`${prefix}_ENDPOINT`);
+  const base = value('OTEL_EXPORTER_OTLP_ENDPOINT');
+  const hasEndpoint = endpoint !== undefined || (signal === 'traces' && base !== undefined);
+  const exporters = value(selector)?.toLowerCase() ?? (hasEndpoint ? 'otlp' : 'none');
+  if (exporters === 'none') return undefined;
+  if (!exporters.split(/\s*,\s*/).includes('otlp')) return refuse(`${selector} must be otlp or none`);
+  const url = endpoint ?? `${(base ?? defaultEndpoint).replace(/\/+$/, '')}/v1/${signal}`;
+  // The address is not logged, because it may have a password.
+  if (!isHttpUrlWithoutLogin(url))
+    return refuse('the OTLP endpoint must be an http or https URL without a password');
+  const protocol =
+    signal === 'traces' ? 'http/json' : (value(`${prefix}_PROTOCOL`)?.toLowerCase() ?? 'http/protobuf');
+  if (protocol !== 'http/protobuf' && protocol !== 'http/json')
+    return refuse(`${prefix}_PROTOCOL must be http/protobuf or http/json`);
+  const variable =
+    value(`${prefix}_HEADERS`) === undefined ? 'OTEL_EXPORTER_OTLP_HEADERS' : `${prefix}_HEADERS`;
+  return { url, protocol, headers: { variable, value: value(variable) ?? '' } };
+}
+
+function isHttpUrlWithoutLogin(text: string): boolean {
+  if (!URL.canParse(text)) return false;
+  const { protocol, username, password } = new URL(text);
+  return ['http:', 'https:'].includes(protocol) && username === '' && password === '';
+}

@@ -1,0 +1,113 @@
+import type { JsonSelection } from './facts.js';
+
+export interface Call extends JsonSelection {
+  /** Arguments of `kubelab`, where DATA is the data directory; or a route of the dashboard server. */
+  readonly line: string;
+  /** The JSON that is posted to a route. */
+  readonly body?: object;
+  /** The call is repeated until its output matches, because the cluster needs time to get there. */
+  readonly until?: RegExp;
+  /** The call changes the cluster, so it is never repeated. */
+  readonly once?: true;
+  /** Only `.ci/run --all` makes the call. */
+  readonly isSlow?: true;
+}
+
+const service = { group: '', resource: 'services', namespace: 'default', name: 'web' };
+const identity = /\.(kind|namespace|name|type|user|verb|resource)$/;
+const spanDetails = /\.(attributes|links\[\])/;
+const finding = /\.(works|state|kind|type|field|new|user|isInferred)$/;
+const fault = /\.(kind|target|state|skewMs|reason)$/;
+const verdictDetails = /\.(waitingFor\[\]|linearizable)/;
+const incidentDetails = /\.(gaps|open|notes|overlapping)\[\]|\.(wait|traceId|earliestMs|latestMs)$/;
+
+/** One session with a cluster, in order. Files are in e2e/fixtures/compatibility. */
+export const calls: readonly Call[] = [
+  { line: 'no-such-command' },
+  { line: 'status --no-such-flag' },
+  { line: 'status -o json', values: /\.(name|kind|state|role|ready)$/ },
+  { line: 'which leader' },
+  { line: 'kill no-such-component' },
+  { line: 'trace apply -f objects.yaml -o json', once: true, skip: spanDetails },
+  { line: 'kubectl apply -f broken.yaml', once: true },
+  { line: 'services -o json', values: /./ },
+  { line: 'services absent' },
+  { line: 'why service/web -o json', values: /\.(works|state)$/, until: /"works": true/ },
+  { line: 'why web -o json', values: /\.(node|outcome|name)$/ },
+  { line: 'why web --to service/web:8080 -o json', values: /\.(open|from|to|port)$/ },
+  { line: 'why deployment/broken -o json', values: finding, until: /file not found/ },
+  { line: 'why service/absent -o json', values: finding },
+  { line: 'trace service/web -o json', values: /^\.revisions.*\.(type|user)$/, skip: spanDetails },
+  { line: 'trace service/absent' },
+  {
+    line: 'trace --from kube-proxy --about service/web -o json',
+    values: /^\.(from|kind)$/,
+    until: /"connection"/,
+  },
+  { line: 'trace --all --from node-1 --to apiserver -o json', values: /^\.(from|to)$/, skip: /\.trace/ },
+  { line: 'logs pod/web -o json', values: /\.(pod|namespace|container|node|stream)$/, until: /web/ },
+  { line: 'history -o json', values: /\.(ageMaxMs|name)$/, skip: /\.gaps\[\]/ },
+  { line: 'incidents -o json', skip: incidentDetails, until: /broken/ },
+  { line: 'incidents 999' },
+  { line: 'chaos inject clock dns-0 --skew 1s --reason test -o json', once: true, values: fault },
+  { line: 'chaos list -o json', values: fault },
+  { line: 'chaos heal -o json', once: true, values: fault },
+  { line: 'chaos inject kill dns-0 -o json', once: true, values: /\.(kind|target)$/ },
+  {
+    line: 'incidents last -o json',
+    values: /^\.(state|subjects\[\])$/,
+    skip: incidentDetails,
+    until: /"resolved"/,
+  },
+  { line: 'chaos report -o json' },
+  { line: 'scenario run scenario.yaml -o json', once: true, values: /^\.passed$/, skip: verdictDetails },
+  { line: 'scenario list -o json', values: /\.(name|id)$/ },
+  { line: 'exercise list -o json', values: /\.(name|id)$/ },
+  { line: 'addons list -o json', values: /\.(name|state)$/ },
+  { line: '/' },
+  { line: '/apis', values: /\.groupVersion$/ },
+  { line: '/api/v1', values: /\.name$/ },
+  { line: '/dashboard/absent', body: {} },
+  { line: '/dashboard/session', body: {}, values: /./ },
+  { line: '/dashboard/token', body: {} },
+  { line: '/dashboard/components', body: {}, values: /^\.components\[\]\.(name|kind)$/ },
+  { line: '/dashboard/message', body: {} },
+  { line: '/dashboard/call', body: { component: 'etcd-raft-0', method: 'debug.raft' }, values: /\.role$/ },
+  { line: '/dashboard/traces', body: {} },
+  { line: '/dashboard/history/changes', body: service, values: identity },
+  { line: '/dashboard/history/object', body: { ...service, revision: 2 } },
+  { line: '/dashboard/history/between', body: { from: 2, to: 20 } },
+  { line: '/dashboard/past/status', body: {}, skip: /\.gaps\[\]/ },
+  { line: '/dashboard/past/changes', body: service, values: identity },
+  { line: '/dashboard/past/revisions', body: service, values: identity, skip: /\.object\.\w+\./ },
+  { line: '/dashboard/past/object', body: { ...service, revision: 1e6 }, skip: /\.object\.\w+\./ },
+  { line: '/dashboard/past/edits', body: service, values: identity, skip: /\.after\.\w+\./ },
+  { line: '/dashboard/past/differences', body: { ...service, from: 1, to: 1e6 }, values: identity },
+  {
+    line: '/dashboard/past/rollouts',
+    body: { sinceMs: 0, untilMs: 4e12, namespace: 'default' },
+    values: identity,
+  },
+  { line: '/dashboard/past/events', body: { namespace: 'default' }, skip: /\.metadata\./ },
+  { line: '/dashboard/past/traces', body: {} },
+  { line: '/dashboard/past/spans', body: { traceIds: [] } },
+  { line: '/dashboard/past/incidents', body: {}, skip: incidentDetails },
+  { line: '/dashboard/past/incident', body: { id: 'last' }, skip: incidentDetails },
+  { line: '/dashboard/past/availability', body: {}, skip: /^\.api\.\w+\[\]/ },
+  { line: '/dashboard/past/traffic', body: { service: 'default/web' }, skip: /failed|failures/ },
+  { line: '/dashboard/past/logs', body: { namespace: 'default' } },
+  { line: '/dashboard/past/usage', body: { scope: 'nodes' }, skip: /curves\.\w+\[\]/ },
+  { line: 'trace record DATA/trace.ndjson --duration 3s', once: true, isSlow: true },
+  {
+    line: 'trace replay DATA/trace.ndjson --speed max --all --to apiserver -o json',
+    skip: /answerTo|trace/,
+    isSlow: true,
+  },
+  { line: 'backup DATA/backup.tar', once: true, isSlow: true },
+  { line: 'check --duration 2s --faults none --seed 1 -o json', once: true, isSlow: true },
+  { line: 'exercise start no-answer', once: true, isSlow: true },
+  { line: 'exercise check -o json', isSlow: true },
+  { line: 'exercise solve -o json', once: true, isSlow: true },
+  { line: 'verdict start -o json', skip: verdictDetails, once: true, isSlow: true },
+  { line: '/dashboard/logout', body: {}, once: true },
+];

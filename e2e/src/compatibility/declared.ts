@@ -1,0 +1,108 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { mustRun } from '../run.js';
+import type { Facts } from './facts.js';
+
+/** The parts of commander's objects that callers depend on. */
+interface Parameter {
+  readonly required: boolean;
+  readonly variadic: boolean;
+  readonly defaultValue?: unknown;
+  readonly argChoices?: readonly string[];
+}
+
+interface Flag extends Parameter {
+  readonly long?: string;
+  readonly short?: string;
+  readonly optional: boolean;
+  readonly mandatory: boolean;
+}
+
+interface Command {
+  name(): string;
+  aliases(): string[];
+  readonly commands: readonly Command[];
+  readonly options: readonly Flag[];
+  readonly registeredArguments: readonly Parameter[];
+}
+
+const components = [
+  'apiserver',
+  'chaos',
+  'cloud-controller-manager',
+  'controller-manager',
+  'dashboard',
+  'dns',
+  'endpoint',
+  'etcd-raft',
+  'etcd-raft-restore',
+  'history',
+  'hollow-kubelet',
+  'kube-proxy',
+  'kubelet',
+  'load-balancer',
+  'scheduler',
+];
+
+/** Returns the commands, flags, dashboard views and library exports of a built checkout. */
+export async function declaredFacts(checkout: string): Promise<Facts> {
+  const load = (path: string) => import(pathToFileURL(join(checkout, path)).href);
+  const { createProgram } = await load('cli/dist/src/program.js');
+  const host = {
+    version: '0',
+    dataDirectory: '.',
+    platform: 'linux',
+    env: {},
+    terminal: {},
+    example: String,
+  };
+  const views = readFileSync(join(checkout, 'services/dashboard/page/src/views.ts'), 'utf8');
+  const facts: Facts = {
+    ...commandFacts(createProgram(host, () => undefined).program, 'kubelab'),
+    'dashboard views': views.match(/(?<=path: ')[^']+/g) ?? [],
+    'library exports': Object.keys(await load('dist/library.mjs')),
+  };
+  for (const component of components) {
+    const help = await mustRun(process.execPath, [join(checkout, `dist/${component}.mjs`), '--help']);
+    facts[`dist/${component}.mjs`] = help.match(/(?<=^ {2})--[\w-]+/gm) ?? [];
+  }
+  return facts;
+}
+
+function commandFacts(command: Command, title: string): Facts {
+  const positionals = command.registeredArguments;
+  const requiredCount =
+    positionals.filter(({ required }) => required).length +
+    command.options.filter(({ mandatory }) => mandatory).length;
+  const facts = [
+    // Needing fewer arguments is an addition.
+    ...[0, 1, 2].filter((count) => requiredCount <= count).map((count) => `needs at most ${count} arguments`),
+    ...command.aliases().map((alias) => `alias ${alias}`),
+    ...positionals.flatMap((argument, at) => [
+      `argument ${at + 1}`,
+      ...parameterFacts(`argument ${at + 1}`, argument),
+    ]),
+    ...command.options.flatMap(flagFacts),
+  ];
+  const subcommands = command.commands.map((child) => commandFacts(child, `${title} ${child.name()}`));
+  return Object.assign({ [title]: facts }, ...subcommands);
+}
+
+function flagFacts(flag: Flag): string[] {
+  const name = flag.long ?? flag.short ?? '';
+  return [
+    ...(flag.required ? [] : [name]),
+    ...(flag.required || flag.optional ? [`${name} VALUE`] : []),
+    ...(flag.short === undefined ? [] : [`${name} is ${flag.short}`]),
+    ...parameterFacts(name, flag),
+  ];
+}
+
+function parameterFacts(name: string, { variadic, defaultValue, argChoices = [] }: Parameter): string[] {
+  return [
+    ...(variadic ? [`${name} repeats`] : []),
+    ...(defaultValue ? [`${name} defaults to ${JSON.stringify(defaultValue)}`] : []),
+    ...argChoices.map((choice) => `${name} accepts ${choice}`),
+  ];
+}

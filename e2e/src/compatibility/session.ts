@@ -1,0 +1,80 @@
+import { join } from 'node:path';
+import { withoutDockerHub } from '@kubelab/registry/mock';
+import { type TestCluster, testCluster } from '../cluster.js';
+import { run, sleep } from '../run.js';
+import { untilSubnetIsFree } from '../turns.js';
+import type { Call } from './calls.js';
+import { fixtures, jsonFacts, lostFacts } from './facts.js';
+
+const port = 28_343;
+const settleMs = 30_000;
+const retryMs = 500;
+
+export interface Session {
+  readonly cluster: TestCluster;
+  /** Makes a call. A read is repeated for a limited time until it has the `expected` facts. */
+  observe(call: Call, expected?: readonly string[]): Promise<string[]>;
+}
+
+/** Runs `work` with a small cluster of a built checkout. */
+export async function withSession<T>(checkout: string, work: (session: Session) => Promise<T>): Promise<T> {
+  const cluster = testCluster({ port, root: checkout });
+  try {
+    await untilSubnetIsFree(port);
+    withoutDockerHub(cluster.dataDirectory);
+    const flags = `--detach --port ${port} --runtime process --dns-upstream none --until-exit-of ${process.pid}`;
+    await cluster.kubelab('up', ...flags.split(' '), '--config', join(fixtures, 'cluster.yaml'));
+    const request = await signIn(cluster);
+    const command = async ({ line }: Call) => {
+      const args = line.split(' ').map((word) => word.replace('DATA', cluster.dataDirectory));
+      const program = [join(checkout, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
+      const { code, stdout } = await run(process.execPath, [...program, ...args], {
+        cwd: fixtures,
+        timeoutMs: 120_000,
+      });
+      return { outcome: `exit code ${code}`, text: stdout, isJson: line.endsWith('-o json') };
+    };
+    const observe: Session['observe'] = async (call, expected) => {
+      const deadlineMs = performance.now() + settleMs;
+      for (;;) {
+        const { outcome, text, isJson } = await (call.line.startsWith('/') ? request(call) : command(call));
+        const fields = isJson ? parseOutput(text).flatMap((value) => jsonFacts(value, call)) : [];
+        const facts = [outcome, ...new Set(fields.sort())];
+        const isSettled = (call.until?.test(text) ?? true) && lostFacts(expected, facts).length === 0;
+        if (isSettled || call.once) return facts;
+        if (performance.now() > deadlineMs) {
+          if (expected === undefined) throw new Error(`'${call.line}' never printed ${call.until}:\n${text}`);
+          return facts;
+        }
+        await sleep(retryMs);
+      }
+    };
+    return await work({ cluster, observe });
+  } finally {
+    await cluster.remove();
+  }
+}
+
+/** Signs in to the dashboard as a script does, and returns a function that requests a route. */
+async function signIn(cluster: TestCluster) {
+  const link = new URL(/http:\S+/.exec(await cluster.kubelab('dashboard'))?.[0] ?? '');
+  const login = await fetch(link, { redirect: 'manual' });
+  const cookie = login.headers.get('set-cookie')?.split(';')[0];
+  if (cookie === undefined) throw new Error(`/login responded with ${login.status} and no cookie`);
+  return async ({ line, body }: Call) => {
+    const response = await fetch(new URL(line, link), {
+      headers: { cookie, origin: link.origin, connection: 'close' },
+      ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) }),
+    });
+    const isJson = response.headers.get('content-type')?.includes('json') === true;
+    return { outcome: `status ${response.status}`, text: await response.text(), isJson };
+  };
+}
+
+/** Reads one JSON document, or a stream of them. Each begins in the first column. */
+function parseOutput(text: string): unknown[] {
+  return text
+    .split(/\n(?=[{[])/)
+    .filter((part) => part.trim() !== '')
+    .map((part) => JSON.parse(part));
+}

@@ -1,0 +1,39 @@
+// Records a release for the compatibility tests. See e2e/fixtures/compatibility/README.md.
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { calls } from './compatibility/calls.js';
+import { declaredFacts } from './compatibility/declared.js';
+import { type Facts, fixtures } from './compatibility/facts.js';
+import { withSession } from './compatibility/session.js';
+
+const [given, release] = process.argv.slice(2);
+if (given === undefined || release === undefined) {
+  process.stderr.write('Usage: node e2e/dist/src/record-release-main.js BUILT-CHECKOUT RELEASE\n');
+  process.exit(2);
+}
+const checkout = resolve(given);
+const folder = join(fixtures, 'releases', release);
+const save = (file: string, facts: Facts) =>
+  writeFileSync(join(folder, file), `${JSON.stringify(facts, null, 1)}\n`);
+
+mkdirSync(join(folder, 'types'), { recursive: true });
+for (const file of readdirSync(join(checkout, 'dist/types'))) {
+  const declarations = readFileSync(join(checkout, 'dist/types', file), 'utf8');
+  writeFileSync(join(folder, 'types', file), declarations.replace(/^ *\/\*\*.*?\*\/\n/gms, ''));
+}
+save('declared.json', await declaredFacts(checkout));
+
+const earlierPath = join(folder, 'observed.json');
+const earlier: Facts = existsSync(earlierPath) ? JSON.parse(readFileSync(earlierPath, 'utf8')) : {};
+const observed: Facts = {};
+await withSession(checkout, async ({ observe }) => {
+  for (const call of calls) {
+    const facts = await observe(call);
+    // A fact that differs between two recordings of one release depends on timing.
+    const isStable = (fact: string) => facts.includes(fact) && (earlier[call.line]?.includes(fact) ?? true);
+    observed[call.line] = facts.filter(isStable);
+    const unstable = [...facts, ...(earlier[call.line] ?? [])].filter((fact) => !isStable(fact));
+    if (unstable.length > 0) process.stdout.write(`${call.line}: dropped ${unstable.join(', ')}\n`);
+  }
+});
+save('observed.json', observed);

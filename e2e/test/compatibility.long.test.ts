@@ -1,0 +1,58 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t, { type Test } from 'tap';
+import { isBrief } from '../src/brief.js';
+import { root, type TestCluster } from '../src/cluster.js';
+import { calls } from '../src/compatibility/calls.js';
+import { lostFacts, recordedFacts } from '../src/compatibility/facts.js';
+import { withSession } from '../src/compatibility/session.js';
+
+await withSession(root, async ({ cluster, observe }) => {
+  await t.test('released exit codes, routes, JSON fields and values are unchanged', async (t) => {
+    const recorded = recordedFacts('observed.json');
+    for (const call of calls.filter(({ isSlow }) => !(isSlow && isBrief))) {
+      const expected = recorded[call.line];
+      t.strictSame(lostFacts(expected, await observe(call, expected)), [], call.line);
+    }
+  });
+  await t.test('only the Kubernetes API shows a Secret that the runtime quotes', (t) =>
+    checkRedaction(t, cluster),
+  );
+  await t.test("a name is looked up in the context's namespace, then in default", (t) =>
+    checkNamespaces(t, cluster),
+  );
+});
+
+async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
+  const planted = 'planted-zebra';
+  const pods = await cluster.kubelab('kubectl', 'get', 'pods', '-l', 'app=broken', '-o', 'json');
+  t.match(pods, planted);
+  const pod = `pod/${JSON.parse(pods).items[0].metadata.name}`;
+  const file = join(cluster.dataDirectory, 'incident.html');
+  await cluster.kubelab('incidents', '1', '--all', '--save', file);
+  const outputs = {
+    why: (await cluster.kubelabResult('why', 'deployment/broken')).stdout,
+    'saved incident': readFileSync(file, 'utf8'),
+    'changes and spans': await cluster.kubelab('trace', pod, '-o', 'json'),
+    logs: await cluster.kubelab('logs', '--grep', 'broken|zebra'),
+  };
+  for (const [name, output] of Object.entries(outputs)) {
+    t.match(output, 'broken', `${name} covers the workload`);
+    t.notMatch(output, planted, name);
+  }
+  t.match(outputs.why, 'server (not kept)');
+}
+
+async function checkNamespaces(t: Test, cluster: TestCluster): Promise<void> {
+  const kubectl = cluster.kubelab.bind(cluster, 'kubectl');
+  const exitCode = async (line: string) => (await cluster.kubelabResult(...line.split(' '))).code;
+  await kubectl('config', 'set-context', '--current', '--namespace=kube-public');
+  for (const line of ['trace service/kubernetes', 'why web', 'services web']) {
+    t.match(await cluster.kubelabResult(...line.split(' ')), { code: 0, stderr: /namespace default/ }, line);
+  }
+  t.equal(await exitCode('why service/web -n kube-public'), 1, 'an explicit namespace has no fallback');
+  await kubectl('create', 'service', 'clusterip', 'web', '--tcp=8080');
+  t.equal(await exitCode('services web'), 1, "the context's namespace comes first");
+  await kubectl('delete', 'service', 'web');
+  t.equal(await exitCode('why service/web'), 1, 'also if only the history knows the object');
+}

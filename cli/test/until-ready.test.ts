@@ -13,15 +13,17 @@ const ready = (name: string) => ({
 });
 const broken = (name: string) => ({ ...ready(name), ready: false, restarts: 3, lastError: 'no disk' });
 
+const outcome = (...components: object[]) => outcomeWith([], components);
+
 /** Returns the warnings of `up`, or its error. */
-async function outcome(...components: object[]): Promise<string> {
+async function outcomeWith(faults: string[], components: object[]): Promise<string> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('machine');
   const lines: string[] = [];
   const terminal = { progress: (line: string): void => void lines.push(line) } as Terminal;
   const progress = async () =>
     ({ ready: false, components: components as readonly object[] }) as ClusterStatus;
-  const result = untilReady(world, terminal, progress, world.clock.monotonicMs()).then(
+  const result = untilReady(world, terminal, progress, world.clock.monotonicMs(), async () => faults).then(
     () => lines.filter((line) => line.startsWith('warning')).join('\n'),
     (error: Error) => `error: ${error.message}`,
   );
@@ -46,6 +48,12 @@ t.test("up only warns if the user's program cannot start or a node is still join
     /node-3 is still joining/,
   );
   t.equal(await outcome(api, broken('scheduler-1')), 'error: scheduler-1 cannot start: no disk');
+});
+
+t.test('up leaves a cluster running whose fault keeps a node down', async (t) => {
+  const components = [ready('chaos-0'), { ...ready('node-2'), ready: false, state: 'stopped' }];
+  t.match(await outcomeWith(['f1: power off node-2'], components), /^warning: .*f1: power off.*chaos heal/);
+  t.match(await outcome(...components), /^error: not ready/);
 });
 
 /** Returns the output of a start on two CPUs in which one of three components becomes ready every `stepMs`. */

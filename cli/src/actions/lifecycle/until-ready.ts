@@ -28,20 +28,22 @@ function isDispensable(component: ComponentStatus, all: readonly ComponentStatus
 }
 
 /** Prints each component when it becomes ready. Throws the reason if one cannot start. */
-export const untilReady: typeof followStart = (world, terminal, progress, startedMs) =>
-  withOverloadNotice({ world, terminal }, followStart(world, terminal, progress, startedMs));
+export const untilReady: typeof followStart = (world, terminal, ...rest) =>
+  withOverloadNotice({ world, terminal }, followStart(world, terminal, ...rest));
 
 async function followStart(
   world: Pick<World, 'clock' | 'disk' | 'timers'>,
   terminal: Terminal,
   progress: RunningCluster['progress'],
   startedMs: number,
+  activeFaults: () => Promise<readonly string[]> = async () => [],
 ): Promise<void> {
   const shown = new Set<string>();
   const elapsed = () => world.clock.monotonicMs() - startedMs;
   const deadline = new LoadAwareDeadline(world, progressDeadlineMs);
   let ready = 0;
   let lastBlockedAtMs = 0;
+  let lastReadyAtMs = Number.POSITIVE_INFINITY;
   for (;;) {
     const now = await progress(ready);
     const all = now?.components ?? [];
@@ -50,6 +52,7 @@ async function followStart(
     for (const component of all.filter(({ name, ready }) => ready && !shown.has(name))) {
       shown.add(component.name);
       deadline.renew();
+      lastReadyAtMs = elapsed();
       const seconds = (elapsed() / 1000).toFixed(1).padStart(5);
       const role = component.role === '' ? '' : styled(terminal, 'dim', ` (${component.role})`);
       terminal.progress(`${seconds} s  ${styled(terminal, 'green', 'ready')}  ${component.name}${role}`);
@@ -64,6 +67,10 @@ async function followStart(
       for (const component of missing) terminal.progress(warningAbout(component));
       return;
     }
+    // A fault from the previous run may keep components down, and only a running cluster can heal it.
+    const isStuck = missing.length > 0 && elapsed() - lastReadyAtMs > stragglerMs;
+    const faults = isStuck ? await activeFaults() : [];
+    if (faults.length > 0) return terminal.progress(faultWarning(missing, faults));
     if (await deadline.hasPassed()) throw notReady(now, elapsed());
     if (now === undefined || ready === before) await world.timers.sleep(pollMs);
   }
@@ -81,6 +88,11 @@ function warningAbout(component: ComponentStatus): string {
       : `'kubelab remove ${name}' removes it`;
   const reason = isBroken(component) ? ` (${lastErrorOf(component)})` : '';
   return `warning: the cluster runs without ${name}, which is not ready${reason}. ${remedy}`;
+}
+
+function faultWarning(missing: readonly ComponentStatus[], faults: readonly string[]): string {
+  const names = missing.map(({ name }) => name).join(', ');
+  return `warning: the cluster runs without ${names}, and has active faults (${faults.join('; ')}). 'kubelab chaos heal' heals them`;
 }
 
 function notReady(status: ClusterStatus | undefined, elapsedMs: number): UsageError {

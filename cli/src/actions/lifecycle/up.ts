@@ -23,6 +23,7 @@ import { withCommandLock } from '../../cluster/command-lock.js';
 import { clusterFlag } from '../../cluster/data-directory.js';
 import { runningInCompose } from '../../cluster/running-cluster.js';
 import { restoreIfWaiting } from '../../features/backup/waiting.js';
+import { storedFaults } from '../../features/faults/stored-faults.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../../features/kubeconfig/merged.js';
 import { endWith, type Lifetime } from '../../features/lifecycle/lifetime.js';
 import { claimAddresses, requireFreePorts, requireOwnPodRange } from '../../features/machine/preflight.js';
@@ -74,7 +75,11 @@ export async function up(
     const ended = done.then(() => {
       throw new UsageError('the cluster was stopped while it started');
     });
-    await Promise.race([ended, untilReady(world, terminal, (ready) => running.progress(ready), startedMs)]);
+    const faults = () => storedFaults(world, cluster.dataDirectory);
+    await Promise.race([
+      ended,
+      untilReady(world, terminal, (ready) => running.progress(ready), startedMs, faults),
+    ]);
   } catch (error) {
     await running.shutdown();
     throw error;
@@ -199,7 +204,8 @@ export async function upDetached(
         return undefined; // The supervisor is not ready yet. `ended` reports if it has failed.
       }
     };
-    await Promise.race([ended, untilReady(world, terminal, progress, startedMs)]);
+    const faults = () => storedFaults(world, cluster.dataDirectory);
+    await Promise.race([ended, untilReady(world, terminal, progress, startedMs, faults)]);
   } catch (error) {
     // A process that cannot start exits on its own. Make sure that it is gone before this command returns.
     child.kill('SIGTERM');

@@ -1,0 +1,12 @@
+import type { World } from '@kubelab/world';
+
+/**
+ * Describes the faults that chaos-0 has not healed. It reads their file, because the cluster may be broken.
+ */
+export async function storedFaults(world: World, dataDirectory: string): Promise<string[]> {
+  const { StateFile } = await import('@kubelab/chaos-engine/state-file');
+  const { entries } = await new StateFile(world, `${dataDirectory}/chaos-0`).read();
+  return entries.flatMap(({ record: { id, text, healedAtMs } }) =>
+    healedAtMs === undefined ? `${id}: ${text}` : [],
+  );
+}

@@ -20,7 +20,7 @@ interface Fact {
 /** A line of `trace --about pod/NAME` that comes from sockets or faults, and not from a message. */
 export type TrafficRecord = MessageRecord & { readonly traffic: Fact };
 
-export interface TrafficEvidence {
+interface TrafficEvidence {
   readonly timeMs: number;
   readonly pods: readonly ObservedPod[];
   readonly cuts: readonly PodCut[];

@@ -77,6 +77,8 @@ class IngressReconciler {
   #front: { readonly front: IngressFront; readonly address: ServerAddress } | undefined;
   /** Whether the class was created or found. From then on it is not recreated if a user deletes it. */
   #hasClass = false;
+  /** The missing Secrets that already have an Event, as `INGRESS-UID/NAME`. */
+  #reportedSecrets = new Set<string>();
 
   constructor(context: CloudContext, options: IngressOptions, reconcileSoon: () => void) {
     this.#reconcileSoon = reconcileSoon;
@@ -98,6 +100,7 @@ class IngressReconciler {
       this.#front ??= await this.#start();
       if (this.#front === undefined) return;
       this.#front.front.serve(mine);
+      this.#reportSecrets(this.#front.front, mine, call);
       await publishServer(client, service, this.#front.address, call);
       if (service !== undefined) await this.#keepNodePorts(service, call);
     }
@@ -117,6 +120,25 @@ class IngressReconciler {
     this.#options.serving?.(false);
   }
 
+  #reportSecrets(front: IngressFront, ingresses: readonly Ingress[], { trace }: CallContext): void {
+    const missing = new Set<string>();
+    for (const ingress of ingresses) {
+      for (const name of front.missingSecrets(ingress)) {
+        const key = `${ingress.metadata.uid}/${name}`;
+        missing.add(key);
+        if (this.#reportedSecrets.has(key)) continue;
+        const message = `Secret "${name}" of type kubernetes.io/tls not found; using the default certificate`;
+        this.#context.events.record(ingress, {
+          type: 'Warning',
+          reason: 'TLSSecretNotFound',
+          message,
+          trace,
+        });
+      }
+    }
+    this.#reportedSecrets = missing;
+  }
+
   /** Ingresses work without their NodePorts, so a port that is taken is only reported. */
   async #keepNodePorts(service: Service, call: CallContext): Promise<void> {
     const { client, events } = this.#context;
@@ -132,7 +154,7 @@ class IngressReconciler {
   /** Returns undefined if the controllers were stopped meanwhile. */
   async #start(): Promise<{ readonly front: IngressFront; readonly address: ServerAddress } | undefined> {
     const { IngressFront } = await import('../ingress/front.js');
-    const front = new IngressFront(this.#context, this.#options);
+    const front = new IngressFront(this.#context, { ...this.#options, secretsChanged: this.#reconcileSoon });
     const address = await front.start();
     if (address === undefined) return undefined;
     // Watch the slice, because a former leader that was paused may write its own address once more.

@@ -30,6 +30,7 @@ export interface FrontOptions {
   readonly telemetry: Telemetry;
   /** Default: the health of nodes is not checked. */
   readonly checkedNodes?: CheckedNodes | undefined;
+  readonly secretsChanged?: () => void;
 }
 
 /** Routes requests by the rules of Ingresses. It and its watches run only while there are Ingresses. */
@@ -61,6 +62,7 @@ export class IngressFront {
     this.#secrets = new Informer<Secret>(client, secretKind, { world, log, fieldSelector });
     const forget = () => {
       this.#certificates = undefined;
+      options.secretsChanged?.();
     };
     this.#secrets.handle({ changed: forget, deleted: forget });
     this.#self = ingressControllerAt(options.host);
@@ -113,6 +115,12 @@ export class IngressFront {
     this.#ingresses = ingresses;
     this.#routes = new RouteTable(ingresses);
     this.#certificates = undefined;
+  }
+
+  /** Returns the names in `spec.tls` for which there is no TLS Secret. */
+  missingSecrets({ metadata, spec }: Ingress): string[] {
+    const names = (spec?.tls ?? []).flatMap(({ secretName }) => secretName || []);
+    return names.filter((name) => this.#secrets.get(`${metadata.namespace}/${name}`) === undefined);
   }
 
   stop(): void {

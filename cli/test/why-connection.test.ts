@@ -157,9 +157,9 @@ const obstacles: readonly (readonly [title: string, to: string, Partial<Connecti
   ['a port that the Service lacks', 'service/db:81', {}, /the Service has no port 81\/TCP: 80\/TCP/],
   ['another protocol', 'service/db:80/udp', {}, /the Service has no port 80\/UDP: 80\/TCP/],
   ['no endpoints', 'svc/db', { slices: [] }, /no running pod has the Service's labels app=db/],
-  ['endpoints that are not ready', 'svc/db', { slices: [notReady] }, /it is not ready, so the Service/],
+  ['endpoints that are not ready', 'svc/db', { slices: [notReady] }, /the pod is not ready, so the Service/],
   ['an alias', 'svc/db:80', { services: [alias] }, /the Service is a DNS alias of db\.example\.org/],
-  ['a pod that has ended', 'pod/old-0:80', {}, /the pod does not run: its phase is Succeeded/],
+  ['a pod that has ended', 'pod/old-0:80', {}, /the pod is not running: its phase is Succeeded/],
   ['a port name that no container has', 'pod/db-0:grpc', {}, /no container of the pod has a port named grpc/],
 ];
 t.test('the answer also names further obstacles', async (t) => {
@@ -181,7 +181,7 @@ t.test('for a node that cannot filter packets, the connection works, and the ans
 
 t.test('a pod that does not run cannot connect', async (t) => {
   const waiting = lines('pod/db-0:80', { policies: [], pods: [pod('web-0', 1, 'Pending'), pod('db-0', 2)] });
-  t.match(waiting.join('\n'), /cannot connect[\s\S]*the pod web-0 does not run: its phase is Pending/);
+  t.match(waiting.join('\n'), /cannot connect[\s\S]*the pod web-0 is not running: its phase is Pending/);
 });
 
 t.test('an address outside the cluster is a target too', async (t) => {

@@ -16,6 +16,8 @@ const redundant = [
   /^e2e\/test\/autoscaling\.long/,
   // fault-contract has a sample of these faults, and the engine's tests kill it in virtual time.
   /^e2e\/test\/fault-(contract-kernel|healing)\.long/,
+  // The diagnosis also runs in virtual time.
+  /^e2e\/test\/why\.long/,
   // shake-command runs the same command.
   /^cli\/test\/shake-examples\.long/,
 ];

@@ -4,14 +4,14 @@ export interface OutageCase {
   /** The argument of `why`. Default: service/web. */
   readonly ask?: string;
   /** Both `why` and the story contain these texts. Empty: it is no incident. */
-  readonly tells: readonly string[];
+  readonly tells: readonly (string | RegExp)[];
   /** The outage shows only if a client connects. */
   readonly needsClient?: true;
 }
 
-const apply = (apiVersion: string, kind: string, name: string, rest: object) =>
+export const apply = (apiVersion: string, kind: string, name: string, rest: object) =>
   `echo '${JSON.stringify({ apiVersion, kind, metadata: { name }, ...rest })}' | K apply -f -`;
-const patch = (object: string, spec: object) => `K patch ${object} -p '${JSON.stringify({ spec })}'`;
+export const patch = (object: string, spec: object) => `K patch ${object} -p '${JSON.stringify({ spec })}'`;
 const pod = (spec: object) => patch('deployment web', { template: { spec } });
 const container = (fields: object) => pod({ containers: [{ name: 'web', ...fields }] });
 const policy = (spec: object) => apply('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec });
@@ -144,7 +144,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
   },
   config: {
     change: `K delete configmap settings; ${deletePods}`,
-    tells: ['deletes ConfigMap config/settings'],
+    tells: [/delete[sd] ConfigMap config\/settings/],
   },
   'secret-key': {
     change: `K patch secret keys -p '{"data":{"word":null}}'; ${deletePods}`,
@@ -160,20 +160,20 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
   },
   quota: {
     change: `${apply('v1', 'ResourceQuota', 'none', { spec: { hard: { pods: '0' } } })}; ${deletePods}`,
-    tells: ['creates ResourceQuota quota/none', 'spec.hard.pods: "0"'],
+    tells: [/create[sd] ResourceQuota quota\/none/, 'spec.hard.pods: "0"'],
   },
-  policy: { change: policy({ podSelector: {} }), tells: ['creates NetworkPolicy policy/deny'] },
+  policy: { change: policy({ podSelector: {} }), tells: [/create[sd] NetworkPolicy policy\/deny/] },
   'policy-peer': {
     change: policy({
       podSelector: {},
       ingress: [{ from: [{ podSelector: { matchLabels: { app: 'other' } } }] }],
     }),
-    tells: ['creates NetworkPolicy policy-peer/deny'],
+    tells: [/create[sd] NetworkPolicy policy-peer\/deny/],
     needsClient: true,
   },
   webhook: {
     change: `${apply('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'check', { webhooks: [webhook] })}; ${deletePods}`,
-    tells: ['failed calling webhook', 'creates ValidatingWebhookConfiguration check'],
+    tells: ['failed calling webhook', /create[sd] ValidatingWebhookConfiguration check/],
   },
   zero: {
     change: 'K scale deployment web --replicas=0',

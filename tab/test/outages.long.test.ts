@@ -53,12 +53,12 @@ t.test('why and the story name the same change, and orderly work is no incident'
 t.test('the other forms of why lead to the cause, in the namespace of the context', async (t) => {
   await sh('kubectl config set-context --current --namespace=image');
   const pod = await sh('kubectl get pods -o jsonpath={.items[0].metadata.name}');
-  t.match(await sh(`kubelab why ${pod}`), /was scheduled.*cannot get the image.*kubernetes-admin changes/s);
+  t.match(await sh(`kubelab why ${pod}`), /was scheduled.*cannot pull the image.*kubernetes-admin changed/s);
   t.match(
     await sh('kubelab why good/client --to service/web --to-namespace webhook'),
-    /cannot connect.*creates Validating/s,
+    /cannot connect.*created Validating/s,
   );
-  t.match(await sh('kubelab why service/web -n deletion'), /deletes Deployment deletion\/web/);
+  t.match(await sh('kubelab why service/web -n deletion'), /deleted Deployment deletion\/web/);
   t.match(
     await sh('kubectl cordon node-1; sleep 1; kubelab why node/node-1; kubectl uncordon node-1'),
     /unschedulable: \(not set\) -> true/,
@@ -69,7 +69,7 @@ t.test('the other forms of why lead to the cause, in the namespace of the contex
 t.test('an outage ends with its repair, also after a restart of history-0', async (t) => {
   t.match(
     await sh('kubelab stop history-0; kubelab why service/web -n selector'),
-    /which no pod has.*cannot be read/s,
+    /which matches no pod.*cannot be read/s,
   );
   await sh(
     `kubelab start history-0; K patch service web -p '{"spec":{"selector":{"app":"web"}}}'`,
@@ -102,10 +102,10 @@ t.test('why explains StatefulSets, DaemonSets, CronJobs and unbound claims', asy
     'sts/undone': /-> "missing:2".*has changed since.*kubectl delete pod\/undone-0/s,
     'sts/canary': /0 of 1 updated: its partition/,
     'sts/manual': /0 of 1 updated: with the strategy OnDelete/,
-    'sts/db': /fast does not exist.*kubernetes-admin creates StatefulSet.*create it again.*data-db-0/s,
-    'ds/agent': /cannot get the image.*changes DaemonSet/s,
-    'cronjob/report': /cannot get the image.*changes CronJob/s,
-    'pvc/own': /fast does not exist.*kubernetes-admin creates PersistentVolumeClaim/s,
+    'sts/db': /fast does not exist.*kubernetes-admin created StatefulSet.*create it again.*data-db-0/s,
+    'ds/agent': /cannot pull the image.*changed DaemonSet/s,
+    'cronjob/report': /cannot pull the image.*changed CronJob/s,
+    'pvc/own': /fast does not exist.*kubernetes-admin created PersistentVolumeClaim/s,
   }))
     t.match(await sh(`kubelab why ${object} -n default`), answer, object);
 });

@@ -3,6 +3,7 @@ import t from 'tap';
 import { blame } from '../src/diagnosis/blame.js';
 import { editsIn } from '../src/diagnosis/edits.js';
 import { fieldTexts } from '../src/diagnosis/words.js';
+import { evidenceOf } from './diagnosis-evidence.js';
 
 const web = { kind: 'Deployment', namespace: 'shop', name: 'web' };
 
@@ -35,13 +36,7 @@ function write(revision: number, args: string, ready?: number): ChangeRecord {
 
 async function blamed(...records: ChangeRecord[]): Promise<string[]> {
   const nowMs = 600_000;
-  const evidence = {
-    nowMs,
-    redactOutput: async () => '',
-    list: async () => [],
-    edits: async () => editsIn(records, nowMs),
-    traffic: async () => ({}),
-  };
+  const evidence = evidenceOf([], { nowMs, edits: async () => editsIn(records, nowMs) });
   return (await blame(evidence, { ...web, fields: /args/ })).flatMap(fieldTexts);
 }
 

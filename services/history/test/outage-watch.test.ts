@@ -4,19 +4,14 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { editsIn } from '../src/diagnosis/edits.js';
-import { diagnoseTargetPorts } from '../src/diagnosis/ports.js';
+import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { EndpointSeries } from '../src/services/endpoint-series.js';
 import { OutageWatch } from '../src/services/outage-watch.js';
 import { RecentTraffic } from '../src/services/traffic.js';
+import { evidenceOf } from './diagnosis-evidence.js';
 
 const web = { kind: 'Service', namespace: 'shop', name: 'web' } as const;
-const noEvidence = {
-  nowMs: 0,
-  list: async () => [],
-  edits: async () => [],
-  traffic: async () => ({}),
-  redactOutput: async () => '',
-};
+const noEvidence = evidenceOf([]);
 
 /** Returns the pauses between the examinations of a Service, whose first lists take `delaysMs`. */
 async function restsAfter(delaysMs: number[]): Promise<number[]> {
@@ -86,7 +81,11 @@ async function blamed(oldPort: number, delayMs: number) {
   const nowMs = changedMs + delayMs;
   const edits = async ({ kind }: { kind: string }) => (kind === 'Service' ? editsIn(records, nowMs) : []);
   const evidence = { ...noEvidence, nowMs, edits };
-  const found = await diagnoseTargetPorts(evidence, serviceTo(81), [pod], { succeededMs: nowMs }, nowMs);
+  const traffic = { succeededMs: nowMs, failures: { count: 1, denied: 0, fromMs: nowMs, toMs: nowMs } };
+  const found = await diagnoseTargetPort(
+    { evidence, service: serviceTo(81), pods: [pod], traffic },
+    { port: 80, targetPort: 81 },
+  );
   return found?.changes.map(({ fields, isInferred }) => ({ port: fields[0]?.new, isInferred }));
 }
 

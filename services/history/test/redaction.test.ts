@@ -4,7 +4,7 @@ import type { Client } from '@kubelab/client';
 import type { Edit } from '@kubelab/history/changes';
 import { redactOutput, redactText, withoutCredentials, withoutSecrets } from '@kubelab/telemetry/redaction';
 import t from 'tap';
-import { gatherEvidence } from '../src/diagnosis/evidence.js';
+import { gatherEvidence, noPast } from '../src/diagnosis/evidence.js';
 import { changedFields } from '../src/diagnosis/fields.js';
 
 const value = 'Zebra4';
@@ -93,8 +93,7 @@ function evidenceFrom(objects: readonly KubeObject[], readsSecrets: boolean) {
       return { list: async () => ({ items }), get };
     },
   };
-  const past = { edits: async () => [], traffic: async () => ({}) };
-  return gatherEvidence(client as unknown as Client, past, 0, { readsSecrets });
+  return gatherEvidence(client as unknown as Client, noPast, 0, { readsSecrets });
 }
 
 /** A reason, a message, and the part of it that must survive. */

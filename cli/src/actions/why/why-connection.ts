@@ -1,67 +1,36 @@
-import {
-  ApiError,
-  type EndpointSlice,
-  endpointSliceKind,
-  type Ingress,
-  type IngressClass,
-  type KindInfo,
-  type KubeObject,
-  type Namespace,
-  type NetworkPolicy,
-  type Node,
-  namespaceKind,
-  networkPolicyKind,
-  nodeKind,
-  type Pod,
-  podKind,
-  type Service,
-  serviceKind,
-} from '@kubelab/api';
-import { ingressClassKind, ingressKind } from '@kubelab/cloud-controller-manager';
 import type { Decision } from '@kubelab/network-policy';
-import { withApiClient } from '@kubelab/supervisor/api-client';
-import { styled, type Terminal, UsageError } from '@kubelab/terminal';
-import { clusterOf } from '../../cluster/running-cluster.js';
+import { printable } from '@kubelab/telemetry';
+import { styled, type Terminal } from '@kubelab/terminal';
 import {
   type ConnectionAnswer,
   type ConnectionReport,
   explainConnection,
   type WhyConnectionOptions,
 } from '../../features/why/explain-connection.js';
-import type { CommandHost } from '../../host/command-host.js';
+import { observeConnection } from '../../features/why/observe-connection.js';
+import type { LiveEvidence } from '../../features/why/read-evidence.js';
+import { noteLines } from './why-object.js';
 
 /**
- * Explains whether a pod can connect to another pod, a Service or an address: what the NetworkPolicies say,
- * and what else is in the way. Returns 0 if at least one endpoint can be reached.
+ * Explains whether a pod can connect to another pod, a Service or an address. `service` is
+ * `NAMESPACE/NAME` if the target is a Service.
  */
 export async function whyConnection(
-  host: CommandHost,
-  dataDirectory: string,
+  evidence: LiveEvidence,
   options: WhyConnectionOptions,
-): Promise<number> {
-  const { cluster, tls } = await clusterOf(host, dataDirectory);
-  return withApiClient(host.wireContext('kubelab'), { cluster, tls }, async (client) => {
-    const list = async <T extends KubeObject>(kind: KindInfo) => (await client.for<T>(kind).list()).items;
-    const [pods, namespaces, policies, services, slices, nodes, ingresses, classes] = await Promise.all([
-      list<Pod>(podKind),
-      list<Namespace>(namespaceKind),
-      list<NetworkPolicy>(networkPolicyKind),
-      list<Service>(serviceKind),
-      list<EndpointSlice>(endpointSliceKind),
-      list<Node>(nodeKind),
-      list<Ingress>(ingressKind),
-      list<IngressClass>(ingressClassKind),
-    ]);
-    const found = { pods, namespaces, policies, services, slices, nodes };
-    const world = { ...found, ingresses, ingressClasses: classes };
-    const report = explainConnection(world, options);
-    if (options.output === 'json') host.terminal.print(JSON.stringify(report, null, 2));
-    else for (const line of connectionLines(host.terminal, report)) host.terminal.print(line);
-    return report.open ? 0 : 1;
-  }).catch((error: unknown) => {
-    if (!(error instanceof ApiError)) throw error;
-    throw new UsageError(`the apiserver did not answer: ${error.message}`);
-  });
+  service: string | undefined,
+): Promise<ConnectionReport> {
+  const world = {
+    pods: await evidence.list('Pod'),
+    namespaces: await evidence.list('Namespace'),
+    policies: await evidence.list('NetworkPolicy'),
+    services: await evidence.list('Service'),
+    slices: await evidence.list('EndpointSlice'),
+    nodes: await evidence.list('Node'),
+    ingresses: await evidence.list('Ingress'),
+    ingressClasses: await evidence.list('IngressClass'),
+  };
+  return observeConnection(evidence, explainConnection(world, options), service);
 }
 
 /** Endpoints beyond this number are only counted. */
@@ -76,14 +45,14 @@ export function connectionLines(terminal: Terminal, report: ConnectionReport): s
       : (['green', 'can connect to'] as const)
     : (['red', 'cannot connect to'] as const);
   const lines = [styled(terminal, style, `${from} ${word} ${to}`)];
-  if (problem !== undefined) lines.push(`  ${problem}`);
+  if (problem !== undefined) lines.push(`  ${printable(problem)}`);
   for (const answer of answers.slice(0, answersMax)) lines.push(...answerLines(terminal, from, answer));
   if (answers.length > answersMax) lines.push(`  and ${answers.length - answersMax} more endpoints`);
   for (const node of unfiltered)
     lines.push(
       `  ${node} does not filter packets between pods, so this works here, but not in other clusters`,
     );
-  return lines;
+  return [...lines, ...noteLines(report.notes ?? [])];
 }
 
 function answerLines(terminal: Terminal, from: string, answer: ConnectionAnswer): string[] {
@@ -92,7 +61,7 @@ function answerLines(terminal: Terminal, from: string, answer: ConnectionAnswer)
   const { always, egress, ingress } = verdict;
   return [
     `  ${name} port ${port}/${protocol}: ${state}`,
-    ...(problem === undefined ? [] : [`    ${problem}`]),
+    ...(problem === undefined ? [] : [`    ${printable(problem)}`]),
     ...(always === 'itself' ? ['    a pod always reaches itself'] : []),
     ...(always === 'node' ? ['    a pod and its own node always reach each other'] : []),
     ...(always === undefined

@@ -1,5 +1,6 @@
 import {
   actionText,
+  type Finding,
   fieldTexts,
   nameOf,
   type ObjectChange,
@@ -18,42 +19,49 @@ const styles = {
 } as const;
 
 export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string[] {
-  const { findings, lastChange: last, failures, withoutHistory } = diagnosis;
+  const { works, findings, lastChange, failures, notes, withoutHistory } = diagnosis;
   const lines = findings.flatMap((finding, at) => {
-    const { state, links, changes, isFault } = finding;
-    const [symptom = '', ...causes] = links.map((link) => `${nameOf(link)} ${link.text}`);
-    const rest = [
-      ...(failures && at === 0
-        ? [`  failed connections: at least ${failures.count}, the last counted at ${timeText(failures.toMs)}`]
-        : []),
-      ...causes.map((cause) => `  because ${cause}`),
-      ...changes.flatMap((change) =>
-        changeLines(
-          change.isInferred || state === 'doubtful' || state === 'waiting'
-            ? 'A change that fits (inferred)'
-            : 'The change',
-          change,
-        ),
-      ),
-      ...(state === 'broken' && changes.length === 0 && !isFault
-        ? ['Whether a change caused this is unknown.']
-        : []),
-      ...(state === 'waiting' ? [] : [remedyOf(finding) ?? []].flat()),
-    ];
-    return [
-      ...(at > 0 ? [''] : []),
-      styled(terminal, styles[state], printable(symptom)),
-      ...rest.map(printable),
-    ];
+    const [symptom = '', ...rest] = findingLines(finding).map(printable);
+    if (failures && at === 0 && !works)
+      rest.unshift(
+        `  failed connections: at least ${failures.count}, most recently at ${timeText(failures.toMs)}`,
+      );
+    return [...(at > 0 ? [''] : []), styled(terminal, styles[finding.state], symptom), ...rest];
   });
-  if (last !== undefined) lines.push(...changeLines('The last change', last).map(printable));
+  const isIrrelevant = findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
+  if (lastChange !== undefined && !isIrrelevant)
+    lines.push(
+      ...changeLines(works ? 'Last change' : 'Last change (may be unrelated)', lastChange).map(printable),
+    );
+  lines.push(...noteLines(notes));
   if (withoutHistory !== undefined) lines.push(`Changes and connections cannot be read: ${withoutHistory}`);
   return lines;
 }
 
+export function noteLines(notes: readonly string[]): string[] {
+  return notes.map((note) => printable(`Note: ${note}.`));
+}
+
+function findingLines(finding: Finding): string[] {
+  const { state, links, changes, lastLogLine } = finding;
+  const lines = links.map((link, at) => {
+    const lead = at === 0 ? '' : `  ${link.isInferred ? 'probably ' : ''}because `;
+    return `${lead}${nameOf(link)} ${link.text}`;
+  });
+  if (lastLogLine !== undefined) lines.push(`Last log line: ${lastLogLine}`);
+  for (const change of changes) lines.push(...changeLines(changeTitle(change, state), change));
+  const remedy = remedyOf(state === 'waiting' ? { ...finding, changes: [] } : finding);
+  return remedy === undefined ? lines : [...lines, remedy];
+}
+
+function changeTitle({ isInferred, isCircumstantial }: ObjectChange, state: Finding['state']): string {
+  if (isCircumstantial) return 'Recent change (may be unrelated)';
+  return isInferred || state === 'doubtful' || state === 'waiting' ? 'Likely cause (inferred)' : 'Cause';
+}
+
 function changeLines(title: string, change: ObjectChange): string[] {
   return [
-    `${title}, at ${timeText(change.timeMs)}: ${change.user} ${actionText(change)}`,
+    `${title}: ${change.user} ${actionText(change, 'past')} at ${timeText(change.timeMs)}`,
     ...fieldTexts(change).map((text) => `  ${text}`),
   ];
 }

@@ -3,11 +3,13 @@ import { diagnosedKinds, type Target } from '@kubelab/history-service/diagnosis'
 import { ifNotFound, withApiClient } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { clusterOf, requireRunning } from '../../cluster/running-cluster.js';
-import { diagnoseObject, withoutApiserver } from '../../features/why/diagnose-object.js';
+import { diagnoseObject } from '../../features/why/diagnose-object.js';
+import type { WhyConnectionOptions } from '../../features/why/explain-connection.js';
+import { withEvidence, withoutApiserver } from '../../features/why/read-evidence.js';
 import { parseTarget } from '../../features/why/why-target.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { type WhyOptions, why } from './why.js';
-import { whyConnection } from './why-connection.js';
+import { connectionLines, whyConnection } from './why-connection.js';
 import { diagnosisLines } from './why-object.js';
 
 export interface WhyQuestion extends Omit<WhyOptions, 'pod'> {
@@ -40,22 +42,50 @@ export async function answerWhy(
   if (destination !== undefined || target?.kind === 'Ingress') {
     if (source.kind !== 'Pod' && source.kind !== 'Ingress')
       throw new UsageError('--to needs the pod that connects, or an Ingress', 2);
-    const code = await whyConnection(host, dataDirectory, { ...question, from: object });
-    if (destination === undefined) await addCause(source);
-    else if (destination.kind !== 'address')
-      await addCause({
-        kind: destination.kind === 'pod' ? 'Pod' : 'Service',
-        namespace: toNamespace ?? source.namespace,
-        name: destination.name,
-      });
-    return code;
+    const subject: Target | undefined =
+      destination === undefined || destination.kind === 'address'
+        ? undefined
+        : {
+            kind: destination.kind === 'pod' ? 'Pod' : 'Service',
+            namespace: toNamespace ?? source.namespace,
+            name: destination.name,
+          };
+    return printConnection(
+      host,
+      dataDirectory,
+      { ...question, from: object },
+      destination ? subject : source,
+    );
   }
   if (target === undefined)
     return why(host, dataDirectory, { ...question, pod: object }).finally(() => addCause(source));
-  const diagnosis = await diagnoseObject(host, dataDirectory, target);
+  const diagnosis = await withEvidence(host, dataDirectory, (evidence) => diagnoseObject(evidence, target));
   if (output === 'json') terminal.print(JSON.stringify(diagnosis, null, 2));
   else for (const line of diagnosisLines(terminal, diagnosis)) terminal.print(line);
   return diagnosis.works ? 0 : 1;
+}
+
+/** Returns 0 if an endpoint can be reached. The text also explains `subject`, if that does not work. */
+async function printConnection(
+  host: CommandHost,
+  dataDirectory: string,
+  options: WhyConnectionOptions,
+  subject: Target | undefined,
+): Promise<number> {
+  const { terminal } = host;
+  const service = subject?.kind === 'Service' ? `${subject.namespace}/${subject.name}` : undefined;
+  const { report, diagnosis } = await withEvidence(host, dataDirectory, async (evidence) => ({
+    report: await whyConnection(evidence, options, service),
+    diagnosis: subject && options.output === 'text' ? await diagnoseObject(evidence, subject) : undefined,
+  }));
+  const lines =
+    options.output === 'json' ? [JSON.stringify(report, null, 2)] : connectionLines(terminal, report);
+  if (diagnosis?.works === false) {
+    const notes = diagnosis.notes.filter((note) => !report.notes?.includes(note));
+    lines.push('', ...diagnosisLines(terminal, { ...diagnosis, notes }));
+  }
+  for (const line of lines) terminal.print(line);
+  return report.open ? 0 : 1;
 }
 
 /** Reads KIND/NAME. Returns undefined for the other names of a pod. */
@@ -77,20 +107,20 @@ async function targetOf(
   const kind = diagnosedKinds.find((known) => known === info.kind);
   if (kind !== undefined) return { kind, namespace: info.namespaced ? namespace : '', name };
   throw new UsageError(
-    `why explains Services, Ingresses, workloads, pods, claims and nodes; 'kubelab trace ${object}' shows the changes of any object`,
+    `why explains Services, Ingresses, workloads, pods, PVCs and nodes; 'kubelab trace ${object}' shows the changes of any object`,
   );
 }
 
-/** Adds the cause to an answer about scheduling or connections, if the object exists and does not work. */
+/** Adds the cause to a scheduling decision, if the object exists and does not work. */
 async function printCause(host: CommandHost, dataDirectory: string, target: Target): Promise<void> {
   const { terminal } = host;
   try {
-    const diagnosis = await diagnoseObject(host, dataDirectory, target);
+    const diagnosis = await withEvidence(host, dataDirectory, (evidence) => diagnoseObject(evidence, target));
     const isGone = target.kind === 'Pod' && diagnosis.findings[0]?.state === 'off';
     if (!diagnosis.works && !isGone)
       for (const line of ['', ...diagnosisLines(terminal, diagnosis)]) terminal.print(line);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    terminal.progress(`its present state is unknown: ${error.message}`);
+    terminal.progress(`its current state is unknown: ${error.message}`);
   }
 }

@@ -90,7 +90,7 @@ async function dryRun(host: CommandHost, { cluster, tls }: Cluster, pod: KubeObj
     throw new UsageError(`the pod would be refused: ${message}`);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    throw new UsageError(`the apiserver did not answer: ${error.message}`);
+    throw new UsageError(`the apiserver did not respond: ${error.message}`);
   } finally {
     await transport.close();
   }
@@ -107,7 +107,7 @@ export async function ask<T>(host: CommandHost, known: Cluster, method: string, 
     );
   for (const spec of schedulers) {
     const failure = await connectFailure(host.world, spec.listen, tls);
-    if (failure === 'timeout') reasons.push(`${spec.name} does not answer`);
+    if (failure === 'timeout') reasons.push(`${spec.name} is not responding`);
     if (failure !== undefined) continue;
     const options = { addresses: [spec.listen], tls, to: spec.name };
     const client = dialWire(host.wireContext('kubelab'), options);
@@ -118,7 +118,7 @@ export async function ask<T>(host: CommandHost, known: Cluster, method: string, 
       if (!(error instanceof WireError)) throw error;
       if (error.code === 'invalidArgument') throw new UsageError(error.message);
       reasons.push(
-        error.code === 'failedPrecondition' ? `${spec.name} stands by` : `${spec.name}: ${error.message}`,
+        error.code === 'failedPrecondition' ? `${spec.name} is on standby` : `${spec.name}: ${error.message}`,
       );
     } finally {
       await client.close();

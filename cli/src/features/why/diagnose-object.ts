@@ -1,23 +1,28 @@
-import { ApiError } from '@kubelab/api';
-import type { EditList } from '@kubelab/history/changes';
+import type { Pod } from '@kubelab/api';
 import {
+  backendsOf,
+  because,
+  controllerOf,
+  counted,
   diagnose,
   type Finding,
-  gatherEvidence,
+  get,
+  hasOtherController,
   lastChange,
   type ObjectChange,
-  type Past,
+  type Ref,
+  refOf,
+  sourceOf,
   type Target,
   type Traffic,
+  worst,
 } from '@kubelab/history-service/diagnosis';
-import { withApiClient } from '@kubelab/supervisor/api-client';
-import { UsageError } from '@kubelab/terminal';
-import { withHistory } from '../../cluster/history-client.js';
-import { clusterOf } from '../../cluster/running-cluster.js';
-import type { CommandHost } from '../../host/command-host.js';
+import { isOver } from '@kubelab/network-policy';
+import { kindFailure, nodeDisruption, podDisruption } from './disruptions.js';
+import { clusterNotes, podNotes, trafficNotes } from './notes.js';
+import type { LiveEvidence } from './read-evidence.js';
+import { podsBehind, serviceDisruptions } from './service-disruptions.js';
 
-const historyDeadlineMs = 15_000;
-const noPast: Past = { edits: async () => [], traffic: async () => ({}) };
 /** The output of `kubelab why KIND/NAME -o json`. */
 export interface Diagnosis {
   readonly works: boolean;
@@ -25,49 +30,124 @@ export interface Diagnosis {
   /** Only if no change is known as a cause: the latest change of the objects in the findings. */
   readonly lastChange?: ObjectChange | undefined;
   readonly failures?: Traffic['failures'];
+  /** Observations that do not decide the result. */
+  readonly notes: readonly string[];
   /** The reason why changes and connections could not be read. */
-  readonly withoutHistory?: string;
+  readonly withoutHistory?: string | undefined;
 }
 
-/** Works without history-0, too, but then it knows no changes. Throws UsageError without an apiserver. */
-export async function diagnoseObject(
-  host: CommandHost,
-  dataDirectory: string,
+/** Combines what the objects show with active faults and failed components. */
+export async function diagnoseObject(evidence: LiveEvidence, target: Target): Promise<Diagnosis> {
+  const pods = await podsOf(evidence, target);
+  const ofObjects = (await diagnose(evidence, target)).map((found) => withComponent(evidence, found));
+  const findings = combine(ofObjects, await disruptionsOf(evidence, target, pods));
+  const works = findings.every(({ state }) => state === 'works');
+  const links = ofObjects.flatMap((found) => found.links);
+  const owners =
+    target.kind === 'Service' && !works ? await Promise.all(pods.map((pod) => sourceOf(evidence, pod))) : [];
+  const edited = [...links, ...owners.map(refOf)].filter(
+    ({ kind }) => kind === target.kind || !/^(Pod|ReplicaSet|Node|Component|Fault)$/.test(kind),
+  );
+  const isService = target.kind === 'Service';
+  const traffic = isService ? await evidence.traffic(`${target.namespace}/${target.name}`) : {};
+  return {
+    works,
+    findings,
+    lastChange: findings.some(({ changes }) => changes.length > 0)
+      ? undefined
+      : await lastChange(evidence, edited),
+    failures: traffic.failures,
+    notes: [
+      ...trafficNotes(traffic, { nowMs: evidence.nowMs, works }),
+      ...(await podNotes(evidence, pods, findings)),
+      ...clusterNotes(evidence, findings),
+    ],
+    withoutHistory: evidence.withoutHistory,
+  };
+}
+
+/** A disruption replaces the findings that only describe its effects. Independent causes stay. */
+function combine(ofObjects: readonly Finding[], disruptions: readonly Finding[]): readonly Finding[] {
+  if (disruptions.length === 0) return ofObjects;
+  const independent = ofObjects.filter(
+    ({ state, isFault, symptom }) => state !== 'works' && !isFault && symptom !== 'unexplained',
+  );
+  const isCertain = ({ state, changes }: Finding) =>
+    state === 'broken' && changes.some(({ isInferred }) => !isInferred);
+  const all = [
+    ...independent.filter(isCertain),
+    ...disruptions,
+    ...independent.filter((found) => !isCertain(found)),
+  ];
+  const isBroken = ({ state }: Finding) => state === 'broken';
+  // A possible disruption must not hide an observed failure.
+  if (all.some(isBroken) || !ofObjects.some(isBroken)) return all;
+  return ofObjects.some(({ isFault }) => isFault)
+    ? all.map((found) => (found.isFault ? { ...found, state: 'broken' } : found))
+    : [...ofObjects.filter(isBroken), ...all];
+}
+
+function withComponent(evidence: LiveEvidence, found: Finding): Finding {
+  const failure = found.waitsFor && kindFailure(evidence, found.waitsFor);
+  return failure ? { ...failure, links: [...found.links, ...failure.links] } : found;
+}
+
+async function podsOf(evidence: LiveEvidence, target: Target): Promise<Pod[]> {
+  if (['Node', 'Ingress', 'PersistentVolumeClaim'].includes(target.kind)) return [];
+  if (target.kind === 'Service') {
+    const service = await get(evidence, 'Service', target);
+    return service ? (await podsBehind(evidence, service)).all : [];
+  }
+  const found: Pod[] = [];
+  for (const pod of await evidence.list('Pod', target.namespace)) {
+    const family = [refOf(pod), controllerOf(pod), refOf(await sourceOf(evidence, pod))];
+    if (family.some((member) => member?.kind === target.kind && member.name === target.name)) found.push(pod);
+  }
+  return found;
+}
+
+async function disruptionsOf(
+  evidence: LiveEvidence,
   target: Target,
-): Promise<Diagnosis> {
-  const known = await clusterOf(host, dataDirectory);
-  const reason = (past: Past) =>
-    withApiClient(host.wireContext('kubelab'), known, async (client): Promise<Diagnosis> => {
-      const evidence = gatherEvidence(client, past, host.world.clock.nowMs(), { readsSecrets: true });
-      const findings = await diagnose(evidence, target);
-      const edited = findings
-        .flatMap(({ links }) => links)
-        .filter(({ kind }) => kind === target.kind || !/^(Pod|ReplicaSet|Node)$/.test(kind));
-      const traffic =
-        target.kind === 'Service' ? await evidence.traffic(`${target.namespace}/${target.name}`) : {};
-      return {
-        works: findings.every(({ state }) => state === 'works'),
-        findings,
-        lastChange: findings.some(({ changes }) => changes.length > 0)
-          ? undefined
-          : await lastChange(evidence, edited),
-        failures: traffic.failures,
-      };
-    });
-  return withHistory(host, dataDirectory, ({ ask }) =>
-    reason({
-      edits: async (place) => (await ask<EditList>('edits', place, historyDeadlineMs)).edits,
-      traffic: (service) => ask<Traffic>('traffic', { service }, historyDeadlineMs),
-    }),
-  )
-    .catch(async (error: unknown) => {
-      if (!(error instanceof UsageError)) throw error;
-      return { ...(await reason(noPast)), withoutHistory: error.message };
-    })
-    .catch(withoutApiserver);
+  pods: readonly Pod[],
+): Promise<Finding[]> {
+  if (target.kind === 'Ingress') return ingressDisruptions(evidence, target);
+  if (target.kind === 'Node') return [(await nodeDisruption(evidence, target.name)) ?? []].flat();
+  if (target.kind === 'Service') {
+    const service = await get(evidence, 'Service', target);
+    return service ? serviceDisruptions(evidence, service) : [];
+  }
+  // Only a StatefulSet waits for a terminating pod. Other controllers have replaced it.
+  const keepsOld = target.kind === 'Pod' || target.kind === 'StatefulSet';
+  const running = pods.filter((pod) => !isOver(pod) && (keepsOld || !pod.metadata.deletionTimestamp));
+  const causes = (await Promise.all(running.map((pod) => podDisruption(evidence, pod, false)))).flatMap(
+    (found) => found ?? [],
+  );
+  const cause = worst(causes);
+  if (cause === undefined) return [];
+  return [
+    target.kind === 'Pod'
+      ? cause
+      : because(
+          target,
+          `has ${causes.length} of ${counted(running.length, 'pod')} affected by a failure`,
+          cause,
+        ),
+  ];
 }
 
-export function withoutApiserver(error: unknown): never {
-  if (!(error instanceof ApiError)) throw error;
-  throw new UsageError(`the apiserver did not answer: ${error.message}; see 'kubelab status'`);
+async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<Finding[]> {
+  const ingress = await get(evidence, 'Ingress', target);
+  if (ingress === undefined) return [];
+  const path = ['load-balancer', ...(hasOtherController(ingress) ? [] : ['cloud-controller-manager'])];
+  const found = path
+    .flatMap((kind) => kindFailure(evidence, kind) ?? [])
+    .map((cause) => because(target, 'cannot be reached', cause));
+  for (const name of new Set(backendsOf(ingress).map((backend) => backend.name))) {
+    const causes = await disruptionsOf(evidence, { ...target, kind: 'Service', name }, []);
+    // An ingress controller connects to the pods directly.
+    const ofPods = causes.filter(({ links }) => links.some(({ kind }) => kind === 'Pod'));
+    found.push(...ofPods.map((cause) => because(target, `has a problem with its backend ${name}`, cause)));
+  }
+  return found;
 }

@@ -1,4 +1,4 @@
-import type { EndpointSlice, KubeObject, Namespace, NetworkPolicy, Node, Service } from '@kubelab/api';
+import type { EndpointSlice, KubeObject, Namespace, Node, Service } from '@kubelab/api';
 import { allowed, PolicyIndex, packetFilterCondition, type Verdict } from '@kubelab/network-policy';
 import { findNamed, findSource, type SourceWorld } from './why-source.js';
 import {
@@ -25,7 +25,6 @@ export interface WhyConnectionOptions {
 /** The objects that decide about connections. */
 export interface ConnectionWorld extends SourceWorld {
   readonly namespaces: readonly Namespace[];
-  readonly policies: readonly NetworkPolicy[];
   readonly services: readonly Service[];
   readonly slices: readonly EndpointSlice[];
   readonly nodes: readonly Node[];
@@ -46,6 +45,8 @@ export interface ConnectionReport {
   readonly answers: readonly ConnectionAnswer[];
   /** Nodes that should block the connection, but cannot filter packets between pods. */
   readonly unfiltered: readonly string[];
+  /** Observations that do not decide the result. */
+  readonly notes?: readonly string[];
 }
 
 /** Pure. Throws UsageError if one of the named objects does not exist. */

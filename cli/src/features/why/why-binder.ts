@@ -29,7 +29,7 @@ export async function readBindingEvidence(
   }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
     if (error.code === 404) return undefined;
-    throw new UsageError(`the apiserver did not answer: ${error.message}`);
+    throw new UsageError(`the apiserver did not respond: ${error.message}`);
   });
 }
 

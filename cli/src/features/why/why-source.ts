@@ -1,12 +1,13 @@
 import {
   findResourceByName,
   type Ingress,
-  type IngressBackend,
   type IngressClass,
   type KubeObject,
+  type NetworkPolicy,
   type Pod,
 } from '@kubelab/api';
 import { ingressClassAnnotation, ingressControllerName } from '@kubelab/cloud-controller-manager';
+import { backendsOf, hasOtherController } from '@kubelab/history-service/diagnosis';
 import { ingressControllerAt, type PolicyIndex } from '@kubelab/network-policy';
 import { UsageError } from '@kubelab/terminal';
 import type { Target } from './why-target.js';
@@ -25,6 +26,7 @@ export interface Source {
 
 export interface SourceWorld {
   readonly pods: readonly Pod[];
+  readonly policies: readonly NetworkPolicy[];
   readonly ingresses: readonly Ingress[];
   readonly ingressClasses: readonly IngressClass[];
 }
@@ -57,8 +59,8 @@ export function findSource(
       // The pod stands for the controller, also while it does not run.
       pod: index.ingressServers[0]?.pod ?? ingressControllerAt(''),
       namespace,
-      problem: classProblem(ingress, world.ingressClasses),
-      usual: { name: `the backends of ${namespace}/${name}`, targets: backendsOf(ingress) },
+      problem: classProblem(ingress, world),
+      usual: { name: `the backends of ${namespace}/${name}`, targets: targetsOf(ingress) },
     };
   }
   const isKind = first === undefined || ['pod', 'pods', 'po'].includes(first);
@@ -68,11 +70,22 @@ export function findSource(
     name: `${pod.metadata.namespace}/${name}`,
     pod,
     namespace: pod.metadata.namespace ?? namespace,
-    problem: phase === 'Running' ? undefined : `the pod ${name} does not run: its phase is ${phase}`,
+    problem: phase === 'Running' ? undefined : `the pod ${name} is not running: its phase is ${phase}`,
   };
 }
 
-function classProblem({ metadata, spec }: Ingress, classes: readonly IngressClass[]): string | undefined {
+function classProblem(
+  ingress: Ingress,
+  { ingressClasses: classes, policies }: SourceWorld,
+): string | undefined {
+  const { metadata, spec } = ingress;
+  if (hasOtherController(ingress)) {
+    // Without NetworkPolicies, the result is the same for every controller.
+    const hasPolicies = policies.some((policy) => policy.metadata.namespace === metadata.namespace);
+    return hasPolicies
+      ? "another controller serves the Ingress; check its pod with 'kubelab why POD --to service/NAME'"
+      : undefined;
+  }
   const name = spec?.ingressClassName ?? metadata.annotations?.[ingressClassAnnotation];
   if (name === undefined) return 'the Ingress has no class, so no ingress controller serves it';
   const controller = classes.find(({ metadata }) => metadata.name === name)?.spec?.controller;
@@ -82,19 +95,13 @@ function classProblem({ metadata, spec }: Ingress, classes: readonly IngressClas
     : `the Ingress belongs to another controller, ${controller}: ask about its pod instead`;
 }
 
-/** Returns each Service and port of an Ingress once. */
-function backendsOf({ spec = {} }: Ingress): Target[] {
-  const { defaultBackend, rules = [] } = spec;
-  const backends: readonly IngressBackend[] = [
-    ...rules.flatMap(({ http }) => (http?.paths ?? []).map(({ backend }) => backend)),
-    ...(defaultBackend === undefined ? [] : [defaultBackend]),
-  ];
-  const targets = backends.flatMap(({ service }): Target[] => {
-    if (service === undefined) return [];
-    const { name, port = {} } = service;
-    return [{ kind: 'service', name, port: port.name ?? `${port.number}`, protocol: 'TCP' }];
-  });
-  return [...new Map(targets.map((target) => [`${target.name}:${target.port}`, target])).values()];
+function targetsOf(ingress: Ingress): Target[] {
+  return backendsOf(ingress).map(({ name, port = {} }) => ({
+    kind: 'service',
+    name,
+    port: port.name ?? `${port.number}`,
+    protocol: 'TCP',
+  }));
 }
 
 export function findNamed<T extends KubeObject>(

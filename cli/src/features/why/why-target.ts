@@ -8,6 +8,7 @@ import {
   type Service,
   serviceKind,
 } from '@kubelab/api';
+import { serviceOf } from '@kubelab/history-service/diagnosis';
 import type { PolicyIndex, Protocol } from '@kubelab/network-policy';
 import { UsageError } from '@kubelab/terminal';
 
@@ -71,7 +72,7 @@ export function podDestination(pod: Pod, { port = '', protocol }: Target): Desti
   if (number === undefined) return none(`no container of the pod has a port named ${port} (${protocol})`);
   const { phase = 'Pending', podIP: address = '' } = pod.status ?? {};
   const problem =
-    phase === 'Running' && address !== '' ? undefined : `the pod does not run: its phase is ${phase}`;
+    phase === 'Running' && address !== '' ? undefined : `the pod is not running: its phase is ${phase}`;
   const found = { name: `${namespace}/${name}`, address, port: number, protocol, problem };
   return { all: [found], problem: undefined };
 }
@@ -84,6 +85,20 @@ export function serviceDestinations(
 ): Destinations {
   if (spec.type === 'ExternalName') return none(`the Service is a DNS alias of ${spec.externalName}`);
   const ports = spec.ports ?? [];
+  const own = slices.filter((slice) => serviceOf(slice) === `${metadata.namespace}/${metadata.name}`);
+  // Clients of a headless Service connect to the pods directly, on any port.
+  if (spec.clusterIP === 'None' && /^\d+$/.test(port ?? '')) {
+    const all = own
+      .flatMap(({ endpoints }) => endpoints ?? [])
+      .flatMap((endpoint) => endpointDestination(endpoint, Number(port), protocol));
+    if (all.length > 0) return { all, problem: undefined };
+  }
+  if (ports.length === 0)
+    return none(
+      port === undefined
+        ? 'the Service lists no ports; name a port number'
+        : 'the Service has no endpoints for this port',
+    );
   const chosen =
     port === undefined && ports.length === 1
       ? ports[0]
@@ -101,11 +116,6 @@ export function serviceDestinations(
     return none(`the Service has ${asked}: ${known.join(', ')}`);
   }
   const used = (chosen.protocol ?? 'TCP') as Protocol;
-  const own = slices.filter(
-    (slice) =>
-      slice.metadata.namespace === metadata.namespace &&
-      slice.metadata.labels?.['kubernetes.io/service-name'] === metadata.name,
-  );
   const all = own.flatMap((slice) => {
     const found = slice.ports?.find(
       (slicePort) => (slicePort.name ?? '') === (chosen.name ?? '') && (slicePort.protocol ?? 'TCP') === used,
@@ -118,7 +128,7 @@ export function serviceDestinations(
   const selector = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`);
   return none(
     selector.length === 0
-      ? 'the Service has no selector, and nobody wrote endpoints for this port'
+      ? 'the Service has no selector, and no endpoints for this port'
       : `no running pod has the Service's labels ${selector.join(',')} and this port`,
   );
 }
@@ -131,8 +141,9 @@ function endpointDestination(
   const [address] = addresses;
   if (address === undefined) return [];
   const name = targetRef?.kind === 'Pod' ? `${targetRef.namespace}/${targetRef.name}` : address;
-  const state = conditions?.terminating === true ? 'terminates' : 'is not ready';
-  const problem = conditions?.ready === false ? `it ${state}, so the Service does not use it` : undefined;
+  const state = conditions?.terminating === true ? 'is terminating' : 'is not ready';
+  const problem =
+    conditions?.ready === false ? `the pod ${state}, so the Service does not use it` : undefined;
   return [{ name, address, port, protocol, problem }];
 }
 

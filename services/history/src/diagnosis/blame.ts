@@ -46,6 +46,30 @@ export async function blame(evidence: Evidence, ...suspects: readonly Suspect[])
   return (found.length > 0 ? found : creations).sort((a, b) => a.timeMs - b.timeMs).slice(-changesMax);
 }
 
+/** Marks the inferred changes for which there is no evidence except their time. */
+export function weigh(
+  changes: readonly ObjectChange[],
+  isEvident: (field: FieldChange) => boolean,
+): ObjectChange[] {
+  return changes.map((change) =>
+    change.isInferred && (change.type === 'created' || !change.fields.some(isEvident))
+      ? { ...change, isCircumstantial: true }
+      : change,
+  );
+}
+
+/** Whether a program's output names the changed variable or key, or quotes its new value. */
+export function mentions(output: string, { field, new: value = '' }: FieldChange): boolean {
+  const [, variable, key] = /\.env\[([^\]]+)\]|^data\.(.+)/.exec(field) ?? [];
+  const text = value.startsWith('"') ? value.slice(1, -1) : '';
+  const wordsOf = (line: string) => ` ${line.replace(/\W+/g, ' ').trim()} `;
+  // Such values occur in many log lines by chance.
+  const isCommon = text.length < 3 || /^(true|false|debug|info|warn|warning|error|fatal)$/i.test(text);
+  return [variable, key, isCommon ? '' : text].some(
+    (part) => part && /\w/.test(part) && wordsOf(output).includes(wordsOf(part)),
+  );
+}
+
 function isStillInEffect({ type, fields }: ObjectChange, last: ObjectChange): boolean {
   return (
     type === 'updated' && fields.some(({ field }) => last.fields.every((later) => later.field !== field))

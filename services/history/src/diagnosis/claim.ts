@@ -24,7 +24,7 @@ export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeC
     only: (change) => last.fields.some((own) => change.field.endsWith(own.field) && change.new === own.new),
     isInferred: last.isInferred,
   });
-  const remedy = `Its claim stays until you delete it: 'kubectl delete ${argumentsOf(last)}'.`;
+  const remedy = `Its PVC remains until you delete it: 'kubectl delete ${argumentsOf(last)}'.`;
   return changes.length === 0 ? found : { ...found, changes, remedy };
 }
 
@@ -43,26 +43,29 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   const needed = { kind, namespace: '', name: volumeName || storageClassName };
   const found = await get(evidence, kind, needed);
   if (needed.name !== '' && found === undefined)
-    return because(ref, 'has no volume', await diagnoseMissing(evidence, needed, ref));
+    return because(ref, 'is not bound', await diagnoseMissing(evidence, needed, ref));
   const warning = await warningOf(evidence, claim, /Failed|Mismatch/);
   if (warning !== undefined || found === undefined) {
-    const reason = warning?.message ?? 'it has no StorageClass, and no free volume fits';
+    const reason = warning?.message ?? 'it has no StorageClass, and no available PersistentVolume matches';
     return finding(
       'broken',
       ref,
-      `has no volume: ${reason}`,
+      `is not bound: ${reason}`,
       await blame(evidence, { ...ref, fields: /^spec/, isInferred: true }),
     );
   }
   const needsPod =
     found.volumeBindingMode === 'WaitForFirstConsumer' &&
     claim.metadata.annotations?.['volume.kubernetes.io/selected-node'] === undefined;
+  const isUsed = (await evidence.list('Pod', ref.namespace)).some((pod) =>
+    claimNamesOf(pod).includes(ref.name),
+  );
   return finding(
-    'waiting',
+    needsPod && !isUsed ? 'works' : 'waiting',
     ref,
     needsPod
-      ? 'gets its volume when a pod that uses it is scheduled'
-      : `waits for ${found.provisioner ?? volumeName}`,
+      ? 'will be bound when a pod that uses it is scheduled (WaitForFirstConsumer)'
+      : `is waiting for ${found.provisioner ?? volumeName}`,
   );
 }
 

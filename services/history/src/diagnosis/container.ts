@@ -1,8 +1,11 @@
-import type { Container, ContainerStatus, Pod, Probe } from '@kubelab/api';
-import { blame, type Suspect } from './blame.js';
-import type { Evidence, Finding, Ref } from './contract.js';
+import type { Probe } from '@kubelab/api';
+import { blame, type Suspect, weigh } from './blame.js';
+import type { Finding } from './contract.js';
 import { because, conditionOf, finding, refOf, timeOf, warningOf } from './findings.js';
+import { listeningOn } from './listening.js';
 import { diagnoseSettings } from './missing.js';
+import { targetOf } from './ports.js';
+import { type ContainerCase, explainProgram } from './program-failure.js';
 import { controllerOf } from './workload-state.js';
 
 /** A container that crashes at its start can count as ready for a moment, but not for this long. */
@@ -11,17 +14,9 @@ const steadyMs = 10_000;
 const startMs = 30_000;
 /** A ConfigMap or Secret is suspected if it changed at most this long before the container began to fail. */
 const settingsMs = 300_000;
+const logLineLengthMax = 300;
 const backOffMsMax = 300_000;
 const program = 'image$|command|args|env|workingDir|volumeMounts|securityContext|lifecycle';
-
-export interface ContainerCase {
-  readonly evidence: Evidence;
-  readonly pod: Pod;
-  /** The object in which people edit the pod. */
-  readonly source: Ref;
-  readonly container: Container;
-  readonly status: ContainerStatus;
-}
 
 /** Returns undefined if the container is not the reason why its pod is not ready. */
 export async function diagnoseContainer(given: ContainerCase): Promise<Finding | undefined> {
@@ -29,12 +24,7 @@ export async function diagnoseContainer(given: ContainerCase): Promise<Finding |
   const { waiting, running, terminated } = status.state ?? {};
   const { reason = '', message = '' } = waiting ?? {};
   const ref = refOf(pod);
-  if (reason.includes('Image')) {
-    const text = `cannot get the image ${container.image} (${reason}): ${message.replace(/^Back-off.*ErrImagePull: /, '')}`;
-    const only: Suspect['only'] = (change) =>
-      !change.field.endsWith('.image') || change.new === JSON.stringify(container.image);
-    return finding('broken', ref, text, await blame(evidence, { ...fieldsOf(given, 'image'), only }));
-  }
+  if (reason.includes('Image')) return diagnoseImage(given);
   if (reason.startsWith('CreateContainer')) {
     const text = `cannot create its container ${container.name}`;
     const settings = await diagnoseSettings(evidence, message, source);
@@ -50,6 +40,32 @@ export async function diagnoseContainer(given: ContainerCase): Promise<Finding |
   return terminated && { ...(await diagnoseEnd(given)), state: 'waiting' };
 }
 
+/** The image may be the container's own, or that of an image volume. */
+async function diagnoseImage(given: ContainerCase): Promise<Finding> {
+  const { evidence, pod, source, container, status } = given;
+  const { reason, message = '' } = status.state?.waiting ?? {};
+  const volumes = (pod.spec?.volumes ?? []).filter(({ image }) => image !== undefined);
+  // The message of ErrImagePull is the runtime's, and need not quote the image. The Event does.
+  const event =
+    reason === 'ErrImagePull' && volumes.length > 0
+      ? await warningOf(evidence, pod, /^Failed$/, (own) => own.message?.includes(message) === true)
+      : undefined;
+  const volume = volumes.find(
+    ({ image }) =>
+      image?.reference !== container.image &&
+      `${message} ${event?.message}`.includes(`"${image?.reference}"`),
+  );
+  const image = volume?.image?.reference ?? container.image;
+  const details = message.replace(/^Back-off.*ErrImagePull: /, '');
+  const text = `cannot pull the image ${image}${volume ? ` of its volume ${volume.name}` : ''} (${reason}): ${details}`;
+  const suspect = volume
+    ? { ...source, fields: new RegExp(`volumes\\[${volume.name}\\]\\.image`) }
+    : fieldsOf(given, 'image');
+  const only: Suspect['only'] = (change) =>
+    !/\.(image|reference)$/.test(change.field) || change.new === JSON.stringify(image);
+  return finding('broken', refOf(pod), text, await blame(evidence, { ...suspect, only }));
+}
+
 /** Suspects fields of this container. Its name is a DNS label, so it needs no escapes. */
 function fieldsOf({ source, container }: ContainerCase, fields: string): Suspect {
   return { ...source, fields: new RegExp(`ontainers\\[${container.name}\\]\\.(${fields})`) };
@@ -57,17 +73,24 @@ function fieldsOf({ source, container }: ContainerCase, fields: string): Suspect
 
 async function diagnoseEnd(given: ContainerCase): Promise<Finding> {
   const { evidence, pod, container, status } = given;
-  const { exitCode, reason, message, startedAt } =
+  const { exitCode, reason, message, startedAt, finishedAt } =
     status.state?.terminated ?? status.lastState?.terminated ?? {};
   const ref = refOf(pod);
+  const sinceMs = timeOf(startedAt);
+  // finishedAt is rounded down to seconds.
+  const run = { container: container.name, sinceMs, untilMs: timeOf(finishedAt) + 1_000 };
+  const line = sinceMs > 0 && run.untilMs > 0 ? await evidence.lastLogLine(pod, run) : undefined;
+  const output = line === undefined ? '' : await evidence.redactOutput(pod, line);
   const found = async (text: string, ...suspects: Suspect[]): Promise<Finding> => ({
     ...finding(
       'broken',
       ref,
-      `has a container ${container.name} that ${text}`,
+      `has a failing container: ${container.name} ${text}`,
       await blame(evidence, ...suspects),
     ),
     group: controllerOf(pod)?.uid ?? pod.metadata.uid,
+    lastLogLine:
+      output.length > logLineLengthMax ? `${output.slice(0, logLineLengthMax)}...` : output || undefined,
   });
   const inferred = (fields: string, clearedAfterMs = steadyMs) => ({
     ...fieldsOf(given, fields),
@@ -79,25 +102,31 @@ async function diagnoseEnd(given: ContainerCase): Promise<Finding> {
       ...inferred('command|image$|workingDir|lifecycle'),
       isInferred: false,
     });
-  if (reason === 'OOMKilled')
-    return found('is killed for using too much memory', inferred(`resources.limits.memory|${program}`));
-  const warning = await probeWarning(given, /^(Liveness|Startup)/);
-  if (warning !== undefined && timeOf(warning.lastTimestamp) >= timeOf(startedAt))
-    return found(
-      `its kubelet restarts: ${warning.message}`,
-      inferred(
-        `livenessProbe|startupProbe|ports|${program}`,
-        steadyMs +
-          toleratedMs(container.livenessProbe) +
-          (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1_000,
-      ),
+  if (reason === 'OOMKilled') {
+    const killed = await found(
+      'ran out of memory (OOMKilled)',
+      inferred(`resources.limits.memory|${program}`),
     );
-  const ended = await found(`ends with exit code ${exitCode}`, inferred(program), ...settingsOf(given));
+    return { ...killed, changes: weigh(killed.changes, ({ field }) => !field.includes('.env')) };
+  }
+  const warning = await probeWarning(given, /^(Liveness|Startup)/);
+  if (warning !== undefined && timeOf(warning.lastTimestamp) >= sinceMs) {
+    const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1_000;
+    const suspect = inferred(
+      `livenessProbe|startupProbe|ports|${program}`,
+      steadyMs + toleratedMs(container.livenessProbe) + graceMs,
+    );
+    const restarted = await found(`was restarted by the kubelet: ${warning.message}`, suspect);
+    return explainProgram(given, restarted, { output: `${warning.message} ${output}`, sinceMs });
+  }
+  const exited = await found(
+    `terminated with exit code ${exitCode}`,
+    inferred(program),
+    ...settingsOf(given),
+  );
   const previous = status.state?.terminated ? '' : ' --previous';
-  return {
-    ...ended,
-    remedy: `Its output may say why: 'kubectl logs -n ${ref.namespace} ${ref.name} -c ${container.name}${previous}'.`,
-  };
+  const remedy = `To see its logs, run 'kubectl logs -n ${ref.namespace} ${ref.name} -c ${container.name}${previous}'.`;
+  return explainProgram(given, { ...exited, remedy }, { output, sinceMs });
 }
 
 async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<Finding> {
@@ -105,8 +134,14 @@ async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<F
   const ref = refOf(pod);
   const isStarting = status.started === false && container.startupProbe !== undefined;
   const warning = await probeWarning(given, isStarting ? /^Startup/ : /^Readiness/);
-  if (warning === undefined) return finding('waiting', ref, `waits for its container ${container.name}`);
-  const text = `has a container ${container.name} that is not ready: ${warning.message}`;
+  if (warning === undefined) {
+    const waiting = finding('waiting', ref, `is waiting for its container ${container.name}`);
+    // Init containers often wait for a Service.
+    return evidence.nowMs - startedMs > startMs
+      ? explainProgram(given, waiting, { output: '', sinceMs: startedMs })
+      : waiting;
+  }
+  const text = `is not ready (container ${container.name}): ${warning.message}`;
   const suspect = fieldsOf(given, `${isStarting ? 'startup' : 'readiness'}Probe|ports|${program}`);
   const changes = await blame(evidence, { ...suspect, isInferred: true }, ...settingsOf(given));
   const isNewProbe = changes.some(
@@ -116,7 +151,17 @@ async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<F
   const patienceMs = (initialDelaySeconds + periodSeconds) * 1_000 + (isNewProbe ? startMs / 3 : startMs);
   const wasReady = timeOf(conditionOf(pod, 'ContainersReady')?.lastTransitionTime) > startedMs + steadyMs;
   const isLate = isStarting ? status.restartCount > 1 : wasReady || evidence.nowMs - startedMs > patienceMs;
-  return finding(isLate ? 'broken' : 'waiting', ref, text, changes);
+  const state = isLate ? 'broken' : 'waiting';
+  const probe = isStarting ? container.startupProbe : container.readinessProbe;
+  const targetPort = (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port;
+  const port = targetPort === undefined ? undefined : targetOf({ port: 0, targetPort }, pod);
+  const listening = await listeningOn(evidence, pod, { port });
+  const sockets = 'text' in listening ? listening.text : '';
+  const symptom =
+    sockets === ''
+      ? finding(state, ref, text, changes)
+      : because(ref, text, finding(state, ref, sockets, changes));
+  return explainProgram(given, symptom, { output: `${warning.message} ${sockets}`, sinceMs: startedMs });
 }
 
 function probeWarning({ evidence, pod, container }: ContainerCase, kind: RegExp) {
@@ -151,7 +196,9 @@ function settingsOf({ pod, source, container, status }: ContainerCase): Suspect[
   // Each restart can make the pod ready for a moment, so a crash loop is older than the condition.
   const failingMs =
     timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
-  const sinceMs = Math.max(failingMs, timeOf(pod.metadata.creationTimestamp)) - settingsMs;
+  const recentMs = Math.max(failingMs, timeOf(pod.metadata.creationTimestamp)) - settingsMs;
+  // A running container has missed all changes since its start, however old they are.
+  const sinceMs = Math.min(recentMs, timeOf(status.state?.running?.startedAt) || recentMs);
   return ['ConfigMap', 'Secret'].flatMap((kind, at) =>
     [...new Set(pairs.flatMap((pair) => pair[at] ?? []))].map(
       (name): Suspect => ({

@@ -1,5 +1,7 @@
 import type * as api from '@kubelab/api';
 import type { Edit } from '@kubelab/history/changes';
+import type { ObservedPod } from '@kubelab/history/sockets';
+import type { Attempt } from '@kubelab/telemetry/connections';
 
 /** The kinds whose present objects the reasoning reads. Secrets and ConfigMaps are not among them. */
 export interface Objects {
@@ -8,6 +10,7 @@ export interface Objects {
   Deployment: api.Deployment;
   EndpointSlice: api.EndpointSlice;
   Event: api.Event;
+  HorizontalPodAutoscaler: api.HorizontalPodAutoscaler;
   Ingress: api.Ingress;
   IngressClass: api.IngressClass;
   Job: api.Job;
@@ -41,6 +44,28 @@ export interface Traffic {
   readonly succeededMs?: number | undefined;
   /** The latest run of failed connections, unless it is over. */
   readonly failures?: Readonly<Record<'count' | 'denied' | 'fromMs' | 'toMs', number>> | undefined;
+  /** The time of the last failure. Unlike `failures`, it outlasts changes of the Service. */
+  readonly failedMs?: number | undefined;
+  /** The same figures for each port that has had connections. */
+  readonly ports?: readonly (Traffic & { readonly name: string })[] | undefined;
+}
+
+/** An item of `history.failedConnections {}`, for operators: a client's latest attempt, if it failed. */
+export interface FailedConnection {
+  /** `NAMESPACE/NAME`. Absent if the client is not a pod, or could not be identified. */
+  readonly clientPod?: string | undefined;
+  readonly service: string;
+  readonly timeMs: number;
+  readonly reason: string;
+  /** The last endpoint that kube-proxy tried. Absent if it had none. */
+  readonly backend?: Pick<Attempt, 'name' | 'result'> | undefined;
+}
+
+/** The response of `history.reachability {}`, for operators: the components as history-0 sees them. */
+export interface Reachability {
+  readonly components: readonly { readonly name: string; readonly state: 'up' | 'down' | 'unresponsive' }[];
+  /** Services keep working without a kube-proxy process. */
+  readonly isProxyInKernel?: boolean | undefined;
 }
 
 /**
@@ -56,6 +81,17 @@ export interface Evidence {
   /** Oldest first, without credentials. Empty if the history has none. */
   edits(scope: Scope): Promise<readonly Edit[]>;
   traffic(service: string): Promise<Traffic>;
+  /** '' stands for all namespaces. A pod that is missing is not observed. */
+  sockets(namespace: string): Promise<readonly ObservedPod[]>;
+  /** Latest first. */
+  failedConnections(): Promise<readonly FailedConnection[]>;
+  /** Not redacted. Always undefined in history-0, so that no log line can reach an incident report. */
+  lastLogLine(
+    pod: api.Pod,
+    run: { readonly container: string; readonly sinceMs: number; readonly untilMs: number },
+  ): Promise<string | undefined>;
+  /** Has no `type` if the Secret does not exist. Undefined if Secrets may not be read. */
+  secretType(secret: Ref): Promise<{ readonly type?: string } | undefined>;
 }
 
 /** Values are shortened JSON. An absent value means that the field did not exist. */
@@ -73,11 +109,15 @@ export interface ObjectChange extends Ref {
   readonly timeMs: number;
   /** The change fits the symptom and its time, but no message or rule ties them together. */
   readonly isInferred: boolean;
+  /** Only its time points to the change, so undoing it is not suggested. */
+  readonly isCircumstantial?: true | undefined;
 }
 
 /** With its object's name, `text` makes a sentence: `Service default/web` `has no ready pod`. */
 export interface Link extends Ref {
   readonly text: string;
+  /** The sentence is true, but it is an inference that it causes the link before it. */
+  readonly isInferred?: true | undefined;
 }
 
 export interface Finding {
@@ -93,6 +133,18 @@ export interface Finding {
   readonly changes: readonly ObjectChange[];
   /** Only if undoing a change is not the remedy. */
   readonly remedy?: string | undefined;
+  /** Replaces the suggestion to undo the change. */
+  readonly fix?: string | undefined;
+  /** The class of the failure, for logic. `unexplained`: connections fail, and no object shows why. */
+  readonly symptom?: 'noPod' | 'noRoute' | 'podsRejected' | 'unexplained' | undefined;
+  /** Other connections to the same port succeed. */
+  readonly isPartial?: true | undefined;
+  /** An autoscaler has scaled the workload to zero. */
+  readonly isIdle?: true | undefined;
+  /** The kind of component that has to act next. */
+  readonly waitsFor?: 'scheduler' | 'controller-manager' | undefined;
+  /** The last line that a crashed container printed, redacted. */
+  readonly lastLogLine?: string | undefined;
   /** For crashes: the uid of the pod's controller, by which kubelets group them. */
   readonly group?: string | undefined;
   /** The cause is a failure of the cluster, which has an incident of its own. */

@@ -1,4 +1,4 @@
-import { findResourceByName, type KindInfo } from '@kubelab/api';
+import { ApiError, findResourceByName, type KindInfo, type Secret, secretKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import type { Edit, ObjectPlace } from '@kubelab/history/changes';
 import type { Evidence, Objects } from './contract.js';
@@ -7,10 +7,17 @@ import { redactEvidence } from './redaction.js';
 const deadlineMs = 10_000;
 
 /** The history's part of the evidence. */
-export interface Past {
+export interface Past extends Pick<Evidence, 'traffic' | 'sockets' | 'failedConnections' | 'lastLogLine'> {
   edits(place: Omit<ObjectPlace, 'name'> & { readonly name: string | undefined }): Promise<readonly Edit[]>;
-  readonly traffic: Evidence['traffic'];
 }
+
+export const noPast = {
+  edits: async () => [],
+  traffic: async () => ({}),
+  sockets: async () => [],
+  failedConnections: async () => [],
+  lastLogLine: async () => undefined,
+} satisfies Past;
 
 export function kindNamed(name: string): KindInfo {
   const kind = findResourceByName(name.toLowerCase());
@@ -48,6 +55,19 @@ export function gatherEvidence(
       );
     },
     traffic: (service) => once(`traffic ${service}`, () => past.traffic(service)),
+    sockets: (namespace) => once(`sockets ${namespace}`, () => past.sockets(namespace)),
+    failedConnections: () => once('failedConnections', past.failedConnections),
+    lastLogLine: past.lastLogLine,
+    secretType: async ({ namespace, name }) => {
+      if (!options.readsSecrets) return undefined;
+      try {
+        const { type = 'Opaque' } = await client.for<Secret>(secretKind).get(namespace, name, { deadlineMs });
+        return { type };
+      } catch (error) {
+        if (error instanceof ApiError && error.code === 404) return {};
+        throw error;
+      }
+    },
   };
   return redactEvidence(raw, options.readsSecrets ? client : undefined);
 }

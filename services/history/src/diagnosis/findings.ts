@@ -1,4 +1,5 @@
 import type { Event, KubeObject } from '@kubelab/api';
+import { redactText } from '@kubelab/telemetry/redaction';
 import type { Evidence, Finding, ObjectChange, Objects, Ref } from './contract.js';
 
 const textLengthMax = 400;
@@ -14,7 +15,7 @@ export function finding(
   text: string,
   changes: readonly ObjectChange[] = [],
 ): Finding {
-  const line = text.replace(/\s+/g, ' ').trim().replace(/[.:]$/, '');
+  const line = redactText(text).replace(/\s+/g, ' ').trim().replace(/[.:]$/, '');
   const short = line.length > textLengthMax ? `${line.slice(0, textLengthMax)}...` : line;
   return { state, links: [{ ...about, text: short }], changes };
 }
@@ -30,6 +31,26 @@ export function because(
     ...cause,
     links: [...finding(cause.state, about, text).links, ...cause.links],
     changes: [...changes, ...cause.changes].sort((a, b) => a.timeMs - b.timeMs),
+  };
+}
+
+/** Appends an inferred cause to a symptom. It displaces the changes that only fitted by their time. */
+export function probablyBecause(symptom: Finding, cause: Finding): Finding {
+  const own = symptom.changes.filter(
+    ({ type, timeMs, isCircumstantial }) =>
+      type !== 'created' && !isCircumstantial && cause.changes.every((other) => other.timeMs !== timeMs),
+  );
+  return {
+    ...symptom,
+    links: [
+      ...symptom.links,
+      ...cause.links.map((link, at) => (at === 0 ? { ...link, isInferred: true as const } : link)),
+    ],
+    changes: [...own, ...cause.changes.map((change) => ({ ...change, isInferred: true }))].sort(
+      (a, b) => a.timeMs - b.timeMs,
+    ),
+    remedy: cause.remedy ?? symptom.remedy,
+    fix: cause.fix,
   };
 }
 

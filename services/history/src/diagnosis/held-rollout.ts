@@ -14,8 +14,8 @@ export function diagnoseStrategy(workload: Workload): Finding | undefined {
   if (ready < wanted || updated >= wanted || (!isOnDelete && updated < wanted - partition)) return undefined;
   const ref = refOf(workload);
   const reason = isOnDelete
-    ? 'with the strategy OnDelete, a pod is only updated when somebody deletes it'
-    : `its partition keeps the pods below number ${partition} as they are`;
+    ? 'with the strategy OnDelete, a pod is only updated when it is deleted'
+    : `its partition excludes the pods with an ordinal below ${partition}`;
   return finding('off', ref, `has all pods ready, but ${updated} of ${wanted} updated: ${reason}`);
 }
 
@@ -32,8 +32,8 @@ export function withStuckPod(
   const { labels } = pods.find(({ metadata }) => metadata.name === link.name)?.metadata ?? {};
   const lead =
     labels?.['controller-revision-hash'] === status?.updateRevision
-      ? 'Afterwards'
-      : 'The template has changed since. If it is right,';
+      ? 'Then'
+      : 'The template has changed since. If it is correct now,';
   const advice = `${lead} delete the pod, because a StatefulSet waits for it: 'kubectl delete ${argumentsOf(link)}'.`;
   return { ...found, remedy: [advice, found.remedy].filter(Boolean).join(' ') };
 }

@@ -1,5 +1,20 @@
-export type { Finding, ObjectChange, Traffic } from './contract.js';
+export type {
+  Evidence,
+  FailedConnection,
+  Finding,
+  ObjectChange,
+  Reachability,
+  Ref,
+  Traffic,
+} from './contract.js';
 export { diagnose, diagnosedKinds, lastChange, type Target } from './diagnose.js';
-export { readyCount } from './endpoints.js';
-export { gatherEvidence, type Past } from './evidence.js';
-export { actionText, argumentsOf, fieldTexts, nameOf, remedyOf } from './words.js';
+export { readyCount, serviceOf } from './endpoints.js';
+export { gatherEvidence, noPast, type Past } from './evidence.js';
+export { because, finding, get, probablyBecause, refOf, worst } from './findings.js';
+export { listeningOn } from './listening.js';
+export { nodeFailure } from './node.js';
+export { acceptsConnections, respondsToClients, socketsOf, staleMs } from './observed-traffic.js';
+export { diagnoseDenial } from './policies.js';
+export { backendsOf, hasOtherController } from './routes.js';
+export { actionText, argumentsOf, counted, fieldTexts, nameOf, remedyOf } from './words.js';
+export { controllerOf, is, selects, sourceOf } from './workload-state.js';

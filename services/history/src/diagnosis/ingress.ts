@@ -3,50 +3,73 @@ import { blame } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { because, finding, get, refOf } from './findings.js';
 import { diagnoseMissing } from './missing.js';
+import { backendsOf, hasOtherController, hasPort } from './routes.js';
 import { diagnoseService } from './service.js';
+
+/** A controller has this long to publish the address of an Ingress that has moved to its class. */
+const adoptionMs = 30_000;
 
 export async function diagnoseIngress(evidence: Evidence, ingress: Ingress): Promise<Finding[]> {
   const ref = refOf(ingress);
-  const { ingressClassName, defaultBackend, rules = [] } = ingress.spec ?? {};
-  const name = ingressClassName ?? ingress.metadata.annotations?.['kubernetes.io/ingress.class'] ?? '';
-  const wanted = { kind: 'IngressClass', namespace: '', name };
-  const found: Finding[] = [];
-  if (name === '')
-    found.push(
-      finding(
-        'broken',
-        ref,
-        'has no class, so no controller serves it',
-        await blame(evidence, { ...ref, fields: /ingressClassName/ }),
-      ),
-    );
-  else if ((await get(evidence, 'IngressClass', wanted)) === undefined)
-    found.push(because(ref, 'has no controller', await diagnoseMissing(evidence, wanted, ref)));
-  const backends = [
-    defaultBackend,
-    ...rules.flatMap(({ http }) => http?.paths.map(({ backend }) => backend)),
-  ].flatMap((backend) => backend?.service ?? []);
-  for (const backend of new Map(backends.map((service) => [JSON.stringify(service), service])).values())
-    for (const cause of await diagnoseBackend(evidence, ref, backend))
+  const ofClass = await diagnoseClass(evidence, ingress);
+  const found: Finding[] = ofClass
+    ? [{ ...because(ref, 'has no controller', ofClass), symptom: 'noRoute' }]
+    : [];
+  for (const backend of backendsOf(ingress)) {
+    for (const cause of await diagnoseBackend(evidence, ref, backend)) {
       if (cause.state !== 'works')
         found.push(because(ref, `has a problem with its backend ${backend.name}`, cause));
+    }
+  }
+  for (const name of new Set(ingress.spec?.tls?.flatMap(({ secretName }) => secretName || []))) {
+    const cause = await diagnoseCertificate(evidence, ingress, { ...ref, kind: 'Secret', name });
+    if (cause !== undefined) found.push(because(ref, 'cannot serve its TLS certificate', cause));
+  }
   return found.length > 0 ? found : [finding('works', ref, 'has ready endpoints for all its backends')];
+}
+
+async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Finding | undefined> {
+  if (hasOtherController(ingress)) return undefined;
+  const ref = refOf(ingress);
+  const name =
+    ingress.spec?.ingressClassName ?? ingress.metadata.annotations?.['kubernetes.io/ingress.class'];
+  const classEdit = { ...ref, fields: /ingressClassName/ };
+  if (!name) return finding('broken', ref, 'has no ingress class', await blame(evidence, classEdit));
+  const wanted = { kind: 'IngressClass', namespace: '', name };
+  const ingressClass = await get(evidence, 'IngressClass', wanted);
+  if (ingressClass === undefined) return diagnoseMissing(evidence, wanted, ref);
+  const { controller = '' } = ingressClass.spec ?? {};
+  if (controller.startsWith('kubelab.dev/')) return undefined;
+  // Some controllers never publish an address, so its absence matters only after a change of the class.
+  const [change] = await blame(evidence, { ...classEdit, creation: 'never', isInferred: true });
+  if (change === undefined) return undefined;
+  const text = `names the controller ${controller}, which has not published an address for the Ingress`;
+  return finding(evidence.nowMs - change.timeMs > adoptionMs ? 'broken' : 'waiting', wanted, text, [change]);
+}
+
+async function diagnoseCertificate(
+  evidence: Evidence,
+  ingress: Ingress,
+  secret: Ref,
+): Promise<Finding | undefined> {
+  const found = await evidence.secretType(secret);
+  if (found === undefined) return undefined;
+  if (found.type === undefined) return diagnoseMissing(evidence, secret, refOf(ingress));
+  if (found.type === 'kubernetes.io/tls' || hasOtherController(ingress)) return undefined;
+  return finding('broken', secret, `has the type ${found.type} instead of kubernetes.io/tls`);
 }
 
 async function diagnoseBackend(
   evidence: Evidence,
   ingress: Ref,
-  { name, port = {} }: IngressServiceBackend,
+  backend: IngressServiceBackend,
 ): Promise<Finding[]> {
-  const ref = { ...ingress, kind: 'Service', name };
+  const ref = { ...ingress, kind: 'Service', name: backend.name };
   const service = await get(evidence, 'Service', ref);
-  if (service === undefined) return [await diagnoseMissing(evidence, ref, ingress)];
-  const wanted = port.name || port.number;
-  if (
-    service.spec?.type === 'ExternalName' ||
-    service.spec?.ports?.some((own) => own.name === wanted || own.port === wanted)
-  )
-    return diagnoseService(evidence, service);
+  if (service === undefined)
+    return [{ ...(await diagnoseMissing(evidence, ref, ingress)), symptom: 'noRoute' }];
+  if (hasPort(service, backend)) return diagnoseService(evidence, service);
+  const wanted = backend.port?.name || backend.port?.number;
   const changes = await blame(
     evidence,
     { ...ingress, fields: /service\.port/, only: (change) => change.new === JSON.stringify(wanted) },
@@ -56,5 +79,5 @@ async function diagnoseBackend(
       only: ({ field, old }) => old === `${wanted}` || field.includes(`[${wanted}]`),
     },
   );
-  return [finding('broken', ref, `has no port ${wanted}`, changes)];
+  return [{ ...finding('broken', ref, `has no port ${wanted}`, changes), symptom: 'noRoute' }];
 }

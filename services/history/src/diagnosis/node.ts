@@ -7,7 +7,8 @@ import { conditionOf, finding, refOf } from './findings.js';
 export function nodeFailure(node: Node): Finding | undefined {
   const { status, message = 'its kubelet has never reported' } = conditionOf(node, 'Ready') ?? {};
   if (status === 'True') return undefined;
-  const remedy = "'kubelab status' shows whether its kubelet runs, and 'kubelab incidents' what happened.";
+  const remedy =
+    "'kubelab status' shows whether its kubelet is running, and 'kubelab incidents' shows what happened.";
   return { ...finding('broken', refOf(node), `is NotReady: ${message}`), remedy, isFault: true };
 }
 
@@ -32,7 +33,7 @@ export async function diagnoseNode(evidence: Evidence, node: Node): Promise<Find
     return finding(
       'off',
       ref,
-      'is cordoned, so it gets no new pods',
+      'is cordoned, so no new pods are scheduled to it',
       await blame(evidence, { ...ref, fields: /^spec.unschedulable/ }),
     );
   const taints = ownTaints(node).map(({ key, effect }) => `${key}:${effect}`);

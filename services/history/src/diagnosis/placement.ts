@@ -28,17 +28,19 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   if (reason !== 'Unschedulable') {
     const text =
       reason === 'SchedulingGated'
-        ? 'is held back by its schedulingGates'
-        : `waits for the scheduler "${pod.spec?.schedulerName}"`;
+        ? 'is blocked by its schedulingGates'
+        : `is waiting for the scheduler "${pod.spec?.schedulerName}"`;
     const only: Suspect['only'] = (change) => change.new !== '"default-scheduler"';
-    return finding(
+    const found = finding(
       'waiting',
       ref,
       text,
       await blame(evidence, { ...source, fields: /schedulerName$/, only }),
     );
+    const isDefault = reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
+    return isDefault ? { ...found, waitsFor: 'scheduler' } : found;
   }
-  const text = `fits on no node: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
+  const text = `cannot be scheduled: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
   if (pod.status?.nominatedNodeName) return finding('waiting', ref, text);
   const matches = requiredNodeAffinity(pod) ?? (() => true);
   const admits = (node: KubeObject | undefined) =>

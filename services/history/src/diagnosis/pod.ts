@@ -6,7 +6,7 @@ import { because, conditionOf, finding, get, refOf, warningOf, worst } from './f
 import { diagnoseMissing, diagnoseSettings } from './missing.js';
 import { nodeFailure } from './node.js';
 import { diagnosePlacement } from './placement.js';
-import { isReady, sourceOf } from './workload-state.js';
+import { controllerOf, isReady, sourceOf } from './workload-state.js';
 
 /** Limit of the pods that are examined for one workload or Service. */
 const podsMax = 5;
@@ -23,7 +23,7 @@ export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Pr
 export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding> {
   const ref = refOf(pod);
   const { metadata, spec, status = {} } = pod;
-  if (status.phase === 'Succeeded') return finding('works', ref, 'has finished');
+  if (status.phase === 'Succeeded') return finding('works', ref, 'has completed');
   if (isReady(pod)) return finding('works', ref, 'is ready');
   const source = refOf(await sourceOf(evidence, pod));
   if (spec?.nodeName) {
@@ -38,15 +38,20 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
     return finding(
       'waiting',
       ref,
-      `is being deleted${metadata.finalizers?.length ? `, and waits for ${metadata.finalizers.join(', ')}` : ''}`,
+      `is being deleted${metadata.finalizers?.length ? `, and is waiting for the finalizers ${metadata.finalizers.join(', ')}` : ''}`,
     );
-  if (status.phase === 'Failed' && status.reason)
-    return finding('broken', ref, `has failed (${status.reason}): ${status.message ?? ''}`);
+  if (status.phase === 'Failed' && status.reason) {
+    const text = status.reason === 'Evicted' ? 'was evicted' : `has failed (${status.reason})`;
+    const remedy = controllerOf(pod)
+      ? undefined
+      : 'No controller replaces this pod. Fix the cause, then delete the pod and create it again.';
+    return { ...finding('broken', ref, `${text}: ${status.message ?? ''}`), remedy };
+  }
   const claim = status.phase === 'Pending' ? await diagnoseClaims(evidence, pod, source) : undefined;
   const needsClaim =
     spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
   if (claim !== undefined && (claim.state === 'broken' || needsClaim))
-    return because(ref, 'waits for a volume', claim);
+    return because(ref, 'is waiting for a volume', claim);
   return spec?.nodeName ? diagnoseOnNode(evidence, pod, source) : diagnosePlacement(evidence, pod, source);
 }
 
@@ -64,7 +69,7 @@ async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promis
   if (pod.status?.phase === 'Running')
     return finding('waiting', ref, `is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
   const { message } = (await warningOf(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
-  if (message === undefined) return finding('waiting', ref, `is being started on ${pod.spec?.nodeName}`);
+  if (message === undefined) return finding('waiting', ref, `is starting on ${pod.spec?.nodeName}`);
   const settings = await diagnoseSettings(evidence, message, source);
   return settings
     ? because(ref, 'cannot mount a volume', settings)

@@ -1,25 +1,44 @@
 import { type KubeObject, matchesSelector, type Pod, type Service } from '@kubelab/api';
-import { allowed, hasOwnNetwork, includesPort, PolicyIndex, type Protocol } from '@kubelab/network-policy';
+import { keyOf } from '@kubelab/client';
+import {
+  allowed,
+  hasOwnNetwork,
+  includesPort,
+  PolicyIndex,
+  type Protocol,
+  verdictText,
+} from '@kubelab/network-policy';
+import { systemServices } from '@kubelab/telemetry/connections';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
-import { finding, refOf } from './findings.js';
-import { sameMomentMs, targetOf } from './ports.js';
+import { serviceOf } from './endpoints.js';
+import { finding, refOf, timeOf } from './findings.js';
+import { acceptsConnections, keepsFailing, sameMomentMs, staleMs } from './observed-traffic.js';
+import { targetOf } from './ports.js';
 import { is } from './workload-state.js';
 
 /** Limit of pods whose policies are searched for the last change. */
 const blockedMax = 5;
+/** A policy has cut off active clients if denials begin within this time after its change. */
+const cutOffMs = 15_000;
 
 /** Looks for NetworkPolicies that close a Service to everybody, or that have refused its clients. */
 export async function diagnosePolicies(
   evidence: Evidence,
   service: Service,
   pods: readonly Pod[],
-  { failures, succeededMs }: Traffic,
+  traffic: Traffic,
 ): Promise<Finding | undefined> {
+  const { failures } = traffic;
+  const { nowMs } = evidence;
   const [pod] = pods.filter(hasOwnNetwork);
   const policies = await evidence.list('NetworkPolicy');
   if (pod === undefined || policies.length === 0) return undefined;
-  const wasDenied = failures !== undefined && failures.denied > 0;
+  const wasDenied =
+    failures !== undefined &&
+    failures.denied > 0 &&
+    (nowMs - failures.toMs < staleMs ||
+      (keepsFailing(traffic) && (traffic.succeededMs ?? 0) < failures.toMs));
   const index = new PolicyIndex({
     policies,
     namespaces: await evidence.list('Namespace'),
@@ -35,41 +54,121 @@ export async function diagnosePolicies(
       .flatMap(({ rules }) => rules)
       .some(
         (rule) =>
-          rule.ports?.some((range) =>
-            ports.some((port) => includesPort(range, index.factsOf(target), port)),
+          // A headless Service without ports stands for every port of its pods.
+          rule.ports?.some(
+            (range) =>
+              ports.length === 0 || ports.some((port) => includesPort(range, index.factsOf(target), port)),
           ) ?? true,
       );
     return selecting.length > 0 && !opened;
   };
+  if (pods.every(isClosed)) {
+    const names = index.selecting(pod, 'ingress').map(({ key }) => key);
+    const text = `is blocked by NetworkPolicy ${names.join(', ')}, which allows no ingress traffic to its ports`;
+    const changes = await blame(evidence, policiesOf(pod, 'Ingress'));
+    // A node may always reach its own pods.
+    const isServing = acceptsConnections(traffic, { nowMs, sinceMs: changes.at(-1)?.timeMs ?? 0 });
+    if (wasDenied || !isServing) return finding('broken', refOf(service), text, changes);
+  }
+  return wasDenied ? diagnoseDeniedClients(evidence, { service, pod, ports, index }, traffic) : undefined;
+}
+
+interface Server {
+  readonly service: Service;
+  readonly pod: Pod;
+  readonly ports: readonly { readonly protocol: Protocol; readonly port: number }[];
+  readonly index: PolicyIndex;
+}
+
+async function diagnoseDeniedClients(
+  evidence: Evidence,
+  { service, pod, ports, index }: Server,
+  traffic: Traffic,
+): Promise<Finding | undefined> {
+  const ref = refOf(service);
+  const { succeededMs } = traffic;
+  const deniedMs = traffic.failures?.fromMs ?? 0;
   const names = (target: Pod, direction: 'ingress' | 'egress') =>
     index.selecting(target, direction).map(({ key }) => key);
-  const ref = refOf(service);
-  if (pods.every(isClosed)) {
-    const text = `is closed to all but its pods' own nodes by NetworkPolicy ${names(pod, 'ingress').join(', ')}`;
-    return finding('broken', ref, text, await blame(evidence, policiesOf(pod, 'Ingress')));
-  }
-  if (!wasDenied) return undefined;
-  const blocked = index.pods
-    .filter((from) =>
-      ports.some((port) => !allowed(index, { from: { pod: from }, to: { pod }, ...port }).egress.allowed),
+  const clients = (await evidence.failedConnections())
+    .filter(
+      (failed) =>
+        failed.service === keyOf(service) && failed.backend?.result === 'denied' && failed.timeMs >= deniedMs,
     )
-    .slice(0, blockedMax);
-  const deciding = new Set([...names(pod, 'ingress'), ...blocked.flatMap((from) => names(from, 'egress'))]);
+    .flatMap((failed) => index.pods.find((other) => keyOf(other) === failed.clientPod) ?? []);
+  // If kube-proxy could not identify the clients, any pod may be one.
+  const deniedBy = (direction: 'ingress' | 'egress') =>
+    (clients.length > 0 ? clients : index.pods).filter((from) =>
+      ports.some((port) => !allowed(index, { from: { pod: from }, to: { pod }, ...port })[direction].allowed),
+    );
+  const blocked = deniedBy('egress').slice(0, blockedMax);
+  const ofIngress = clients.length === 0 || deniedBy('ingress').length > 0 ? names(pod, 'ingress') : [];
+  const deciding = new Set([...ofIngress, ...blocked.flatMap((from) => names(from, 'egress'))]);
   if (deciding.size === 0) return undefined;
-  const sinceMs = succeededMs && Math.min(succeededMs, failures.fromMs) - sameMomentMs;
-  const suspects = [policiesOf(pod, 'Ingress'), ...blocked.map((from) => policiesOf(from, 'Egress'))];
+  const sinceMs = succeededMs && Math.min(succeededMs, deniedMs) - cutOffMs;
+  const suspects = [
+    ...(ofIngress.length > 0 ? [policiesOf(pod, 'Ingress')] : []),
+    ...blocked.map((from) => policiesOf(from, 'Egress')),
+  ];
   const changes = await blame(
     evidence,
     ...suspects.map((suspect) => ({ ...suspect, sinceMs, isInferred: deciding.size > 1 })),
   );
+  // Denying some clients while serving others is what a policy is for, unless it has just cut them off.
+  const changedMs = changes.at(-1)?.timeMs ?? 0;
+  const isOlder = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + sameMomentMs < changedMs;
+  const hasCutOff = clients.length === 0 ? isOlder(pod) : clients.some(isOlder);
+  if (!hasCutOff && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 })) return undefined;
+  const [client] = clients.map(keyOf);
+  const text = `has clients${client ? `, such as ${client},` : ''} that no rule of NetworkPolicy ${[...deciding].join(', ')} allows`;
   return {
-    ...finding(
-      'broken',
-      ref,
-      `has clients that no rule of NetworkPolicy ${[...deciding].join(', ')} allows`,
-      changes.slice(-1),
-    ),
-    remedy: `'kubelab why POD --to service/${ref.name} --to-namespace ${ref.namespace}' shows the rules for one client.`,
+    ...finding('broken', ref, text, changes.slice(-1)),
+    remedy: `'kubelab why ${client ?? 'POD'} --to service/${ref.name} --to-namespace ${ref.namespace}' shows the rules for one client.`,
+  };
+}
+
+/** Returns undefined unless NetworkPolicies deny the pod all connections to the Service. */
+export async function diagnoseDenial(
+  evidence: Evidence,
+  pod: Pod,
+  service: Service,
+): Promise<Finding | undefined> {
+  const policies = await evidence.list('NetworkPolicy');
+  if (policies.length === 0) return undefined;
+  const key = keyOf(service);
+  const { namespace } = service.metadata;
+  const slices = (await evidence.list('EndpointSlice', namespace)).filter(
+    (slice) => serviceOf(slice) === key,
+  );
+  const index = new PolicyIndex({
+    policies,
+    slices,
+    namespaces: await evidence.list('Namespace'),
+    pods: await evidence.list('Pod', namespace),
+  });
+  const isDns = key === systemServices.dns;
+  const attempts = slices.flatMap(({ endpoints, ports }) =>
+    (ports ?? [])
+      .filter(({ protocol }) => !isDns || protocol === 'UDP')
+      .flatMap(({ port = 0, protocol = 'TCP' }) =>
+        (endpoints ?? []).map(({ addresses: [address = ''] }) => ({
+          from: { pod },
+          ...index.targetAt(address, port),
+          protocol: protocol as Protocol,
+        })),
+      ),
+  );
+  const [first] = attempts;
+  if (first === undefined || attempts.some((attempt) => allowed(index, attempt).allowed)) return undefined;
+  const verdict = allowed(index, first);
+  const suspect =
+    verdict.egress.allowed && 'pod' in first.to
+      ? policiesOf(first.to.pod, 'Ingress')
+      : policiesOf(pod, 'Egress');
+  const text = `is denied ${isDns ? 'DNS queries' : 'connections'} to Service ${key}: ${verdictText(verdict)}`;
+  return {
+    ...finding('broken', refOf(pod), text, await blame(evidence, suspect)),
+    remedy: isDns ? 'An egress policy must also allow port 53 (UDP and TCP) to kube-dns.' : undefined,
   };
 }
 

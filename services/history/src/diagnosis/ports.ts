@@ -1,26 +1,61 @@
 import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
-import { blame, type Suspect } from './blame.js';
-import type { Evidence, Finding, Traffic } from './contract.js';
-import { conditionOf, finding, refOf, timeOf } from './findings.js';
+import { keyOf } from '@kubelab/client';
+import { blame, type Suspect, weigh } from './blame.js';
+import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
+import { because, conditionOf, finding, refOf, timeOf } from './findings.js';
+import { listeningOn } from './listening.js';
+import {
+  acceptsConnections,
+  keepsFailing,
+  sameMomentMs,
+  staleMs,
+  trafficOfPort,
+} from './observed-traffic.js';
 import { is, sourceOf } from './workload-state.js';
 
-/** Connections are taken to stop because of a change if the last one is this close to it. */
-export const sameMomentMs = 3_000;
 /** A change is not suspected if connections only began to fail this much later, and worked in between. */
 const rolloutMs = 60_000;
+/** A pod without a readiness probe gets connections before it listens. It has this long to begin. */
+const listenMs = 10_000;
+const programFields = /\]\.(image$|command|args|env)/;
+
+export interface ServiceCase {
+  readonly evidence: Evidence;
+  readonly service: Service;
+  /** The ready pods. */
+  readonly pods: readonly Pod[];
+  readonly traffic: Traffic;
+}
+
+/** `traffic` is that of the port, and `pod` represents all pods. */
+interface PortCase extends ServiceCase {
+  readonly port: ServicePort;
+  readonly pod: Pod;
+  /** Since when connections fail for other reasons than NetworkPolicies. */
+  readonly refusedMs: number | undefined;
+}
+
+const readySinceMs = (pod: Pod) => timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime);
 
 const declaredBy = ({ spec }: Pod) =>
   [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].flatMap(({ ports = [] }) => ports);
 
 /** Returns the port of the pod to which a Service's port leads. Undefined if the pod lacks its name. */
-export function targetOf({ port, targetPort = port }: ServicePort, pod: Pod): number | undefined {
+export function targetOf(
+  { port, protocol = 'TCP', targetPort = port }: ServicePort,
+  pod: Pod,
+): number | undefined {
   return typeof targetPort === 'number'
     ? targetPort
-    : declaredBy(pod).find(({ name }) => name === targetPort)?.containerPort;
+    : declaredBy(pod).find((own) => own.name === targetPort && (own.protocol ?? 'TCP') === protocol)
+        ?.containerPort;
 }
 
 function isDeclared(port: ServicePort, pod: Pod): boolean {
-  return declaredBy(pod).some(({ containerPort }) => containerPort === targetOf(port, pod));
+  return declaredBy(pod).some(
+    ({ containerPort, protocol = 'TCP' }) =>
+      containerPort === targetOf(port, pod) && protocol === (port.protocol ?? 'TCP'),
+  );
 }
 
 /**
@@ -38,58 +73,190 @@ function delayedEdit(service: Service, pod: Pod, sinceMs: number): Suspect {
   };
 }
 
-/** Looks for a port that leads nowhere. `refusedMs`: since then the pods refuse connections. */
-export async function diagnoseTargetPorts(
-  evidence: Evidence,
-  service: Service,
-  pods: readonly Pod[],
-  { succeededMs = 0 }: Traffic,
-  refusedMs: number | undefined,
+/** Checks one port of a Service. Connections count most, then sockets, and declared ports least. */
+export async function diagnoseTargetPort(
+  whole: ServiceCase,
+  port: ServicePort,
 ): Promise<Finding | undefined> {
-  const ref = refOf(service);
+  const { evidence, service, pods } = whole;
   const [pod] = pods;
   if (pod === undefined) return undefined;
-  const { ports = [] } = service.spec ?? {};
-  const declared = declaredBy(pod).map(({ name, containerPort }) =>
+  const traffic = trafficOfPort(whole.traffic, port);
+  const { failures, succeededMs = 0 } = traffic;
+  const isRefused = failures !== undefined && failures.count > failures.denied;
+  const given = { ...whole, traffic, port, pod, refusedMs: isRefused ? failures.fromMs : undefined };
+  const mismatch = `${targetText(port)}, but ${declarationText(given)}`;
+  if (pods.every((other) => targetOf(port, other) === undefined))
+    return finding(
+      'broken',
+      refOf(service),
+      mismatch,
+      await blamePort({ ...given, traffic: {}, refusedMs: undefined }, true),
+    );
+  const ofSockets = await diagnoseSockets(given);
+  if (ofSockets !== undefined) return ofSockets;
+  const { state } = await listeningOn(evidence, pod, { ...port, port: targetOf(port, pod) });
+  const isUndeclared = state !== 'listening' && declaredBy(pod).length > 0 && !isDeclared(port, pod);
+  if (isRefused) {
+    const isStale = evidence.nowMs - failures.toMs > staleMs;
+    const isBrief = !keepsFailing(traffic);
+    const hasRecovered = succeededMs > failures.toMs && (isStale || isBrief);
+    const isOutdated = isStale && (isBrief || state === 'listening');
+    if (!hasRecovered && !isOutdated) return diagnoseFailures(given, isUndeclared);
+  }
+  // Clients of a headless Service connect to the pods directly, so its target ports do not matter.
+  if (!isUndeclared || service.spec?.clusterIP === 'None') return undefined;
+  // A program may listen on a port that it does not declare.
+  const changes = await blamePort(given, true);
+  const [change] = changes;
+  const hasWorked = succeededMs > (change?.type === 'updated' ? change.timeMs + sameMomentMs : 0);
+  return hasWorked ? undefined : finding('doubtful', refOf(service), mismatch, changes);
+}
+
+function targetText({ port, targetPort = port, protocol = 'TCP' }: ServicePort): string {
+  return `forwards to target port ${targetPort}${protocol === 'TCP' ? '' : ` over ${protocol}`}`;
+}
+
+function declarationText({ port: { targetPort }, pod }: PortCase): string {
+  const namesake = declaredBy(pod).find(
+    ({ name, containerPort }) => name === targetPort || containerPort === targetPort,
+  );
+  if (namesake !== undefined)
+    return `the protocols differ: its pods declare that port as ${namesake.protocol ?? 'TCP'}`;
+  const ports = declaredBy(pod).map(({ name, containerPort }) =>
     name ? `${containerPort} (${name})` : containerPort,
   );
-  const unnamed = ports.find((port) => pods.every((other) => targetOf(port, other) === undefined));
-  const odd = unnamed ?? ports.find((port) => declared.length > 0 && !isDeclared(port, pod));
-  if (odd === undefined && refusedMs === undefined) return undefined;
-  const since = (slackMs: number) =>
-    unnamed || (ports.length > 1 && odd) ? 0 : Math.min(succeededMs, refusedMs ?? succeededMs) - slackMs;
-  const haveServed = pods.every(
-    (own) => succeededMs > timeOf(conditionOf(own, 'Ready')?.lastTransitionTime) + sameMomentMs,
+  return `its pods declare ${ports.join(', ') || 'no port'}`;
+}
+
+/** Looks for ready pods that have no socket for the port. */
+async function diagnoseSockets(given: PortCase): Promise<Finding | undefined> {
+  const { evidence, service, pods, port, traffic, refusedMs } = given;
+  const states = await Promise.all(
+    pods.map(async (pod) => ({
+      pod,
+      ...(await listeningOn(evidence, pod, { ...port, port: targetOf(port, pod) })),
+    })),
   );
-  const changes = await blame(
+  const deaf = states.flatMap((own) => ('text' in own ? [own] : []));
+  const [first] = deaf;
+  if (first === undefined) return undefined;
+  const { pod, state, text, sockets } = first;
+  const isPartial = deaf.length < pods.length;
+  const isNew = state !== 'wrongAddress' && evidence.nowMs - readySinceMs(pod) < listenMs;
+  // Many Services list ports that are never used, and a headless one may exist only for its DNS records.
+  const mayBeUnused = service.spec?.clusterIP === 'None' || (service.spec?.ports?.length ?? 0) > 1;
+  if (refusedMs === undefined && (isNew || mayBeUnused)) return undefined;
+  const suspects = await blame(
     evidence,
-    ...(odd && refusedMs !== undefined ? [delayedEdit(service, pod, since(rolloutMs))] : []),
-    {
-      ...ref,
-      fields: /targetPort$|^spec.selector/,
-      only: ({ field, old }) => old !== undefined || field !== 'spec.selector',
-      sinceMs: since(sameMomentMs),
-      isInferred: !odd,
-      ...(succeededMs > 0 && !odd && { creation: 'never' }),
-    },
-    {
-      ...refOf(await sourceOf(evidence, pod)),
-      fields: odd ? /\.ports\[/ : /\]\.(image$|command|args|env)/,
-      sinceMs: haveServed && !odd ? evidence.nowMs : since(rolloutMs),
-      clearedAfterMs: Number.POSITIVE_INFINITY,
-      creation: 'never',
-      isInferred: !odd,
-    },
+    ...(state === 'wrongAddress'
+      ? []
+      : [
+          {
+            ...portEdit(given, isPartial ? 0 : (traffic.succeededMs ?? 0) - rolloutMs),
+            isInferred: isDeclared(port, pod) || state === 'none',
+          },
+        ]),
+    { ...(await workloadEdit({ ...given, pod })), sinceMs: (traffic.succeededMs ?? 0) - rolloutMs },
   );
-  const last = changes.slice(-1);
-  const leads = `leads to port ${(odd ? [odd] : ports).map(({ targetPort }) => targetPort).join(', ')} of its pods`;
-  const hint = `they declare ${declared.join(', ') || 'no port'}`;
-  if (unnamed) return finding('broken', ref, `${leads}, but ${hint}`, last);
-  if (refusedMs !== undefined)
-    return finding('broken', ref, `${leads}, and connections to it fail${odd ? `; ${hint}` : ''}`, last);
-  // A program may listen at a port that it does not declare.
-  const hasWorked = succeededMs > (last[0]?.timeMs ?? 0) + sameMomentMs;
-  return hasWorked ? undefined : finding('doubtful', ref, `${leads}, but ${hint}`, last);
+  const instead = sockets.flatMap((socket) =>
+    state === 'wrongAddress' ? [socket.address, 'localhost'] : [`${socket.port}`],
+  );
+  const changes = weigh(
+    suspects.slice(-1),
+    (change) => !change.field.includes('.env') || instead.some((part) => change.new?.includes(part)),
+  );
+  // The pod may redirect the port, or reopen its socket for each client.
+  const sinceMs = Math.max(readySinceMs(pod), changes[0]?.timeMs ?? 0);
+  if (
+    !isPartial &&
+    refusedMs === undefined &&
+    acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs })
+  )
+    return undefined;
+  const isServiceEdit = changes[0]?.kind === 'Service' && changes[0].type === 'updated';
+  const isCertain = (!isNew || isServiceEdit) && (state !== 'none' || keepsFailing(traffic));
+  const cause = finding(isCertain ? 'broken' : 'doubtful', refOf(pod), text, changes);
+  return {
+    ...because(refOf(service), targetText(port), cause),
+    isPartial: isPartial || undefined,
+    remedy: state === 'wrongAddress' ? 'The program must listen on 0.0.0.0 or on its pod IP.' : undefined,
+  };
+}
+
+/** Explains failed connections without the evidence of sockets. */
+async function diagnoseFailures(given: PortCase, isUndeclared: boolean): Promise<Finding> {
+  const { evidence, service, pods, port, traffic, refusedMs = 0 } = given;
+  const ref = refOf(service);
+  const failedMs = traffic.failures?.toMs ?? 0;
+  const changes = await blamePort(given, isUndeclared);
+  const isStarting =
+    changes[0]?.kind !== 'Service' && pods.some((pod) => failedMs - readySinceMs(pod) < listenMs);
+  const isStale = evidence.nowMs - failedMs > staleMs && changes.length === 0;
+  const state = isStarting || isStale || !keepsFailing(traffic) ? 'doubtful' : 'broken';
+  const { backend } =
+    (await evidence.failedConnections()).find(
+      (failed) =>
+        failed.service === keyOf(service) &&
+        failed.timeMs >= refusedMs &&
+        failed.backend?.result !== 'denied',
+    ) ?? {};
+  const pod = pods.find(({ metadata }) => metadata.name === backend?.name);
+  const target = isUndeclared ? `${targetText(port)}, but ${declarationText(given)}` : targetText(port);
+  const action = backend?.result === 'refused' ? 'refuses connections' : 'does not respond';
+  const found =
+    pod === undefined || isUndeclared
+      ? finding(
+          state,
+          ref,
+          isUndeclared ? target : `${target}, where no pod accepted the connections`,
+          changes,
+        )
+      : finding(state, refOf(pod), `${action} on port ${targetOf(port, pod)}`, changes);
+  return {
+    ...found,
+    symptom: isUndeclared && changes.length > 0 ? undefined : 'unexplained',
+    isPartial: acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 }) || undefined,
+  };
+}
+
+function portEdit({ service, port }: PortCase, sinceMs: number): Suspect {
+  return {
+    ...refOf(service),
+    fields: /(targetPort|protocol)$|^spec.selector/,
+    only: ({ field, old }) =>
+      field === 'spec.selector' ? old !== undefined : field.includes(`[${port.name || 0}]`),
+    sinceMs,
+  };
+}
+
+/** Pods without a readiness probe are ready even if they serve nobody, so readiness clears no edit. */
+async function workloadEdit({ evidence, pod }: PortCase): Promise<Suspect> {
+  return {
+    ...refOf(await sourceOf(evidence, pod)),
+    fields: programFields,
+    clearedAfterMs: Number.POSITIVE_INFINITY,
+    creation: 'never',
+    isInferred: true,
+  };
+}
+
+/** Returns the latest change that can explain the port's failure, if there is one. */
+async function blamePort(given: PortCase, isUndeclared: boolean): Promise<ObjectChange[]> {
+  const { evidence, service, pod, pods, refusedMs } = given;
+  const { succeededMs = 0 } = given.traffic;
+  const workedMs = Math.min(succeededMs, refusedMs ?? succeededMs);
+  const ofService = portEdit(given, workedMs - sameMomentMs);
+  const ofWorkload = { ...(await workloadEdit(given)), sinceMs: workedMs - rolloutMs };
+  const suspects: Suspect[] = [];
+  if (isUndeclared) {
+    if (refusedMs !== undefined) suspects.push(delayedEdit(service, pod, workedMs - rolloutMs));
+    suspects.push(ofService, { ...ofWorkload, fields: /\.ports\[/, isInferred: false });
+  } else {
+    suspects.push({ ...ofService, isInferred: true, ...(succeededMs > 0 && { creation: 'never' }) });
+    if (!pods.every((own) => succeededMs > readySinceMs(own) + sameMomentMs)) suspects.push(ofWorkload);
+  }
+  return weigh((await blame(evidence, ...suspects)).slice(-1), ({ field }) => !field.includes('.env'));
 }
 
 /** Looks for a port that was taken from its clients. Their connections no longer reach a kube-proxy. */
@@ -115,5 +282,5 @@ export async function diagnoseClosedPort(
     isInferred: true,
   });
   if (change === undefined || change.timeMs > succeededMs + sameMomentMs) return undefined;
-  return finding('broken', ref, 'lost a port while it was in use', [change]);
+  return finding('broken', ref, 'no longer has a port that clients were using', [change]);
 }

@@ -3,11 +3,12 @@ import { isOver } from '@kubelab/network-policy';
 import { blame, made, type Suspect } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { finding, refOf, worst } from './findings.js';
+import { diagnoseLostPod } from './lost-pods.js';
 import { diagnosePods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
 import { controllerOf, isWorkload, labelsOf, selects, workloadKinds } from './workload-state.js';
 
-/** Explains why a Service has no ready pod. Further findings would remain if the first were mended. */
+/** Explains why a Service has no ready pod. Further findings would remain if the first were fixed. */
 export async function diagnoseSelection(evidence: Evidence, service: Service): Promise<Finding[]> {
   const ref = refOf(service);
   const lists = await Promise.all(workloadKinds.map((kind) => evidence.list(kind, ref.namespace)));
@@ -22,7 +23,16 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
   if (found !== undefined && found.state !== 'works') return [found];
   if (found?.links[0]?.kind === 'Job') return [{ ...found, state: 'off' }];
   if (found !== undefined || pods.some(isSelected))
-    return [finding('waiting', ref, 'waits for a controller-manager to list its pods as endpoints')];
+    return [
+      {
+        ...finding(
+          'waiting',
+          ref,
+          'is waiting for the controller-manager to add its pods to an EndpointSlice',
+        ),
+        waitsFor: 'controller-manager',
+      },
+    ];
   return diagnoseSelector(evidence, service, [...workloads, ...pods]);
 }
 
@@ -53,13 +63,24 @@ async function diagnoseSelector(
     }),
   );
   const last = (await blame(evidence, ...leaving)).at(-1);
-  const text = `selects ${labelSelectorText({ matchLabels: selector })}, which no pod has`;
+  const lost = former === undefined ? await diagnoseLostPod(evidence, service, last) : undefined;
+  if (lost !== undefined) return [lost];
+  const text = `selects ${labelSelectorText({ matchLabels: selector })}, which matches no pod`;
   if (last?.fields.every(({ field }) => field.endsWith('deletionTimestamp')))
     return [finding('off', ref, text, [last])];
-  const near =
+  const services = await evidence.list('Service', ref.namespace);
+  const pairs = Object.entries(selector);
+  const similar =
     former ??
     others.find(({ metadata }) => metadata.name === ref.name) ??
-    others.find((other) => Object.keys(selector).some((key) => key in labelsOf(other)));
+    others.find((other) => pairs.some(([key, value]) => labelsOf(other)[key] === value));
+  const unexposed = others.filter(
+    (other) =>
+      !controllerOf(other) &&
+      pairs.every(([key]) => key in labelsOf(other)) &&
+      !services.some((own) => selects(own, other)),
+  );
+  const near = similar ?? (unexposed.length === 1 ? unexposed[0] : undefined);
   const hint =
     near && `; ${near.kind} ${near.metadata.name} has ${labelSelectorText({ matchLabels: labelsOf(near) })}`;
   // Without pods that it could mean, the selector is not to blame.
@@ -70,7 +91,13 @@ async function diagnoseSelector(
       last || former ? 'broken' : 'doubtful',
       ref,
       `${text}${hint ?? ''}`,
-      change && [{ ...change, isInferred: !last && !former }],
+      change && [
+        {
+          ...change,
+          isInferred: !last && !former,
+          isCircumstantial: (!last && !former && near?.metadata.name !== ref.name) || undefined,
+        },
+      ],
     ),
     ...behind.filter(({ state }) => state === 'broken'),
   ];

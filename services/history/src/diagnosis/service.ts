@@ -1,78 +1,125 @@
-import type { Pod, Service } from '@kubelab/api';
+import type { Service } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import { isOver } from '@kubelab/network-policy';
 import { blame } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
 import { readyCount } from './endpoints.js';
-import { because, conditionOf, finding, refOf, timeOf } from './findings.js';
+import { because, finding, refOf } from './findings.js';
+import { acceptsConnections, keepsFailing, respondsToClients, staleMs } from './observed-traffic.js';
 import { diagnosePolicies } from './policies.js';
-import { diagnoseClosedPort, diagnoseTargetPorts } from './ports.js';
+import { diagnoseClosedPort, diagnoseTargetPort, type ServiceCase } from './ports.js';
+import { backendsOf, hasPort } from './routes.js';
 import { diagnoseSelection } from './selection.js';
+import { counted } from './words.js';
 import { isReady, selects } from './workload-state.js';
-
-/** A pod without a readiness probe gets connections before it listens. It has this long to begin. */
-const listenMs = 10_000;
-
-/** Failures are forgotten this long after the last one, unless a wrong port explains them. */
-const staleMs = 30_000;
-
-export const hasNoPod = 'has no ready pod';
-
-/** A few failed connections, or a short burst, are part of many good rollouts. */
-export function keepsFailing({ failures }: Traffic): boolean {
-  return failures !== undefined && failures.count >= 3 && failures.toMs - failures.fromMs >= 2_000;
-}
 
 /** Returns a finding for each cause, and at least one. */
 export async function diagnoseService(evidence: Evidence, service: Service): Promise<Finding[]> {
   const ref = refOf(service);
-  const key = `${ref.namespace}/${ref.name}`;
-  const { type, externalName, selector = {} } = service.spec ?? {};
+  const { type, externalName, selector = {}, ports = [] } = service.spec ?? {};
   if (type === 'ExternalName') return [finding('works', ref, `is a DNS alias of ${externalName}`)];
-  const ready = readyCount(key, await evidence.list('EndpointSlice', ref.namespace));
+  const ready = readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
+  const withoutPod = (cause: Finding): Finding => ({
+    ...because(ref, 'has no ready pod', cause),
+    symptom: 'noPod',
+  });
   if (ready === 0 && Object.keys(selector).length === 0) {
     const changes = await blame(evidence, { ...ref, fields: /^spec.selector/ });
-    const cause = finding(
-      changes.length > 0 ? 'broken' : 'off',
-      ref,
-      'has no selector, and nobody has written a ready endpoint for it',
-      changes,
-    );
-    return [because(ref, hasNoPod, cause)];
+    const text = 'has no selector, and its EndpointSlices list no ready endpoint';
+    return [withoutPod(finding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
   }
-  const pods = (await evidence.list('Pod', ref.namespace)).filter((pod) => selects(service, pod));
-  const traffic = await evidence.traffic(key);
-  const { failures } = traffic;
-  const isRefused = ready > 0 && failures !== undefined && failures.count > failures.denied;
-  const isStale = failures !== undefined && evidence.nowMs - failures.toMs > staleMs;
-  const ofPorts = await diagnoseTargetPorts(
-    evidence,
-    service,
-    pods.filter(isReady),
-    traffic,
-    isRefused ? failures.fromMs : undefined,
+  const pods = (await evidence.list('Pod', ref.namespace)).filter(
+    (pod) => selects(service, pod) && !isOver(pod),
   );
-  const port = isRefused && isStale && ofPorts?.changes.length === 0 ? undefined : ofPorts;
-  const policy = await diagnosePolicies(evidence, service, pods, isStale ? {} : traffic);
-  const failing = (cause: Finding) =>
-    because(ref, cause.state === 'broken' ? 'cannot be reached' : 'may be unreachable', cause);
+  const traffic = await ownTraffic(evidence, service);
+  const given = { evidence, service, pods: pods.filter(isReady), traffic: ready === 0 ? {} : traffic };
+  const ofPorts = await Promise.all(ports.map((port) => diagnoseTargetPort(given, port)));
+  const policy = await diagnosePolicies(evidence, service, pods, traffic);
   if (ready === 0) {
-    const causes = port?.state === 'broken' ? [port] : await diagnoseSelection(evidence, service);
-    return [...causes.map((cause) => because(ref, hasNoPod, cause)), ...(policy ? [failing(policy)] : [])];
+    const wrongPort = ofPorts.find((found) => found?.state === 'broken');
+    const causes = wrongPort ? [wrongPort] : await diagnoseSelection(evidence, service);
+    return [...causes.map(withoutPod), ...(policy ? [await unreachable(given, policy)] : [])];
   }
-  const isUnsure =
-    isRefused &&
-    port !== undefined &&
-    (!keepsFailing(traffic) || (port.changes[0]?.kind !== 'Service' && areNew(pods, failures.toMs)));
-  const causes = [
-    policy ?? [],
-    isUnsure ? { ...port, state: 'doubtful' as const } : (port ?? []),
-    (await diagnoseClosedPort(evidence, service, traffic)) ?? [],
-  ].flat();
-  if (causes.length > 0) return causes.map(failing);
-  if (keepsFailing(traffic) && !isStale)
-    return [failing(finding('broken', ref, 'has ready endpoints, but connections fail'))];
-  return [finding('works', ref, `has ${ready} ready ${ready === 1 ? 'endpoint' : 'endpoints'}`)];
+  const found: Finding[] = [];
+  for (const cause of [policy, await diagnoseClosedPort(evidence, service, traffic)]) {
+    if (cause !== undefined) found.push(await unreachable(given, cause));
+  }
+  const local = await diagnoseTrafficPolicy(given);
+  if (local !== undefined) return [...found, await unreachable(given, local)];
+  for (const [at, { port, protocol = 'TCP' }] of ports.entries()) {
+    const cause = ofPorts[at];
+    if (cause === undefined) continue;
+    if (ports.length === 1) found.push(await unreachable(given, cause));
+    else
+      found.push(
+        because(ref, `${symptomText(cause, cause.isPartial === true)} on port ${port}/${protocol}`, cause),
+      );
+  }
+  if (found.length > 0) return found;
+  const { count = 0, denied = 0, toMs = 0 } = traffic.failures ?? {};
+  if (given.pods.length === 0 && keepsFailing(traffic) && count > denied) {
+    const isStale = evidence.nowMs - toMs > staleMs;
+    const cause = finding(
+      isStale ? 'doubtful' : 'broken',
+      ref,
+      'has ready endpoints that did not accept connections',
+    );
+    if (!isStale || (traffic.succeededMs ?? 0) < toMs)
+      return [await unreachable(given, { ...cause, symptom: 'unexplained' })];
+  }
+  return [finding('works', ref, `has ${counted(ready, 'ready endpoint')}`)];
 }
 
-function areNew(pods: readonly Pod[], atMs: number): boolean {
-  return pods.some((pod) => atMs - timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) < listenMs);
+/** Requests of an Ingress to a port that does not exist are counted as failures, but the Service is fine. */
+async function ownTraffic(evidence: Evidence, service: Service): Promise<Traffic> {
+  const traffic = await evidence.traffic(keyOf(service));
+  if (traffic.failures === undefined) return traffic;
+  const backends = (await evidence.list('Ingress', service.metadata.namespace)).flatMap(backendsOf);
+  const isMisrouted = backends.some(
+    (backend) => backend.name === service.metadata.name && !hasPort(service, backend),
+  );
+  return isMisrouted ? { succeededMs: traffic.succeededMs } : traffic;
+}
+
+/** Observed traffic outranks deduction: a Service that serves any client is not called unreachable. */
+async function unreachable(
+  { evidence, service, pods, traffic }: ServiceCase,
+  cause: Finding,
+): Promise<Finding> {
+  const sinceMs = Math.max(cause.changes.at(-1)?.timeMs ?? 0, traffic.failures?.fromMs ?? 0);
+  const responding = await Promise.all(pods.map((pod) => respondsToClients(evidence, pod, sinceMs)));
+  const isServing =
+    responding.includes(true) || acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs });
+  return because(refOf(service), symptomText(cause, isServing || cause.isPartial === true), cause);
+}
+
+function symptomText({ state }: Finding, isPartial: boolean): string {
+  if (isPartial) return state === 'broken' ? 'fails for some connections' : 'may fail for some connections';
+  return state === 'broken' ? 'cannot be reached' : 'may be unreachable';
+}
+
+async function diagnoseTrafficPolicy({
+  evidence,
+  service,
+  traffic,
+}: ServiceCase): Promise<Finding | undefined> {
+  const field = (['internalTrafficPolicy', 'externalTrafficPolicy'] as const).find(
+    (name) => service.spec?.[name] === 'Local',
+  );
+  if (field === undefined || !keepsFailing(traffic)) return undefined;
+  const hadNoEndpoint = (await evidence.failedConnections()).some(
+    (failed) =>
+      failed.service === keyOf(service) &&
+      failed.backend === undefined &&
+      evidence.nowMs - failed.timeMs < staleMs,
+  );
+  if (!hadNoEndpoint) return undefined;
+  const ref = refOf(service);
+  const text = `has ${field} Local, and clients connect through a node that runs none of its pods`;
+  return finding(
+    'broken',
+    ref,
+    text,
+    await blame(evidence, { ...ref, fields: /TrafficPolicy$/, only: (change) => change.new === '"Local"' }),
+  );
 }

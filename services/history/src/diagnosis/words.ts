@@ -1,6 +1,6 @@
 import type { FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 
-const verbs = { created: 'creates', updated: 'changes', deleted: 'deletes' } as const;
+const verbs = { created: 'create', updated: 'change', deleted: 'delete' } as const;
 
 /** `Service default/web` */
 export function nameOf({ kind, namespace, name }: Ref): string {
@@ -12,21 +12,31 @@ export function argumentsOf({ kind, namespace, name }: Ref): string {
   return `${kind.toLowerCase()}/${name}${namespace === '' ? '' : ` -n ${namespace}`}`;
 }
 
+/** `1 pod`, `2 pods` */
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
 /** `changes Service default/web with kubectl-patch`. The author goes before it. */
-export function actionText(change: ObjectChange): string {
-  return `${verbs[change.type]} ${nameOf(change)}${change.manager === '' ? '' : ` with ${change.manager}`}`;
+export function actionText(change: ObjectChange, tense: 'present' | 'past' = 'present'): string {
+  const verb = `${verbs[change.type]}${tense === 'past' ? 'd' : 's'}`;
+  return `${verb} ${nameOf(change)}${change.manager === '' ? '' : ` with ${change.manager}`}`;
 }
 
 /** `spec.replicas: 3 -> 0` */
-export function fieldTexts({ type, fields }: ObjectChange): string[] {
+export function fieldTexts({ kind, type, fields }: ObjectChange): string[] {
   const before = ({ old = '(not set)' }: FieldChange) => (type === 'created' ? '' : `${old} -> `);
-  return fields.map((change) => `${change.field}: ${before(change)}${change.new ?? '(not set)'}`);
+  return fields.map((change) =>
+    kind === 'Secret' && change.old === change.new
+      ? `${change.field}: changed (the values are hidden)`
+      : `${change.field}: ${before(change)}${change.new ?? '(not set)'}`,
+  );
 }
 
-/** Says what a person can do, with the command. */
-export function remedyOf({ changes, remedy }: Finding): string | undefined {
-  const last = changes.at(-1);
-  return [last && undoText(last), remedy].filter(Boolean).join(' ') || undefined;
+/** Returns the next step, with its command. It suggests undoing a change only if evidence points to it. */
+export function remedyOf({ changes, remedy, fix }: Finding): string | undefined {
+  const last = changes.findLast(({ isCircumstantial }) => !isCircumstantial);
+  return [fix ?? (last && undoText(last)), remedy].filter(Boolean).join(' ') || undefined;
 }
 
 function undoText(change: ObjectChange): string {
@@ -39,9 +49,9 @@ function undoText(change: ObjectChange): string {
     /^(Pod|Job|PersistentVolumeClaim)$/.test(kind) || field.startsWith('spec.volumeClaimTemplates');
   if (isImmutable && type === 'created')
     return `Correct the manifest of ${nameOf(change)}, and create it again.`;
-  if (type === 'created') return `To correct it: 'kubectl edit ${object}'.`;
-  if (field === 'spec.unschedulable') return `To undo it: 'kubectl uncordon ${change.name}'.`;
+  if (type === 'created') return `To fix it, run 'kubectl edit ${object}'.`;
+  if (field === 'spec.unschedulable') return `To undo the change, run 'kubectl uncordon ${change.name}'.`;
   if (field === 'spec.replicas' && fields.length === 1)
-    return `To undo it: 'kubectl scale ${object} --replicas=${old}'.`;
-  return `To undo it, set the old value with 'kubectl edit ${object}'.`;
+    return `To undo the change, run 'kubectl scale ${object} --replicas=${old}'.`;
+  return `To undo the change, restore the old value with 'kubectl edit ${object}'.`;
 }

@@ -15,7 +15,8 @@ import {
   type Workload,
 } from './workload-state.js';
 
-export const cannotCreatePods = 'cannot create pods';
+/** Evictions within this time explain why a workload lacks pods. */
+const evictionMs = 300_000;
 
 const ownedBy = (owners: readonly KubeObject[]) => (object: KubeObject) =>
   owners.some(({ metadata }) => metadata.uid === controllerOf(object)?.uid);
@@ -28,29 +29,36 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     finding('off', ref, text, await blame(evidence, { ...ref, fields }));
   if (workload.metadata.deletionTimestamp)
     return finding('off', ref, 'is being deleted', await blame(evidence, deletionOf(ref)));
-  if (conditionOf(workload, 'Complete')?.status === 'True') return finding('works', ref, 'has finished');
+  if (conditionOf(workload, 'Complete')?.status === 'True') return finding('works', ref, 'has completed');
   if (workload.spec?.suspend === true) return off('is suspended', /^spec.suspend/);
-  if (workload.spec?.replicas === 0) return off('is scaled to 0', /^spec.replicas/);
+  if (workload.spec?.replicas === 0)
+    return (await diagnoseAutoscaled(evidence, workload)) ?? off('is scaled to 0', /^spec.replicas/);
   if (!isObserved(workload))
-    return finding('waiting', ref, 'has a change that no controller-manager has seen yet');
-  if (wanted === 0) return off('fits no node', /nodeSelector|nodeAffinity|tolerations/);
+    return {
+      ...finding('waiting', ref, 'has a change that the controller-manager has not observed yet'),
+      waitsFor: 'controller-manager',
+    };
+  if (wanted === 0) return off('matches no node', /nodeSelector|nodeAffinity|tolerations/);
   const count = `has ${ready} of ${wanted} pods ready`;
-  if (isComplete(workload)) return finding('works', ref, isJob ? 'runs' : count);
+  if (isComplete(workload)) return finding('works', ref, isJob ? 'is running' : count);
   const sets =
     ref.kind === 'Deployment'
       ? (await evidence.list('ReplicaSet', ref.namespace)).filter(ownedBy([workload]))
       : [workload];
-  // Failed pods stay after they were replaced. They only explain a Job.
-  const pods = (await evidence.list('Pod', ref.namespace))
-    .filter(ownedBy(sets))
-    .filter(({ status }) => isJob || status?.phase !== 'Failed');
-  const cause = (await diagnoseRefusal(evidence, sets, pods)) ?? (await diagnosePods(evidence, pods));
+  const owned = (await evidence.list('Pod', ref.namespace)).filter(ownedBy(sets));
+  // Failed pods stay after they were replaced.
+  const pods = owned.filter(({ status }) => isJob || status?.phase !== 'Failed');
+  const current = (await diagnoseRefusal(evidence, sets, pods)) ?? (await diagnosePods(evidence, pods));
+  const cause =
+    current?.state === 'broken' || ready >= wanted
+      ? current
+      : ((await diagnoseEvictions(evidence, owned)) ?? current);
   if (cause === undefined && workload.spec?.paused === true) return off('is paused', /^spec.paused/);
   const held = cause === undefined ? diagnoseStrategy(workload) : undefined;
   if (held !== undefined) return held;
   const failed = conditionOf(workload, 'Failed');
-  const ofJob = failed?.status === 'True' ? `has failed: ${failed.message}` : 'has not finished';
-  const text = isJob ? ofJob : isRollingOut(workload) ? `${count}, and its rollout is not finished` : count;
+  const ofJob = failed?.status === 'True' ? `has failed: ${failed.message}` : 'has not completed';
+  const text = isJob ? ofJob : isRollingOut(workload) ? `${count}, and its rollout is incomplete` : count;
   const found =
     cause === undefined
       ? finding('waiting', ref, text)
@@ -61,6 +69,43 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   )
     return { ...found, state: 'broken' };
   return isMakingRoom(found, pods, evidence.nowMs) ? { ...found, state: 'waiting' } : found;
+}
+
+async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promise<Finding | undefined> {
+  const ref = refOf(workload);
+  const autoscaler = (await evidence.list('HorizontalPodAutoscaler', ref.namespace)).find(
+    ({ spec }) =>
+      spec?.scaleTargetRef.kind === ref.kind &&
+      spec.scaleTargetRef.name === ref.name &&
+      spec.minReplicas === 0,
+  );
+  if (autoscaler === undefined) return undefined;
+  const { status, reason, message } = conditionOf(autoscaler, 'ScalingActive') ?? {};
+  // An autoscaler leaves a workload alone that somebody else has scaled to zero.
+  if (reason === 'ScalingDisabled') return undefined;
+  const cause: Finding =
+    status === 'False'
+      ? finding('broken', refOf(autoscaler), `cannot scale it up: ${message}`)
+      : {
+          ...finding('off', refOf(autoscaler), 'has minReplicas 0, and adds pods when its metrics rise'),
+          isIdle: true,
+        };
+  return because(ref, 'is scaled to 0', cause);
+}
+
+/** One evicted pod is replaced. Repeated evictions show that the replacements do not last. */
+async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
+  const evicted = pods.filter(
+    (pod) =>
+      pod.status?.reason === 'Evicted' &&
+      evidence.nowMs - timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) < evictionMs,
+  );
+  const newestMs = Math.max(...evicted.map(({ metadata }) => timeOf(metadata.creationTimestamp)));
+  const isRepeated = evicted.some(
+    (pod) => timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <= newestMs,
+  );
+  const found = await diagnosePods(evidence, evicted);
+  return found && (isRepeated && evicted.length > 1 ? found : { ...found, state: 'waiting' });
 }
 
 /** In a good rollout, new pods may have to wait for the room of old ones. */
@@ -93,7 +138,13 @@ async function diagnoseRefusal(
       : (warning ?? condition)?.message?.replace(/^.{0,40}Error creating: /, '');
     if (message === undefined) continue;
     const changes = await blameRefusal(evidence, message, refOf(await sourceOf(evidence, owner)));
-    return finding(changes ? 'broken' : 'waiting', refOf(owner), `${cannotCreatePods}: ${message}`, changes);
+    const found = finding(
+      changes ? 'broken' : 'waiting',
+      refOf(owner),
+      `cannot create pods: ${message}`,
+      changes,
+    );
+    return { ...found, symptom: 'podsRejected' };
   }
   return undefined;
 }
@@ -102,9 +153,10 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   const ref = refOf(cronJob);
   if (cronJob.spec?.suspend === true)
     return finding('off', ref, 'is suspended', await blame(evidence, { ...ref, fields: /^spec.suspend/ }));
-  const [job] = (await evidence.list('Job', ref.namespace))
+  const jobs = (await evidence.list('Job', ref.namespace))
     .filter(ownedBy([cronJob]))
     .sort((a, b) => timeOf(b.metadata.creationTimestamp) - timeOf(a.metadata.creationTimestamp));
+  const [job] = jobs;
   const { message, lastTimestamp } = (await warningOf(evidence, cronJob, /^FailedCreate$/)) ?? {};
   if (message !== undefined && !(timeOf(job?.metadata.creationTimestamp) >= timeOf(lastTimestamp)))
     return finding(
@@ -116,7 +168,21 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   if (job === undefined)
     return finding('works', ref, `has no Job at the moment; its schedule is ${cronJob.spec?.schedule}`);
   const cause = await diagnoseWorkload(evidence, job);
-  return cause.state === 'works'
-    ? finding('works', ref, `has started the Job ${job.metadata.name}`)
-    : because(ref, 'has not finished its last run', cause);
+  const hasEnded = (run: Workload, type: string) => conditionOf(run, type)?.status === 'True';
+  const last = jobs.find((run) => hasEnded(run, 'Complete') || hasEnded(run, 'Failed'));
+  // With successfulJobsHistoryLimit 0, only the status remembers a later success.
+  const hasSucceeded =
+    timeOf(cronJob.status?.lastSuccessfulTime) >
+    timeOf(last && conditionOf(last, 'Failed')?.lastTransitionTime);
+  if (last !== undefined && hasEnded(last, 'Failed')) {
+    if (!hasSucceeded)
+      return because(ref, 'failed in its last finished run', await diagnoseWorkload(evidence, last));
+    if (last === job) return finding('works', ref, 'succeeded in its last run');
+  }
+  if (cause.state !== 'works') return because(ref, 'has not completed its current run', cause);
+  return finding(
+    'works',
+    ref,
+    `${last === job ? 'has completed' : 'is running'} the Job ${job.metadata.name}`,
+  );
 }

@@ -11,9 +11,11 @@ import { parseLines } from '../storage/block.js';
 import { type BackendRecord, BackendSeries } from './backend-series.js';
 import { ConnectionSeries } from './connection-series.js';
 import { type EndpointRecord, EndpointSeries } from './endpoint-series.js';
+import { FailedConnections } from './failed-connections.js';
 import { followedKinds, type Measurements, noteConnections, noteEndpoints, noteObject } from './news.js';
 import { ObjectFeed } from './object-feed.js';
 import { type OutageRecord, OutageWatch } from './outage-watch.js';
+import { followReachability } from './reachability.js';
 import { RecentTraffic } from './traffic.js';
 
 /** The API endpoint counts its connections under this name. */
@@ -47,9 +49,16 @@ export async function keepServices(
     store(record);
     noteEndpoints(measurements, record);
   });
+  const failed = new FailedConnections(context);
+  const reachability = followReachability(context);
   const past: Past = {
     edits: (place) => findEdits(changes, place, stopping, tracer.nowMs()),
     traffic: async (service) => traffic.of(service),
+    sockets: async (namespace) =>
+      context.sockets.list((pod) => namespace === '' || pod.startsWith(`${namespace}/`)),
+    failedConnections: () => failed.list(),
+    // Incident reports are shared with others, so they never quote logs.
+    lastLogLine: async () => undefined,
   };
   const gather = () => gatherEvidence(client, past, tracer.nowMs());
   const watch = new OutageWatch({ ...context, endpoints, traffic, gather, store });
@@ -77,13 +86,21 @@ export async function keepServices(
   return {
     lanes: { connections },
     methods: {
+      failedConnections: ({ reader }) => {
+        reader.requireOperator('the connections of Services');
+        return failed.list();
+      },
+      reachability: async ({ reader }) => {
+        reader.requireOperator('the states of components');
+        return reachability.current();
+      },
       traffic: async ({ fields, reader }): Promise<Traffic> => {
         reader.requireOperator('the connections of Services');
         return traffic.of(textIn(fields, 'service') ?? '');
       },
     },
     services: async (period) => measurementsIn(period, { endpoints, backends, connections }),
-    close: () => feeding,
+    close: () => feeding.then(() => reachability.ended),
   };
 }
 

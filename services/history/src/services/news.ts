@@ -1,7 +1,9 @@
 import { keyOf } from '@kubelab/client';
 import type { Target } from '../diagnosis/diagnose.js';
 import { kindNamed } from '../diagnosis/evidence.js';
-import { keepsFailing } from '../diagnosis/service.js';
+import { refOf } from '../diagnosis/findings.js';
+import { keepsFailing } from '../diagnosis/observed-traffic.js';
+import { backendsOf } from '../diagnosis/routes.js';
 import { is, isWorkload, workloadKinds } from '../diagnosis/workload-state.js';
 import type { ConnectionRecord } from './connection-series.js';
 import type { EndpointRecord, EndpointSeries } from './endpoint-series.js';
@@ -12,7 +14,14 @@ import type { RecentTraffic } from './traffic.js';
 /** The Services of the cluster's own components, whose failures are incidents already. */
 const ofComponents = /^(default\/kubernetes|kube-system\/(kube-dns|kubelab-ingress))$/;
 
-export const followedKinds = ['Service', 'EndpointSlice', 'NetworkPolicy', ...workloadKinds].map(kindNamed);
+export const followedKinds = [
+  'Service',
+  'EndpointSlice',
+  'NetworkPolicy',
+  'Ingress',
+  'IngressClass',
+  ...workloadKinds,
+].map(kindNamed);
 
 /** The functions of this file update the measurements, and say which objects the watch has to examine. */
 export interface Measurements {
@@ -35,6 +44,7 @@ export function noteObject({ endpoints, traffic, watch }: Measurements, sighting
   const kind = workloadKinds.find((known) => known === object.kind);
   if (object.kind === 'Service') {
     const service = keyOf(object);
+    if (!isListed) watch.doubtIngresses(timeMs, service);
     endpoints.noteService(service, timeMs, isDeleted);
     if (isDeleted) traffic.forget(service);
     else if (!isListed) traffic.reset(service, timeMs);
@@ -49,7 +59,13 @@ export function noteObject({ endpoints, traffic, watch }: Measurements, sighting
       if (traffic.of(service).failures?.denied) traffic.reset(service, timeMs);
       report(watch, service, timeMs, service.startsWith(`${object.metadata.namespace}/`) && hadPods(service));
     }
-  } else if (is('EndpointSlice', object)) endpoints.noteSlice(object, timeMs, isDeleted);
+  } else if (is('Ingress', object)) {
+    const backends = isDeleted
+      ? []
+      : backendsOf(object).map(({ name }) => `${object.metadata.namespace}/${name}`);
+    watch.noteIngress({ ...refOf(object), kind: 'Ingress' }, backends, timeMs);
+  } else if (object.kind === 'IngressClass') watch.doubtIngresses(timeMs);
+  else if (is('EndpointSlice', object)) endpoints.noteSlice(object, timeMs, isDeleted);
   else if (kind !== undefined && isWorkload(object)) watch.noteWorkload(object, kind, timeMs, isDeleted);
 }
 
@@ -65,6 +81,8 @@ export function noteEndpoints(
 export function noteConnections({ traffic, watch }: Measurements, record: ConnectionRecord): void {
   const wasFailing = keepsFailing(traffic.of(record.service));
   traffic.add(record);
-  if (keepsFailing(traffic.of(record.service)) !== wasFailing)
-    report(watch, record.service, record.toMs, !wasFailing);
+  if (record.succeeded > 0) watch.noteSuccess(record.service, record.toMs);
+  if (keepsFailing(traffic.of(record.service)) === wasFailing) return;
+  report(watch, record.service, record.toMs, !wasFailing);
+  watch.doubtIngresses(record.toMs, record.service);
 }

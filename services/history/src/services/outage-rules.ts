@@ -1,8 +1,6 @@
 import type { Finding, Ref, Traffic } from '../diagnosis/contract.js';
-import { sameMomentMs } from '../diagnosis/ports.js';
-import { hasNoPod, keepsFailing } from '../diagnosis/service.js';
+import { keepsFailing, sameMomentMs } from '../diagnosis/observed-traffic.js';
 import { nameOf } from '../diagnosis/words.js';
-import { cannotCreatePods } from '../diagnosis/workload.js';
 import type { Outage } from './outage-steps.js';
 
 /** Pods that are merely on their way have this long. Then a Service without them is an incident, too. */
@@ -24,20 +22,21 @@ export interface Circumstances {
 export function outageOf(finding: Finding, given: Circumstances): Outage | undefined {
   if (finding.isFault || finding.state === 'works') return undefined;
   const { target } = given;
-  const [text, sinceMs] = (target.kind === 'Service' ? ofService : ofWorkload)(finding, given) ?? [];
+  const rule = { Service: ofService, Ingress: ofIngress }[target.kind] ?? ofWorkload;
+  const [text, sinceMs] = rule(finding, given) ?? [];
   return sinceMs === undefined ? undefined : { target, title: `${nameOf(target)} ${text}`, sinceMs, finding };
 }
 
 type Symptom = readonly [text: string, sinceMs: number | undefined] | undefined;
 
 function ofService(
-  { state, links, changes }: Finding,
+  { state, symptom, links, changes }: Finding,
   { nowMs, doubtedMs, lostMs, traffic }: Circumstances,
 ): Symptom {
   const text = links[0]?.text ?? '';
   const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
   const last = changes.at(-1);
-  if (text !== hasNoPod) {
+  if (symptom !== 'noPod') {
     if (state !== 'broken') return undefined;
     // Without failed connections, only a change that has just closed the Service counts.
     const isClosed =
@@ -54,14 +53,28 @@ function ofService(
   return hadClients && !isDeletion ? [text, lostMs] : undefined;
 }
 
+/** Only a change that breaks a route counts. A failing backend is the incident of its Service. */
+function ofIngress(
+  { state, symptom, links, changes }: Finding,
+  { doubtedMs, traffic }: Circumstances,
+): Symptom {
+  const last = changes.at(-1);
+  if (state !== 'broken' || symptom !== 'noRoute' || last === undefined) return undefined;
+  const isBreaking = last.type === 'updated' || (last.type === 'deleted' && last.kind === 'IngressClass');
+  // Without a controller, nothing counts the failed requests.
+  const isRecent = isBreaking && last.timeMs >= doubtedMs - sameMomentMs;
+  const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
+  return [links[0]?.text ?? '', isRecent ? last.timeMs : failingMs];
+}
+
 function ofWorkload(
-  { state, links, changes }: Finding,
+  { state, symptom, changes }: Finding,
   { target, nowMs, doubtedMs, isRollingOut }: Circumstances,
 ): Symptom {
   const isOverdue =
     state === 'waiting' && nowMs - doubtedMs > patienceMs && changes.some(({ isInferred }) => !isInferred);
   if (state !== 'broken' && !isOverdue) return undefined;
-  if (links.some(({ text }) => text.startsWith(cannotCreatePods))) return [cannotCreatePods, nowMs];
+  if (symptom === 'podsRejected') return ['cannot create pods', nowMs];
   if (target.kind === 'Job') return undefined;
   if (isRollingOut) return ['is stuck in its rollout', nowMs];
   return changes.length > 0 ? ['lacks ready pods', nowMs] : undefined;

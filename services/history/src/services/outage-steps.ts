@@ -26,7 +26,7 @@ export interface Outage {
   readonly finding: Finding;
 }
 
-/** Tells an outage from its changes to its symptom. In an exercise, it tells only the symptom. */
+/** Reports an outage from its changes to its symptom. In an exercise, it reports only the symptom. */
 export function failingSteps({ target, title, sinceMs, finding }: Outage, isExercise: boolean): Step[] {
   const timeMs = Math.max(sinceMs, ...finding.changes.map((change) => change.timeMs + 1));
   const symptom = {
@@ -41,7 +41,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
     return [
       {
         ...symptom,
-        remedy: `An exercise is open, so the cause is left out. If you want to know it: 'kubelab why ${argumentsOf(target)}'.`,
+        remedy: `An exercise is open, so the cause is hidden. To reveal it, run 'kubelab why ${argumentsOf(target)}'.`,
       },
     ];
   // A step can name only one change of each object. With the first, the trouble began.
@@ -55,24 +55,38 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
     const step: Step = {
       kind: 'app.affected',
       subject: subjectOf(link),
-      text: `traces the failure to this: ${sentence(link)}`,
+      text: `finds a ${link.isInferred ? 'probable ' : ''}cause: ${sentence(link)}`,
       timeMs,
       causes,
       inferred: true,
     };
     steps.push(step);
-    causes = [causeOf(step)];
+    causes = [causeOf(step, link.isInferred)];
   }
-  return [...steps, { ...symptom, causes, remedy: remedyOf(finding) }];
+  return [
+    ...steps,
+    {
+      ...symptom,
+      causes,
+      remedy: remedyOf(finding) ?? `For the current diagnosis, run 'kubelab why ${argumentsOf(target)}'.`,
+    },
+  ];
+}
+
+/** Records why an outage stays open although nothing is failing at the moment. */
+export function unconfirmedStep(target: Ref, timeMs: number): Step {
+  const subject = subjectOf(target);
+  const text = `cannot confirm that ${nameOf(target)} has recovered: no client has tried to connect since the last failure`;
+  return { kind: 'app.affected', subject, text, timeMs, causes: [{ kind: 'app.failing', subject }] };
 }
 
 export function recoveredSteps(
   target: Ref,
   { links }: Finding,
   timeMs: number,
-  mending: ObjectChange | undefined,
+  repair: ObjectChange | undefined,
 ): Step[] {
-  const steps = mending === undefined ? [] : [changeStep(mending)];
+  const steps = repair === undefined ? [] : [changeStep(repair)];
   const causes = steps.map((step) => causeOf(step, true));
   const text = `finds that ${links.map(sentence).join(', because ')}`;
   return [
@@ -81,7 +95,7 @@ export function recoveredSteps(
       kind: 'app.recovered',
       subject: subjectOf(target),
       text,
-      timeMs: Math.max(timeMs, (mending?.timeMs ?? 0) + 1),
+      timeMs: Math.max(timeMs, (repair?.timeMs ?? 0) + 1),
       causes,
     },
   ];

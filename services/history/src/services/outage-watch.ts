@@ -1,8 +1,9 @@
 import { ApiError } from '@kubelab/api';
 import type { Timer } from '@kubelab/world';
-import type { Evidence, Finding, Ref } from '../diagnosis/contract.js';
+import type { Evidence, Finding, Ref, Traffic } from '../diagnosis/contract.js';
 import { diagnose, lastChange, type Target } from '../diagnosis/diagnose.js';
 import { conditionOf, get, refOf } from '../diagnosis/findings.js';
+import { acceptsConnections, staleMs } from '../diagnosis/observed-traffic.js';
 import {
   controllerOf,
   countsOf,
@@ -13,7 +14,7 @@ import {
 import type { KeeperContext } from '../keeper.js';
 import type { EndpointSeries } from './endpoint-series.js';
 import { outageOf } from './outage-rules.js';
-import { failingSteps, type Outage, recoveredSteps, subjectOf } from './outage-steps.js';
+import { failingSteps, type Outage, recoveredSteps, subjectOf, unconfirmedStep } from './outage-steps.js';
 import type { RecentTraffic } from './traffic.js';
 
 const tickMs = 500;
@@ -43,8 +44,10 @@ interface Told {
   readonly changedMs: number;
   /** Identify the causes, so that each is told once. */
   readonly causes: readonly string[];
-  /** A change of one of these objects may mend it. */
+  /** A change of one of these objects may fix it. */
   readonly objects: readonly Ref[];
+  /** Connections failed in spite of ready pods, so only a successful one ends the outage. */
+  readonly needsSuccess?: boolean | undefined;
 }
 
 /** A line of the part `endpoints`, from which a later run continues. Without `told`, the outage is over. */
@@ -61,6 +64,8 @@ interface Doubt {
   newsMs: number;
   dueMs: number;
   told?: Told | undefined;
+  /** The incident already says that its recovery is not confirmed. */
+  isUnconfirmed?: boolean;
   /** The last verdict, and since when it holds. */
   verdict?: { readonly text: string; readonly sinceMs: number } | undefined;
   rollout?: { readonly generation: number; readonly progress: number; readonly isOn: boolean };
@@ -77,6 +82,10 @@ interface Parts extends Pick<KeeperContext, 'world' | 'telemetry' | 'stopping'> 
 export class OutageWatch {
   readonly #parts: Parts;
   readonly #doubts = new Map<string, Doubt>();
+  /** The Services of each Ingress, by its subject. */
+  readonly #ingresses = new Map<string, { readonly target: Target; readonly backends: readonly string[] }>();
+  /** The outages that end with the next successful connection. */
+  readonly #awaitingSuccess = new Set<Doubt>();
   #timer: Timer | undefined;
   /** The duration of the last round that examined an object. */
   #lastRoundMs = 0;
@@ -104,6 +113,57 @@ export class OutageWatch {
 
   isDoubted(target: Target): boolean {
     return this.#doubts.has(subjectOf(target));
+  }
+
+  /** `backends` are `NAMESPACE/NAME` of its Services. A deleted Ingress has none. */
+  noteIngress(target: Target, backends: readonly string[], timeMs: number): void {
+    this.#ingresses.delete(subjectOf(target));
+    if (backends.length > 0 && this.#ingresses.size < doubtsMax)
+      this.#ingresses.set(subjectOf(target), { target, backends });
+    this.doubt(target, timeMs);
+  }
+
+  /** Has the Ingresses of a Service examined, or all of them. */
+  doubtIngresses(timeMs: number, service?: string): void {
+    for (const { target, backends } of this.#ingresses.values()) {
+      if (service === undefined || backends.includes(service)) this.doubt(target, timeMs);
+    }
+  }
+
+  noteSuccess(service: string, timeMs: number): void {
+    for (const doubt of this.#awaitingSuccess) {
+      if (!this.#servicesOf(doubt.target).includes(service)) continue;
+      this.#awaitingSuccess.delete(doubt);
+      this.doubt(doubt.target, timeMs);
+    }
+  }
+
+  #servicesOf(target: Target): readonly string[] {
+    if (target.kind === 'Service') return [`${target.namespace}/${target.name}`];
+    return this.#ingresses.get(subjectOf(target))?.backends ?? [];
+  }
+
+  /** For an Ingress, the traffic of a failing backend, or else of the one that was used last. */
+  #trafficOf(target: Target): Traffic {
+    const all = this.#servicesOf(target).map((service) => this.#parts.traffic.of(service));
+    all.sort((a, b) => (b.succeededMs ?? 0) - (a.succeededMs ?? 0));
+    return all.find(({ failures }) => failures !== undefined) ?? all[0] ?? {};
+  }
+
+  /** Silence is no recovery. Returns whether the outage must stay open until a connection succeeds. */
+  #awaitsSuccess(doubt: Doubt, { state }: Finding, nowMs: number): boolean {
+    const { target, told } = doubt;
+    const { succeededMs = 0, failedMs = 0 } = this.#trafficOf(target);
+    const lastFailureMs = Math.max(failedMs, told?.changedMs ?? 0);
+    this.#awaitingSuccess.delete(doubt);
+    const hasSucceeded = succeededMs > Math.max(failedMs, (told?.changedMs ?? 0) + tickMs);
+    if (!told?.needsSuccess || state === 'off' || hasSucceeded) return false;
+    this.#awaitingSuccess.add(doubt);
+    if (!doubt.isUnconfirmed && state !== 'broken' && nowMs - lastFailureMs > staleMs) {
+      doubt.isUnconfirmed = true;
+      this.#parts.telemetry.tracer.step(unconfirmedStep(target, nowMs));
+    }
+    return true;
   }
 
   noteWorkload(workload: Workload, kind: Target['kind'], timeMs: number, isDeleted: boolean): void {
@@ -188,7 +248,7 @@ export class OutageWatch {
     if (first === undefined || this.#doubts.get(subjectOf(target)) !== doubt) return;
     const points = this.#parts.endpoints.of(service);
     const lostMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
-    const traffic = await evidence.traffic(service);
+    const traffic = isService ? await evidence.traffic(service) : this.#trafficOf(target);
     const given = { target, nowMs, doubtedMs, lostMs, traffic, isRollingOut: doubt.rollout?.isOn === true };
     const outages = namespace?.metadata.deletionTimestamp
       ? []
@@ -196,6 +256,7 @@ export class OutageWatch {
     const isFine =
       first.state === 'works' ||
       first.state === 'off' ||
+      (target.kind === 'Ingress' && findings.every(({ symptom }) => symptom !== 'noRoute')) ||
       (first.state === 'doubtful' &&
         lostMs === undefined &&
         traffic.failures === undefined &&
@@ -209,7 +270,11 @@ export class OutageWatch {
       return;
     }
     for (const outage of outages) await this.#tell(doubt, outage, evidence);
-    if (verdict !== 'fine') return;
+    const isServing =
+      first.state === 'works' &&
+      traffic.failures !== undefined &&
+      acceptsConnections(traffic, { nowMs, sinceMs: 0 });
+    if ((!isServing && this.#awaitsSuccess(doubt, first, nowMs)) || verdict !== 'fine') return;
     if (told !== undefined) await this.#end(doubt, told, first, evidence);
     if (nowMs > doubt.newsMs + trafficMs) this.#doubts.delete(subjectOf(target));
   }
@@ -231,7 +296,11 @@ export class OutageWatch {
     const edited = [...changes, ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet')].map(
       ({ kind, namespace, name }) => ({ kind, namespace, name }),
     );
+    const { failures, succeededMs } = this.#trafficOf(doubt.target);
+    const hasClients =
+      failures !== undefined || (doubt.target.kind === 'Ingress' && succeededMs !== undefined);
     doubt.told = {
+      needsSuccess: doubt.told?.needsSuccess || (hasClients && outage.finding.symptom !== 'noPod'),
       causes: [...causes, causeOf(outage)].slice(-roundMax),
       objects: [...objects, ...edited].slice(-roundMax),
       changedMs: Math.max(outage.sinceMs, ...changes.map(({ timeMs }) => timeMs)),
@@ -248,14 +317,19 @@ export class OutageWatch {
       target.kind === 'Service' && finding.state !== 'off'
         ? Math.max(backMs, traffic.of(service).failedMs ?? 0)
         : 0;
-    const timeMs = Math.max(told.changedMs + 2, servedMs > told.changedMs ? servedMs : doubt.newsMs);
+    const timeMs = Math.max(
+      told.changedMs + 2,
+      servedMs > told.changedMs && !doubt.isUnconfirmed ? servedMs : doubt.newsMs,
+    );
     const change = await lastChange(evidence, told.objects);
-    const mending =
+    const repair =
       change && change.timeMs > told.changedMs && change.timeMs <= (doubt.verdict?.sinceMs ?? 0)
         ? change
         : undefined;
-    for (const step of recoveredSteps(target, finding, timeMs, mending)) telemetry.tracer.step(step);
+    for (const step of recoveredSteps(target, finding, timeMs, repair)) telemetry.tracer.step(step);
     doubt.told = undefined;
+    doubt.isUnconfirmed = false;
+    this.#awaitingSuccess.delete(doubt);
     store({ timeMs: evidence.nowMs, target });
   }
 }

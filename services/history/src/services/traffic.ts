@@ -8,10 +8,27 @@ const followMs = 500;
 /** Limit of Services. The one that was used least recently is forgotten. */
 const servicesMax = 10_000;
 
+/** Limit of the ports of one Service. */
+const portsMax = 100;
+
 interface Entry extends Traffic {
   readonly changedMs?: number;
-  /** Unlike `failures`, this stays. */
-  readonly failedMs?: number | undefined;
+}
+
+function sum(traffic: Traffic, record: ConnectionRecord, changedMs: number): Traffic {
+  const { toMs, succeeded, failed, denied = 0, failedFromMs = 0, failedToMs = 0 } = record;
+  let { failures, succeededMs } = traffic;
+  // If the period ends with a failure, its successes came earlier.
+  if (succeeded > 0) succeededMs = Math.max(succeededMs ?? 0, failedToMs === toMs ? toMs - 1 : toMs);
+  if (failedToMs > changedMs + followMs) {
+    failures = {
+      count: failed + (failures?.count ?? 0),
+      denied: denied + (failures?.denied ?? 0),
+      fromMs: failures?.fromMs ?? failedFromMs,
+      toMs: Math.max(failedToMs, failures?.toMs ?? 0),
+    };
+  } else if (succeeded > 0 && toMs > (failures?.toMs ?? 0) + overMs) failures = undefined;
+  return { failures, succeededMs, failedMs: Math.max(failedToMs, traffic.failedMs ?? 0) };
 }
 
 /** Sums up the latest connections of each Service. */
@@ -22,41 +39,24 @@ export class RecentTraffic {
     return this.#entries.get(service) ?? {};
   }
 
-  add({
-    service,
-    toMs,
-    succeeded,
-    failed,
-    denied = 0,
-    failedFromMs = 0,
-    failedToMs = 0,
-  }: ConnectionRecord): void {
+  add(record: ConnectionRecord): void {
+    const { service, port: name = '' } = record;
     const entry = this.of(service);
-    let { failures, succeededMs } = entry;
-    if (succeeded > 0) succeededMs = Math.max(succeededMs ?? 0, toMs);
-    if (failedToMs > (entry.changedMs ?? 0) + followMs)
-      failures = {
-        count: failed + (failures?.count ?? 0),
-        denied: denied + (failures?.denied ?? 0),
-        fromMs: failures?.fromMs ?? failedFromMs,
-        toMs: Math.max(failedToMs, failures?.toMs ?? 0),
-      };
-    else if (succeeded > 0 && toMs > (failures?.toMs ?? 0) + overMs) failures = undefined;
+    const { changedMs = 0, ports = [] } = entry;
+    const port = { name, ...sum(ports.find((own) => own.name === name) ?? {}, record, changedMs) };
+    const others = ports.filter((own) => own.name !== name).slice(1 - portsMax);
     this.#entries.delete(service);
-    this.#entries.set(service, {
-      ...entry,
-      failures,
-      succeededMs,
-      failedMs: Math.max(failedToMs, entry.failedMs ?? 0),
-    });
+    this.#entries.set(service, { changedMs, ports: [...others, port], ...sum(entry, record, changedMs) });
     const [oldest = ''] = this.#entries.keys();
     if (this.#entries.size > servicesMax) this.#entries.delete(oldest);
   }
 
-  /** Something has changed that may mend the Service, so its failures are counted anew. */
+  /** Something has changed that may fix the Service, so the count of failures starts over. */
   reset(service: string, changedMs: number): void {
-    if (this.#entries.has(service))
-      this.#entries.set(service, { ...this.of(service), failures: undefined, changedMs });
+    const entry = this.#entries.get(service);
+    if (entry === undefined) return;
+    const ports = entry.ports?.map((port) => ({ ...port, failures: undefined }));
+    this.#entries.set(service, { ...entry, ports, failures: undefined, changedMs });
   }
 
   forget(service: string): void {

@@ -1,0 +1,91 @@
+import type { Pod } from '@kubelab/api';
+import { type FaultRecord, kindOf } from '@kubelab/chaos';
+import {
+  because,
+  type Finding,
+  finding,
+  get,
+  nodeFailure,
+  probablyBecause,
+  refOf,
+  worst,
+} from '@kubelab/history-service/diagnosis';
+import { impactOn } from './fault-scope.js';
+import type { LiveEvidence } from './read-evidence.js';
+
+/* Injected faults and failed components. The API shows them late or never. */
+
+export function faultFinding({ id, text }: FaultRecord, state: Finding['state'] = 'broken'): Finding {
+  const found = finding(state, { kind: 'Fault', namespace: '', name: id }, `is active: ${text}`);
+  return { ...found, remedy: `To end the fault, run 'kubelab chaos heal ${id}'.`, isFault: true };
+}
+
+/** Returns undefined if the component is running, or its state is unknown. */
+export function componentFailure({ components, faults }: LiveEvidence, name: string): Finding | undefined {
+  const { state = 'up' } = components.find((component) => component.name === name) ?? {};
+  if (state === 'up') return undefined;
+  const ref = { kind: kindOf(name) === 'kubelet' ? 'Kubelet' : 'Component', namespace: '', name };
+  const text = state === 'down' ? 'is down' : 'is not responding';
+  const fault = faults.find(
+    (record) =>
+      record.targets.includes(name) &&
+      ['kill', 'stop', 'pause', 'powerOff', 'certificate'].includes(record.fault.kind),
+  );
+  if (fault !== undefined) return because(ref, text, faultFinding(fault));
+  const remedy = "'kubelab incidents' shows what happened, and how to bring it back.";
+  return { ...finding('broken', ref, text), remedy, isFault: true };
+}
+
+export function instancesOf({ components }: LiveEvidence, kind: string): string[] {
+  return components.map(({ name }) => name).filter((name) => kindOf(name) === kind);
+}
+
+/** Returns the failure of one instance if all instances of the kind have failed. */
+export function kindFailure(evidence: LiveEvidence, kind: string): Finding | undefined {
+  const failures = instancesOf(evidence, kind).map((name) => componentFailure(evidence, name));
+  return failures.includes(undefined) ? undefined : failures[0];
+}
+
+/** Returns undefined unless the node is NotReady, or about to become so. */
+export async function nodeDisruption(evidence: LiveEvidence, name: string): Promise<Finding | undefined> {
+  const ref = { kind: 'Node', namespace: '', name };
+  const node = await get(evidence, 'Node', ref);
+  const notReady = node && nodeFailure(node);
+  const ofKubelet = componentFailure(evidence, name);
+  const whole = evidence.faults.find(
+    ({ nodes, fault }) => fault.kind !== 'partition' && nodes?.includes(name),
+  );
+  const cause = whole ? faultFinding(whole) : ofKubelet;
+  if (cause !== undefined)
+    return because(
+      ref,
+      notReady ? 'is NotReady' : 'is unavailable, although the API still shows it as Ready',
+      cause,
+    );
+  const related = evidence.faults.find(({ targets }) => targets.includes(name));
+  return notReady && related ? probablyBecause(notReady, faultFinding(related)) : notReady;
+}
+
+/**
+ * `broken` means that the pod serves nobody. Pods outlive their kubelet, so a failed node alone is
+ * `doubtful`. With `includesPeers`, faults count that are aimed at other pods or only slow traffic down.
+ */
+export async function podDisruption(
+  evidence: LiveEvidence,
+  pod: Pod,
+  includesPeers: boolean,
+): Promise<Finding | undefined> {
+  const ref = refOf(pod);
+  const nodeName = pod.spec?.nodeName;
+  if (!nodeName) return undefined;
+  const found = evidence.faults.flatMap((record) => {
+    const impact = impactOn(record, pod);
+    if (impact === undefined || (impact === 'peer' && !includesPeers)) return [];
+    const text = `on ${nodeName} ${impact === 'total' ? 'does not respond' : 'has a disrupted network'}`;
+    return because(ref, text, faultFinding(record, impact === 'total' ? 'broken' : 'doubtful'));
+  });
+  const ofNode = await nodeDisruption(evidence, nodeName);
+  if (ofNode !== undefined)
+    found.unshift(because(ref, `is on ${nodeName}`, { ...ofNode, state: 'doubtful' }));
+  return worst(found);
+}

@@ -1,0 +1,90 @@
+import type { Pod } from '@kubelab/api';
+import { formatDuration } from '@kubelab/chaos';
+import { keyOf } from '@kubelab/client';
+import { counted, type Finding, socketsOf, staleMs, type Traffic } from '@kubelab/history-service/diagnosis';
+import type { LiveEvidence } from './read-evidence.js';
+
+/* Notes report facts without claiming that they cause anything. They never change the exit code. */
+
+const notesMax = 5;
+const restartMs = 300_000;
+
+function limited(notes: readonly string[]): string[] {
+  const more = notes.length - notesMax;
+  return more > 0 ? [...notes.slice(0, notesMax), `${counted(more, 'similar note')} omitted`] : [...notes];
+}
+
+const ago = (durationMs: number) =>
+  `${formatDuration(Math.max(1, Math.round(durationMs / 1_000)) * 1_000)} ago`;
+
+/** Lists the faults and failed components that no finding names, and the missing evidence. */
+export function clusterNotes(
+  { faults, components, gaps }: LiveEvidence,
+  findings: readonly Finding[],
+): string[] {
+  const named = new Set(
+    findings
+      .flatMap(({ links }) => links)
+      .filter(({ namespace }) => namespace === '')
+      .map(({ name }) => name),
+  );
+  const failed = components.filter(({ name, state }) => state !== 'up' && !named.has(name));
+  return [
+    ...limited(
+      faults.filter(({ id }) => !named.has(id)).map(({ id, text }) => `Fault ${id} is active: ${text}`),
+    ),
+    ...(failed.length > 0 ? [`Down or not responding: ${failed.map(({ name }) => name).join(', ')}`] : []),
+    ...new Set(gaps),
+  ];
+}
+
+export function trafficNotes(
+  { succeededMs = 0, failedMs = 0, failures }: Traffic,
+  { nowMs, works }: { readonly nowMs: number; readonly works: boolean },
+): string[] {
+  if (works && failures?.denied) return [`NetworkPolicies denied ${counted(failures.denied, 'connection')}`];
+  const isUntested = failedMs > succeededMs && (works || nowMs - failedMs > staleMs);
+  return isUntested
+    ? [`The last connection failed ${ago(nowMs - failedMs)}, and no client has tried since`]
+    : [];
+}
+
+export async function podNotes(
+  evidence: LiveEvidence,
+  pods: readonly Pod[],
+  findings: readonly Finding[],
+): Promise<string[]> {
+  const { nowMs } = evidence;
+  const links = findings.filter(({ state }) => state !== 'works').flatMap((found) => found.links);
+  const notes: string[] = [];
+  for (const pod of pods) {
+    const facts: string[] = [];
+    if (!links.some(({ kind, name }) => kind === 'Pod' && name === pod.metadata.name)) {
+      facts.push(...statusFacts(pod, nowMs));
+      for (const { clientPod, service, reason, timeMs } of await evidence.failedConnections()) {
+        if (clientPod === keyOf(pod) && nowMs - timeMs < staleMs)
+          facts.push(`could not connect to Service ${service}: ${reason}`);
+      }
+    }
+    for (const { stalled, peerService, peerPod, peerAddress, port } of (await socketsOf(evidence, pod))
+      ?.flows ?? []) {
+      if (stalled > 0)
+        facts.push(
+          `has ${counted(stalled, 'stalled connection')} with ${peerService ?? peerPod ?? peerAddress} (port ${port})`,
+        );
+    }
+    notes.push(...facts.map((fact) => `Pod ${keyOf(pod)} ${fact}`));
+  }
+  return limited(notes);
+}
+
+function statusFacts({ status = {} }: Pod, nowMs: number): string[] {
+  if (status.reason === 'Evicted') return [`was evicted: ${status.message?.trim().replace(/\.$/, '')}`];
+  return (status.containerStatuses ?? []).flatMap(({ name, restartCount, lastState }) => {
+    const { finishedAt, exitCode, reason } = lastState?.terminated ?? {};
+    const ageMs = nowMs - Date.parse(finishedAt ?? '');
+    return ageMs < restartMs
+      ? `has had ${counted(restartCount, 'restart')} of container ${name}, which exited with code ${exitCode} (${reason}) ${ago(ageMs)}`
+      : [];
+  });
+}

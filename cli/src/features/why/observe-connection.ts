@@ -1,0 +1,103 @@
+import type { Pod } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import {
+  counted,
+  diagnoseDenial,
+  get,
+  listeningOn,
+  nameOf,
+  socketsOf,
+} from '@kubelab/history-service/diagnosis';
+import { hasOwnNetwork, isOver } from '@kubelab/network-policy';
+import { kindFailure, nodeDisruption } from './disruptions.js';
+import type { ConnectionAnswer, ConnectionReport } from './explain-connection.js';
+import { impactOn, separates } from './fault-scope.js';
+import { clusterNotes } from './notes.js';
+import type { LiveEvidence } from './read-evidence.js';
+
+/** A failed attempt counts as the present state for this long. */
+const recentMs = 10_000;
+
+interface Path {
+  /** Undefined for the built-in ingress controller. */
+  readonly from: Pod | undefined;
+  /** `NAMESPACE/NAME`, if the connection goes through a Service. */
+  readonly service: string | undefined;
+}
+
+/** Adds faults and observed traffic to a report that was deduced from objects. */
+export async function observeConnection(
+  evidence: LiveEvidence,
+  report: ConnectionReport,
+  service: string | undefined,
+): Promise<ConnectionReport> {
+  const from = (await evidence.list('Pod')).find((pod) => keyOf(pod) === report.from);
+  const answers: ConnectionAnswer[] = [];
+  for (const answer of report.answers) {
+    const problem = answer.open ? await obstacleOf(evidence, { from, service }, answer) : undefined;
+    answers.push(problem === undefined ? answer : { ...answer, open: false, problem });
+  }
+  const clusterIp = (await evidence.list('Service')).find((own) => keyOf(own) === service)?.spec?.clusterIP;
+  const lacksProxy =
+    clusterIp && clusterIp !== 'None' && !evidence.isProxyInKernel && kindFailure(evidence, 'kube-proxy');
+  const dns = await get(evidence, 'Service', { namespace: 'kube-system', name: 'kube-dns' });
+  const denial = from && dns && service ? await diagnoseDenial(evidence, from, dns) : undefined;
+  return {
+    ...report,
+    open: report.open && !lacksProxy && answers.some(({ open }) => open),
+    problem: report.problem ?? (lacksProxy ? 'no kube-proxy is running' : undefined),
+    answers,
+    notes: [
+      ...(denial?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`),
+      ...clusterNotes(evidence, []),
+    ],
+  };
+}
+
+async function obstacleOf(
+  evidence: LiveEvidence,
+  { from, service }: Path,
+  answer: ConnectionAnswer,
+): Promise<string | undefined> {
+  // The endpoints of a Service without a selector may have only an address.
+  const to = (await evidence.list('Pod')).find(
+    (pod) =>
+      keyOf(pod) === answer.name || (answer.name === pod.status?.podIP && hasOwnNetwork(pod) && !isOver(pod)),
+  );
+  const nodes = await evidence.list('Node');
+  const fault = evidence.faults.find((record) => {
+    if (from && to) return separates(record, { from, to }, nodes);
+    if (from && service === 'default/kubernetes' && record.fault.kind === 'isolate')
+      return impactOn(record, from) !== undefined;
+    return [from, to].some((pod) => pod && impactOn(record, pod) === 'total');
+  });
+  const flows = ((from && (await socketsOf(evidence, from)))?.flows ?? []).filter(
+    (flow) =>
+      flow.direction === 'out' &&
+      ((flow.peerAddress === answer.address && flow.port === answer.port) ||
+        (service !== undefined && flow.peerService === service)),
+  );
+  const stalled = flows.reduce((count, flow) => count + flow.stalled, 0);
+  const suffix = stalled > 0 ? ` (${counted(stalled, 'stalled connection')})` : '';
+  if (fault !== undefined) return `blocked by fault ${fault.id}: ${fault.text}${suffix}`;
+  if (to === undefined || flows.some(({ receivedBytes }) => receivedBytes > 0)) return undefined;
+  const listening = await listeningOn(evidence, to, answer);
+  // A pod without any socket may be starting, or reopen its socket for each client.
+  if (listening.state === 'wrongAddress' || listening.state === 'wrongPort')
+    return `the pod ${listening.text}`;
+  const failed = (await evidence.failedConnections()).find(
+    (own) =>
+      from &&
+      own.clientPod === keyOf(from) &&
+      own.service === service &&
+      own.backend?.name === to.metadata.name &&
+      evidence.nowMs - own.timeMs < recentMs,
+  );
+  const nodeName = to.spec?.nodeName ?? '';
+  if ((stalled > 0 || failed) && (await nodeDisruption(evidence, nodeName)))
+    return `its node ${nodeName} is unavailable${suffix}`;
+  if (failed?.backend?.result === 'refused' && listening.state !== 'listening')
+    return 'the pod refused the last connection';
+  const isCut = stalled > 0 && evidence.faults.some((record) => impactOn(record, to) !== undefined);
+  return isCut ? `the pod does not respond${suffix}` : undefined;
+}

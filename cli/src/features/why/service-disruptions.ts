@@ -1,0 +1,156 @@
+import { type EndpointSlice, isKubeObject, type Pod, type Service } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import {
+  acceptsConnections,
+  because,
+  counted,
+  type Finding,
+  finding,
+  is,
+  readyCount,
+  refOf,
+  respondsToClients,
+  selects,
+  serviceOf,
+  worst,
+} from '@kubelab/history-service/diagnosis';
+import { addressesOf, isOver } from '@kubelab/network-policy';
+import { componentFailure, faultFinding, instancesOf, kindFailure, podDisruption } from './disruptions.js';
+import type { LiveEvidence } from './read-evidence.js';
+
+/** Only connections within this time show how a Service does under a fault. */
+const recentMs = 5_000;
+
+/** Returns the pods behind a Service, also if it has no selector, and those among them that get traffic. */
+export async function podsBehind(
+  evidence: LiveEvidence,
+  service: Service,
+): Promise<Record<'all' | 'ready', Pod[]>> {
+  const { namespace } = refOf(service);
+  const pods = await evidence.list('Pod', namespace);
+  const listedIn = (slices: readonly EndpointSlice[]) => {
+    const endpoints = slices
+      .filter((slice) => serviceOf(slice) === keyOf(service))
+      .flatMap((slice) => slice.endpoints ?? [])
+      .filter(({ conditions }) => conditions?.ready !== false);
+    const keys = new Set(endpoints.flatMap(({ targetRef, addresses }) => targetRef?.name ?? addresses));
+    return pods.filter(
+      (pod) => !isOver(pod) && [pod.metadata.name, ...addressesOf(pod)].some((key) => keys.has(key)),
+    );
+  };
+  const ready = listedIn(await evidence.list('EndpointSlice', namespace));
+  if (Object.keys(service.spec?.selector ?? {}).length > 0)
+    return { ready, all: pods.filter((pod) => selects(service, pod)) };
+  if (ready.length > 0) return { ready, all: ready };
+  const edits = await evidence.edits({ kind: 'EndpointSlice', namespace });
+  const former = edits.map(({ before }) =>
+    isKubeObject(before) && is('EndpointSlice', before) ? listedIn([before]) : [],
+  );
+  return { ready, all: former.findLast((listed) => listed.length > 0) ?? [] };
+}
+
+/** Looks for faults, failed components and stalled connections between a Service's clients and its pods. */
+export async function serviceDisruptions(evidence: LiveEvidence, service: Service): Promise<Finding[]> {
+  const { nowMs } = evidence;
+  const ref = refOf(service);
+  if (service.spec?.type === 'ExternalName') return [];
+  const { all, ready } = await podsBehind(evidence, service);
+  const hits = async (pods: readonly Pod[], includesPeers: boolean) =>
+    (await Promise.all(pods.map((pod) => podDisruption(evidence, pod, includesPeers)))).flatMap(
+      (found) => found ?? [],
+    );
+  if (readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace)) === 0) {
+    const cause = worst(
+      await hits(
+        all.filter((pod) => !isOver(pod)),
+        false,
+      ),
+    );
+    return cause ? [{ ...because(ref, 'has no ready pod', cause), state: 'broken', symptom: 'noPod' }] : [];
+  }
+  const traffic = await evidence.traffic(keyOf(service));
+  const stalled = await stalledConnections(evidence, service, ready);
+  const responding = await Promise.all(
+    ready.map((pod) => respondsToClients(evidence, pod, nowMs - recentMs)),
+  );
+  const isServing =
+    responding.includes(true) || acceptsConnections(traffic, { nowMs, sinceMs: nowMs - recentMs });
+  const isFailing = stalled > 0 || nowMs - (traffic.failures?.toMs ?? 0) < recentMs;
+  const ofPath = pathDisruptions(evidence, service, isServing);
+  const found: Finding[] = [];
+  const causes = await hits(ready, isFailing && !isServing);
+  const cause = worst(causes);
+  const suffix = stalled > 0 ? ` (${counted(stalled, 'stalled connection')})` : '';
+  const dead = causes.filter(({ state }) => state === 'broken').length;
+  if (cause !== undefined && dead > 0) {
+    // A frozen pod's kernel still accepts connections, so only data from the pod would refute this.
+    const isTotal = dead === ready.length && !responding.includes(true);
+    const text = isTotal
+      ? 'does not respond'
+      : `sends traffic to failed pods: ${dead} of ${counted(ready.length, 'ready endpoint')}`;
+    found.push(because(ref, `${text}${suffix}`, cause));
+  } else if (cause !== undefined) {
+    const isTotal = causes.length === ready.length && !isServing;
+    const observed = isTotal ? 'cannot be reached' : 'fails for some connections';
+    const expected = isTotal ? 'may be unreachable' : 'may fail for some connections';
+    found.push({
+      ...because(ref, `${isFailing ? observed : expected}${suffix}`, cause),
+      state: isFailing ? 'broken' : 'doubtful',
+    });
+  } else if (stalled > 0 && !isServing && ofPath.length === 0) {
+    found.push({ ...finding('doubtful', ref, `may be unreachable${suffix}`), symptom: 'unexplained' });
+  }
+  return [...found, ...ofPath];
+}
+
+/** Counts at the clients, because a dead server reports nothing. */
+async function stalledConnections(
+  evidence: LiveEvidence,
+  service: Service,
+  pods: readonly Pod[],
+): Promise<number> {
+  const isHeadless = service.spec?.clusterIP === 'None';
+  const keys = new Set(pods.map(keyOf));
+  return (await evidence.sockets(''))
+    .flatMap(({ flows }) => flows)
+    .filter(
+      ({ direction, peerService, peerPod = '' }) =>
+        direction === 'out' && (isHeadless ? keys.has(peerPod) : peerService === keyOf(service)),
+    )
+    .reduce((count, { stalled }) => count + stalled, 0);
+}
+
+function pathDisruptions(evidence: LiveEvidence, service: Service, isServing: boolean): Finding[] {
+  const ref = refOf(service);
+  const { type, clusterIP } = service.spec ?? {};
+  const found: Finding[] = [];
+  if (clusterIP !== 'None' && !evidence.isProxyInKernel) {
+    const total = kindFailure(evidence, 'kube-proxy');
+    // A dead node has no clients that could miss its kube-proxy.
+    const [partial] = instancesOf(evidence, 'kube-proxy')
+      .filter((name) => !componentFailure(evidence, name.replace('kube-proxy', 'node')))
+      .flatMap((name) => componentFailure(evidence, name) ?? []);
+    if (total) found.push(because(ref, 'cannot be reached: no kube-proxy is running', total));
+    else if (partial && !isServing)
+      found.push({ ...because(ref, 'may be unreachable from some nodes', partial), state: 'doubtful' });
+  }
+  const balancer =
+    type === 'NodePort' || type === 'LoadBalancer' ? kindFailure(evidence, 'load-balancer') : undefined;
+  if (balancer) found.push(because(ref, 'cannot be reached from outside the cluster', balancer));
+  const dns = dnsDisruption(evidence, service);
+  if (dns)
+    found.push(because(ref, `${dns.state === 'broken' ? 'cannot' : 'may not'} be resolved by name`, dns));
+  return found;
+}
+
+function dnsDisruption(evidence: LiveEvidence, { metadata }: Service): Finding | undefined {
+  const host = `${metadata.name}.${metadata.namespace}.svc.cluster.local.`;
+  const record = evidence.faults.find(
+    ({ fault }) =>
+      fault.kind === 'dns' &&
+      fault.answer !== undefined &&
+      (!fault.names?.length || fault.names.some((name) => host.startsWith(`${name}.`))),
+  );
+  const isTotal = instancesOf(evidence, 'dns').every((name) => record?.targets.includes(name));
+  return kindFailure(evidence, 'dns') ?? (record && faultFinding(record, isTotal ? 'broken' : 'doubtful'));
+}

@@ -1,0 +1,147 @@
+// The cases of `kubelab why` that need a kernel or the ingress controller.
+import type { IncidentSummary } from '@kubelab/history/incidents';
+import t from 'tap';
+import { testCluster } from '../src/cluster.js';
+import { until } from '../src/run.js';
+
+const cluster = testCluster({ port: 27_643, nodes: 2 });
+const patience = { timeoutMs: 90_000, everyMs: 1_000 };
+const kubectl = (line: string) => cluster.kubectl()(...line.split(' '));
+const apply = (apiVersion: string, kind: string, name: string, spec: object) =>
+  cluster
+    .kubectl()
+    .applyText(JSON.stringify({ apiVersion, kind, metadata: { name, labels: { app: name } }, spec }));
+const expose = (name: string) =>
+  apply('v1', 'Service', name, { selector: { app: name }, ports: [{ port: 8_000, targetPort: 8_080 }] });
+const program = (code: string, more: object = {}) => ({
+  terminationGracePeriodSeconds: 0,
+  containers: [{ name: 'main', image: 'kubelab/node', command: ['node', '-e', code], ...more }],
+});
+const server = "http.createServer((_, response) => response.end('ok')).listen(8080, process.env.BIND)";
+const request = (host: string) =>
+  `fetch('http://${host}:8000').then((response) => response.text()).then(console.log, () => {})`;
+
+/** Waits until the output matches, and returns the exit code. */
+async function untilWhy(question: string, expected: RegExp): Promise<number> {
+  const matches = async () => {
+    const result = await cluster.kubelabResult('why', ...question.split(' '));
+    if (!expected.test(result.stdout)) throw new Error(result.stdout + result.stderr);
+    return result;
+  };
+  const { code, stdout } = await until(`why ${question} matches ${expected}`, matches, patience);
+  t.comment(stdout);
+  return code;
+}
+
+async function untilIncident(subject: string, state: IncidentSummary['state']): Promise<string> {
+  const find = async () => {
+    const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
+    const found = all.findLast((incident) => incident.subjects.includes(subject) && incident.state === state);
+    if (found === undefined) throw new Error(await cluster.kubelab('incidents'));
+    return found;
+  };
+  const { id } = await until(`the incident of ${subject} is ${state}`, find, patience);
+  return cluster.kubelab('incidents', `${id}`, '-o', 'json');
+}
+
+t.teardown(() => cluster.remove());
+
+t.test('a port that is served but not declared raises no alarm', { bail: true }, async (t) => {
+  await cluster.up('--runtime', 'namespace');
+  const labels = { app: 'web' };
+  const template = { metadata: { labels }, spec: program(server, { ports: [{ containerPort: 9_090 }] }) };
+  await apply('apps/v1', 'Deployment', 'web', { selector: { matchLabels: labels }, template });
+  await expose('web');
+  t.equal(await untilWhy('service/web', /has 1 ready endpoint/), 0);
+});
+
+t.test('a missing TLS Secret is named, and a wrong ingress class is an incident', async (t) => {
+  await kubectl('create ingress web --class=kubelab --rule=web.test/*=web:8000,tls=web-tls');
+  await kubectl('wait ingress/web --for=jsonpath={.status.loadBalancer.ingress[0].ip} --timeout=90s');
+  await untilWhy('ingress/web', /TLS certificate\n.*Secret default\/web-tls does not exist/);
+  t.match(await kubectl('get events'), /TLSSecretNotFound.*web-tls/);
+  t.match(
+    await kubectl('get ingress web -o yaml --show-managed-fields'),
+    /manager: .*cloud-controller-manager/,
+    'why recognizes the built-in controller by this name',
+  );
+  await kubectl('patch ingress web -p {"spec":{"ingressClassName":"ngnix"}}');
+  t.match(await untilIncident('ingress/default/web', 'ongoing'), 'IngressClass ngnix does not exist');
+  await kubectl('patch ingress web -p {"spec":{"ingressClassName":"kubelab"}}');
+  await untilIncident('ingress/default/web', 'resolved');
+});
+
+t.test('a program that binds to loopback is named, with the change', async (t) => {
+  await apply('v1', 'Pod', 'client', program(`setInterval(() => ${request('web')}, 500)`));
+  await kubectl('wait pod/client --for=condition=Ready --timeout=90s');
+  await kubectl('set env deployment/web BIND=127.0.0.1');
+  t.equal(
+    await untilWhy(
+      'service/web',
+      /cannot be reached.*listens only on 127.0.0.1:8080.*changed Deployment.*BIND.*To undo/s,
+    ),
+    1,
+  );
+  t.match(await untilIncident('service/default/web', 'ongoing'), 'listens only on 127.0.0.1:8080');
+  t.equal(await untilWhy('client --to service/web:8000', /cannot connect.*listens only on/s), 1);
+  await kubectl('set env deployment/web BIND-');
+  await untilIncident('service/default/web', 'resolved');
+});
+
+t.test('active faults are named while the API shows nothing', async (t) => {
+  for (const fault of [
+    'pod-partition app=web *',
+    'pause app=web',
+    'isolate app=web',
+    'power-off node-of/app=web',
+  ]) {
+    const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...fault.split(' '), '-o', 'json'));
+    t.equal(
+      await untilWhy(
+        'client --to service/web:8000',
+        new RegExp(`cannot connect.*because Fault ${id} is active`, 's'),
+      ),
+      1,
+      fault,
+    );
+    await cluster.kubelab('chaos', 'heal');
+  }
+  await cluster.untilReady();
+});
+
+t.test('the eviction of the only pod is an incident', async (t) => {
+  const volumes = [{ name: 'data', emptyDir: { sizeLimit: '1Mi' } }];
+  await apply('v1', 'Pod', 'full', {
+    volumes,
+    ...program(server, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+  });
+  await expose('full');
+  await untilWhy('service/full', /has 1 ready endpoint/);
+  await kubectl("exec full -- node -e fs.writeFileSync('/data/file',Buffer.alloc(3e6,1))");
+  t.match(await untilIncident('service/default/full', 'ongoing'), 'was evicted');
+  t.equal(await untilWhy('service/full', /Pod default\/full was evicted: .*1Mi/), 1);
+});
+
+t.test('a missing image volume, a last log line and denied DNS queries are named', async (t) => {
+  const volumes = [{ name: 'data', image: { reference: 'models:1', pullPolicy: 'Never' } }];
+  await apply('v1', 'Pod', 'volume', {
+    volumes,
+    ...program(server, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+  });
+  await apply('networking.k8s.io/v1', 'NetworkPolicy', 'only-pods', {
+    podSelector: { matchLabels: { app: 'lookup' } },
+    policyTypes: ['Egress'],
+    egress: [{ to: [{ podSelector: {} }] }],
+  });
+  await apply(
+    'v1',
+    'Pod',
+    'lookup',
+    program(`${request('web')}; setTimeout(() => { console.error('giving up'); process.exit(3); }, 1000)`),
+  );
+  t.equal(await untilWhy('pod/volume', /image models:1 of its volume data.*reference: "models:1"/s), 1);
+  t.equal(
+    await untilWhy('pod/lookup', /denied DNS queries.*default\/only-pods.*Last log line: giving up/s),
+    1,
+  );
+});

@@ -1,0 +1,96 @@
+import type { Container, Pod, Service } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import { systemServices } from '@kubelab/telemetry/connections';
+import { blame } from './blame.js';
+import type { Evidence, Finding } from './contract.js';
+import { readyCount } from './endpoints.js';
+import { finding, refOf } from './findings.js';
+import { socketsOf } from './observed-traffic.js';
+import { diagnoseDenial } from './policies.js';
+import { argumentsOf } from './words.js';
+import { selects } from './workload-state.js';
+
+const dependenciesMax = 10;
+
+interface Client {
+  readonly evidence: Evidence;
+  readonly pod: Pod;
+  readonly container: Container;
+}
+
+/**
+ * Looks for a Service that a failing container needs and cannot reach. Whether the container fails for
+ * that reason is always an inference. `output` is what it or its probe printed since `sinceMs`.
+ */
+export async function diagnoseDependencies(
+  client: Client,
+  { output, sinceMs }: { readonly output: string; readonly sinceMs: number },
+): Promise<Finding | undefined> {
+  const { evidence, pod } = client;
+  const failed = (await evidence.failedConnections()).filter(
+    ({ clientPod, timeMs }) => clientPod === keyOf(pod) && timeMs >= sinceMs,
+  );
+  const stalled = ((await socketsOf(evidence, pod))?.flows ?? []).filter((flow) => flow.stalled > 0);
+  const named = await namedServices(client, output);
+  const keys = new Set([
+    ...failed.map(({ service }) => service),
+    ...stalled.flatMap(({ peerService }) => peerService ?? []),
+    // The kernel drops and refuses connections without a record.
+    ...(named.length > 0 ? [systemServices.dns, ...named] : []),
+  ]);
+  for (const key of [...keys].slice(0, dependenciesMax)) {
+    const service = (await evidence.list('Service')).find((own) => keyOf(own) === key);
+    if (service === undefined || selects(service, pod)) continue;
+    const cause =
+      (await diagnoseDenial(evidence, pod, service)) ?? (await diagnoseEmpty(evidence, pod, service));
+    if (cause !== undefined) return cause;
+    const attempt = failed.find((own) => own.service === key && own.backend?.result !== 'denied');
+    if (attempt === undefined) continue;
+    return {
+      ...finding('broken', refOf(pod), `could not connect to Service ${key}: ${attempt.reason}`),
+      remedy: followUp(service),
+    };
+  }
+  return undefined;
+}
+
+/** Returns the Services whose host names occur in the container's settings or output. */
+async function namedServices({ evidence, pod, container }: Client, output: string): Promise<string[]> {
+  const { command = [], args = [], env = [], readinessProbe, livenessProbe, startupProbe } = container;
+  const probes = [readinessProbe, livenessProbe, startupProbe].flatMap((probe) => probe?.exec?.command ?? []);
+  const text = [output, ...command, ...args, ...probes, ...env.map(({ value }) => value)].join(' ');
+  // A slash begins a host name only in a URL, so /srv/db does not name the Service db.
+  const words = text.replaceAll('://', ' ').split(/[^\w./-]+/);
+  const hosts = new Set(words.map((word) => word.replace(/(\/|\.svc\b).*/, '')));
+  return (await evidence.list('Service'))
+    .filter(
+      ({ metadata: { name, namespace } }) =>
+        hosts.has(`${name}.${namespace}`) || (namespace === pod.metadata.namespace && hosts.has(name)),
+    )
+    .map(keyOf);
+}
+
+async function diagnoseEmpty(evidence: Evidence, pod: Pod, service: Service): Promise<Finding | undefined> {
+  const ref = refOf(service);
+  const slices = await evidence.list('EndpointSlice', ref.namespace);
+  if (service.spec?.type === 'ExternalName' || readyCount(keyOf(service), slices) > 0) return undefined;
+  const workloads = [
+    ...(await evidence.list('Deployment', ref.namespace)),
+    ...(await evidence.list('StatefulSet', ref.namespace)),
+  ];
+  const scaledDown = workloads.filter(
+    (workload) => selects(service, workload) && workload.spec?.replicas === 0,
+  );
+  const changes = await blame(
+    evidence,
+    ...scaledDown.map((workload) => ({ ...refOf(workload), fields: /^spec.replicas/ })),
+  );
+  return {
+    ...finding('broken', refOf(pod), `uses Service ${keyOf(service)}, which has no ready endpoint`, changes),
+    remedy: changes.length === 0 ? followUp(service) : undefined,
+  };
+}
+
+function followUp(service: Service): string {
+  return `To diagnose that Service, run 'kubelab why ${argumentsOf(refOf(service))}'.`;
+}

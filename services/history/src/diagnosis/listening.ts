@@ -1,0 +1,59 @@
+import type { Pod } from '@kubelab/api';
+import type { ListeningSocket } from '@kubelab/history/sockets';
+import { fallbackPortOffset } from '@kubelab/world/helpers';
+import type { Evidence } from './contract.js';
+import { conditionOf, timeOf } from './findings.js';
+import { socketsOf } from './observed-traffic.js';
+
+const addressesMax = 4;
+
+export type Listening =
+  | { readonly state: 'unknown' | 'listening' }
+  | {
+      readonly state: 'wrongAddress' | 'wrongPort' | 'none';
+      /** Completes a sentence that begins with the pod's name. */
+      readonly text: string;
+      /** The sockets that the pod has instead. */
+      readonly sockets: readonly ListeningSocket[];
+    };
+
+/** Reports whether the pod has a socket that other pods can reach on this port. */
+export async function listeningOn(
+  evidence: Evidence,
+  pod: Pod,
+  { port, protocol = 'TCP' }: { readonly port: number | undefined; readonly protocol?: string | undefined },
+): Promise<Listening> {
+  const sample = await socketsOf(evidence, pod);
+  if (sample === undefined || port === undefined || protocol === 'SCTP') return { state: 'unknown' };
+  // Without root, the process runtime moves privileged ports.
+  const ports = port < 1_024 ? [port, port + fallbackPortOffset] : [port];
+  const matching = sample.listening.filter(
+    (socket) => ports.includes(socket.port) && socket.protocol === protocol,
+  );
+  const reachable = ['0.0.0.0', '::', ...sample.addresses];
+  if (matching.some(({ address }) => reachable.includes(address))) return { state: 'listening' };
+  // The pod may have opened the port between this sample and its readiness, which is rounded down to seconds.
+  if (sample.timeMs < timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) + 1_000)
+    return { state: 'unknown' };
+  // On the host network, any process of the node may serve the port.
+  if (sample.isTruncated || (protocol === 'UDP' && sample.lacksUdp) || pod.spec?.hostNetwork)
+    return { state: 'unknown' };
+  if (matching.length > 0) {
+    const text = `listens only on ${socketsText(matching)}, so it refuses connections to its pod IP`;
+    return { state: 'wrongAddress', text, sockets: matching };
+  }
+  const sockets = sample.listening;
+  const text = `does not listen on port ${port}/${protocol}`;
+  if (sockets.length === 0) return { state: 'none', text, sockets };
+  return { state: 'wrongPort', text: `${text}; it listens on ${socketsText(sockets)}`, sockets };
+}
+
+function socketsText(sockets: readonly ListeningSocket[]): string {
+  const texts = sockets.slice(0, addressesMax).map(({ address, port, protocol }) => {
+    const host = address.includes(':') ? `[${address}]` : address;
+    return `${host}:${port}${protocol === 'TCP' ? '' : `/${protocol}`}`;
+  });
+  return (
+    texts.join(', ') + (sockets.length > addressesMax ? ` and ${sockets.length - addressesMax} more` : '')
+  );
+}

@@ -1,0 +1,54 @@
+import { isKubeObject, type Service } from '@kubelab/api';
+import type { Evidence, Finding, ObjectChange } from './contract.js';
+import { because, conditionOf, finding, get, refOf, timeOf } from './findings.js';
+import { nodeFailure } from './node.js';
+import { diagnosePod } from './pod.js';
+import { controllerOf, is, selects } from './workload-state.js';
+
+/**
+ * Explains what became of the last pod that a Service selected: it failed, was evicted, or lost a label.
+ * `removal` is the latest known deletion or relabeling of a workload or bare pod behind the Service.
+ */
+export async function diagnoseLostPod(
+  evidence: Evidence,
+  service: Service,
+  removal: ObjectChange | undefined,
+): Promise<Finding | undefined> {
+  const { namespace } = refOf(service);
+  const remaining = (await evidence.list('Pod', namespace))
+    .filter((pod) => selects(service, pod))
+    .map((pod) => ({ pod, lostMs: timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0 }))
+    .sort((a, b) => b.lostMs - a.lostMs);
+  for (const { pod, lostMs } of remaining) {
+    const found = await diagnosePod(evidence, pod);
+    if (found.isFault && (removal === undefined || removal.kind === 'Pod')) return found;
+    if (pod.metadata.deletionTimestamp || lostMs < (removal?.timeMs ?? 0)) continue;
+    return found.state === 'works' ? { ...found, state: 'off' } : found;
+  }
+  if (removal !== undefined && removal.kind !== 'Pod') return undefined;
+  const edit = (await evidence.edits({ kind: 'Pod', namespace })).findLast(
+    ({ before }) => isKubeObject(before) && selects(service, before),
+  );
+  const pod = edit?.before;
+  if (edit === undefined || !isKubeObject(pod) || !is('Pod', pod)) return undefined;
+  const ref = refOf(pod);
+  const nodeName = pod.spec?.nodeName ?? '';
+  const node = await get(evidence, 'Node', { namespace: '', name: nodeName });
+  const failure = node && nodeFailure(node);
+  const disruption = conditionOf(pod, 'DisruptionTarget');
+  const isBare = controllerOf(pod) === undefined;
+  if (disruption?.status === 'True') {
+    const text = `was evicted from ${nodeName} (${disruption.reason})`;
+    const remedy = isBare ? 'No controller replaces this pod. Create it again.' : undefined;
+    // The eviction from a failed node belongs to that node's incident, also after the node has recovered.
+    const isFault = disruption.reason === 'DeletionByPodGC' || undefined;
+    return failure
+      ? because(ref, text, failure)
+      : { ...finding(isBare ? 'broken' : 'waiting', ref, text), remedy, isFault };
+  }
+  if (isBare) return undefined;
+  // Operators such as Patroni move a label like role=primary from pod to pod.
+  const isRelabeled = isKubeObject(edit.after) && !selects(service, edit.after);
+  const text = isRelabeled ? `was relabeled by ${edit.change.user}` : 'was deleted';
+  return finding('waiting', ref, `${text}, and no other pod has the Service's labels yet`);
+}

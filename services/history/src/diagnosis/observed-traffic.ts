@@ -1,0 +1,47 @@
+import type { Pod, ServicePort } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import type { ObservedPod } from '@kubelab/history/sockets';
+import type { Evidence, Traffic } from './contract.js';
+
+/** Two events this close count as simultaneous. Counts cover a second, and proxies follow changes late. */
+export const sameMomentMs = 3_000;
+/** Older connections are no evidence of the present state. */
+export const staleMs = 30_000;
+
+/** A few failed connections, or a short burst, are part of many good rollouts. */
+export function keepsFailing({ failures }: Traffic): boolean {
+  return failures !== undefined && failures.count >= 3 && failures.toMs - failures.fromMs >= 2_000;
+}
+
+export function trafficOfPort(traffic: Traffic, { name = '' }: ServicePort): Traffic {
+  // The ingress controller does not name the port, so its counts may belong to any.
+  return traffic.ports === undefined
+    ? traffic
+    : (traffic.ports.find((port) => port.name === name) ??
+        traffic.ports.find((port) => port.name === '') ??
+        {});
+}
+
+/** Whether a new connection has succeeded recently, after `sinceMs` and in spite of any failures. */
+export function acceptsConnections(
+  { succeededMs = 0, failures }: Traffic,
+  period: { nowMs: number; sinceMs: number },
+): boolean {
+  const afterMs = Math.max(period.sinceMs, failures?.fromMs ?? 0) + sameMomentMs / 2;
+  return succeededMs > Math.max(afterMs, period.nowMs - staleMs, (failures?.toMs ?? 0) - sameMomentMs);
+}
+
+/** Returns undefined if the pod's sockets are not observed. */
+export async function socketsOf(evidence: Evidence, pod: Pod): Promise<ObservedPod | undefined> {
+  const observed = await evidence.sockets(pod.metadata.namespace ?? '');
+  return observed.find((sample) => sample.pod === keyOf(pod) && sample.uid === pod.metadata.uid);
+}
+
+/** Whether the pod has sent data to a client in its latest sample, which began after `sinceMs`. */
+export async function respondsToClients(evidence: Evidence, pod: Pod, sinceMs: number): Promise<boolean> {
+  const sample = await socketsOf(evidence, pod);
+  if (sample === undefined || sample.timeMs - sample.periodMs < sinceMs) return false;
+  return sample.flows.some(
+    ({ direction, sentBytes, peerPod }) => direction === 'in' && sentBytes > 0 && peerPod !== sample.pod,
+  );
+}

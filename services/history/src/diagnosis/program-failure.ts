@@ -1,0 +1,112 @@
+import type { Container, ContainerStatus, Pod } from '@kubelab/api';
+import { blame, mentions, weigh } from './blame.js';
+import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
+import { diagnoseDependencies } from './dependencies.js';
+import { finding, probablyBecause, refOf, timeOf } from './findings.js';
+import { argumentsOf, nameOf } from './words.js';
+import { sourceOf } from './workload-state.js';
+
+export interface ContainerCase {
+  readonly evidence: Evidence;
+  readonly pod: Pod;
+  /** The object in which people edit the pod. */
+  readonly source: Ref;
+  readonly container: Container;
+  readonly status: ContainerStatus;
+}
+
+/** A change of these fields replaces the program or its check, so it needs no further evidence. */
+const decisiveFields = /\]\.(image$|command|args|\w+Probe|resources|securityContext|workingDir)/;
+
+/**
+ * Looks for the reason why a program crashes or fails a probe, which Kubernetes does not know. `symptom`
+ * has the changes that fit by their time, and `output` is what the program or probe printed.
+ */
+export async function explainProgram(
+  given: ContainerCase,
+  symptom: Finding,
+  run: { readonly output: string; readonly sinceMs: number },
+): Promise<Finding> {
+  const isEvident = (change: FieldChange) =>
+    decisiveFields.test(change.field) || mentions(run.output, change);
+  const weighed = { ...symptom, changes: weigh(symptom.changes, isEvident) };
+  const cause =
+    (await diagnoseServiceLink(given, run.output)) ??
+    (await diagnoseDependencies(given, run)) ??
+    (await diagnoseOldSettings(given, weighed.changes));
+  return cause === undefined ? weighed : probablyBecause(weighed, cause);
+}
+
+/** A Service called `app` gives new pods `APP_PORT=tcp://IP:PORT`, which many programs read as a number. */
+async function diagnoseServiceLink(
+  { evidence, pod, source }: ContainerCase,
+  output: string,
+): Promise<Finding | undefined> {
+  if (!output.includes('tcp://') || pod.spec?.enableServiceLinks === false) return undefined;
+  for (const service of await evidence.list('Service', source.namespace)) {
+    const value = `tcp://${service.spec?.clusterIP}:${service.spec?.ports?.[0]?.port}`;
+    if (!output.includes(value)) continue;
+    const ref = refOf(service);
+    const variable = `${ref.name.toUpperCase().replaceAll('-', '_')}_PORT`;
+    const creation = await blame(evidence, { ...ref, did: (before) => before === undefined });
+    return {
+      ...finding('broken', ref, `sets the environment variable ${variable}=${value} in new pods`, creation),
+      fix: `Set ${variable} explicitly, or set enableServiceLinks to false: 'kubectl edit ${argumentsOf(source)}'.`,
+    };
+  }
+  return undefined;
+}
+
+/** Finds a pod that still runs with the previous value of a changed Secret or ConfigMap. */
+async function diagnoseOldSettings(
+  { evidence, pod, source }: ContainerCase,
+  changes: readonly ObjectChange[],
+): Promise<Finding | undefined> {
+  const change = changes.findLast(
+    ({ kind, type }) => type === 'updated' && /^(Secret|ConfigMap)$/.test(kind),
+  );
+  if (change === undefined) return undefined;
+  for (const other of [pod, ...(await evidence.list('Pod', source.namespace))]) {
+    if (!hasOldValue(other, change)) continue;
+    const owner = refOf(await sourceOf(evidence, other));
+    // If new pods fail and old ones work, the new value is suspect. A restart would spread the outage.
+    if (other !== pod && (change.kind !== 'Secret' || nameOf(owner) === nameOf(source))) continue;
+    const text = `started before ${nameOf(change)} changed, and still has the old value`;
+    const action = /^(Deployment|StatefulSet|DaemonSet)$/.test(owner.kind)
+      ? `run 'kubectl rollout restart ${argumentsOf(owner)}'`
+      : `recreate ${nameOf(refOf(other))}`;
+    return {
+      ...finding('broken', refOf(other), text, [{ ...change, isCircumstantial: undefined }]),
+      fix: `If the new value is correct, ${action} to load it.`,
+    };
+  }
+  return undefined;
+}
+
+/** Environment variables and subPath mounts are read only when a container starts. */
+function hasOldValue({ metadata, spec, status }: Pod, change: ObjectChange): boolean {
+  const isSecret = change.kind === 'Secret';
+  const volumes = (spec?.volumes ?? []).filter(
+    ({ secret, configMap }) => (isSecret ? secret?.secretName : configMap?.name) === change.name,
+  );
+  const readsAtStart = ({ env = [], envFrom = [], volumeMounts = [] }: Container) =>
+    envFrom.some(
+      ({ secretRef, configMapRef }) => (isSecret ? secretRef : configMapRef)?.name === change.name,
+    ) ||
+    volumeMounts.some((mount) => mount.subPath && volumes.some(({ name }) => name === mount.name)) ||
+    env.some(({ valueFrom }) => {
+      const reference = isSecret ? valueFrom?.secretKeyRef : valueFrom?.configMapKeyRef;
+      return (
+        reference?.name === change.name &&
+        change.fields.some(({ field }) => field === `data.${reference.key}`)
+      );
+    });
+  return (
+    !metadata.deletionTimestamp &&
+    (spec?.containers ?? []).filter(readsAtStart).some(({ name }) => {
+      const running = status?.containerStatuses?.find((own) => own.name === name)?.state?.running;
+      // startedAt is rounded down to seconds.
+      return timeOf(running?.startedAt) + 1_000 <= change.timeMs;
+    })
+  );
+}

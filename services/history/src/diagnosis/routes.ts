@@ -1,0 +1,23 @@
+import type { Ingress, IngressServiceBackend, Service } from '@kubelab/api';
+
+/** Returns each Service port that an Ingress routes to, once. */
+export function backendsOf({ spec: { defaultBackend, rules = [] } = {} }: Ingress): IngressServiceBackend[] {
+  const ofRules = rules.flatMap(({ http }) => http?.paths.map(({ backend }) => backend) ?? []);
+  const backends = [...ofRules, defaultBackend].flatMap((backend) => backend?.service ?? []);
+  return [...new Map(backends.map((backend) => [JSON.stringify(backend), backend])).values()];
+}
+
+export function hasPort({ spec }: Service, { port = {} }: IngressServiceBackend): boolean {
+  const wanted = port.name || port.number;
+  return (
+    spec?.type === 'ExternalName' ||
+    (spec?.ports ?? []).some((own) => own.name === wanted || own.port === wanted)
+  );
+}
+
+/** Another ingress controller has published an address. Such a controller needs no IngressClass object. */
+export function hasOtherController({ metadata, status }: Ingress): boolean {
+  const writers = (metadata.managedFields ?? []).filter(({ subresource }) => subresource === 'status');
+  const isBuiltIn = writers.some(({ manager = '' }) => manager.includes('cloud-controller-manager'));
+  return Boolean(status?.loadBalancer?.ingress?.length) && !isBuiltIn;
+}

@@ -1,0 +1,28 @@
+import { aborted } from '@kubelab/world';
+import type { Reachability } from '../diagnosis/contract.js';
+import type { KeeperContext } from '../keeper.js';
+
+/** Follows history-0's connections to the components. `ended` resolves when history-0 stops. */
+export function followReachability({ sources, isProxyInKernel }: KeeperContext): {
+  current(): Reachability;
+  readonly ended: Promise<void>;
+} {
+  const states = new Map<string, Reachability['components'][number]['state']>();
+  const ended = sources.each(async ({ name, follow, over }) => {
+    const stop = follow((event) => {
+      if (event === 'opened') states.set(name, 'up');
+      else states.set(name, event === 'refused' || event === 'leaving' ? 'down' : 'unresponsive');
+    });
+    await aborted(over);
+    stop();
+    states.delete(name);
+  });
+  const current = () => ({
+    components: sources.list().map(({ name, client }) => ({
+      name,
+      state: client.connected ? 'up' : (states.get(name) ?? 'unresponsive'),
+    })),
+    isProxyInKernel,
+  });
+  return { current, ended };
+}

@@ -1,0 +1,116 @@
+import type { KubeObject } from '@kubelab/api';
+import t from 'tap';
+import { mentions } from '../src/diagnosis/blame.js';
+import type { Evidence } from '../src/diagnosis/contract.js';
+import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
+import { evidenceOf } from './diagnosis-evidence.js';
+
+const nowMs = 600_000;
+const metadata = {
+  namespace: 'shop',
+  name: 'web',
+  uid: '1',
+  labels: { app: 'web', 'kubernetes.io/service-name': 'web' },
+};
+const object = (kind: string, fields: object): KubeObject => ({
+  apiVersion: 'v1',
+  kind,
+  metadata,
+  ...fields,
+});
+const service = (spec: object = {}) =>
+  object('Service', { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
+const backend = [
+  object('Pod', {
+    spec: { containers: [] },
+    status: { conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: '1970-01-01T00:00:01Z' }] },
+  }),
+  object('EndpointSlice', { ports: [{ port: 80 }], endpoints: [{ addresses: ['10.0.0.1'] }] }),
+];
+
+/** Returns the state and the root cause of each finding. */
+async function causes(
+  kind: Target['kind'],
+  objects: readonly KubeObject[],
+  more: Partial<Evidence> = {},
+): Promise<string> {
+  const findings = await diagnose(evidenceOf(objects, { nowMs, ...more }), { ...metadata, kind });
+  return findings
+    .map(({ state, links }) => `${state}: ${links.at(-1)?.kind} ${links.at(-1)?.text}`)
+    .join('\n');
+}
+
+function listeningAt(address: string, port: number, more: object = {}): Partial<Evidence> {
+  const sample = {
+    pod: 'shop/web',
+    uid: '1',
+    node: 'node-1',
+    timeMs: nowMs,
+    periodMs: 2_000,
+    addresses: ['10.0.0.1'],
+    flows: [],
+  };
+  return { sockets: async () => [{ ...sample, listening: [{ protocol: 'TCP', address, port }], ...more }] };
+}
+
+t.test('listening sockets decide about a port, unless traffic refutes them', async (t) => {
+  const works = /^works: [^\n]*$/;
+  const elsewhere = listeningAt('0.0.0.0', 81);
+  for (const [title, spec, evidence, expected] of [
+    ['all addresses', {}, listeningAt('::', 80), works],
+    ['the pod IP', {}, listeningAt('10.0.0.1', 80), works],
+    ['loopback', {}, listeningAt('::1', 80), /^broken: Pod listens only on \[::1\]:80/],
+    ['another port', {}, elsewhere, /^broken: Pod does not listen on port 80\/TCP; it listens on 0.0.0.0:81/],
+    ['a redirected port', {}, { ...elsewhere, traffic: async () => ({ succeededMs: nowMs }) }, works],
+    ['an unused second port', { ports: [{ port: 80 }, { port: 81 }] }, elsewhere, works],
+    ['a privileged port without root', {}, listeningAt('::', 61_080), works],
+    ['a sample from before readiness', {}, listeningAt('::', 81, { timeMs: 500 }), works],
+    ['a placeholder port', { clusterIP: 'None' }, elsewhere, works],
+    ['a truncated sample', {}, listeningAt('::', 81, { isTruncated: true }), works],
+    ['the sample of an earlier pod', {}, listeningAt('::', 81, { uid: '0' }), works],
+    [
+      'unobserved UDP',
+      { ports: [{ port: 53, protocol: 'UDP' }] },
+      listeningAt('::', 81, { lacksUdp: true }),
+      works,
+    ],
+  ] as const) {
+    t.match(await causes('Service', [service(spec), ...backend], evidence), expected, title);
+  }
+});
+
+t.test('an evicted pod explains its empty Service', async (t) => {
+  const pod = object('Pod', { status: { phase: 'Failed', reason: 'Evicted', message: 'The disk is full.' } });
+  t.equal(await causes('Service', [service(), pod]), 'broken: Pod was evicted: The disk is full');
+});
+
+t.test('an autoscaler is named only if it controls the scale of zero', async (t) => {
+  const withCondition = (status: string, reason: string) =>
+    causes('Deployment', [
+      object('Deployment', { spec: { replicas: 0 } }),
+      object('HorizontalPodAutoscaler', {
+        spec: { minReplicas: 0, scaleTargetRef: { kind: 'Deployment', name: 'web' } },
+        status: { conditions: [{ type: 'ScalingActive', status, reason, message: 'no metrics' }] },
+      }),
+    ]);
+  t.match(
+    await withCondition('True', 'ValidMetricFound'),
+    /^works: HorizontalPodAutoscaler has minReplicas 0/,
+  );
+  t.match(
+    await withCondition('False', 'FailedGetExternalMetric'),
+    /^broken: HorizontalPodAutoscaler .*no metrics/,
+  );
+  t.equal(await withCondition('False', 'ScalingDisabled'), 'off: Deployment is scaled to 0');
+});
+
+t.test("a program's output points to a change by its name or value", async (t) => {
+  const variable = (name: string, value: string) => ({
+    field: `spec.containers[web].env[${name}].value`,
+    new: `"${value}"`,
+  });
+  t.ok(mentions('syntax error in /etc/nginx/nginx.conf:3', { field: 'data.nginx.conf' }));
+  t.ok(mentions('unknown mode "fast"', variable('SPEED', 'fast')));
+  t.notOk(mentions('debug: bad address', variable('LOG_LEVEL', 'debug')));
+  t.notOk(mentions('APP_PORT is invalid', variable('PORT', '80')));
+});

@@ -1,0 +1,227 @@
+import { apply, patch } from './outage-cases.js';
+
+/** Each case has a namespace of its name. `K` stands for `kubectl -n NAME`. */
+interface WhyCase {
+  readonly setUp: readonly string[];
+  readonly change?: readonly string[];
+  /** The arguments of `why`. Default: service/web. */
+  readonly ask?: string;
+  readonly shows: RegExp;
+  readonly hides?: RegExp;
+  readonly incident?: RegExp;
+  /** The exit code is 0, and there is no incident. */
+  readonly isHealthy?: true;
+}
+
+const deployment = (name: string, container: object = {}) =>
+  apply('apps/v1', 'Deployment', name, {
+    spec: {
+      strategy: { type: 'Recreate' },
+      selector: { matchLabels: { app: name } },
+      template: {
+        metadata: { labels: { app: name } },
+        spec: {
+          terminationGracePeriodSeconds: 1,
+          containers: [
+            {
+              name: 'main',
+              image: 'kubelab/app',
+              ports: [{ name: 'http', containerPort: 8_080 }],
+              ...container,
+            },
+          ],
+        },
+      },
+    },
+  });
+const http = { name: 'http', port: 80, targetPort: 'http' };
+const service = (name: string, spec: object = {}) =>
+  apply('v1', 'Service', name, { spec: { selector: { app: name }, ports: [http], ...spec } });
+const policy = (spec: object) =>
+  apply('networking.k8s.io/v1', 'NetworkPolicy', 'rules', {
+    spec: { podSelector: { matchLabels: { app: 'web' } }, ...spec },
+  });
+const ingress = (className: string) =>
+  apply('networking.k8s.io/v1', 'Ingress', 'web', {
+    spec: { ingressClassName: className, defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
+  });
+const client = (name = 'client') =>
+  `K run ${name} --image=busybox -- sh -c 'sleep 2; while true; do wget -qO /dev/null web; sleep 1; done'`;
+const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
+const onlyClient = policy({ ingress: [{ from: [{ podSelector: { matchLabels: { run: 'client' } } }] }] });
+const headless = [
+  deployment('web'),
+  service('web', { clusterIP: 'None', ports: [] }),
+  policy({ ingress: [{ ports: [{ port: 8_080 }] }] }),
+];
+const secret = 'K create secret generic db --from-literal=PW=swordfish';
+const envFrom = [{ secretRef: { name: 'db' } }];
+const twoTiers = [
+  deployment('db'),
+  service('db'),
+  deployment('web', {
+    env: [{ name: 'UPSTREAM', value: 'http://db' }],
+    readinessProbe: { httpGet: { path: '/ready', port: 8_080 }, periodSeconds: 2 },
+  }),
+  service('web'),
+];
+const publish = `K patch ingress web --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}'`;
+
+export const server = [deployment('web'), service('web')];
+
+export const whyCases: Readonly<Record<string, WhyCase>> = {
+  refusing: {
+    setUp: [...server, client()],
+    change: ['K set env deployment/web PORT=9000'],
+    shows: /refuses connections on port 8080.*changed Deployment.*PORT/s,
+    incident: /refuses connections/,
+  },
+  'egress-without-dns': {
+    setUp: twoTiers,
+    change: [policy({ policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
+    shows: /denied DNS queries.*created NetworkPolicy/s,
+    incident: /denied DNS queries/,
+  },
+  dependency: {
+    setUp: twoTiers,
+    change: ['K scale deployment db --replicas=0'],
+    shows: /dependency\/db, which has no ready endpoint.*replicas: 1 -> 0/s,
+  },
+  'service-link': {
+    setUp: [
+      deployment(
+        'web',
+        script('if [ -n "$APP_PORT" ]; then echo "bad address $APP_PORT"; exit 1; fi; sleep 3600'),
+      ),
+      service('web'),
+    ],
+    change: [service('app'), 'sleep 1', 'K set env deployment/web LOG_LEVEL=debug'],
+    shows: /variable APP_PORT=tcp.*Last log line: bad address.*enableServiceLinks/s,
+    hides: /LOG_LEVEL|To undo/,
+    incident: /exit code 1/,
+  },
+  'secret-in-log': {
+    setUp: [secret, deployment('web', { envFrom, ...script('echo "login with $PW failed"; exit 1') })],
+    ask: 'deployment/web',
+    shows: /Last log line: login with .* failed/,
+    hides: /swordfish/,
+  },
+  'rotated-password': {
+    setUp: [
+      secret,
+      deployment('web', {
+        envFrom,
+        ...script('sleep 3600'),
+        readinessProbe: { exec: { command: ['test', '!', '-e', '/tmp/rejected'] }, periodSeconds: 2 },
+      }),
+      service('web'),
+    ],
+    change: [
+      `K patch secret db -p '{"stringData":{"PW":"marlin"}}'`,
+      'K exec deployment/web -- touch /tmp/rejected',
+    ],
+    shows: /started before Secret.*kubectl rollout restart deployment\/web/s,
+    hides: /To undo|marlin/,
+    incident: /rollout restart/,
+  },
+  'one-bad-port': {
+    setUp: [
+      deployment('web'),
+      service('web', { ports: [http, { name: 'admin', port: 81, targetPort: 'admin' }] }),
+      client(),
+    ],
+    shows: /cannot be reached on port 81\/TCP/,
+    hides: /reached\n|port 80\//,
+  },
+  protocol: {
+    setUp: [deployment('web'), service('web', { ports: [{ ...http, protocol: 'UDP' }] })],
+    shows: /over UDP, but the protocols differ/,
+  },
+  'client-cut-off': {
+    setUp: [...server, client(), client('other')],
+    change: [onlyClient],
+    shows: /fails for some connections.*such as client-cut-off\/other/s,
+    hides: /cannot be reached/,
+    incident: /NetworkPolicy/,
+  },
+  'lost-role': {
+    setUp: [
+      deployment('web'),
+      service('web', { selector: { app: 'web', role: 'primary' } }),
+      'sleep 1',
+      'K label pods --all role=primary',
+    ],
+    change: ['K label pods --all role=replica --overwrite'],
+    shows: /was relabeled by kubernetes-admin/,
+    hides: /kubectl edit/,
+  },
+  'failed-pod': {
+    setUp: ['K run web --image=nginx --labels=app=web', service('web', { ports: [{ port: 80 }] })],
+    change: [patch('pod web', { activeDeadlineSeconds: 1 })],
+    shows: /has failed \(DeadlineExceeded\)/,
+    incident: /DeadlineExceeded/,
+  },
+  'failing-cronjob': {
+    setUp: [
+      `K create cronjob report --image=busybox --schedule='0 3 1 1 *' --restart=Never -- sh -c 'sleep 28; exit 2'`,
+      patch('cronjob report', { jobTemplate: { spec: { backoffLimit: 0 } } }),
+      'K create job first --from=cronjob/report',
+    ],
+    change: ['K create job second --from=cronjob/report'],
+    ask: 'cronjob/report',
+    shows: /first has failed.*exit code 2/s,
+  },
+  'ingress-port': {
+    setUp: [...server, ingress('other'), publish],
+    change: [patch('ingress web', { defaultBackend: { service: { port: { number: 81 } } } })],
+    ask: 'ingress/web',
+    shows: /has no port 81/,
+    incident: /80 -> 81/,
+  },
+  'other-controller': {
+    setUp: [...server, ingress('other'), publish],
+    ask: 'ingress/web',
+    shows: /can connect/,
+    hides: /no controller/,
+    isHealthy: true,
+  },
+  headless: { setUp: headless, shows: /has 1 ready endpoint/, isHealthy: true },
+  'headless-client': {
+    setUp: [...headless, 'K run client --image=busybox -- sleep 3600'],
+    ask: 'client --to service/web:8080',
+    shows: /can connect/,
+    isHealthy: true,
+  },
+  'intended-denials': {
+    setUp: [onlyClient, ...server, client(), client('other')],
+    shows: /NetworkPolicies denied/,
+    isHealthy: true,
+  },
+  'undeclared-port': {
+    setUp: [
+      deployment('web', { ports: [{ containerPort: 9_090 }] }),
+      service('web', { ports: [{ port: 80, targetPort: 8_080 }] }),
+      client(),
+    ],
+    shows: /has 1 ready endpoint/,
+    isHealthy: true,
+  },
+  'unused-claim': {
+    setUp: [
+      apply('storage.k8s.io/v1', 'StorageClass', 'late', {
+        provisioner: 'example.com/disks',
+        volumeBindingMode: 'WaitForFirstConsumer',
+      }),
+      apply('v1', 'PersistentVolumeClaim', 'data', {
+        spec: {
+          storageClassName: 'late',
+          accessModes: ['ReadWriteOnce'],
+          resources: { requests: { storage: '1Gi' } },
+        },
+      }),
+    ],
+    ask: 'pvc/data',
+    shows: /WaitForFirstConsumer/,
+    isHealthy: true,
+  },
+};

@@ -1,0 +1,108 @@
+import type { IncidentSummary } from '@kubelab/history/incidents';
+import t, { type Test } from 'tap';
+import { apply } from './outage-cases.js';
+import { pass, shell, startRun } from './support.js';
+import { server, whyCases } from './why-cases.js';
+
+const run = await startRun();
+const sh = (line: string, namespace = 'default') =>
+  shell(run, line.replaceAll('K ', `kubectl -n ${namespace} `));
+
+async function must(line: string, namespace?: string): Promise<string> {
+  const { code, output } = await sh(line, namespace);
+  if (code !== 0) throw new Error(`${line}: ${output}`);
+  return output;
+}
+
+async function incidentsIn(namespace: string): Promise<IncidentSummary[]> {
+  const all: IncidentSummary[] = JSON.parse(await must('kubelab incidents -o json'));
+  return all.filter(({ subjects }) => subjects.some((subject) => subject.includes(`/${namespace}/`)));
+}
+
+async function reportsIn(namespace: string): Promise<string> {
+  let text = '';
+  for (const { id } of await incidentsIn(namespace)) text += await must(`kubelab incidents ${id} -o json`);
+  return text;
+}
+
+t.test('why names the cause, and healthy setups raise no alarm', async (t) => {
+  const cases = Object.entries(whyCases);
+  for (const [name, { setUp }] of cases)
+    await must([`kubectl create namespace ${name}`, 'sleep 0.1', ...setUp].join(' && '), name);
+  await pass(run, 13_000);
+  for (const [name, { change = ['true'] }] of cases) await must(change.join(' && '), name);
+  await pass(run, 20_000);
+  for (const [name, { ask = 'service/web', shows, hides, incident, isHealthy }] of cases) {
+    const { code, output } = await sh(`kubelab why ${ask} -n ${name}`);
+    t.match(output, shows, name);
+    t.equal(code, isHealthy ? 0 : 1, `${name}: exit code`);
+    if (hides) t.notMatch(output, hides, `${name}: no wrong claim`);
+    if (incident) t.match(await reportsIn(name), incident, `${name}: incident`);
+    if (isHealthy) t.strictSame(await incidentsIn(name), [], `${name}: no incident`);
+  }
+  t.notMatch(
+    await reportsIn('service-link'),
+    /bad address|To undo/,
+    'an incident has no log line, and no unfounded advice',
+  );
+});
+
+async function checkSilence(t: Test): Promise<void> {
+  const states = async () => (await incidentsIn('refusing')).map(({ state }) => state);
+  const others = Object.keys(whyCases).filter((name) => name !== 'refusing');
+  await must(
+    `kubectl delete namespace --wait=false ${others.join(' ')}; K delete pod client --now`,
+    'refusing',
+  );
+  await pass(run, 35_000);
+  t.match(await sh('kubelab why service/web -n refusing'), { code: 1, output: /no client has tried since/ });
+  await must('K set env deployment/web PORT-; sleep 10', 'refusing');
+  t.strictSame(await states(), ['ongoing']);
+  t.match(await reportsIn('refusing'), 'cannot confirm');
+  await must('K run once --image=busybox --restart=Never -- wget -qO- web; sleep 8', 'refusing');
+  t.strictSame(await states(), ['resolved']);
+}
+
+if (process.env.KUBELAB_BRIEF !== '1') t.test('silence is no recovery', checkSilence);
+
+t.test('faults and failed components are named', async (t) => {
+  await must(`${server.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
+  for (const [fault, question, expected] of [
+    ["pod-partition app=web '*'", 'client --to service/web:80', /cannot connect.*blocked by fault f\d/s],
+    ["pod-partition app=web '*'", 'deployment/web', /because Fault f\d is active: partition/],
+    ['pause app=web', 'service/web', /does not respond.*because Fault f\d is active/s],
+    ['dns dns --answer none --names web', 'service/web', /cannot be resolved by name/],
+  ] as const) {
+    await must(`kubelab chaos inject ${fault}`);
+    t.match(await sh(`kubelab why ${question}`), { code: 1, output: expected }, fault);
+    await must('kubelab chaos heal');
+    t.equal((await sh(`kubelab why ${question}`)).code, 0, 'after healing');
+  }
+  await must('kubelab stop scheduler; K run pending --image=nginx; sleep 2');
+  t.match(await sh('kubelab why pod/pending'), { code: 1, output: /because Component scheduler-0 is down/ });
+});
+
+t.test("a primary's dead node is named, also behind a Service without a selector", async (t) => {
+  const field = (path: string) => must(`K get pods -l app=web -o jsonpath={.items[0].${path}}`);
+  const subsets = [{ addresses: [{ ip: await field('status.podIP') }], ports: [{ port: 8_080 }] }];
+  const node = await field('spec.nodeName');
+  await must(
+    [
+      'K label pods -l app=web role=primary',
+      apply('v1', 'Service', 'primary', {
+        spec: { selector: { app: 'web', role: 'primary' }, ports: [{ port: 8_080 }] },
+      }),
+      apply('v1', 'Service', 'manual', { spec: { ports: [{ port: 8_080 }] } }),
+      apply('v1', 'Endpoints', 'manual', { subsets }),
+      `sleep 2; kubelab kill ${node} --whole-node`,
+    ].join(' && '),
+  );
+  for (const waitMs of [1_000, 15_000]) {
+    await pass(run, waitMs);
+    for (const name of ['primary', 'manual']) {
+      const result = await sh(`kubelab why service/${name}`);
+      t.match(result, { code: 1, output: `because Node ${node}` }, name);
+      t.notMatch(result.output, /matches no pod|kubectl edit/);
+    }
+  }
+});

@@ -10,6 +10,7 @@ const usage = `usage: npm run e2e -- containers           the cluster in docker 
        npm run e2e -- failover [NAME...]   examples/failover, KUBELAB_REPEAT times; the databases need root and umoci
        npm run e2e -- swarm                the Swarm stack on three engines of its own; needs root and a Docker engine
        npm run e2e -- systems [NAME...]    on other Linux systems (e2e/systems/table.ts); needs root and debootstrap
+       npm run e2e -- incidents [ROW...]   incident reports compared with clients (e2e/incidents/rows.ts); needs a Docker engine
        npm run e2e -- vm [NAME...]         in a VM with cgroup v2, systemd and AppArmor; needs root, debootstrap and Docker
 
 The cluster as processes is part of npm test.`;
@@ -20,12 +21,13 @@ const environments = {
   failover: () => ({ KUBELAB_SCENARIOS: names.join(' ') }),
   swarm: prepareSwarm,
   systems: prepareSystems,
+  incidents: () => ({ ...prepareImage(), KUBELAB_ROWS: names.join(' ') }),
   vm: () => ({ ...prepareSwarm(), KUBELAB_SCENARIOS: names.join(' ') }),
 };
 if (!Object.hasOwn(environments, suite)) fail(usage, 2);
 prepare();
 const file = `e2e/dist/${suite}/${suite}.test.js`;
-const limitSeconds = 2400;
+const limitSeconds = suite === 'incidents' ? 7200 : 2400;
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 if (!Number.isInteger(repetitions) || repetitions < 1)
   fail('KUBELAB_REPEAT must be a positive whole number', 2);
@@ -56,6 +58,10 @@ function prepareContainers() {
 
 function prepareSwarm() {
   if (process.getuid?.() !== 0) fail('only root can start Docker engines: run this with sudo');
+  return prepareImage();
+}
+
+function prepareImage() {
   if (process.env.KUBELAB_IMAGE !== undefined) return {};
   const { BASE_IMAGE = process.env.BASE_IMAGE } = prepareContainers();
   const image = 'kubelab/e2e-swarm';

@@ -58,7 +58,10 @@ async function harmsOf(cluster: ComposeCluster, victims: readonly Chosen[]): Pro
   return [...harms, disconnect];
 }
 
-async function addressOf(cluster: ComposeCluster, service: string): Promise<{ id: string; ip: string }> {
+export async function addressOf(
+  cluster: ComposeCluster,
+  service: string,
+): Promise<{ id: string; ip: string }> {
   const id = await cluster.container(service);
   const ip = await docker('inspect', '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}', id);
   return { id, ip: ip.trim() };
@@ -68,8 +71,7 @@ async function addressOf(cluster: ComposeCluster, service: string): Promise<{ id
  * Docker 20.10 hangs if it pauses a container while a health check starts. So this waits for the long check
  * that follows the first successful one (deploy/healthy.sh).
  */
-export async function pause(cluster: ComposeCluster, service: string): Promise<void> {
-  const id = await cluster.container(service);
+export async function untilPausable(id: string): Promise<void> {
   const isChecked = async () => {
     const [{ State }] = JSON.parse(await docker('inspect', id));
     if (State.Health === undefined) return true;
@@ -77,6 +79,10 @@ export async function pause(cluster: ComposeCluster, service: string): Promise<v
     return hasPassed && (await docker('top', id, '-eo', 'pid,args')).includes('healthy.sh');
   };
   await until('a health check runs', isChecked, { timeoutMs: patienceMs });
+}
+
+export async function pause(cluster: ComposeCluster, service: string): Promise<void> {
+  await untilPausable(await cluster.container(service));
   await cluster.compose('pause', service);
 }
 

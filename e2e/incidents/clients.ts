@@ -1,0 +1,69 @@
+import http from 'node:http';
+import https from 'node:https';
+import type { ComposeCluster } from '../containers/compose-cluster.js';
+import { credentialsOf } from '../src/direct.js';
+import { answerTo, type HttpAnswer } from '../src/http.js';
+import type { ClientRecord } from '../src/incident-judge.js';
+
+const periodMs = 200;
+const timeoutMs = 2_000;
+
+/** A client outside the cluster that shares no code with kubelab. */
+export interface Client extends ClientRecord {
+  stop(): void;
+}
+
+/** Starts clients that write to the API and request examples/echo.yaml, through the published ports. */
+export function startClients(cluster: ComposeCluster): Client[] {
+  const { server, ...tls } = credentialsOf(cluster.kubeconfig);
+  const write = (agent: http.Agent, name: string) => {
+    const url = `${server}/api/v1/namespaces/default/configmaps/${name}?fieldManager=client`;
+    const headers = { 'content-type': 'application/apply-patch+yaml' };
+    const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { time: `${Date.now()}` } };
+    const call = https.request(url, {
+      agent,
+      method: 'PATCH',
+      headers,
+      signal: AbortSignal.timeout(timeoutMs),
+    });
+    return answerTo(call.end(JSON.stringify(body)), url);
+  };
+  const read = (agent: http.Agent) => {
+    const url = `http://127.0.0.1:${cluster.port(30_080)}/`;
+    return answerTo(http.get(url, { agent, signal: AbortSignal.timeout(timeoutMs) }), url);
+  };
+  return (['new', 'kept-alive'] as const).flatMap((connections) => {
+    const keepAlive = connections === 'kept-alive';
+    return [
+      startClient({ target: 'api', connections }, new https.Agent({ keepAlive, ...tls }), (agent) =>
+        write(agent, connections),
+      ),
+      startClient({ target: 'service/default/echo', connections }, new http.Agent({ keepAlive }), read),
+    ];
+  });
+}
+
+/** New connections do not wait for each other, so a timeout does not delay the detection of a recovery. */
+function startClient(
+  kind: Pick<Client, 'target' | 'connections'>,
+  agent: http.Agent,
+  send: (agent: http.Agent) => Promise<HttpAnswer>,
+): Client {
+  const successesMs: number[] = [];
+  let pending = 0;
+  const timer = setInterval(async () => {
+    if (pending > 0 && kind.connections === 'kept-alive') return;
+    pending += 1;
+    const isServed = await send(agent).then(
+      ({ code }) => code < 300,
+      () => false,
+    );
+    if (isServed) successesMs.push(Date.now());
+    pending -= 1;
+  }, periodMs);
+  const stop = () => {
+    clearInterval(timer);
+    agent.destroy();
+  };
+  return { ...kind, periodMs, timeoutMs, successesMs, stop };
+}

@@ -1,0 +1,101 @@
+// Compares incident reports with independent clients, for every fault on every type of container.
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
+import t, { type Test } from 'tap';
+import { composeCluster, patienceMs } from '../containers/compose-cluster.js';
+import { untilEchoRuns } from '../containers/echo-and-verdict.js';
+import { root } from '../src/cluster.js';
+import { judge } from '../src/incident-judge.js';
+import { sleep, until } from '../src/run.js';
+import { type Client, startClients } from './clients.js';
+import { type MatrixRow, matrixRows } from './rows.js';
+
+const faultMs = 10_000;
+/** The time for observations to reach history-0. It also keeps two rows out of one incident. */
+const settleMs = 5_000;
+
+const words = (process.env.KUBELAB_ROWS ?? '').split(' ').filter(Boolean);
+const unknown = words.find((word) => !matrixRows.some(({ name }) => name.includes(word)));
+if (unknown !== undefined)
+  throw new Error(
+    `no row matches ${unknown}; the rows are:\n${matrixRows.map(({ name }) => name).join('\n')}`,
+  );
+const rows = matrixRows.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)));
+const cluster = await composeCluster({
+  project: 'kubelab-incidents',
+  checkout: root,
+  version: 'current',
+  prefix: '4',
+});
+t.teardown(cluster.remove);
+
+t.test('the cluster serves examples/echo.yaml', { bail: true }, async (t) => {
+  await cluster.compose('down', '--volumes', '--remove-orphans');
+  await cluster.compose('up', '--detach', '--no-build');
+  await cluster.untilReady();
+  await cluster.kubectl('apply', '-f', join(root, 'examples/echo.yaml'));
+  await t.resolves(untilEchoRuns(cluster));
+});
+
+for (const row of rows) t.test(row.name, (t) => runRow(t, row));
+
+async function runRow(t: Test, row: MatrixRow): Promise<void> {
+  await spreadPods();
+  const clients = startClients(cluster);
+  for (const client of clients) t.teardown(client.stop);
+  await untilServed(clients);
+  const fromMs = Date.now();
+  const { subjects, heal } = await row.inject(cluster);
+  await sleep(faultMs);
+  await heal();
+  await cluster.untilReady();
+  await untilEchoRuns(cluster);
+  await untilServed(clients);
+  const period = { fromMs, toMs: Date.now() };
+  await sleep(settleMs);
+  const incidents = await incidentsSince(fromMs);
+  const named = incidents.flatMap((incident) => incident.subjects);
+  t.strictSame(
+    subjects.filter((subject) => !named.includes(subject)),
+    [],
+    `the cause is named: ${incidents.map(({ title }) => title).join('; ')}`,
+  );
+  const timelines = incidents.flatMap(({ effect }) => effect?.timelines ?? []);
+  for (const client of clients) {
+    const { summary, problems } = judge(client, timelines, period);
+    t.strictSame(problems, [], summary);
+  }
+  if (t.passing()) return;
+  const file = join(mkdtempSync(join(tmpdir(), 'kubelab-incidents-')), `${row.name}.json`);
+  writeFileSync(file, JSON.stringify({ period, clients, incidents }));
+  t.comment(`the reports and the clients' records are in ${file}`);
+}
+
+/** An earlier row may have moved all pods to one node. */
+async function spreadPods(): Promise<void> {
+  const isSpread = async () => {
+    const pods = (await cluster.kubectl.json('get', 'pods', '-l', 'app=echo')).items();
+    if (pods.length !== 3) return false;
+    if (new Set(pods.map((pod) => pod.at('spec.nodeName'))).size > 1) return true;
+    await cluster.kubectl('delete', 'pod', String(pods[0]?.at('metadata.name')));
+    await untilEchoRuns(cluster);
+    return false;
+  };
+  await until('both nodes run a pod', isSpread, { timeoutMs: patienceMs });
+}
+
+async function untilServed(clients: readonly Client[]): Promise<void> {
+  const sinceMs = Date.now();
+  const areServed = async () => clients.every(({ successesMs }) => (successesMs.at(-5) ?? 0) > sinceMs);
+  await until('all clients are served', areServed, { timeoutMs: patienceMs });
+}
+
+async function incidentsSince(sinceMs: number): Promise<Incident[]> {
+  const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
+  const recent = all.filter(({ lastMs }) => lastMs >= sinceMs);
+  return Promise.all(
+    recent.map(async ({ id }) => JSON.parse(await cluster.kubelab('incidents', `${id}`, '-o', 'json'))),
+  );
+}

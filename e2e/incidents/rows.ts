@@ -1,0 +1,113 @@
+import { shapeOf } from '@kubelab/supervisor/cluster';
+import { descriptions, instancesOf, machineOf } from '@kubelab/topology';
+import { type ComposeCluster, docker } from '../containers/compose-cluster.js';
+import { addressOf, untilPausable } from '../containers/docker-faults.js';
+
+export interface MatrixRow {
+  /** `kill-apiserver-one`, `pause-machine-all`, `fault-power-off` */
+  readonly name: string;
+  inject(cluster: ComposeCluster): Promise<Injected>;
+}
+
+interface Injected {
+  /** The incidents must name all of these. */
+  readonly subjects: readonly string[];
+  heal(): Promise<unknown>;
+}
+
+interface ContainerType {
+  readonly kind: string;
+  readonly services: readonly string[];
+  /** The others share the network of their machine, so Docker cannot disconnect them. */
+  readonly hasOwnNetwork: boolean;
+  /** For `kubelab which`: the instance whose failure matters most. */
+  readonly role?: string | undefined;
+}
+
+const instances = instancesOf(shapeOf({ nodes: 2, containers: true }));
+const containerTypes: readonly ContainerType[] = [
+  ...descriptions.map(({ kind, elected }) => {
+    const own = instances.filter(({ description }) => description.kind === kind);
+    const activeRole = elected ? `active ${kind}` : undefined;
+    return {
+      kind,
+      services: own.map(({ name }) => name),
+      hasOwnNetwork: own.every((instance) => machineOf(instance) === undefined),
+      role: kind === 'etcd-raft' ? 'leader' : activeRole,
+    };
+  }),
+  { kind: 'machine', services: ['machine-1', 'machine-2'], hasOwnNetwork: true },
+  { kind: 'supervisor', services: ['supervisor'], hasOwnNetwork: true },
+];
+
+type Action = (cluster: ComposeCluster, services: readonly string[]) => Promise<Injected['heal']>;
+
+const actions: Readonly<Record<string, Action>> = {
+  kill: async (cluster, services) => {
+    const ids = await Promise.all(services.map(cluster.container));
+    await docker('kill', ...ids);
+    return () => docker('start', ...ids);
+  },
+  pause: async (cluster, services) => {
+    // A machine's container only holds the network, so the containers on it are frozen with it.
+    const hosted = instances.filter((instance) => services.includes(`machine-${machineOf(instance)}`));
+    const ids = await Promise.all([...services, ...hosted.map(({ name }) => name)].map(cluster.container));
+    await Promise.all(ids.map(untilPausable));
+    await docker('pause', ...ids);
+    return () => docker('unpause', ...ids);
+  },
+  disconnect: async (cluster, services) => {
+    const { network } = cluster;
+    const containers = await Promise.all(services.map((service) => addressOf(cluster, service)));
+    await Promise.all(containers.map(({ id }) => docker('network', 'disconnect', network, id)));
+    return () =>
+      Promise.all(containers.map(({ id, ip }) => docker('network', 'connect', '--ip', ip, network, id)));
+  },
+};
+
+function rowsOf({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixRow[] {
+  const usable = Object.entries(actions).filter(([verb]) => hasOwnNetwork || verb !== 'disconnect');
+  return usable.flatMap(([verb, act]) =>
+    ['one', 'all'].slice(0, services.length).map((extent) => ({
+      name: `${verb}-${kind}-${extent}`,
+      inject: async (cluster) => {
+        const one = role ? [(await cluster.kubelab('which', role)).trim()] : services.slice(0, 1);
+        const chosen = extent === 'all' ? services : one;
+        const subjects = chosen.map((service) => `component/${service.replace('machine', 'node')}`);
+        return { subjects, heal: await act(cluster, chosen) };
+      },
+    })),
+  );
+}
+
+/** The arguments of `kubelab chaos inject`. POD stands for one of the three pods. */
+const faults = {
+  'power-off': 'power-off node-1',
+  'isolate-node': 'isolate node-1',
+  'partition-node': 'partition node-1 / * --whole-node',
+  'partition-node-one-way': 'partition node-1 / * --whole-node --one-way',
+  'pause-node': 'pause node-1 --whole-node',
+  'pause-pod-one': 'pause POD',
+  'pause-pod-all': 'pause app=echo',
+  'kill-pod-one': 'kill POD',
+  'kill-pod-all': 'kill app=echo',
+  'isolate-pod-one': 'isolate POD',
+  'isolate-pod-all': 'isolate app=echo',
+  'isolate-from-api': 'isolate app=echo --from api',
+  'pod-link': 'pod-link app=echo app=echo --loss 50%',
+};
+
+const faultRows = Object.entries(faults).map(
+  ([name, line]): MatrixRow => ({
+    name: `fault-${name}`,
+    inject: async ({ kubelab, kubectl }) => {
+      const [pod = ''] = (await kubectl('get', 'pods', '-l', 'app=echo', '-o', 'name')).split('\n');
+      const { id } = JSON.parse(
+        await kubelab('chaos', 'inject', ...line.replace('POD', pod).split(' '), '-o', 'json'),
+      );
+      return { subjects: [`fault/${id}`], heal: () => kubelab('chaos', 'heal') };
+    },
+  }),
+);
+
+export const matrixRows: readonly MatrixRow[] = [...containerTypes.flatMap(rowsOf), ...faultRows];

@@ -1,0 +1,86 @@
+import type { StateInterval, Timeline } from '@kubelab/history/availability';
+
+/** What an independent client saw. Times are milliseconds since the epoch. */
+export interface ClientRecord {
+  /** The target of a Timeline. A Service is reached through the load balancer. */
+  readonly target: string;
+  readonly connections: 'new' | 'kept-alive';
+  readonly periodMs: number;
+  readonly timeoutMs: number;
+  /** When each successful response arrived, in order. */
+  readonly successesMs: readonly number[];
+}
+
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** Shorter gaps between responses are latency, not outages. */
+const outageMsMin = 1_000;
+const resolutionMs = 20;
+
+type Claim = StateInterval['state'] | 'partial' | 'absent';
+
+function claimAt(timelines: readonly Timeline[], target: string, timeMs: number): Claim {
+  const statesOf = (name: string) =>
+    timelines
+      .filter((timeline) => timeline.target === name)
+      .flatMap(({ intervals }) => intervals)
+      .filter(({ fromMs, toMs = Number.POSITIVE_INFINITY }) => fromMs <= timeMs && timeMs < toMs)
+      .map(({ state, isPartial }): Claim => (isPartial ? 'partial' : state));
+  const ofPath =
+    target === 'api'
+      ? []
+      : statesOf('load-balancer').filter((claim) => claim === 'down' || claim === 'partial');
+  const claims = [...statesOf(target), ...ofPath];
+  return (
+    (['down', 'partial', 'up', 'not-observed'] as const).find((claim) => claims.includes(claim)) ?? 'absent'
+  );
+}
+
+function outagesOf(
+  { successesMs, periodMs, timeoutMs, connections }: ClientRecord,
+  period: Period,
+): Period[] {
+  const times = [
+    period.fromMs,
+    ...successesMs.filter((timeMs) => timeMs > period.fromMs && timeMs < period.toMs),
+    period.toMs,
+  ];
+  // A client with one connection may still wait for a lost response after the target has recovered.
+  const lagMs = connections === 'new' ? periodMs / 2 : timeoutMs;
+  return times
+    .slice(1)
+    .map((timeMs, at) => ({ fromMs: (times[at] ?? timeMs) + periodMs / 2, toMs: timeMs - lagMs }))
+    .filter(({ fromMs, toMs }) => toMs - fromMs >= outageMsMin);
+}
+
+/** Compares the timelines of incidents with a client. They may differ by 1 s or 10% of the outage. */
+export function judge(
+  client: ClientRecord,
+  timelines: readonly Timeline[],
+  period: Period,
+): { readonly summary: string; readonly problems: readonly string[] } {
+  const outages = outagesOf(client, period);
+  const failing: Record<Claim, number> = { up: 0, down: 0, partial: 0, 'not-observed': 0, absent: 0 };
+  let inventedMs = 0;
+  for (let timeMs = period.fromMs; timeMs < period.toMs; timeMs += resolutionMs) {
+    const claim = claimAt(timelines, client.target, timeMs);
+    if (outages.some(({ fromMs, toMs }) => fromMs <= timeMs && timeMs < toMs)) failing[claim] += resolutionMs;
+    else if (claim === 'down') inventedMs += resolutionMs;
+  }
+  const outageMs = Object.values(failing).reduce((sum, part) => sum + part);
+  const toleranceMs = Math.max(1_000, outageMs / 10);
+  const problems: string[] = [];
+  if (failing.up + failing.absent > toleranceMs)
+    problems.push(`${failing.up} ms of the outage are reported as up, and ${failing.absent} ms not at all`);
+  // An open connection can outlive an outage of new ones.
+  if (client.connections === 'new' && inventedMs > toleranceMs)
+    problems.push(`${inventedMs} ms are reported as down while the client was served`);
+  const reported = `${failing.down + failing.partial + inventedMs} ms down, ${failing['not-observed']} ms not observed`;
+  return {
+    summary: `${client.target}, ${client.connections}: outage of ${outageMs} ms; reported ${reported}`,
+    problems,
+  };
+}

@@ -1,0 +1,22 @@
+import type { StateInterval } from '@kubelab/history/availability';
+import t from 'tap';
+import { judge } from '../src/incident-judge.js';
+
+/** The client gets no response from second 5 to second 15. */
+const successesMs = Array.from({ length: 100 }, (_, at) => at * 200).filter(
+  (timeMs) => timeMs <= 5_000 || timeMs >= 15_000,
+);
+
+function problemsOf(state: StateInterval['state'], toMs: number): readonly string[] {
+  const client = { target: 'api', connections: 'new', periodMs: 200, timeoutMs: 2_000, successesMs } as const;
+  const timeline = { target: 'api', intervals: [{ state, fromMs: 5_000, toMs, evidence: [] }] };
+  return judge(client, [timeline], { fromMs: 0, toMs: 20_000 }).problems;
+}
+
+t.test('the judge of the Compose matrix rejects false health and wrong durations', async (t) => {
+  t.strictSame(problemsOf('down', 15_500), []);
+  t.strictSame(problemsOf('not-observed', 15_000), []);
+  t.strictSame(problemsOf('up', 15_000), ['9800 ms of the outage are reported as up, and 0 ms not at all']);
+  t.strictSame(problemsOf('down', 12_000), ['0 ms of the outage are reported as up, and 2900 ms not at all']);
+  t.strictSame(problemsOf('down', 18_000), ['3200 ms are reported as down while the client was served']);
+});

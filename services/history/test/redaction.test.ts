@@ -1,7 +1,7 @@
 // The table of cases for the redaction policy. It is here because this workspace can reach every destination.
 import { type KubeObject, type Pod, secretKind, statusErrors } from '@kubelab/api';
-import type { Client } from '@kubelab/client';
-import type { Edit } from '@kubelab/history/changes';
+import { Client } from '@kubelab/client';
+import type { Change } from '@kubelab/history/changes';
 import { redactOutput, redactText, withoutCredentials, withoutSecrets } from '@kubelab/telemetry/redaction';
 import t from 'tap';
 import { gatherEvidence, noPast } from '../src/diagnosis/evidence.js';
@@ -27,7 +27,8 @@ const resourceOf = ({ kind }: KubeObject) => ({ group: '', resource: `${kind.toL
 const destinations = {
   live: (given: KubeObject) => withoutSecrets(resourceOf(given), given),
   history: (given: KubeObject) => withoutCredentials(resourceOf(given), JSON.stringify(given)),
-  report: (after: KubeObject) => changedFields({ change: { kind: after.kind }, after } as unknown as Edit),
+  report: (after: KubeObject) =>
+    changedFields({ change: { kind: after.kind } as Change, after: { ...after }, workedMs: 0 }),
 };
 
 /** Each object, with the destinations that show its value. */
@@ -86,14 +87,19 @@ const secret = object('Secret', { data: { short: btoa(value), long: btoa(longVal
 const podWithSecret = podWith({ command: ['servr'], envFrom: [{ secretRef: { name: 'web' } }] });
 
 function evidenceFrom(objects: readonly KubeObject[], readsSecrets: boolean) {
-  const client = {
-    for: ({ kind }: { readonly kind: string }) => {
-      const items = objects.filter((item) => item.kind === kind);
-      const get = async () => items[0] ?? Promise.reject(statusErrors.notFound(secretKind, 'web'));
-      return { list: async () => ({ items }), get };
+  const client = new Client({
+    request: async ({ path }) => {
+      const items = objects.filter((item) => path.includes(resourceOf(item).resource));
+      const found = path.includes('secrets') ? items[0] : { metadata: {}, items };
+      const body = found ?? statusErrors.notFound(secretKind, 'web').status;
+      return { code: found ? 200 : 404, headers: {}, body: Buffer.from(JSON.stringify(body)) };
     },
-  };
-  return gatherEvidence(client as unknown as Client, noPast, 0, { readsSecrets });
+    stream: () => {
+      throw new Error('diagnosis opens no streams');
+    },
+    close: async () => undefined,
+  });
+  return gatherEvidence(client, noPast, 0, { readsSecrets });
 }
 
 /** A reason, a message, and the part of it that must survive. */

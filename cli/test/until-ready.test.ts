@@ -56,7 +56,7 @@ t.test('up leaves a cluster running whose fault keeps a node down', async (t) =>
   t.match(await outcome(...components), /^error: not ready/);
 });
 
-/** Returns the output of a start on two CPUs in which one of three components becomes ready every `stepMs`. */
+/** Returns the output of a start on two CPUs where one of three components becomes ready every `stepMs`. */
 async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Promise<string[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('machine');

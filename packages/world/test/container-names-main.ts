@@ -1,4 +1,4 @@
-// Runs in the namespaces of container-names.test.ts, and prints what clients see with a DNS server like Docker's.
+// Runs in the namespaces of container-names.test.ts. Prints what clients see with a mock of Docker's DNS.
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

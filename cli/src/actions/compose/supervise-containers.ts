@@ -106,8 +106,9 @@ export async function superviseContainers(
 }
 
 /**
- * Returns when this start began. `docker compose up` begins with set-up, which on a busy machine is long before
- * this process runs. A supervisor that restarts alone has already reported that set-up, and uses `ownStartMs`.
+ * Returns when this start began. `docker compose up` begins with set-up, which on a busy machine runs long
+ * before this process. A supervisor that restarts alone has already reported that set-up, and uses
+ * `ownStartMs`.
  */
 async function startTimeMs({ world: { disk } }: CommandHost, { cluster }: KnownCluster, ownStartMs: number) {
   const { startedAtMs = ownStartMs, dataDirectory } = cluster;

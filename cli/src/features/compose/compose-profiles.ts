@@ -16,7 +16,7 @@ export const profileServices: readonly Service[] = [
       image: `\${JAEGER_IMAGE:-jaegertracing/jaeger:2.21.0}`,
       profiles: ['tracing'],
       restart: 'unless-stopped',
-      // Only for a JAEGER_IMAGE of Jaeger 1, which has no default limit on traces. Jaeger 2 needs no settings.
+      // Only for a JAEGER_IMAGE of Jaeger 1, which has no default trace limit. Jaeger 2 needs no settings.
       environment: { COLLECTOR_OTLP_ENABLED: 'true', MEMORY_MAX_TRACES: '50000' },
       // Jaeger's port already has five digits, so KUBELAB_PORT_PREFIX cannot apply. It has its own variable.
       ports: [`127.0.0.1:\${KUBELAB_JAEGER_PORT:-16686}:16686`],

@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { codeOf } from '../helpers.js';
 
 /*
- * Docker's DNS server responds at once for a running container, and forwards all other names upstream. Offline,
- * getaddrinfo() for a dead container then blocks for up to 20 s. Node.js runs only two such calls at a time, so
+ * Docker's DNS server responds at once for a running container, and forwards other names upstream. Offline,
+ * getaddrinfo() for a dead container then blocks for up to 20 s. Node.js runs two such calls at a time, so
  * every other connection of the process waits behind them. This module sends the DNS queries for container
  * names from the event loop, where they do not wait for each other.
  */
@@ -22,8 +22,8 @@ const silentNames = new Set<string>();
 type Callback = (error: Error | null, address?: string | LookupAddress[], family?: number) => void;
 
 /**
- * In a container, replaces dns.lookup() for names without a dot that are not in /etc/hosts. All clients of the
- * process use that function: net, tls, http, http2, fetch and ws. Call it once, from a program's entry point.
+ * In a container, replaces dns.lookup() for names without a dot that are not in /etc/hosts. All clients use
+ * that function: net, tls, http, http2, fetch and ws. Call it once, from a program's entry point.
  */
 export function installContainerNameLookup(): void {
   if (!containerMarkers.some((path) => existsSync(path))) return;
@@ -83,7 +83,7 @@ function resolveInTime(name: string): Promise<string[]> {
 
 /** Tries the name, then the search domains. Returns no address if the name exists without an IPv4 address. */
 async function query(name: string): Promise<string[]> {
-  // A shared resolver would cache Docker's responses for ten minutes, and containers can change their address.
+  // A shared resolver would cache Docker's responses for ten minutes, and containers can change address.
   const resolver = new dns.promises.Resolver({ timeout: 2 * responseMs, tries: 1 });
   const domains = wordsOf('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
   const qualified = domains.slice(1).flatMap((domain) => (domain === '.' ? [] : `${name}.${domain}`));

@@ -1,0 +1,90 @@
+import { createHash } from 'node:crypto';
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../src/cluster.js';
+import { cached } from '../src/foreign-clients.js';
+import { writeLayout } from '../src/machine-images.js';
+import { mustRun, runInBackground, until } from '../src/run.js';
+
+const scripts = join(root, 'e2e/vm');
+const patience = { timeoutMs: 900_000 };
+const checkout = '/home/ann/kubelab';
+const smallCluster = `apiVersion: kubelab.dev/v1
+kind: Cluster
+members: 1
+apiservers: 1
+schedulers: 1
+controllerManagers: 1
+nodes: 1
+without: [dns, chaos, history, dashboard, cloud-controller-manager]
+`;
+
+/** Runs a bash script in the guest's checkout. Returns stdout and stderr, and rejects if a command fails. */
+export type Shell = (script: string) => Promise<string>;
+
+/** A running Debian 13 with cgroup v2, systemd and AppArmor. */
+export interface Guest {
+  /** `prelude` runs before each script. */
+  shell(user: 'root' | 'ann', prelude?: string): Shell;
+  stop(): Promise<void>;
+}
+
+async function fetchGuest(): Promise<string> {
+  const recipe = join(scripts, 'build-guest.sh');
+  const hash = createHash('sha256').update(readFileSync(recipe)).digest('hex').slice(0, 12);
+  const place = await cached(`vm-guest-${hash}`, async (directory) => {
+    await mustRun('unshare', ['--mount', 'bash', recipe, join(directory, 'root')], patience);
+  });
+  return join(place, 'root');
+}
+
+/** Writes the files that the guest gets besides Debian: Node.js, kubelab with its image, and a pod image. */
+async function writeFiles(files: string, image: string): Promise<void> {
+  const target = join(files, checkout);
+  mkdirSync(target, { recursive: true });
+  cpSync(process.execPath, join(files, 'usr/local/bin/node'));
+  const container = (await mustRun('docker', ['create', '--pull=never', image], patience)).trim();
+  await mustRun('docker', ['cp', `${container}:/kubelab/.`, target], patience).finally(() =>
+    mustRun('docker', ['rm', container]),
+  );
+  for (const path of ['kubelab', 'docker-compose.yml', 'deploy/compose/rights.yml']) {
+    cpSync(join(root, path), join(target, path));
+  }
+  await mustRun('docker', ['save', '--output', join(target, 'image.tar'), image], patience);
+  writeFileSync(join(target, '.env'), `KUBELAB_IMAGE=${image}\nKUBELAB_TIMINGS=kubernetes\n`);
+  writeFileSync(join(target, 'small.yaml'), smallCluster);
+  const applets = ['sh', 'cat', 'cp', 'httpd', 'mkdir', 'sleep', 'tail'];
+  const links = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
+  const page = { 'www/index.html': 'hello\n' };
+  writeLayout(join(target, 'pod-image'), {
+    'tools:1': { programs: ['/bin/busybox'], links, files: page, config: {} },
+  });
+}
+
+/** `work` is an empty directory on the cache's file system. `image` is kubelab's, in the host's Docker. */
+export async function bootGuest({ work, image }: { work: string; image: string }): Promise<Guest> {
+  const [debian] = await Promise.all([fetchGuest(), writeFiles(join(work, 'files'), image)]);
+  mkdirSync(join(work, 'shared'));
+  const consoleLog = join(work, 'console.log');
+  const boot = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';
+  const machine = runInBackground('sh', ['-c', boot, join(scripts, 'boot.sh'), debian, work, consoleLog]);
+  const read = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+  let jobs = 0;
+  return {
+    stop: machine.stop,
+    shell:
+      (user, prelude = '') =>
+      async (script) => {
+        jobs += 1;
+        const job = join(work, `shared/${jobs}.${user}`);
+        writeFileSync(job, ['set -e -o pipefail', `cd ${checkout}`, prelude, script].join('\n'));
+        renameSync(job, `${job}.job`);
+        const exitCode = async () => read(`${job}.code`).trim() || undefined;
+        const code = await until('the script exits', exitCode, patience).catch(
+          () => `a timeout. The console shows:\n${read(consoleLog).slice(-3_000)}`,
+        );
+        if (code !== '0') throw new Error(`${script}\nfailed with ${code}\n${read(`${job}.out`)}`);
+        return read(`${job}.out`);
+      },
+  };
+}

@@ -1,0 +1,86 @@
+import type { Test } from 'tap';
+import type { Shell } from './guest.js';
+
+/** The checks need a shell with the function `kubelab`. These are defined on top of it. */
+export const helpers = `kubectl() { kubelab kubectl "$@"; }
+wait_for() { kubectl wait --timeout=90s "$@" || { kubectl get pods,events; exit 1; }; }`;
+
+function pod(name: string, script: string, container: object = {}): object {
+  const containers = [{ name: 'main', image: 'tools:1', command: ['sh', '-c', script], ...container }];
+  const spec = { containers, restartPolicy: 'Never', terminationGracePeriodSeconds: 0 };
+  return { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
+}
+
+const create = (...items: object[]) =>
+  `kubectl create -f - <<'END'\n${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })}\nEND`;
+const untilPhase = (phase: string, name: string) =>
+  `wait_for '--for=jsonpath={.status.phase}=${phase}' pod/${name}`;
+
+const webService = {
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name: 'web' },
+  spec: { type: 'NodePort', selector: { app: 'web' }, ports: [{ port: 8080, nodePort: 30080 }] },
+};
+const fetchWeb = `node -e "fetch('http://127.0.0.1:30080/').then((r) => r.text()).then(console.log)"`;
+
+/** Starts pods from an image, and checks their network, privileges, limits and CPU shares. */
+export async function checkPods(t: Test, shell: Shell): Promise<void> {
+  const limits = (cpu: string) => ({
+    resources: { requests: { cpu: '10m' }, limits: { cpu, memory: '64Mi' } },
+  });
+  await shell('kubelab image load pod-image');
+  await shell(
+    create(
+      webService,
+      pod('web', 'httpd -f -p 8080 -h /www', limits('500m')),
+      pod('greedy', 'tail /dev/zero', limits('1')),
+      pod('privileged', 'true', { securityContext: { privileged: true } }),
+    ),
+  );
+  await shell(
+    `${untilPhase('Succeeded', 'privileged')}; ${untilPhase('Failed', 'greedy')}; ${untilPhase('Running', 'web')}`,
+  );
+  t.match(await shell('kubectl get pod greedy'), 'OOMKilled');
+  t.equal(await shell(fetchWeb), 'hello\n\n', 'the NodePort responds');
+  const seen = await shell('kubectl exec web -- cat /proc/self/cgroup /sys/fs/cgroup/{memory,cpu}.max');
+  t.equal(seen, `0::/\n${64 * 2 ** 20}\n50000 100000\n`, 'a pod reads its own limits');
+  await checkCpu(t, shell);
+}
+
+/** The guest has one CPU, so the busy pods compete. The figures are utime and stime of proc_pid_stat(5). */
+async function checkCpu(t: Test, shell: Shell): Promise<void> {
+  const busy = (name: string, resources: object) =>
+    pod(name, `: ${name}; trap 'while :; do :; done' USR1; sleep 3600 & wait`, { resources });
+  await shell(
+    create(
+      busy('small', { requests: { cpu: '100m' } }),
+      busy('large', { requests: { cpu: '800m' } }),
+      busy('capped', { requests: { cpu: '10m' }, limits: { cpu: '100m' } }),
+    ),
+  );
+  await shell('wait_for --for=condition=Ready pod/small pod/large pod/capped');
+  const cpuMsInThreeSeconds = async (...names: string[]) => {
+    const output = await shell(`pids=$(for name in ${names.join(' ')}; do pgrep -of "^sh -c : $name;"; done)
+      sample() { for pid in $pids; do awk '{ print ($14 + $15) * 10 }' /proc/$pid/stat; done; }
+      for name in ${names.join(' ')}; do kubectl exec $name -- sh -c 'kill -USR1 1'; done
+      sample; sleep 3; sample
+      kubectl delete pod ${names.join(' ')} >/dev/null`);
+    const samples = output.split('\n');
+    return names.map((_, at) => Number(samples[at + names.length]) - Number(samples[at]));
+  };
+  const [capped = 0] = await cpuMsInThreeSeconds('capped');
+  t.ok(capped > 150 && capped < 450, `a limit of 100m gives ${capped} ms in 3 s`);
+  const [small = 0, large = 0] = await cpuMsInThreeSeconds('small', 'large');
+  t.ok(large > 5 * small && large < 12 * small, `requests of 100m and 800m give ${small} and ${large} ms`);
+}
+
+/** The remedy of docs/troubleshooting.md for a program at a path for which the host has a profile. */
+export async function checkOwnProfile(t: Test, shell: Shell): Promise<void> {
+  const script =
+    'mkdir -p /usr/bin; cp /bin/busybox /usr/bin/passt; exec -a cat /usr/bin/passt /proc/self/attr/current';
+  const appArmorProfile = { type: 'Localhost', localhostProfile: 'docker-default' };
+  await shell(create(pod('confined', script, { securityContext: { appArmorProfile } })));
+  await shell(untilPhase('Succeeded', 'confined'));
+  t.equal(await shell('kubectl logs confined'), 'docker-default (enforce)\n');
+}

@@ -1,0 +1,112 @@
+// kubelab on the Linux that most users have: cgroup v2, systemd and AppArmor (e2e/README.md).
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import t, { type Test } from 'tap';
+import { cacheFolder } from '../src/foreign-clients.js';
+import { bootGuest, type Shell } from './guest.js';
+import { checkOwnProfile, checkPods, helpers } from './pod-checks.js';
+
+const scenarios = { compose, rootless, user, doctor };
+const chosen = process.env.KUBELAB_SCENARIOS?.split(' ').filter(Boolean) ?? [];
+if (!chosen.every((name) => Object.hasOwn(scenarios, name))) {
+  throw new Error(`the scenarios are ${Object.keys(scenarios).join(', ')}`);
+}
+
+mkdirSync(cacheFolder, { recursive: true });
+const work = mkdtempSync(join(cacheFolder, 'vm-run-'));
+const guest = await bootGuest({ work, image: process.env.KUBELAB_IMAGE ?? 'kubelab/kubelab' });
+t.teardown(async () => {
+  await guest.stop();
+  rmSync(work, { recursive: true, force: true });
+});
+
+const withData = (data: string) =>
+  `export KUBELAB_DATA=${data}\nkubelab() { node dist/kubelab.mjs --data ${data} "$@"; }\n${helpers}`;
+const asRoot = guest.shell('root', withData('/root/data'));
+
+async function composeUp(t: Test, shell: Shell): Promise<void> {
+  await shell('docker load --input image.tar; kubelab compose-file --config small.yaml docker-compose.yml');
+  t.teardown(() => shell('docker compose down --volumes --timeout 1'));
+  await shell('docker compose up --detach --wait --no-build || { docker compose logs; exit 1; }');
+}
+
+/** Rootful Docker, for a user in the docker group. */
+async function compose(t: Test): Promise<void> {
+  const shell = guest.shell('ann', withData('./.kubelab'));
+  await composeUp(t, shell);
+  t.match(await shell('./kubelab kubectl get nodes'), /node-1 +Ready/);
+  // The pods below run in a restarted container, which must set up its cgroups again.
+  await shell('docker compose restart node-1; until kubelab status; do sleep 1; done');
+  t.equal(
+    await shell('docker compose exec -T node-1 cat /proc/self/cgroup'),
+    '0::/components\n',
+    'docker exec and health checks still work',
+  );
+  await checkPods(t, shell);
+  await checkOwnProfile(t, shell);
+}
+
+async function rootless(t: Test): Promise<void> {
+  const engine = 'export DOCKER_HOST=unix://$XDG_RUNTIME_DIR/docker.sock';
+  const shell = guest.shell('ann', `${engine}\n${withData('./.kubelab-rootless')}`);
+  await shell(`systemd-run --user --unit docker -p Delegate=yes -p Type=notify -p NotifyAccess=all \\
+    -E PATH=/usr/sbin:/usr/bin /usr/share/docker.io/contrib/dockerd-rootless.sh`);
+  t.match(await shell('docker info --format "{{.SecurityOptions}}"'), 'rootless');
+  await composeUp(t, shell);
+  await checkPods(t, shell);
+}
+
+/** `kubelab up` for an ordinary user with lingering. */
+async function user(t: Test): Promise<void> {
+  const shell = guest.shell('ann', withData('/home/ann/data'));
+  const cgroups = 'find /sys/fs/cgroup -path "*/kubelab-*"';
+  await shell('kubelab up --detach --config small.yaml --timings kubernetes');
+  try {
+    t.equal(
+      await shell(`cat $(${cgroups} -path "*/components/cpu.weight")`),
+      '1000\n',
+      'components outrank pods',
+    );
+    await checkPods(t, shell);
+  } finally {
+    await shell('kubelab down --wipe');
+  }
+  t.equal(await shell(cgroups), '', 'down leaves no cgroup');
+}
+
+/** `kubelab doctor` for root, without IP forwarding, and with pasta as the only way to other networks. */
+async function doctor(t: Test): Promise<void> {
+  // pasta needs a default route. This one leads to an interface whose other end is in the guest too.
+  await asRoot(`sysctl net.ipv4.ip_forward=0; rm /usr/bin/slirp4netns
+    ip link add uplink up type veth peer name void; ip link set void up
+    ip address add 192.0.2.2/24 dev uplink; ip route add default via 192.0.2.1`);
+  const report = await asRoot('kubelab doctor');
+  t.match(report, 'working: crun, runc, built-in');
+  t.match(report, 'the kernel limits CPU, memory and processes');
+  t.match(report, /other networks +pods can connect/);
+  t.match(report, /the kernel lacks nftables[\s\S]*use a kernel with/);
+  t.notMatch(report, 'install nftables');
+}
+
+t.test(
+  'the guest has cgroup v2, systemd and AppArmor, and no network device',
+  { bail: true, timeout: 0 },
+  async (t) => {
+    t.equal(
+      await asRoot('stat -fc %T /sys/fs/cgroup; cat /proc/1/comm; aa-enabled'),
+      'cgroup2fs\nsystemd\nYes\n',
+    );
+    t.match(await asRoot('cat /sys/kernel/security/apparmor/profiles'), 'pasta (enforce)');
+    t.equal(await asRoot('find /sys/class/net -type l ! -lname "*/virtual/*"'), '');
+  },
+);
+
+for (const [name, scenario] of Object.entries(scenarios)) {
+  if (chosen.length === 0 || chosen.includes(name)) t.test(name, { timeout: 0 }, scenario);
+}
+
+t.test('AppArmor denied nothing', async (t) => {
+  const log = await asRoot('dmesg');
+  t.match(log, 'apparmor="STATUS"', "the kernel log has AppArmor's messages");
+  t.strictSame(log.match(/apparmor="DENIED".*/g), null);
+});

@@ -55,6 +55,20 @@ const isolation: Row = {
   },
 };
 
+const limits: Row = {
+  title: 'a pod reads its own limits, and an Event names a capability that the node lacks',
+  run: async (t, cluster) => {
+    const resources = { limits: { cpu: '900m', memory: '256Mi' } };
+    const securityContext = { capabilities: { add: ['IPC_LOCK'] } };
+    await startPods(t, cluster, { limited: { containers: [{ ...echo, resources, securityContext }] } });
+    const script =
+      'node -p "process.constrainedMemory()"; cd /sys/fs/cgroup; cat cpu.max || cat cpu/cpu.cfs_quota_us';
+    t.match(await cluster.kubectl('exec', 'limited', '--', 'sh', '-c', script), /^268435456\n90000\s/);
+    const events = await cluster.kubectl('get', 'events', '--field-selector=reason=NotEnforced');
+    t.match(events, /runs without IPC_LOCK.*cap_add: \[IPC_LOCK\]/);
+  },
+};
+
 const network: Row = {
   title: 'pods keep their addresses among each other, and reach other networks as their node',
   run: async (t, cluster) => {
@@ -196,4 +210,12 @@ const faults: Row = {
 };
 
 /** These tests need a cluster whose pods are containers, and a stand-in for Docker Hub that has nginx. */
-export const nodeRows: readonly Row[] = [isolation, podFaults, network, images, registryConfig, faults];
+export const nodeRows: readonly Row[] = [
+  isolation,
+  limits,
+  podFaults,
+  network,
+  images,
+  registryConfig,
+  faults,
+];

@@ -34,7 +34,7 @@ export function launchChromium(): Promise<Browser> {
   });
 }
 
-export async function openDashboard(cluster: TestCluster): Promise<DashboardPage> {
+export async function openDashboard(cluster: Pick<TestCluster, 'kubelab'>): Promise<DashboardPage> {
   const browser = await launchChromium();
   // Turn animations off: Chromium draws them in software here, which is slow on a busy machine.
   const context = await browser.newContext({

@@ -1,0 +1,58 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Test } from 'tap';
+import { openDashboard } from '../src/browser.js';
+import { curlLoad } from '../src/load.js';
+import { type RunOptions, sleep } from '../src/run.js';
+import { takeSteps } from '../src/take-steps.js';
+import { dockerTour } from '../src/tours.js';
+import type { ComposeCluster } from './compose-cluster.js';
+
+/** Lookups of dead containers used to pile up within this time. */
+const afterKillsMs = 61_000;
+
+/**
+ * Gives the containers that look up all others an upstream DNS server that never responds: an unused address
+ * of the cluster's network. Call it before `up`.
+ */
+export function silenceUpstreamDns({ checkout }: ComposeCluster): void {
+  const names = [
+    'dashboard-0',
+    'history-0',
+    'chaos-0',
+    'apiserver-0',
+    'apiserver-1',
+    'supervisor',
+    'kubelab',
+  ];
+  const services = names.map((name) => `  ${name}: { dns: ["\${KUBELAB_NET}.253"] }\n`);
+  writeFileSync(join(checkout, 'docker-compose.override.yml'), `services:\n${services.join('')}`);
+}
+
+/** Runs the README's tour, and opens the dashboard before the killed containers start again. */
+export async function takeTourWithDashboard(
+  t: Test,
+  cluster: ComposeCluster,
+  shell: RunOptions,
+): Promise<void> {
+  const afterKills = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose kill')) + 1;
+  const restart = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose start'));
+  await takeSteps(t, dockerTour.slice(0, afterKills), shell);
+  const minute = sleep(afterKillsMs);
+  await takeSteps(t, dockerTour.slice(afterKills, restart), shell);
+  const { page, close } = await openDashboard(cluster);
+  await minute;
+  const client = curlLoad('http://127.0.0.1:30081/', 500);
+  try {
+    await page.reload();
+    await t.resolves(
+      page.locator('[data-pod][title^=nginx-][title$=Running]').nth(1).waitFor(),
+      'the dashboard shows the pods',
+    );
+    await t.resolves(page.locator('.way-good[d^=M]').first().waitFor({ state: 'attached' }), 'and their traffic');
+    t.equal(await page.getByText('Pods may be outdated').count(), 0);
+  } finally {
+    await Promise.all([client.stop(), close()]);
+  }
+  await takeSteps(t, dockerTour.slice(restart), shell);
+}

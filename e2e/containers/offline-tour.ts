@@ -49,7 +49,10 @@ export async function takeTourWithDashboard(
       page.locator('[data-pod][title^=nginx-][title$=Running]').nth(1).waitFor(),
       'the dashboard shows the pods',
     );
-    await t.resolves(page.locator('.way-good[d^=M]').first().waitFor({ state: 'attached' }), 'and their traffic');
+    await t.resolves(
+      page.locator('.way-good[d^=M]').first().waitFor({ state: 'attached' }),
+      'and their traffic',
+    );
     t.equal(await page.getByText('Pods may be outdated').count(), 0);
   } finally {
     await Promise.all([client.stop(), close()]);

@@ -64,7 +64,8 @@ export class DelayDevice {
       const routes = await this.#run(`${ipOf(cidr)} -o route show root ${cidr}`);
       for (const [, address = '', device = ''] of routes.matchAll(/^([\da-f.:]+) dev (\S+)/gm)) {
         const index = indexes.get(device);
-        if (index !== undefined) found.set(address, index);
+        // Routes are listed by metric. After a power-off, a second route resets old connections.
+        if (index !== undefined && !found.has(address)) found.set(address, index);
       }
     }
     return found;

@@ -153,6 +153,8 @@ t.test("kill's report has the times of the incident, and not those of an earlier
     [2_400, 'etcd-raft-1', 'raft.elected', 'term/5', 'leads in term 5', 5],
   ]);
   t.match(await look(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', back: undefined });
+  known = { ...known, isStale: true };
+  await t.rejects(look(earlierMs), { message: 'history-0 cannot store new steps' });
 });
 
 t.test("without history-0, kill's report has upper bounds", async (t) => {

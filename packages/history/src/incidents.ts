@@ -35,6 +35,8 @@ export interface IncidentSummary {
   readonly remedies?: readonly string[] | undefined;
   /** Sentences about reasons that are no timers: a lost majority, a wait for a person, a busy machine. */
   readonly notes?: readonly string[] | undefined;
+  /** history-0 cannot store new steps, so whatever is listed as open may have been repaired. */
+  readonly isStale?: true | undefined;
   /** The components that are still down. */
   readonly down?: readonly string[] | undefined;
   /** When everything was repaired. Absent while something is open. */

@@ -51,6 +51,8 @@ function recoveryTexts(incident: Incident): string[] {
   const remaining = open.filter((text) => text !== title);
   return [
     [`${outcome}.`, ...timers, ...notes].join(' '),
-    ...(remaining.length === 0 ? [] : [`Still open: ${remaining.join('; ')}.`]),
+    ...(remaining.length === 0
+      ? []
+      : [`${incident.isStale ? 'Last seen' : 'Still open'}: ${remaining.join('; ')}.`]),
   ];
 }

@@ -82,6 +82,7 @@ export function outcomeText(incident: IncidentSummary): string {
     return `recovered after ${recovery}${hasRelapsed(incident) ? ', with a later relapse' : ''}`;
   const { state, startMs, repairedMs } = incident;
   if (state === 'unknown') return 'unknown, because the first steps of the incident have expired';
+  if (incident.isStale) return 'not observed';
   if (state === 'ongoing') return 'not recovered yet';
   return repairedMs === undefined
     ? 'no failover was recorded'

@@ -176,3 +176,22 @@ t.test('a timeline that is too long drops successes, and no outage', async (t) =
   t.ok(intervals.length <= 20);
   t.strictSame([...new Set(connections.filter(({ failed }) => failed > 0).map(stateAt))], ['down']);
 });
+
+t.test('with a full disk, the recovery is unknown, and nobody is told to start a component', async (t) => {
+  const { state, outcome, remedies } = report([step(0, 'etcd-raft-0', 'component.ended')], [], {
+    notStoringSinceMs: at(-1),
+  });
+  t.strictSame([state, outcome], ['ongoing', 'not observed']);
+  t.strictSame(remedies, ['history-0 needs disk space. To see the current state, run: kubelab status']);
+});
+
+t.test('accepted connections soften a stall only if the fault has spared a pod', async (t) => {
+  const samples = {
+    connections: traffic(-5, 40),
+    observations: traffic(0, 30, { method: 'sockets', failed: 1 }),
+  };
+  const impact = (...pods: string[]) =>
+    report(fault({ pods: primary.pods }), db({ ...samples, backends: [{ ...primary, pods }] })).noticed;
+  t.match(impact('default/db-0'), /^Service db was down/);
+  t.match(impact('default/db-0', 'default/db-1'), /^Service db was degraded/);
+});

@@ -17,9 +17,14 @@ export class IncidentNews {
   readonly #told = new Set<string>();
 
   linesOf({ id, title, state, effect, remedies = [] }: IncidentSummary): string[] {
-    // The numbers of an effect grow until clients are served again.
+    // The impact changes until clients are served again, and with each Service while something is down.
+    const phase = `${id}/${state}/${effect?.noWrites.length}/${effect?.services.length}`;
+    const isNewPhase = !this.#told.has(phase);
+    this.#told.add(phase);
     const outcome =
-      state === 'ongoing' ? [] : [effect === undefined ? 'The cluster has recovered.' : effect.noticed];
+      state === 'ongoing' || !isNewPhase
+        ? []
+        : [effect === undefined ? 'The cluster has recovered.' : effect.noticed];
     const end = state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
     const lines = [effect?.failure ?? title, ...outcome, ...remedies, ...end]
       .map((text) => `Incident ${id}: ${printable(text)}`)

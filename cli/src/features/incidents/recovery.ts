@@ -49,6 +49,7 @@ export function lookAtIncident(
       if (elapsedMs() > noticeMaxMs) throw new NoHistoryError('history-0 has not recorded the kill');
       return { source: 'history-0 has not recorded the kill yet' };
     }
+    if (incident.isStale) throw new NoHistoryError('history-0 cannot store new steps');
     const { fromMs, succession, back } = handoverAfter(incident, end);
     return {
       succession: succession && successionText(succession, fromMs),

@@ -41,6 +41,8 @@ export interface BackendHealth {
   readonly empty: readonly Span[];
   /** All its ready endpoints were dead or frozen. */
   readonly stopped: readonly Span[];
+  /** All its ready endpoints were disturbed in some way. */
+  readonly allDisturbed: readonly Span[];
   /** At least one ready endpoint was disturbed. */
   readonly disturbed: readonly PodDisturbance[];
 }
@@ -50,12 +52,14 @@ export function backendHealthOf(
   disturbances: readonly PodDisturbance[],
 ): BackendHealth {
   const stopped: Span[] = [];
+  const allDisturbed: Span[] = [];
   const disturbed: PodDisturbance[] = [];
   for (const [index, { timeMs, pods, nodes }] of backends.entries()) {
     const active = clipped(disturbances, { fromMs: timeMs, toMs: backends[index + 1]?.timeMs ?? forever });
     const hitting = (place: string) => active.filter(({ places }) => places.includes(place));
     for (const places of [pods, nodes]) {
       disturbed.push(...places.flatMap(hitting));
+      allDisturbed.push(...sharedBy(places.map(hitting)));
       stopped.push(...sharedBy(places.map((place) => hitting(place).filter(({ stopsPods }) => stopsPods))));
     }
   }
@@ -70,5 +74,10 @@ export function backendHealthOf(
       ({ succeeded, fromMs, toMs }) => succeeded > 0 && covers(core, fromMs) && covers(core, toMs),
     );
   };
-  return { empty: joined(empty), stopped: joined(stopped).filter((span) => !isRefuted(span)), disturbed };
+  return {
+    empty: joined(empty),
+    stopped: joined(stopped).filter((span) => !isRefuted(span)),
+    allDisturbed,
+    disturbed,
+  };
 }

@@ -98,7 +98,7 @@ function sampleClaims(
   samples: readonly ConnectionCount[],
   context: BackendHealth & { readonly hidden: readonly Span[]; readonly nowMs: number },
 ): Claim[] {
-  const { hidden, disturbed, stopped, nowMs } = context;
+  const { hidden, disturbed, allDisturbed, stopped, nowMs } = context;
   const failuresIn = (list: readonly ConnectionCount[]) =>
     runsOf(list.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
   // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
@@ -111,10 +111,16 @@ function sampleClaims(
     const total = failures.filter(
       (run) => !successes.some(({ fromMs, toMs }) => run.fromMs <= fromMs && toMs <= run.toMs),
     );
+    // kube-proxy may accept a connection for a pod that is cut off.
+    const unproven = method === 'connections' ? allDisturbed : [];
     const runs = runsOf(successes, nowMs).map((run) => widened(run, 0, 1));
     return [
       { state: 'down', method, spans: failures },
-      { state: 'up', method, spans: without(runs, method === 'client' ? total : [...total, ...doubtful]) },
+      {
+        state: 'up',
+        method,
+        spans: without(runs, method === 'client' ? total : [...total, ...doubtful, ...unproven]),
+      },
     ];
   });
 }

@@ -36,6 +36,8 @@ interface ObservedService extends Pick<MeasuredService, 'service' | 'ports'> {
 /** All conclusions about one incident. The report adds only words. */
 export interface Assessment extends Impact {
   readonly state: IncidentState;
+  /** The events that would close its conditions cannot be stored. */
+  readonly isStale: boolean;
   /** When its outages had ended. Absent while one lasts, and if there was none. */
   readonly servedMs: number | undefined;
   /** The last events of the main chain. */
@@ -80,7 +82,9 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       if (switchover !== undefined) graph.add(switchover, [{ cause: graph.root, rule: 'switchover' }]);
     }
     const endMs = outageEndMs(impact, model);
-    const state = stateOf(impact, endMs, nowMs);
+    const isStale = model.evidence.notStoringSinceMs !== undefined && progress.open.length > 0;
+    const isUndecided = isStale && progress.recovery === undefined && endMs === undefined;
+    const state = isUndecided ? 'ongoing' : stateOf(impact, endMs, nowMs);
     // While pods are still missing, more connections may fail.
     const isFinal = state !== 'ongoing' || (impact.services.length === 0 && !threatensTraffic(graph));
     const toMs = Math.max(
@@ -92,6 +96,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     return {
       ...impact,
       state,
+      isStale,
       servedMs: isFinal && endMs !== forever ? endMs : undefined,
       outcomes: outcomesOf(impact, endMs),
       observed: observedIn({ fromMs: graph.startMs, toMs: toMs + sampleGapMs }, measurements),

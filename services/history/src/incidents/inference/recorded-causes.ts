@@ -4,7 +4,7 @@ import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Action, Disturbance, Failure } from '../model/failures.js';
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf, nameOf } from '../model/names.js';
-import { aftermathMs, clockErrorMs, detectionMs, inFlightMs } from '../model/tolerances.js';
+import { aftermathMs, clockErrorMs, detectionMs, inFlightMs, reactionMs } from '../model/tolerances.js';
 import type { Link } from './graph.js';
 import { EventIndex } from './references.js';
 
@@ -43,7 +43,9 @@ export class RecordedCauses {
   /** Tries the peer's current failure, then an action on the peer, then the reporter's own trouble. */
   #whyUnreachable({ subject, inferred }: StepCause, effect: Event): Suspect | undefined {
     const peer = nameOf(subject);
-    const failure = this.#failureOf(peer, effect);
+    // A reporter that saw the connection close knows of the failure before history-0 does.
+    const failure =
+      this.#failureOf(peer, effect) ?? (inferred ? undefined : this.#failureOf(peer, effect, reactionMs));
     const sawExit = !inferred && failure?.cause.kind !== 'component.silent';
     const own = failure && ({ ...failure, rule: sawExit ? undefined : 'failed-peer' } as const);
     if (own !== undefined && own.toMs > effect.timeMs) return own;
@@ -75,14 +77,14 @@ export class RecordedCauses {
     return action && { cause: action.onset, toMs: action.toMs, rule: 'active-fault' };
   }
 
-  #failureOf(component: string, effect: Event): Suspect | undefined {
+  #failureOf(component: string, effect: Event, lagMs = inFlightMs): Suspect | undefined {
     const isSelf = component === effect.instance;
     // A process knows nothing of the failures of earlier incarnations, nor of its own future.
     const started = isSelf
       ? this.index.latest('component.started', `component/${component}`, effect)
       : undefined;
     const isEligible = (event: Event) => event !== effect && event.timeMs >= (started?.timeMs ?? 0);
-    const aheadMs = isSelf || isAbout(effect, 'command') ? 0 : inFlightMs;
+    const aheadMs = isSelf || isAbout(effect, 'command') ? 0 : lagMs;
     const suspects = this.#failures
       .list(component)
       .filter((failure) => failure.fromMs <= effect.timeMs + aheadMs && lastsUntil(failure, effect))

@@ -68,11 +68,11 @@ export function withMachineFailures(events: readonly Event[], components: readon
     });
     for (const part of parts) {
       const hasExited = is(whole, 'machine.ended') && part.untilMs === undefined;
-      const linked = asPartOf(whole, hasExited ? asExit(part) : part);
+      const linked = asPartOf(whole, hasExited ? asExit(datedAt(part, whole.timeMs)) : part);
       replacements.set(part, part === first ? [whole, linked] : [linked]);
     }
   }
-  return events.flatMap((event) => replacements.get(event) ?? event);
+  return byTime(events.flatMap((event) => replacements.get(event) ?? event));
 }
 
 /** Returns the stops of history-0, except those after which it found that the cluster had kept running. */

@@ -7,7 +7,7 @@ import type { Condition, ConditionType } from '../model/conditions.js';
 import { type Event, is } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf, machineNameOf, nameOf } from '../model/names.js';
-import { overlap } from '../model/spans.js';
+import { covers, overlap } from '../model/spans.js';
 import { aftermathMs, detectionMs, timeoutsMs } from '../model/tolerances.js';
 import { listText, servicesText } from './phrases.js';
 
@@ -45,7 +45,10 @@ export const conditionText = ({ type, name, openedBy }: Condition): string =>
   conditionTexts[type](name, openedBy);
 
 /** Returns the next steps for the conditions that are open. */
-export function remediesOf({ graph, progress: { open } }: Assessment, { evidence }: ClusterModel): string[] {
+export function remediesOf(
+  { graph, isStale, progress: { open } }: Assessment,
+  { evidence }: ClusterModel,
+): string[] {
   const namesOf = (wanted: ConditionType) =>
     open.filter(({ type }) => type === wanted).map(({ name }) => name);
   const isStarting = ({ name, openedBy }: Condition) =>
@@ -76,13 +79,9 @@ export function remediesOf({ graph, progress: { open } }: Assessment, { evidence
       ),
     ];
   });
-  if (down.length > 0 && namesOf('faultActive').length === 0)
+  if (!isStale && down.length > 0 && namesOf('faultActive').length === 0)
     remedies.unshift(startAdvice(graph, down, evidence.isCompose));
-  if (open.length > 0 && evidence.notStoringSinceMs !== undefined) {
-    remedies.unshift(
-      'Free some disk space, so that history-0 can record again. For details, run: kubelab history',
-    );
-  }
+  if (isStale) remedies.unshift('history-0 needs disk space. To see the current state, run: kubelab status');
   return [...new Set(remedies)].slice(0, sentencesMax);
 }
 
@@ -150,7 +149,7 @@ function splitVotes(graph: IncidentGraph): string[] {
 }
 
 /** Returns the start or resumption that the recovery depended on, unless kubelab did it automatically. */
-function manualRepair({ graph, progress }: Assessment): Event | undefined {
+function manualRepair({ graph, progress, api }: Assessment): Event | undefined {
   if (
     graph.has(
       'fault.injected',
@@ -167,7 +166,8 @@ function manualRepair({ graph, progress }: Assessment): Event | undefined {
   // The member that restores the quorum may belong to another incident.
   const member = event?.kind === 'raft.majorityBack' ? event.causes[1] : undefined;
   if (event !== undefined && member !== undefined && graph.root.subject !== 'command/restore') {
-    return { ...event, targets: [nameOf(member.subject)] };
+    const back = { ...event, targets: [nameOf(member.subject)] };
+    return api.writes.some((stall) => covers(stall, back.timeMs)) ? back : undefined;
   }
   for (; event !== undefined; event = graph.links.get(event)?.[0]?.cause) {
     if (is(event, 'command.mended')) return event.name === 'restore' ? undefined : event;

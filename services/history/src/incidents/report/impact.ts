@@ -122,7 +122,7 @@ function apiStateText(assessment: Assessment, model: ClusterModel): string {
   if (servers.length > 0) return `API writes stalled ${listText(servers)}`;
   const down = joined(spansIn(observed.api, 'down'));
   if (down.length > 0) {
-    return `Meanwhile, API writes stalled for ${durationText(down, model.evidence.nowMs)}, with no known link to this incident`;
+    return `Meanwhile, API writes stalled for ${durationText(down, model.evidence.nowMs)} (not counted for this incident)`;
   }
   if (spansIn(observed.api, 'not-observed').length > 0) return 'The impact on API clients was not observed';
   const failed = graph

@@ -38,6 +38,7 @@ export function reportOf(assessment: Assessment, model: ClusterModel): Report {
     lastMs: graph.lastMs,
     open: [...new Set(progress.open.map(conditionText))].slice(0, openMax),
     down: progress.open.filter(({ type }) => type === 'down').map(({ name }) => name),
+    isStale: assessment.isStale || undefined,
     stepCount: graph.links.size,
     steps,
     omitted: graph.links.size - steps.length,

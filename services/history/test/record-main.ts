@@ -1,0 +1,42 @@
+// Makes a recording for recordings.test.ts. Arguments: the data folder of history-0, FILE.json.gz, [compose].
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
+import type { StepRecord } from '@kubelab/telemetry';
+import type { Evidence } from '../src/incidents/model/evidence.js';
+import type { BackendRecord } from '../src/services/backend-series.js';
+import type { ConnectionRecord } from '../src/services/connection-series.js';
+import type { EndpointRecord } from '../src/services/endpoint-series.js';
+import { decodeBlocks, parseLines } from '../src/storage/block.js';
+
+const [folder, output, site] = process.argv.slice(2);
+if (output === undefined) throw new Error('usage: record-main.js HISTORY_FOLDER FILE.json.gz [compose]');
+
+function linesOf<Line>(part: string): Line[] {
+  return readdirSync(`${folder}/${part}`)
+    .filter((name) => /\.(open|segment)$/.test(name))
+    .sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
+    .flatMap((name) => decodeBlocks(readFileSync(`${folder}/${part}/${name}`)))
+    .flatMap(({ body }) => parseLines<Line>(body));
+}
+
+const records = linesOf<StepRecord>('steps');
+const samples = linesOf<ConnectionRecord>('connections').sort((a, b) => a.fromMs - b.fromMs);
+const points = linesOf<EndpointRecord | BackendRecord>('endpoints');
+const endpoints = points.filter((point) => 'ready' in point);
+const backends = points.filter((point) => 'pods' in point);
+const of = (name: string) => (record: { readonly service: string }) => record.service === name;
+const evidence: Evidence = {
+  records,
+  services: [...new Set(endpoints.map(({ service }) => service))].map((service) => ({
+    service,
+    endpoints: endpoints.filter(of(service)),
+    backends: backends.filter(of(service)),
+    connections: samples.filter(of(service)).filter(({ method }) => method === undefined),
+    observations: samples.filter(of(service)).filter(({ method }) => method !== undefined),
+  })),
+  apiConnections: samples.filter(of('apiserver')),
+  components: readFileSync(`${folder}/components`, 'utf8').split('\n'),
+  isCompose: site === 'compose',
+  nowMs: Math.max(records.at(-1)?.timeMs ?? 0, samples.at(-1)?.toMs ?? 0),
+};
+writeFileSync(output, gzipSync(JSON.stringify(evidence)));

@@ -1,0 +1,57 @@
+// Replays recorded event streams, and compares the reports with the text files next to them.
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import type { Incident } from '@kubelab/history/incidents';
+import { brokenInvariants } from '@kubelab/history/invariants';
+import { mainRows } from '@kubelab/history/story';
+import { summaryOf } from '@kubelab/history/story-summary';
+import { inferenceText, offsetText } from '@kubelab/history/story-words';
+import t from 'tap';
+import { explain } from '../src/incidents/explain.js';
+import type { Evidence } from '../src/incidents/model/evidence.js';
+
+const directory = new URL('../../test/recordings/', import.meta.url);
+
+const incidentsIn = (evidence: Evidence): Incident[] =>
+  explain(evidence).map(({ incident }, index) => ({ id: index + 1, gaps: [], ...incident }));
+
+function reportText(incident: Incident): string {
+  const { title, state, startMs } = incident;
+  const summary = summaryOf(incident).map(({ heading, paragraphs }) => `${heading}: ${paragraphs.join(' ')}`);
+  const timeline = mainRows(incident).map(({ step: { number, timeMs, instance, text, causes } }) => {
+    const links = causes.map((cause) => ` <- ${cause.step}${inferenceText(cause)}`);
+    return `  ${number} ${offsetText(timeMs - startMs)} ${instance} ${text}${links.join('')}`;
+  });
+  return [`${title} (${state})`, ...summary, ...timeline, ''].join('\n');
+}
+
+function structureOf({ state, startMs, recoveredMs, steps, effect }: Incident) {
+  const links = steps.map(({ kind, timeMs, causes, isMain }) => ({ kind, timeMs, causes, isMain }));
+  return JSON.stringify({ state, startMs, recoveredMs, links, timelines: effect?.timelines });
+}
+
+for (const file of readdirSync(directory).filter((name) => name.endsWith('.json.gz'))) {
+  t.test(file, async (t) => {
+    const evidence: Evidence = JSON.parse(gunzipSync(readFileSync(new URL(file, directory))).toString());
+    const incidents = incidentsIn(evidence);
+    const golden = new URL(file.replace('.json.gz', '.txt'), directory);
+    const text = incidents.map(reportText).join('\n');
+    if (process.env.KUBELAB_UPDATE_GOLDEN === '1') writeFileSync(golden, text);
+    t.equal(text, readFileSync(golden, 'utf8').replaceAll('\r\n', '\n'));
+
+    const records = evidence.records.map((record) => ({
+      ...record,
+      text: Buffer.from(record.text).toString('hex'),
+    }));
+    t.strictSame(
+      incidentsIn({ ...evidence, records }).map(structureOf),
+      incidents.map(structureOf),
+      'no conclusion depends on wording',
+    );
+
+    const partial = [0.4, 0.6, 0.8, 1].flatMap((share) =>
+      incidentsIn({ ...evidence, records: records.slice(0, share * records.length) }),
+    );
+    t.strictSame(partial.flatMap(brokenInvariants), [], 'the invariants also hold while records are missing');
+  });
+}

@@ -64,6 +64,7 @@ type Settings = Versioned &
   Partial<
     Pick<
       ApiserverConfig,
+      | 'admission'
       | 'audit'
       | 'callWebhook'
       | 'compactionIntervalMs'

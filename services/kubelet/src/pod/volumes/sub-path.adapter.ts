@@ -33,7 +33,9 @@ export async function makeSubPaths(
         `failed to prepare subPath for volumeMount "${name}" of container "${container}": ${why}`,
       );
     const volume = await realpath(directory);
-    const { path: real, exists } = await resolveLinks(hostPath);
+    const { path: real, exists } = await resolveLinks(hostPath).catch((error) => {
+      throw fail(messageOf(error));
+    });
     const path = relative(volume, real);
     if (path === '..' || path.startsWith('../')) throw fail('it leaves the volume');
     if (!exists)

@@ -1,0 +1,89 @@
+import t from 'tap';
+import { eventually, readyServer } from '../harness.js';
+
+const plugins = new Map([
+  ['DenyPrivileged', true],
+  ['OwnerReferencesPermissionEnforcement', true],
+  ['ServiceAccount', false],
+]);
+const server = await readyServer(undefined, undefined, undefined, { admission: { plugins } });
+t.teardown(() => server.stop());
+
+const core = '/api/v1/namespaces/default';
+const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+const container = { name: 'main', image: 'busybox' };
+const headers = { 'content-type': 'application/merge-patch+json' };
+const create = (path: string, name: string, fields: object = {}) =>
+  server.call('POST', path, { body: { metadata: { name }, ...fields } });
+
+t.test('a terminating namespace accepts no new objects', async (t) => {
+  await create('/api/v1/namespaces', 'ending');
+  await server.call('DELETE', '/api/v1/namespaces/ending');
+  const late = () =>
+    server.call('POST', '/api/v1/namespaces/ending/configmaps', {
+      body: { metadata: { generateName: 'late-' } },
+    });
+  await eventually('the namespace is terminating', async () => (await late()).code === 403);
+  t.equal((await late()).at('details.causes.0.reason'), 'NamespaceTerminating');
+});
+
+t.test('privileged containers can be forbidden', async (t) => {
+  const initContainers = [{ ...container, name: 'init', securityContext: { privileged: true } }];
+  const refused = await create(`${core}/pods`, 'privileged', {
+    spec: { containers: [container], initContainers },
+  });
+  t.equal(refused.code, 422);
+  t.equal(refused.at('details.causes.0.field'), 'spec.initContainers[0].securityContext.privileged');
+});
+
+t.test('owner references need permission to delete the object, or to finalize its owner', async (t) => {
+  const rules = [{ apiGroups: [''], resources: ['configmaps'], verbs: ['create', 'patch'] }];
+  await create(`${rbac}/roles`, 'writer', { rules });
+  await create(`${rbac}/rolebindings`, 'writer', {
+    roleRef: { kind: 'Role', name: 'writer' },
+    subjects: [{ kind: 'User', name: 'ann' }],
+  });
+  const user = { name: 'ann', groups: ['system:authenticated'] };
+  const owner = { apiVersion: 'v1', kind: 'Secret', name: 'owner', uid: '1' };
+  const createOwned = (name: string, reference: object) =>
+    server.call('POST', `${core}/configmaps`, {
+      user,
+      body: { metadata: { name, ownerReferences: [reference] } },
+    });
+  await eventually('the role applies', async () => (await createOwned('owned', owner)).code === 201);
+  t.match(await createOwned('blocking', { ...owner, blockOwnerDeletion: true }), {
+    code: 403,
+    text: 'cannot set blockOwnerDeletion',
+  });
+  const body = { metadata: { ownerReferences: [{ ...owner, uid: '2' }] } };
+  t.match(await server.call('PATCH', `${core}/configmaps/owned`, { user, headers, body }), {
+    code: 403,
+    text: 'cannot set an ownerRef',
+  });
+});
+
+t.test('a pod with two disruption budgets cannot be evicted', async (t) => {
+  for (const name of ['first', 'second']) {
+    await create('/apis/policy/v1/namespaces/default/poddisruptionbudgets', name, {
+      spec: { selector: {}, minAvailable: 1 },
+    });
+  }
+  await create(`${core}/pods`, 'guarded', { spec: { containers: [container] } });
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+  await server.call('PATCH', `${core}/pods/guarded/status`, { headers, body: { status } });
+  const refused = await create(`${core}/pods/guarded/eviction`, 'guarded', {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+  });
+  t.match(refused, { code: 500, text: 'more than one PodDisruptionBudget' });
+  t.equal((await server.call('GET', `${core}/pods/guarded`)).code, 200);
+});
+
+t.test('an apply with a uid does not recreate a deleted object', async (t) => {
+  const refused = await server.call('PATCH', `${core}/configmaps/deleted`, {
+    headers: { 'content-type': 'application/apply-patch+yaml' },
+    query: { fieldManager: 'test' },
+    body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'deleted', uid: '1' } },
+  });
+  t.match(refused, { code: 409, text: 'uid mismatch' });
+});

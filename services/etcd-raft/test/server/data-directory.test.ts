@@ -1,0 +1,35 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { claimDataDirectory, readDataDirectory } from '../../src/server/bootstrap/data-directory.js';
+
+const world = createRealWorld({ host: 'data-directory-test' });
+const member = { name: 'first', id: '1', clusterId: '2', initialMembers: [] };
+
+t.test('a member refuses the data of another member or cluster', async (t) => {
+  const directory = t.testdir();
+  await claimDataDirectory(world, directory, member);
+  for (const other of [{ name: 'second' }, { clusterId: '3' }]) {
+    await t.rejects(
+      claimDataDirectory(world, directory, { ...member, ...other }),
+      /belongs to first of cluster 2/,
+    );
+  }
+  t.hasStrict(await readDataDirectory(world, directory), { name: 'first', clusterId: '2' });
+});
+
+t.test('a damaged member record is reported and left unchanged', async (t) => {
+  const directory = t.testdir();
+  const path = `${directory}/member.json`;
+  for (const content of ['', '{"name":"fir', '{}', JSON.stringify({ ...member, initialMembers: [{}] })]) {
+    writeFileSync(path, content);
+    await t.rejects(readDataDirectory(world, directory), /member\.json is damaged/);
+    await t.rejects(claimDataDirectory(world, directory, member), /member\.json is damaged/);
+    t.equal(readFileSync(path, 'utf8'), content);
+  }
+});
+
+t.test('a data directory below a file is reported with advice', async (t) => {
+  const directory = `${t.testdir({ file: '' })}/file/data`;
+  await t.rejects(claimDataDirectory(world, directory, member), /not a folder; choose another --data-dir/);
+});

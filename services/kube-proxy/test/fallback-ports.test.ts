@@ -1,0 +1,22 @@
+import t from 'tap';
+import { withFallbackPorts } from '../src/rules/fallback-ports.js';
+
+const listener = (port: number) => ({
+  key: `127.96.0.9:${port}`,
+  host: '127.96.0.9',
+  port,
+  service: `default/web:${port}`,
+  backends: [],
+  affinityMs: undefined,
+});
+
+t.test('only privileged Service ports get a fallback, which never replaces a declared port', async (t) => {
+  const declared = [
+    ...[80, 443, 1_024, 61_443].map(listener),
+    { ...listener(81), isHostPort: true as const },
+  ];
+  t.strictSame(withFallbackPorts(declared), [
+    ...declared,
+    { ...listener(61_080), service: 'default/web:80' },
+  ]);
+});

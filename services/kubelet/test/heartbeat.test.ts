@@ -1,0 +1,53 @@
+import { tmpdir } from 'node:os';
+import { type Node, nodeKind } from '@kubelab/api';
+import { Client } from '@kubelab/client';
+import t, { type Test } from 'tap';
+import { readMachine } from '../src/machine/machine.adapter.js';
+import { Heartbeat } from '../src/node/heartbeat.js';
+import { eventually, log, PodApi, world } from './cluster.js';
+
+function setUp(t: Test) {
+  const api = new PodApi();
+  const client = new Client(api);
+  const heartbeat = new Heartbeat({
+    world,
+    log,
+    client,
+    nodeName: 'node-1',
+    nodeIp: '127.0.0.1',
+    podCidrs: ['127.64.1.0/24'],
+    dataDirectory: tmpdir(),
+    kubeletPort: 10_250,
+    machine: readMachine(),
+    capacity: { pods: '110' },
+    thresholds: [],
+    runtimeInfo: { handlers: [], version: 'test://1', conditions: [] },
+  });
+  t.teardown(() => heartbeat.stop());
+  const readyStatus = async () => {
+    const { status } = await client.for<Node>(nodeKind).get(undefined, 'node-1');
+    return status?.conditions?.find(({ type }) => type === 'Ready')?.status;
+  };
+  return { api, heartbeat, readyStatus };
+}
+
+t.test('registration is retried until the API accepts it', async (t) => {
+  const { api, heartbeat, readyStatus } = setUp(t);
+  api.refuse = (method) => (method === 'POST' ? 500 : undefined);
+  heartbeat.start();
+  await eventually('a second attempt', () => api.count('POST nodes') >= 2);
+  t.equal(heartbeat.registered, false);
+  api.refuse = undefined;
+  await eventually('registered', () => heartbeat.registered);
+  t.equal(await readyStatus(), 'True');
+  t.hasStrict(api.get('leases', 'kube-node-lease/node-1'), { spec: { holderIdentity: 'node-1' } });
+});
+
+t.test('a shutdown continues if the API fails, and otherwise marks the node as not ready', async (t) => {
+  const { api, heartbeat, readyStatus } = setUp(t);
+  api.refuse = () => 500;
+  await t.resolves(heartbeat.shutDown());
+  api.refuse = undefined;
+  await heartbeat.shutDown();
+  t.equal(await readyStatus(), 'False');
+});

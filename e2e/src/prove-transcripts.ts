@@ -5,7 +5,7 @@ import { findKubectls, kubectlMinor, missingKubectl } from './kubectl.js';
 import { transcriptShell } from './transcript-shell.js';
 
 /** The newest kubectl whose output the transcripts record. Each release rewords some of it. */
-const newestMinor = 35;
+const newestMinor = 34;
 
 /**
  * Starts one cluster and runs each transcript in its own namespace, with the newest kubectl or with every

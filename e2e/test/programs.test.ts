@@ -68,6 +68,6 @@ t.test(
 
 t.test('a program is bundled again when one of its own modules changes', async (t) => {
   const { modules } = JSON.parse(readFileSync(join(root, 'dist/kubelet.modules'), 'utf8'));
-  const own = ['services/kubelet/dist/src/main.js', 'packages/world/dist/src/world.js'];
-  for (const module of own) t.ok(modules.includes(join(root, module)), module);
+  const own = ['services/kubelet/src/main.ts', 'packages/world/src/world.ts'];
+  for (const module of own) t.ok(modules.includes(module), module);
 });

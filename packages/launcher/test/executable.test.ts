@@ -49,7 +49,7 @@ function samplePlan(architecture: Architecture): Uint8Array {
 for (const { architecture, gnu, node } of machines) {
   t.test(`the machine code for ${architecture} matches its assembler source`, async (t) => {
     const [assembler, objcopy] = [`${gnu}-linux-gnu-as`, `${gnu}-linux-gnu-objcopy`];
-    if (!has(assembler)) return void t.pass(t.name, { skip: `needs ${assembler}` });
+    if (!has(assembler)) return void t.pass(t.name, { skip: `needs ${assembler} (from binutils)` });
     const folder = t.testdir();
     const source = fileURLToPath(new URL(`../../assembler/${architecture}.s`, import.meta.url));
     execFileSync(assembler, ['-o', `${folder}/object`, source]);

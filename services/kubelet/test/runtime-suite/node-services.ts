@@ -101,13 +101,15 @@ export const nodeServices: readonly Behaviour[] = [
     run: async (node) => {
       const pod = create(node, 'debugged', { containers: [script('echo up; exec sleep 7654')] });
       await pod.untilLogged('up');
-      const debug = script('ps -eo args; echo end', { name: 'debug', image: 'busybox' });
+      // A minimal Debian has no ps.
+      const list = String.raw`ps -eo args || cat /proc/[0-9]*/cmdline | tr '\0' '\n'`;
+      const debug = script(`${list}; echo; echo end`, { name: 'debug', image: 'busybox' });
       const ephemeralContainers = [{ ...debug, targetContainerName: 'main' }];
       node.api.changePod(pod.name, (old) => ({
         ...old,
         spec: { containers: [], ...old.spec, ephemeralContainers },
       }));
-      assert.match(await pod.untilLogged(/^end$/m, 'debug'), /^sleep 7654$/m);
+      assert.match(await pod.untilLogged(/^end$/m, 'debug'), /^sleep\s7654$/m);
     },
   },
 ];

@@ -8,7 +8,7 @@ import { curlLoad, namesOf } from '../src/load.js';
 import { checkOpenedSecret } from '../src/opened-secret.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 import { takeSteps } from '../src/take-steps.js';
-import { afterComposeUp, composeUp, dockerTour, tour, withDocker } from '../src/tours.js';
+import { afterComposeUp, composeUp, tour, withDocker } from '../src/tours.js';
 import { chaosFaultRows, contractRows } from './chaos-faults.js';
 import { composeCluster, docker, freeNetwork, patienceMs, type Row } from './compose-cluster.js';
 import { courseRows } from './course.js';
@@ -34,7 +34,7 @@ const cluster = await composeCluster({
   version: 'current',
   env: image,
 });
-if (!isBrief) silenceUpstreamDns(cluster);
+silenceUpstreamDns(cluster);
 const onlyDocker = { cwd: checkout.path, env: { ...cluster.env, PATH: checkout.onlyDocker } };
 const cleanUps: (() => unknown)[] = [checkout.remove, cluster.remove];
 // Docker's networks lead to this machine, which would pass such packets to its own default route.
@@ -81,7 +81,7 @@ t.test(
 );
 
 t.test("README's tour with Docker works word for word", async (t) => {
-  await (isBrief ? takeSteps(t, dockerTour, onlyDocker) : takeTourWithDashboard(t, cluster, onlyDocker));
+  await takeTourWithDashboard(t, cluster, onlyDocker);
   await cluster.kubectl('delete', 'deployment,service', 'nginx');
 });
 

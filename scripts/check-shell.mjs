@@ -17,7 +17,9 @@ function scriptsBelow(folder) {
 
 const scripts = [
   'kubelab',
-  ...readdirSync(join(root, '.ci')).map((name) => `.ci/${name}`),
+  ...readdirSync(join(root, '.ci'))
+    .filter((name) => !name.endsWith('.md'))
+    .map((name) => `.ci/${name}`),
   ...scriptsBelow('.'),
 ];
 const done = spawnSync('shellcheck', ['--external-sources', ...scripts], { cwd: root, stdio: 'inherit' });

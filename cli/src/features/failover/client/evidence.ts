@@ -8,7 +8,7 @@ import { takingTurns } from '@kubelab/world/helpers';
 import { ask } from '../../faults/engine.js';
 import type { Period } from '../contract.js';
 import type { Session } from '../session.js';
-import { gapsOf } from './figures.js';
+import { gapsOf, stallMs } from './figures.js';
 import type { Operation } from './log.js';
 
 const periodMs = 1_000;
@@ -52,7 +52,8 @@ export function observationsOf(
     const own = recent.filter(({ timeMs }) => timeMs > startMs && timeMs <= toMs);
     const succeeded = own.filter(({ outcome }) => outcome === 'ok').length;
     const gaps = disturbances.filter((gap) => gap.toMs > startMs && gap.fromMs < toMs);
-    const failed = Math.max(own.length - succeeded, Math.min(gaps.length, 1));
+    const isStalled = gaps.some((gap) => gap.toMs - gap.fromMs > stallMs);
+    const failed = Math.max(own.length - succeeded, isStalled ? 1 : 0);
     const failing = failed > 0 && {
       failedFromMs: Math.max(startMs, gaps[0]?.fromMs ?? startMs),
       failedToMs: Math.min(toMs, gaps.at(-1)?.toMs ?? toMs),

@@ -90,7 +90,11 @@ export class CaseRun {
 
   async #exercise(client: RunningClient, victim: Pod | undefined): Promise<void> {
     const startedMs = this.#nowMs();
-    const unhealthy = await waitOut(this.#session, () => client.healthObstacle(startedMs));
+    // The application is checked again, because a node may report the damage of the last fault late.
+    const unhealthy = await waitOut(
+      this.#session,
+      async () => (await client.healthObstacle(startedMs)) ?? applicationObstacle(this.#session),
+    );
     if (unhealthy !== undefined) throw new TestFailure(`not healthy before the fault: ${unhealthy}`);
     await this.#startEvidence(client, victim);
     const nodeCount = (await readyNodes(this.#session)).length;

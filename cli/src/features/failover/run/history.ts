@@ -42,6 +42,7 @@ async function incidentsOf(
   });
   return Promise.all(
     incidents
+      .filter(({ startMs }) => startMs >= fromMs)
       .slice(0, incidentsPerCaseMax)
       .map(({ id }) => history.ask<Incident>('incident', { id }).then(redactIncident)),
   );
@@ -53,7 +54,7 @@ async function retryNotes(history: HistoryClient, { fromMs, toMs }: CaseResult):
     const count = connections.reduce((sum, { retried = 0 }) => sum + retried, 0);
     return count === 0
       ? []
-      : `kube-proxy rescued ${count} of the connections to ${service} by using another pod. In Kubernetes they would have failed.`;
+      : `kube-proxy diverted ${count} of the connections to ${service} from a failing pod. Kubernetes does not do that.`;
   });
 }
 

@@ -11,8 +11,8 @@ import { persist, type Session, TestFailure, uninterruptible, waitOut } from '..
 import { applicationObstacle, podsOf, readWorkload } from './application.js';
 import { type Findings, faultDefect } from './findings.js';
 
-/** If this command is killed, chaos-0 heals the fault this long after it was due. */
-const healMarginMs = 10_000;
+/** Timers and the wall clock may disagree by this much. */
+const clockToleranceMs = 500;
 
 interface Attack extends SuiteCase {
   readonly session: Session;
@@ -164,19 +164,30 @@ async function hold(
 ): Promise<void> {
   const { engine, api, host, test, signal } = session;
   const { items: pods } = await api.for<Pod>(podKind).list({ namespace: test.namespace });
-  const request = { fault: { ...fault, durationMs: durationMs + healMarginMs }, reason: test.title };
+  // With a duration, the fault also ends if this command is killed.
+  const request = { fault: { ...fault, durationMs }, reason: test.title };
   const { id } = await ask<{ id: string }>(engine, chaosMethods.inject, request);
   try {
-    await host.world.timers.sleep(durationMs, signal);
-    const { faults } = await ask<{ faults: FaultRecord[] }>(engine, chaosMethods.list, {});
-    const record = faults.find((known) => known.id === id);
-    if (record?.state !== 'active') throw new TestFailure(`fault ${id} did not last for its duration`);
+    // A later error would be about healing, which heal() waits out.
+    const { injectedAtMs, error } = await readFault(session, id);
+    const dueMs = injectedAtMs + durationMs;
+    await host.world.timers.sleep(Math.max(0, dueMs - host.world.clock.nowMs()), signal);
+    const record = await readFault(session, id);
+    if ((record.healedAtMs ?? dueMs) < dueMs - clockToleranceMs)
+      throw new TestFailure(`fault ${id} was healed early`);
     findings.notes.push(...(record.warnings ?? []));
-    const defect = faultDefect(record, pods);
+    const defect = faultDefect({ ...record, error }, pods);
     if (defect !== undefined) throw new TestFailure(defect);
   } finally {
     await heal(session, id);
   }
+}
+
+async function readFault({ engine }: Session, id: string): Promise<FaultRecord> {
+  const { faults } = await ask<{ faults: FaultRecord[] }>(engine, chaosMethods.list, {});
+  const record = faults.find((known) => known.id === id);
+  if (record === undefined) throw new UsageError(`chaos-0 has no record of fault ${id}`);
+  return record;
 }
 
 async function heal(session: Session, id: string): Promise<void> {

@@ -7,7 +7,7 @@ from writer import RUN, run
 
 class Postgres:
     def __init__(self):
-        connection = psycopg2.connect(os.environ["DSN"])
+        connection = psycopg2.connect(os.environ["TIMEOUTS"], host="pg", user="postgres")
         connection.autocommit = True
         self.cursor = connection.cursor()
         self.cursor.execute("create table if not exists writes (run text, number int)")

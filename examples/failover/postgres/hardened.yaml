@@ -10,10 +10,7 @@ client:
   image: failover-databases:1
   files: [../writer.py, client.py]
   command: [python3, /client/client.py]
-  env:
-    {
-      DSN: "host=pg user=postgres connect_timeout=3 tcp_user_timeout=4000 keepalives_idle=2 keepalives_interval=1",
-    }
+  env: { TIMEOUTS: "connect_timeout=3 tcp_user_timeout=4000 keepalives_idle=2 keepalives_interval=1" }
   service: pg
 expect: { outage: 45s, lostWrites: 0 }
 steps:

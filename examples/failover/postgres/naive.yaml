@@ -10,7 +10,7 @@ client:
   image: failover-databases:1
   files: [../writer.py, client.py]
   command: [python3, /client/client.py]
-  env: { DSN: "host=pg user=postgres connect_timeout=3" }
+  env: { TIMEOUTS: "connect_timeout=3" }
   service: pg
 expect: { outage: 45s, lostWrites: 0 }
 steps:

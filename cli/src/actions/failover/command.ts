@@ -78,7 +78,7 @@ export async function publish(
     for (const [name, lines] of logs) files.set(`client-${name}.log`, `${lines.join('\n')}\n`);
     for (const [name, text] of files) {
       await world.disk
-        .writeFileAtomic(host.resolvePath(join(flags.report, name)), text)
+        .writeFileAtomic(host.resolvePath(join(flags.report, name)), text, { mode: 0o644 })
         .catch(exitWith(exitCodes['setup-failed']));
     }
     terminal.progress(`Report: ${join(flags.report, 'report.html')}`);

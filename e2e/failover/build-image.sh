@@ -30,7 +30,7 @@ rm -rf $root/usr/share/{doc,man,locale} $root/usr/lib/postgresql/15/lib/bitcode
 install -d -m 1777 $root/tmp
 printf '%s\n' root:x:0:0::/:/bin/bash postgres:x:999:999::/tmp:/bin/bash >$root/etc/passwd
 printf '%s\n' root:x:0: postgres:x:999: >$root/etc/group
-# Writes the byte code, which each container would otherwise compile again.
+# Writes the byte code, which each container would otherwise compile again. psutil warns that /proc is missing.
 chroot $root python3 -c 'import patroni.ha, patroni.api, patroni.dcs.kubernetes, psycopg2, redis'
 umoci repack --image layout:1 bundle
 umoci config --image layout:1 --config.env PATH=/usr/lib/postgresql/15/bin:/usr/sbin:/usr/bin:/sbin:/bin

@@ -50,9 +50,10 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
   return interruptible(async (signal) => {
     const cluster = new TemporaryCluster(host);
     const run = new TestRun({ host, test, signal, progress, command, isTemporary: true });
+    signal.addEventListener('abort', () => progress('interrupted; the cleanup takes a few seconds'));
     try {
       progress('starting a temporary cluster');
-      const report = await run.run(() => cluster.start(config, parent, signal));
+      const report = await run.run(() => cluster.start(config, parent));
       const code = await publish(host, report, run.logs, flags);
       if (flags.keep && code !== exitCodes.passed && !signal.aborted && cluster.dataDirectory !== undefined) {
         progress(

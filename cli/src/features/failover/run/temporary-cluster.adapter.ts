@@ -30,8 +30,11 @@ export class TemporaryCluster {
     this.#host = host;
   }
 
-  /** Returns the data directory. Rejects with UsageError. Call remove() in any event. */
-  async start(config: FailoverTest['cluster'], parent: string, signal: AbortSignal): Promise<string> {
+  /**
+   * Returns the data directory. Rejects with UsageError. Call remove() in any event. The start cannot be
+   * interrupted, because components that get a signal while they start may leave processes behind.
+   */
+  async start(config: FailoverTest['cluster'], parent: string): Promise<string> {
     requireSystem(this.#host);
     try {
       await mkdir(parent, { recursive: true });
@@ -42,10 +45,16 @@ export class TemporaryCluster {
     const file = join(this.#folder, 'config.json');
     const data = join(this.#folder, 'data');
     await writeFile(file, JSON.stringify({ ...config, port: config.port ?? (await this.#reservePorts()) }));
-    const failure = await this.#kubelab(
-      ['up', '--detach', '--data', data, '--config', file, '--until-exit-of', String(this.#host.pid)],
-      signal,
-    );
+    const failure = await this.#kubelab([
+      'up',
+      '--detach',
+      '--data',
+      data,
+      '--config',
+      file,
+      '--until-exit-of',
+      String(this.#host.pid),
+    ]);
     if (failure !== undefined) throw new UsageError(`the cluster did not start: ${failure}`);
     this.dataDirectory = data;
     return data;
@@ -75,18 +84,14 @@ export class TemporaryCluster {
   }
 
   /** Runs a command in its own process group, out of the reach of Ctrl-C. Returns its error message. */
-  async #kubelab(args: readonly string[], signal?: AbortSignal): Promise<string | undefined> {
+  async #kubelab(args: readonly string[]): Promise<string | undefined> {
     const { node, cliEntry, env } = this.#host;
     let errors = '';
     const onOutput = (bytes: Uint8Array, stream: string) => {
       if (stream === 'stderr') errors = `${errors}${Buffer.from(bytes)}`.slice(-errorTextMax);
     };
     const tree = await startProcessTree({ command: [node, cliEntry, ...args], env, onOutput });
-    const interrupt = () => void tree.end(stopGraceMs);
-    if (signal?.aborted) interrupt();
-    signal?.addEventListener('abort', interrupt);
     const code = await tree.exited;
-    signal?.removeEventListener('abort', interrupt);
     await tree.end(stopGraceMs);
     return code === 0
       ? undefined

@@ -36,6 +36,7 @@ export class TestRun {
     const { host, signal } = this.#options;
     try {
       const dataDirectory = await openCluster();
+      signal.throwIfAborted();
       const known = await clusterOf(host, dataDirectory);
       await requireRunning(host.world, known);
       await withApiClient(host.wireContext('kubelab'), known, (api) =>

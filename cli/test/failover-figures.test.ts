@@ -4,10 +4,9 @@ import { figuresOf, isHealthy, timelineOf } from '../src/features/failover/clien
 import { limitsFor, unmetLimits } from '../src/features/failover/client/limits.js';
 import { ClientLog } from '../src/features/failover/client/log.js';
 import { excerptOf } from '../src/features/failover/client/output.js';
-import { clientKey, type TestReport } from '../src/features/failover/contract.js';
+import type { TestReport } from '../src/features/failover/contract.js';
 import { htmlReport } from '../src/features/failover/report/html.js';
 import { junitReport } from '../src/features/failover/report/junit.js';
-import { faultDefect } from '../src/features/failover/run/findings.js';
 
 const fault = { text: 'a fault', fromMs: 1_500, toMs: 6_000 };
 
@@ -119,20 +118,6 @@ t.test('a stall is evidence of an outage', async (t) => {
       [1, 0, undefined, undefined],
     ],
   );
-});
-
-t.test('a fault must hit the application, and spare the client', async (t) => {
-  const pod = (nodeName: string, labels = {}) => ({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'a', labels },
-    spec: { nodeName, containers: [] },
-  });
-  const pods = [pod('node-1'), pod('node-2', { [clientKey]: 'true' })];
-  t.equal(faultDefect({ text: '', nodes: ['node-1'] }, pods), undefined);
-  t.match(faultDefect({ text: '', nodes: ['node-2'] }, pods), /client's own node/);
-  t.match(faultDefect({ text: '', nodes: ['node-3'] }, pods), /hit nothing/);
-  t.match(faultDefect({ text: '', hits: 0 }, pods), /hit nothing/);
 });
 
 t.test("the client's output stays text in HTML and XML", async (t) => {

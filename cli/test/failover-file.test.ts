@@ -45,6 +45,9 @@ t.test('a mistake is reported with its line and cause', async (t) => {
     [`cluster: { nodes: 99 }\n${probe}`, /nodes must be/],
     [`cluster: { proxyMode: ipvs }\n${probe}`, /userspace, nftables/],
     [`steps: [{ sleep: 1s }]\n${probe}`, /no step disrupts/],
+    [`steps: [{ apply: naive-app.yaml }, { wait: ready }]\n${probe}`, /could be undone/],
+    [`steps: [{ outOfService: a }, { inService: a }, { sleep: 5s }]\n${probe}`, /could be undone/],
+    [`steps: [{ patch: { object: svc/web, merge: {}, temporary: true } }]\n${probe}`, /could be undone/],
     [`steps: [{ fault: { kind: stop, target: apiserver } }]\n${probe}`, /healed at once/],
     [`steps: [${'{ sleep: 1s },'.repeat(501)}]`, /at most 500/],
   ];

@@ -1,5 +1,6 @@
 import { findKind, type KindInfo, type KubeObject, type Node, type Pod } from '@kubelab/api';
 import type { ObjectName } from '@kubelab/chaos-engine/scenario';
+import { redactOutput } from '@kubelab/telemetry/redaction';
 import { listOf, valueAt } from '@kubelab/world/helpers';
 
 export function kindInfo({ kind }: ObjectName): KindInfo {
@@ -19,11 +20,15 @@ export function hasFinished({ status }: Pod): boolean {
 }
 
 /** Says why a pod is not ready. */
-export function podState({ metadata, status }: Pod): string {
+export function podState(pod: Pod): string {
+  const { metadata, status } = pod;
   if (metadata.deletionTimestamp !== undefined) return 'terminating';
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const waiting = containers.find(({ state }) => state?.waiting !== undefined)?.state?.waiting;
+  // The runtime's message may quote the command, with its variables expanded.
+  if (waiting?.message) return `${waiting.reason}: ${redactOutput(waiting.message, { pod })}`;
   const cause =
-    containers.find(({ state }) => state?.waiting !== undefined)?.state?.waiting ??
+    waiting ??
     status?.conditions?.find((condition) => condition.status === 'False' && condition.reason) ??
     status;
   return [cause?.reason ?? status?.phase, cause?.message].filter(Boolean).join(': ');

@@ -8,7 +8,9 @@ import { redactOutput, secretNames } from '@kubelab/telemetry/redaction';
 const excerptLinesMax = 20;
 const lineLengthMax = 300;
 /** Most lines have only numbers, which need no masking. */
-const numericLine = /^kubelab (ok( (write|ms)=[\d.]+){0,2}|read[ \d]*)$/;
+const numericLine = /^kubelab ok( (write|ms)=[\d.]+){0,2}$/;
+/** Redaction drops a text above 16 KiB, so a long read is masked in parts that end between its values. */
+const valueChunks = /\S.{0,8000}\S*/gs;
 
 export type Redact = (text: string) => string;
 
@@ -27,7 +29,11 @@ export async function redactorFor(api: Client, pod: Pod): Promise<Redact> {
 
 /** Each line begins with its timestamp. */
 export function redactLines(lines: readonly string[], redact: Redact): string[] {
-  return lines.map((line) => line.replace(/(?<= ).*/s, (text) => redact(text)));
+  return lines.map((line) =>
+    line.replace(/(?<= ).*/s, (text) =>
+      text.startsWith('kubelab read ') ? text.replace(valueChunks, (chunk) => redact(chunk)) : redact(text),
+    ),
+  );
 }
 
 /** Leaves out successes, reads and immediate repetitions, so that they do not push out a stack trace. */

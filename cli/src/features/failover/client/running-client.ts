@@ -1,5 +1,6 @@
 import { ApiError, configMapKind, objectPath, type Pod, podKind } from '@kubelab/api';
 import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { redactOutput } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
 import type { ClientSpec } from '../contract.js';
 import { hasFinished, isReady, podState } from '../readiness.js';
@@ -59,7 +60,10 @@ export class RunningClient {
     });
     if (!hasStarted()) throw new UsageError(`the client did not start: ${podState(this.pod)}`);
     const exit = this.#state?.terminated;
-    if (exit?.reason === 'StartError') throw new UsageError(`the client did not start: ${exit.message}`);
+    if (exit?.reason === 'StartError')
+      throw new UsageError(
+        `the client did not start: ${redactOutput(exit.message ?? '', { pod: this.pod })}`,
+      );
     this.#following = this.#follow();
   }
 

@@ -11,6 +11,7 @@ import {
   textOf,
 } from '@kubelab/chaos-engine/scenario';
 import { lasts } from '../../faults/engine.js';
+import { stallMs } from '../client/figures.js';
 import {
   type ClientSpec,
   type Limits,
@@ -56,12 +57,37 @@ export function stepsCase(top: YamlMap, file: ScenarioFile, client: ClientSpec |
         fleeting,
         'this fault would be healed at once; give it a duration, or add a sleep or wait after it',
       );
+    const undone = steps.find(
+      (step, index) => isUndone(step) && certainMs(step, steps.slice(index + 1)) < stallMs,
+    );
+    if (undone !== undefined)
+      throw errorAt(
+        undone,
+        'this change could be undone before the client notices it; add a sleep of 2s or more after it',
+      );
   }
   return { ...file, name: 'steps', limits };
 }
 
 export function isDisruptive(step: Step): boolean {
   return ['fault', 'delete', 'patch', 'apply', 'outOfService'].includes(step.do);
+}
+
+/** Whether the cleanup after the last step may revert this step. */
+function isUndone(step: Step): boolean {
+  return step.do === 'apply' || step.do === 'outOfService' || (step.do === 'patch' && step.isTemporary);
+}
+
+/** The least time for which the later steps leave a change in place. A `wait` may take no time at all. */
+function certainMs(change: Step, later: readonly Step[]): number {
+  let totalMs = 0;
+  for (const step of later) {
+    if (step.do === 'inService' && change.do === 'outOfService' && step.node === change.node) break;
+    if (step.do === 'sleep') totalMs += step.ms;
+    if (step.do === 'expect') totalMs += step.expectation.forMs;
+    if (step.do === 'fault') totalMs += step.fault.durationMs ?? 0;
+  }
+  return totalMs;
 }
 
 function isOpenEnded(step: Step): boolean {

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { EvidenceFeed, findService } from '../client/evidence.js';
-import { figuresOf, healthyMs, timelineOf } from '../client/figures.js';
+import { figuresOf, gapsOf, healthyMs, timelineOf } from '../client/figures.js';
 import { limitsFor, unmetLimits } from '../client/limits.js';
 import { excerptOf, type Redact, redactLines, redactorFor, shorten } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
@@ -16,9 +16,9 @@ import {
   readWorkload,
   readyNodes,
 } from './application.js';
-import type { Findings } from './findings.js';
+import { type Findings, recoveredOnlyByHealing } from './findings.js';
 import { runSteps } from './steps.js';
-import { heldFaults, runSuiteFault } from './suite.js';
+import { runSuiteFault } from './suite.js';
 
 /** Runs one case: starts a client, waits until it is healthy, disrupts, waits for recovery, and judges. */
 export class CaseRun {
@@ -28,7 +28,7 @@ export class CaseRun {
   canContinue = false;
   readonly #session: Session;
   readonly #case: TestCase;
-  readonly #findings: Findings = { faults: [], failures: [], notes: [] };
+  readonly #findings: Findings = { faults: [], held: [], failures: [], notes: [] };
   #measured: Pick<CaseResult, 'figures' | 'timeline'> = { figures: null, timeline: [] };
   #evidence: EvidenceFeed | undefined;
 
@@ -55,7 +55,8 @@ export class CaseRun {
       verdict,
       fromMs,
       toMs: this.#nowMs(),
-      ...this.#findings,
+      faults: this.#findings.faults,
+      notes: this.#findings.notes,
       failures: failures.map((text) => redactText(text)),
       limits,
       ...this.#measured,
@@ -134,16 +135,11 @@ export class CaseRun {
   }
 
   #measure({ log, endMs = this.#nowMs() }: RunningClient, redact: Redact): void {
-    const { faults, notes } = this.#findings;
+    const { faults, held, notes } = this.#findings;
     const figures =
       faults.length === 0 || log.isFull ? null : redactFigures(figuresOf(log, faults, endMs), redact);
     this.#measured = { figures, timeline: timelineOf(log.operations, endMs) };
-    const testCase = this.#case;
-    if (
-      testCase.name !== 'steps' &&
-      heldFaults.includes(testCase.name) &&
-      (figures?.recoveryMs ?? 0) >= testCase.durationMs
-    )
+    if (recoveredOnlyByHealing(gapsOf(log.operations, endMs), held))
       notes.push(
         'The client recovered only after the fault was healed. A longer fault may give a worse result.',
       );

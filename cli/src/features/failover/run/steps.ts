@@ -9,7 +9,14 @@ import type { StepsCase } from '../contract.js';
 import { isDisruptive } from '../file/cases.js';
 import { hasFinished } from '../readiness.js';
 import type { Session } from '../session.js';
-import { type Findings, faultDefect } from './findings.js';
+import {
+  type Findings,
+  faultDefect,
+  heldTimes,
+  isHeld,
+  stepFaultDefect,
+  withoutPatchValues,
+} from './findings.js';
 
 const listDeadlineMs = 1_000;
 
@@ -22,6 +29,7 @@ export async function runSteps(
   const { engine, api, signal, host } = session;
   let pods = await runningPods(session, []);
   const podsAtFaults: Pod[][] = [];
+  const endsMs: number[] = [];
   const request = { head: { scenario: text, files, isFailoverTest: true }, payload: noBytes };
   // Taken before the request, so that no step can seem to start later than it did.
   const startedMs = host.world.clock.nowMs();
@@ -31,7 +39,13 @@ export async function runSteps(
   });
   for await (const message of stream) {
     const event = eventOf(message.head);
-    if ('done' in event) return addFaults(session, event.faults, podsAtFaults, findings);
+    if ('done' in event)
+      return addFaults(
+        session,
+        event.faults,
+        { pods: podsAtFaults, heldMs: heldTimes(scenario.steps, endsMs) },
+        findings,
+      );
     const step = scenario.steps[event.step - 1];
     if ('loan' in event && event.loan !== undefined) {
       await lend(
@@ -39,13 +53,13 @@ export async function runSteps(
         event.loan,
       );
     } else if (event.state !== 'running') {
-      reportStep(session, event, findings);
+      endsMs.push(event.atMs);
+      reportStep(session, { ...event, text: withoutPatchValues(event.text, step) }, findings);
     } else if (step?.do === 'fault') {
       pods = await runningPods(session, pods);
       podsAtFaults.push(pods);
     } else if (step !== undefined && isDisruptive(step)) {
-      // The text of a patch has its values, which may be secret.
-      const change = step.do === 'patch' ? `patch ${step.target.kind.kind} ${step.target.name}` : step.text;
+      const change = withoutPatchValues(step.text, step);
       findings.faults.push({ text: change, fromMs: startedMs + event.atMs, toMs: startedMs + event.atMs });
     }
   }
@@ -64,17 +78,19 @@ function reportStep(
 function addFaults(
   { host, test }: Session,
   records: readonly FaultRecord[],
-  pods: readonly Pod[][],
+  { pods, heldMs }: { readonly pods: readonly Pod[][]; readonly heldMs: readonly number[] },
   findings: Findings,
 ): void {
   for (const [index, record] of records.entries()) {
-    findings.faults.push({
-      text: record.text,
-      fromMs: record.injectedAtMs,
-      toMs: record.healedAtMs ?? host.world.clock.nowMs(),
-    });
+    const period = { fromMs: record.injectedAtMs, toMs: record.healedAtMs ?? host.world.clock.nowMs() };
+    findings.faults.push({ text: record.text, ...period });
+    if (isHeld(record)) findings.held.push(period);
     findings.notes.push(...(record.warnings ?? []));
-    const defect = test.client && faultDefect(record, pods[index] ?? []);
+    if (test.client === undefined) continue;
+    const before = pods[index] ?? [];
+    // Injecting and healing take time themselves, so only the steps in between count.
+    const lastedMs = Math.min(period.toMs - period.fromMs, heldMs[index] ?? 0);
+    const defect = faultDefect(record, before, test) ?? stepFaultDefect(record, before, lastedMs);
     if (defect !== undefined) findings.failures.push(defect);
   }
   findings.faults.sort((a, b) => a.fromMs - b.fromMs);

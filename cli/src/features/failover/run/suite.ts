@@ -50,14 +50,6 @@ const plans: Readonly<Record<SuiteFault, (attack: Attack) => [text: string, run:
   ],
 };
 
-/** The faults that last for the suite's duration, and are then healed. */
-export const heldFaults: readonly string[] = [
-  'freeze',
-  'power-off',
-  'isolation',
-  'api-outage',
-] satisfies SuiteFault[];
-
 export async function runSuiteFault(
   session: Session,
   suiteCase: SuiteCase,
@@ -175,8 +167,9 @@ async function hold(
     const record = await readFault(session, id);
     if ((record.healedAtMs ?? dueMs) < dueMs - clockToleranceMs)
       throw new TestFailure(`fault ${id} was healed early`);
+    findings.held.push({ fromMs: injectedAtMs, toMs: dueMs });
     findings.notes.push(...(record.warnings ?? []));
-    const defect = faultDefect({ ...record, error }, pods);
+    const defect = faultDefect({ ...record, error }, pods, test);
     if (defect !== undefined) throw new TestFailure(defect);
   } finally {
     await heal(session, id);

@@ -1,0 +1,103 @@
+import { deploymentKind, type Pod } from '@kubelab/api';
+import { parseFault } from '@kubelab/chaos';
+import { readScenarioFile } from '@kubelab/chaos-engine/scenario';
+import { redactOutput } from '@kubelab/telemetry/redaction';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { redactLines } from '../src/features/failover/client/output.js';
+import { clientKey } from '../src/features/failover/contract.js';
+import { podState } from '../src/features/failover/readiness.js';
+import {
+  faultDefect,
+  heldTimes,
+  recoveredOnlyByHealing,
+  stepFaultDefect,
+  withoutPatchValues,
+} from '../src/features/failover/run/findings.js';
+
+const { disk } = createRealWorld({ host: 'test' });
+const stepsOf = async (steps: string) =>
+  (await readScenarioFile(disk, 'test.yaml', {}, `steps: [${steps}]`)).scenario.steps;
+
+function podOn(nodeName: string, owner: string, metadata = {}): Pod {
+  const [kind = '', name = ''] = owner.split('/');
+  const ownerReferences = [{ apiVersion: 'apps/v1', kind, name, uid: name, controller: true }];
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, uid: name, namespace: 'shop', ownerReferences, ...metadata },
+    spec: { nodeName, containers: [{ name, env: [{ name: 'PASSWORD', value: 'hunter2' }] }] },
+  };
+}
+
+const client = podOn('node-2', 'Job/client', { labels: { [clientKey]: 'true' } });
+
+t.test('a node fault must hit the application, and spare the client', async (t) => {
+  const pods = [
+    podOn('node-1', 'ReplicaSet/web-abc'),
+    client,
+    podOn('node-3', 'DaemonSet/logs'),
+    podOn('node-3', 'ReplicaSet/web-abc', { namespace: 'kube-system' }),
+    podOn('node-4', 'StatefulSet/db'),
+  ];
+  const application = {
+    namespace: 'shop',
+    objects: [],
+    workload: { kind: deploymentKind, namespace: 'shop', name: 'web' },
+  };
+  const defect = (node: string, changes = {}) =>
+    faultDefect({ text: '', nodes: [node] }, pods, { ...application, ...changes });
+  t.equal(defect('node-1'), undefined);
+  t.match(defect('node-2'), /client's own node/);
+  t.match(defect('node-3'), /hit nothing/);
+  t.match(defect('node-3', { workload: undefined }), /hit nothing/);
+  t.match(defect('node-4'), /hit nothing/);
+  t.equal(
+    defect('node-4', { objects: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } }] }),
+    undefined,
+  );
+  t.match(faultDefect({ text: '', hits: 0 }, pods, application), /hit nothing/);
+});
+
+t.test('the fault of a step must last, and spare the client', async (t) => {
+  const record = (fields = {}) => ({
+    text: '',
+    fault: parseFault({ kind: 'pause', target: 'pod/a', ...fields }),
+  });
+  const pods = [{ namespace: 'shop', name: 'client', uid: 'client', node: 'node-2' }];
+  t.match(stepFaultDefect({ ...record(), pods }, [client], 9_000), /the client itself/);
+  t.match(stepFaultDefect(record({ duration: '60s' }), [], 100), /healed at once/);
+  t.equal(stepFaultDefect(record({ duration: '1s' }), [], 999), undefined);
+  t.equal(stepFaultDefect(record({ kind: 'kill' }), [], 0), undefined);
+  const open = '{ fault: { kind: pause, target: pod/a }, as: a }';
+  const timed = '{ fault: { kind: pause, target: pod/b, duration: 60s } }';
+  t.strictSame(heldTimes(await stepsOf(`${timed}, { heal: all }`), [2_000, 5_000]), [0]);
+  t.strictSame(heldTimes(await stepsOf(`${open}, { expect: ready }`), [2_000, 2_050]), [50]);
+  t.strictSame(
+    heldTimes(await stepsOf(`${open}, { sleep: 2s }, ${timed}, { heal: a }`), [0, 2_000, 3_000, 3_100]),
+    [3_000, 60_000],
+  );
+});
+
+t.test('a recovery by healing differs from a failover', async (t) => {
+  const held = [
+    { fromMs: 0, toMs: 4_000 },
+    { fromMs: 2_000, toMs: 52_000 },
+  ];
+  const outageUntil = (toMs: number) => [{ fromMs: 0, toMs, isDisturbed: true, isOpen: false }];
+  t.equal(recoveredOnlyByHealing(outageUntil(30_000), held), false);
+  t.equal(recoveredOnlyByHealing(outageUntil(53_000), held), true);
+});
+
+t.test('credentials stay out of reports, and long reads stay in the log', async (t) => {
+  const [step] = await stepsOf('{ patch: { object: secret/db, merge: { stringData: { a: hunter2 } } } }');
+  t.equal(withoutPatchValues(`line 1: ${step?.text}: denied`, step), 'line 1: patch Secret db: denied');
+  const state = { waiting: { reason: 'RunContainerError', message: 'exec: "cli hunter2": not found' } };
+  const containerStatuses = [{ name: 'a', image: '', imageID: '', ready: false, restartCount: 0, state }];
+  t.match(podState({ ...client, status: { containerStatuses } }), /^RunContainerError: (?!.*hunter2)/);
+  const line = `TIME kubelab read ${Array.from({ length: 9_000 }, (_, index) => `v${index}`).join(' ')}`;
+  t.strictSame(
+    redactLines([`${line} hunter2`], (text) => redactOutput(text, { pod: client })),
+    [`${line} (not kept)`],
+  );
+});

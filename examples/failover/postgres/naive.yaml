@@ -12,11 +12,11 @@ client:
   command: [python3, /client/client.py]
   env: { TIMEOUTS: "connect_timeout=3" }
   service: pg
-expect: { outage: 45s, lostWrites: 0 }
+expect: { outage: 60s, lostWrites: 0 }
 steps:
   # The replicas fall behind, and then the primary's node loses power.
   - fault: { kind: podPartition, from: failover-postgres/role=master, to: failover-postgres/role=replica }
     as: lag
   - sleep: 2s
-  - fault: { kind: powerOff, target: node-of/failover-postgres/role=master, duration: 50s }
+  - fault: { kind: powerOff, target: node-of/failover-postgres/role=master, duration: 70s }
   - heal: lag

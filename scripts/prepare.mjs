@@ -125,6 +125,8 @@ function requireNode() {
 function once(stampName, key, work) {
   const stamp = join(root, stampName);
   if (existsSync(stamp) && readFileSync(stamp, 'utf8') === key) return;
+  // If the work fails halfway, the previous output is no longer valid either.
+  rmSync(stamp, { force: true });
   work();
   writeFileSync(stamp, key);
 }

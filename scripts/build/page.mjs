@@ -1,5 +1,5 @@
 // Builds the dashboard with Vite, and compresses its files with gzip and Brotli ahead of time.
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { root } from '../prepare.mjs';
@@ -26,6 +26,7 @@ function isCurrent() {
 }
 
 async function buildPage() {
+  rmSync(record, { force: true });
   const { build } = await import('vite');
   const inputs = new Set(pageFiles);
   const { output } = await build({

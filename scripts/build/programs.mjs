@@ -196,7 +196,7 @@ for (const file of readdirSync(output))
 copyFileSync(join(root, 'scripts/build', loader), join(output, loader));
 const stale = Object.entries(programs).filter(([name]) => !isCurrent(name));
 for (const [name] of stale)
-  for (const file of [name, `${name}.mjs.lines`, `${name}.mjs.map`])
+  for (const file of [`${name}.modules`, name, `${name}.mjs.lines`, `${name}.mjs.map`])
     rmSync(join(output, file), { recursive: true, force: true });
 await Promise.all(stale.map(([name, main]) => build(name, main)));
 const bundled = Object.keys(programs).flatMap((name) => recordedInputs(modulesFile(name)));

@@ -30,6 +30,8 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
       const program = [join(checkout, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
       const { code, stdout } = await run(process.execPath, [...program, ...args], {
         cwd: fixtures,
+        // Under npm, the CLI resolves paths against this variable.
+        env: { INIT_CWD: fixtures },
         timeoutMs: 120_000,
       });
       return { outcome: `exit code ${code}`, text: stdout, isJson: line.endsWith('-o json') };

@@ -15,7 +15,8 @@ export interface Call extends JsonSelection {
 
 const service = { group: '', resource: 'services', namespace: 'default', name: 'web' };
 const identity = /\.(kind|namespace|name|type|user|verb|resource)$/;
-const spanDetails = /\.(attributes|links\[\])/;
+/** A span has an error only if two writers happen to conflict. */
+const spanDetails = /\.(attributes|links\[\]|error)/;
 const finding = /\.(works|state|kind|type|field|new|user|isInferred)$/;
 const fault = /\.(kind|target|state|skewMs|reason)$/;
 const verdictDetails = /\.(waitingFor\[\]|linearizable)/;

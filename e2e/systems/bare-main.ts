@@ -32,6 +32,8 @@ async function installNodeAndCheckout(root: string): Promise<void> {
   const copy = join(root, home, 'kubelab');
   await copyEntries(checkout, copy, /^(node_modules|coverage|\.tap|\.env|\.compose|\.kubelab.*)$/);
   await copyEntries(join(checkout, 'node_modules'), join(copy, 'node_modules'), /^\.cache$/);
+  // V8's code cache contains the paths of the original checkout.
+  await mustRun('find', [join(copy, 'dist'), '-name', '*.cache', '-delete']);
   await mustRun('chown', ['--recursive', `${id}:${id}`, copy], { timeoutMs: copyMs });
 }
 

@@ -277,6 +277,9 @@ const breakages: Readonly<
   API: { typed: { 'Service account': 'default/default' }, healedBy: 'Heal' },
 };
 
+/** This cluster's pods share one network. fault-contract.long.test.ts injects these faults into containers. */
+const containerFaults = ['Power off', 'Isolate', 'Pod link'];
+
 t.test('faults of every kind are injected on the page, shown and healed, with a clean verdict', async (t) => {
   const { page, open } = shown();
   const kubectl = cluster.kubectl();
@@ -285,7 +288,10 @@ t.test('faults of every kind are injected on the page, shown and healed, with a 
   await open('#/chaos');
   await page.getByRole('button', { name: 'Start watching' }).click();
   const kinds = page.locator('.fault-kinds button');
-  t.same(await kinds.allTextContents(), Object.keys(breakages));
+  t.strictSame(
+    (await kinds.allTextContents()).sort(),
+    [...Object.keys(breakages), ...containerFaults].sort(),
+  );
   for (const [title, { typed = {}, healedBy }] of Object.entries(breakages)) {
     await kinds.filter({ hasText: new RegExp(`^${title}$`) }).click();
     for (const [label, text] of Object.entries(typed)) await page.getByLabel(label).fill(text);

@@ -111,10 +111,11 @@ t.test('the examples work beside them, without a Lease', async (t) => {
   for (const kind of kinds) await untilRole(`${kind}-3`, 'serving');
   await kubectl('apply', '-f', example('pods.yaml'));
   await rolledOut('own');
-  const pods = (await kubectl.json('get', 'pods', '-l', 'app=own')).items();
-  t.same(pods.map((pod) => pod.at('spec.nodeName')).sort(), ['node-1', 'node-2']);
+  // The four earlier pods are spread 2:2 or 1:3. Either way, the two new pods balance the nodes.
+  const nodes = (await kubectl.json('get', 'pods')).items().map((pod) => pod.at('spec.nodeName'));
+  t.strictSame(nodes.sort(), ['node-1', 'node-1', 'node-1', 'node-2', 'node-2', 'node-2']);
   const logs = () => cluster.kubelab('logs', 'scheduler-3');
-  await until('the decision is logged', async () => / goes to node-2/.test(await logs()), patience);
+  await until('the decision is logged', async () => / goes to node-\d/.test(await logs()), patience);
   await kubectl('create', 'configmap', 'counted', '--from-literal=a=1', '--from-literal=b=2');
   await kubectl('label', 'configmap', 'counted', 'count-keys=');
   const keys = async () =>

@@ -277,7 +277,7 @@ const breakages: Readonly<
   API: { typed: { 'Service account': 'default/default' }, healedBy: 'Heal' },
 };
 
-/** This cluster's pods share one network. fault-contract.long.test.ts injects these faults into containers. */
+/** These need pods with their own networks. fault-contract.long.test.ts injects them. */
 const containerFaults = ['Power off', 'Isolate', 'Pod link'];
 
 t.test('faults of every kind are injected on the page, shown and healed, with a clean verdict', async (t) => {

@@ -163,7 +163,7 @@ t.test('on macOS and Windows, npm test says what can run instead', async (t) => 
 
 t.test('the check finds empty arrays in patterns, which match any array', async (t) => {
   const { emptyPatternLines } = await import(
-    new URL('../../../scripts/empty-patterns.mjs', import.meta.url).href
+    new URL('../../../scripts/checks/empty-patterns.mjs', import.meta.url).href
   );
   const source = [
     't.match(result, { failed: [] });',

@@ -60,7 +60,7 @@ function useDrawing(props: PlaneProps, layout: Layout | undefined, scale: number
     drawing.current = flow;
     const stopFlow = onFlow((flows) => flow.flow(flows));
     const stopTheme = shownTheme.subscribe(() => requestAnimationFrame(() => flow.recolour()));
-    // scripts/measure-page.mjs reads the number of drawn frames, which is not visible from outside otherwise.
+    // scripts/measurements/dashboard.mjs reads the number of drawn frames, which is not exposed otherwise.
     Object.defineProperty(element, 'framesDrawn', { get: () => flow.frames });
     return () => {
       stopFlow();

@@ -2,14 +2,14 @@
 // run, even if one fails.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { prepare, root } from './prepare.mjs';
+import { prepare, root } from '../prepare.mjs';
 
 const bin = (name) => join(root, 'node_modules/.bin', name);
 const steps = [
   { name: 'types', command: bin('tsc'), args: ['-b'] },
   { name: 'types of the test runner', command: bin('tsc'), args: ['-p', 'scripts/test-runner'] },
   { name: 'format and lint', command: bin('biome'), args: ['check', '--diagnostic-level=warn', '.'] },
-  { name: 'rules', command: process.execPath, args: [join(root, 'scripts/rules.mjs')] },
+  { name: 'rules', command: process.execPath, args: [join(root, 'scripts/checks/rules.mjs')] },
   {
     name: 'dead code and unused dependencies',
     command: bin('knip'),
@@ -27,7 +27,7 @@ if (spawnSync('shellcheck', ['--version']).status === 0)
   steps.push({
     name: 'shell scripts',
     command: process.execPath,
-    args: [join(root, 'scripts/check-shell.mjs')],
+    args: [join(root, 'scripts/checks/shell.mjs')],
   });
 else console.log('shell scripts are not checked: install shellcheck');
 

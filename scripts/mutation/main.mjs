@@ -5,9 +5,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { areas } from './mutation/areas.mjs';
-import { judge } from './mutation/judge.mjs';
-import { prepare, root } from './prepare.mjs';
+import { prepare, root } from '../prepare.mjs';
+import { areas } from './areas.mjs';
+import { judge } from './judge.mjs';
 
 const usage = `usage: npm run mutate -- ${[...areas.keys()].join('|')} [--sample N] [--seed S] [--file WORD]
 
@@ -19,7 +19,7 @@ const shownCharactersMax = 90;
 const { area, sampleSize, seed, word } = readArguments();
 prepare();
 // The parser is installed by prepare().
-const { compileWithSwitches, mutantsOf } = await import('./mutation/mutants.mjs');
+const { compileWithSwitches, mutantsOf } = await import('./mutants.mjs');
 
 const files = filesIn('src', area.sources).filter(({ path }) => path.includes(word));
 const candidates = files

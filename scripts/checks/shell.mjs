@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from './prepare.mjs';
+import { root } from '../prepare.mjs';
 
 /** Hidden folders hold the data of clusters, with the files of their images. */
 const foreignFolder = /^(\.|dist$|node_modules$)/;

@@ -9,7 +9,7 @@ import { cliBreaches } from './cli-rules.mjs';
 import { emptyPatternLines } from './empty-patterns.mjs';
 import { importCircles } from './import-circles.mjs';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const fileLinesMax = 500;
 const lineLengthMax = 140;
 /**
@@ -249,11 +249,15 @@ function checkLayers(name, lines) {
     return [...folders, '.'].indexOf(inner === undefined ? '.' : folder);
   };
   const mine = layerOf(name);
-  if (mine < 0) report(name, 1, 'is in a folder that has no place in `layers` of scripts/rules.mjs');
+  if (mine < 0) report(name, 1, 'is in a folder that has no place in `layers` of scripts/checks/rules.mjs');
   lines.forEach((line, index) => {
     const [, target] = /(?:from |import\()'(\.[^']+)'/.exec(line) ?? [];
     if (target === undefined || layerOf(join(dirname(name), target)) <= mine) return;
-    report(name, index + 1, `imports ${target}, whose folder comes later in \`layers\` of scripts/rules.mjs`);
+    report(
+      name,
+      index + 1,
+      `imports ${target}, whose folder comes later in \`layers\` of scripts/checks/rules.mjs`,
+    );
   });
 }
 

@@ -1,0 +1,115 @@
+// Measures the web page of a running cluster: `node scripts/measure-page.mjs DATA_DIRECTORY
+// [MESSAGES_PER_SECOND]`. First the size and time of a first load, five times. Then frames per second, and
+// the processor time for each, while the cluster's links seem to carry MESSAGES_PER_SECOND (1000). The page
+// receives these numbers in the server's format, so the result does not depend on the cluster.
+import { execFileSync } from 'node:child_process';
+import { chromium } from 'playwright-core';
+import { entry } from '../prepare.mjs';
+
+const [data = '.kubelab', rate = '1000'] = process.argv.slice(2);
+const executablePath = process.env.KUBELAB_CHROMIUM ?? '/usr/bin/chromium';
+const framesPerSecond = 10;
+const measuredMs = 10_000;
+const loads = 5;
+const linkOf = () =>
+  execFileSync(process.execPath, [entry('cli'), '--data', data, 'dashboard'])
+    .toString()
+    .trim();
+
+const members = [0, 1, 2].map((index) => `etcd-raft-${index}`);
+const clients = [
+  'controller-manager-0',
+  'controller-manager-1',
+  'scheduler-0',
+  'scheduler-1',
+  'node-1',
+  'node-2',
+  'kube-proxy-1',
+  'kube-proxy-2',
+];
+const kinds = ['AppendEntries', 'store.txn', 'GET', 'watch MODIFIED'];
+const edges = [
+  ...members.flatMap((from) => members.filter((to) => to !== from).map((to) => [from, to])),
+  ...members.flatMap((member) =>
+    [0, 1].flatMap((index) => [
+      [`apiserver-${index}`, member],
+      [member, `apiserver-${index}`],
+    ]),
+  ),
+  ...clients.flatMap((client) =>
+    [0, 1].flatMap((index) => [
+      [`apiserver-${index}`, client],
+      [client, `apiserver-${index}`],
+    ]),
+  ),
+];
+
+const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
+/** The first visit: the browser is running and has an empty cache, and a link signs the user in. */
+async function firstLoad() {
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  const page = await context.newPage();
+  page.setDefaultTimeout(90_000);
+  const devtools = await context.newCDPSession(page);
+  await devtools.send('Network.enable');
+  await page.goto('about:blank');
+  let bytes = 0;
+  let requests = 0;
+  devtools.on('Network.loadingFinished', ({ encodedDataLength }) => {
+    bytes += encodedDataLength;
+    requests += 1;
+  });
+  const link = linkOf();
+  const fromMs = performance.now();
+  await page.goto(link);
+  await page.locator('[data-component=etcd-raft-0]').waitFor();
+  const shownMs = performance.now() - fromMs;
+  console.log(
+    `first load: ${(bytes / 1024).toFixed(1)} KiB in ${requests} requests; components shown after ${shownMs.toFixed(0)} ms`,
+  );
+  return { context, page, devtools };
+}
+
+for (let load = 1; load < loads; load += 1) await (await firstLoad()).context.close();
+const { page, devtools } = await firstLoad();
+// Measures thread CPU time, which other work on the machine hardly affects.
+await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
+
+await page.routeWebSocket('**/dashboard/live', (socket) => {
+  const server = socket.connectToServer();
+  const perEdge = Math.max(1, Math.round(Number(rate) / framesPerSecond / edges.length));
+  const names = { edges: { first: 0, names: edges }, kinds: { first: 0, names: kinds } };
+  const noNewNames = { edges: { first: 0, names: [] }, kinds: { first: 0, names: [] } };
+  let isFirst = true;
+  // The page gets the cluster's real states, but not its traffic.
+  server.onMessage((text) => {
+    if (!String(text).includes('"traffic"')) socket.send(text);
+  });
+  const timer = setInterval(() => {
+    const flow = [];
+    const count = Math.round(Number(rate) / framesPerSecond / perEdge);
+    for (let at = 0; at < count; at += 1) flow.push(at % edges.length, at % kinds.length, perEdge, 400);
+    socket.send(JSON.stringify({ traffic: { ...(isFirst ? names : noNewNames), flow } }));
+    isFirst = false;
+  }, 1_000 / framesPerSecond);
+  socket.onClose(() => clearInterval(timer));
+});
+await page.reload();
+await page.locator('[data-component=etcd-raft-0]').waitFor();
+await page.waitForTimeout(4_000);
+const sample = async () => {
+  const drawn = await page.locator('canvas').evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
+  const { metrics } = await devtools.send('Performance.getMetrics');
+  const busy = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
+  return { drawn, busyMs: busy * 1_000, atMs: performance.now() };
+};
+const first = await sample();
+await page.waitForTimeout(measuredMs);
+const last = await sample();
+const seconds = (last.atMs - first.atMs) / 1_000;
+const frames = last.drawn - first.drawn;
+const shown = await page.locator('.view-head .badge').first().textContent();
+console.log(
+  `topology: ${(frames / seconds).toFixed(1)} frames/s at ${shown}; ${((last.busyMs - first.busyMs) / frames).toFixed(2)} ms of the page's thread a frame`,
+);
+await browser.close();

@@ -1,0 +1,111 @@
+// Measures the cluster in a browser tab with Chromium (Linux, after `npm run build`):
+// `node scripts/measure-tab.mjs [ROUNDS]`. It prints the median of each figure. Processor times come from the
+// threads of the tab's process, so a busy machine changes them little.
+import { readdirSync, readFileSync } from 'node:fs';
+import { launchChromium } from '../../e2e/dist/src/browser.js';
+import { serveSite } from '../../e2e/dist/src/site-server.js';
+
+const rounds = Number(process.argv[2] ?? 3);
+const settleMs = 15_000;
+const idleMs = 20_000;
+const replayedMinutes = 15;
+const tickMs = 10;
+
+const site = await serveSite();
+const results = [];
+try {
+  for (let round = 0; round < rounds; round += 1) {
+    const browser = await launchChromium();
+    results.push(await measure(browser).finally(() => browser.close()));
+  }
+} finally {
+  site.close();
+}
+for (const name of Object.keys(results[0])) {
+  const values = results.map((result) => result[name]).sort((a, b) => a - b);
+  console.log(`${values[values.length >> 1].toFixed(1).padStart(8)}  ${name}`);
+}
+
+async function measure(browser) {
+  const system = await browser.newBrowserCDPSession();
+  site.requests.length = 0;
+  const { page, readyMs } = await open(browser, '#/start?seed=1');
+  const started = await processorMs(system);
+  await page.waitForTimeout(settleMs);
+  const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
+  const before = await processorMs(system);
+  await page.waitForTimeout(idleMs);
+  const after = await processorMs(system);
+  const { moment } = JSON.parse(
+    await page.evaluate(() => sessionStorage.getItem(`kubelab-moment:${location.pathname}`)),
+  );
+  await page.close();
+  const later = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
+  const replay = await open(browser, `#/?moment=${later.join('~')}`);
+  const replayed = await processorMs(system);
+  const { undoMs, reloadMs, megabytes } = await undoAndReload(replay.page, system);
+  return {
+    'kB for the first view, with gzip': bytes / 1_000,
+    's until the cluster is ready': readyMs / 1_000,
+    "s of the worker's thread until then": started.worker / 1_000,
+    "% of a core when idle: the worker's thread": (100 * (after.worker - before.worker)) / idleMs,
+    '% of a core when idle: the whole tab, without animations': (100 * (after.all - before.all)) / idleMs,
+    [`s to open a link to minute ${replayedMinutes}`]: replay.readyMs / 1_000,
+    "s of the worker's thread for that link": replayed.worker / 1_000,
+    's to reload the page then': reloadMs / 1_000,
+    's to undo a command then': undoMs / 1_000,
+    'MB of memory then, with both spare workers': megabytes,
+  };
+}
+
+async function undoAndReload(page, system) {
+  const press = (name) => page.getByRole('button', { name }).first().click();
+  await press('Resume');
+  await press('Terminal');
+  for (const name of ['first', 'second']) {
+    await page.getByLabel('Command', { exact: true }).fill(`kubectl run ${name} --image=nginx`);
+    await page.keyboard.press('Enter');
+    await page.getByText(`pod/${name} created`).waitFor();
+  }
+  // A user who had spent the minutes in this tab would have spares that have caught up.
+  for (let busyMs = Number.POSITIVE_INFINITY; busyMs > 400; ) {
+    const before = await processorMs(system);
+    await page.waitForTimeout(3_000);
+    busyMs = (await processorMs(system)).worker - before.worker;
+  }
+  const { megabytes } = await processorMs(system);
+  const timed = async (action, result) => {
+    const startMs = performance.now();
+    await action();
+    await page.waitForFunction((selector) => document.querySelector(selector), result);
+    return performance.now() - startMs;
+  };
+  const reloadMs = await timed(() => page.reload(), '.time-bar');
+  await press('Rewind');
+  return { megabytes, reloadMs, undoMs: await timed(() => press('Rewind to'), '.time-bar-paused') };
+}
+
+/** The page stores its first moment when the cluster is ready. Animations would be drawn without a GPU here. */
+async function open(browser, hash) {
+  const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, reducedMotion: 'reduce' });
+  await page.goto(site.url + hash);
+  const isReady = () => sessionStorage.getItem(`kubelab-moment:${location.pathname}`) && performance.now();
+  const ready = await page.waitForFunction(isReady, undefined, { polling: 50, timeout: 600_000 });
+  return { page, readyMs: await ready.jsonValue() };
+}
+
+async function processorMs(system) {
+  const { processInfo } = await system.send('SystemInfo.getProcessInfo');
+  for (const { id, cpuTime } of processInfo.filter(({ type }) => type === 'renderer')) {
+    const threads = readdirSync(`/proc/${id}/task`).map((thread) =>
+      readFileSync(`/proc/${id}/task/${thread}/stat`, 'utf8'),
+    );
+    const ticks = threads
+      .filter((stat) => /\((Dedicated|Shared)Worker/.test(stat))
+      .flatMap((stat) => stat.split(') ')[1].split(' ').slice(11, 13).map(Number));
+    if (ticks.length === 0) continue;
+    const megabytes = Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${id}/status`, 'utf8'))[1]) / 1_000;
+    return { worker: ticks.reduce((sum, count) => sum + count) * tickMs, all: cpuTime * 1_000, megabytes };
+  }
+  throw new Error('no process of Chromium has a worker');
+}

@@ -1,0 +1,66 @@
+// Records README's moving picture, docs/images/failover.webp: `node scripts/page-film.mjs`, after `npm run
+// build`. It needs img2webp (Debian: webp). The cluster runs in a tab, in slow motion, and each frame lasts as
+// long as it did on the cluster's clock. So the picture plays in real time, however busy this machine was.
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { launchChromium } from '../../e2e/dist/src/browser.js';
+import { serveSite } from '../../e2e/dist/src/site-server.js';
+import { root } from '../prepare.mjs';
+
+const output = join(root, 'docs/images/failover.webp');
+const bytesMax = 1_000_000;
+const frameMsMin = 250;
+const sceneMsMax = 30_000;
+
+const scratch = mkdtempSync(join(tmpdir(), 'kubelab-film-'));
+const site = await serveSite();
+const browser = await launchChromium();
+const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, colorScheme: 'dark' });
+page.setDefaultTimeout(300_000);
+const press = (name) => page.getByRole('button', { name }).dispatchEvent('click');
+const frames = [];
+try {
+  await page.goto(`${site.url}#/start/2?seed=1`);
+  await page.locator('.command:enabled').first().waitFor();
+  await press('kubectl create');
+  await page.locator('.pod-ready').nth(2).waitFor();
+  await press(/^Hide$/);
+  await press('Close the guide');
+  await page.getByLabel('Speed').selectOption('0.1');
+  await record((ms) => ms > 1_500);
+  await press('Kill the leader');
+  await record((ms) => ms > 3_500);
+  await page.locator('[data-component=node-1]').dispatchEvent('click');
+  await press('Kill the whole node');
+  await press('Close the details');
+  await record(async () => (await page.locator('.pod-ready[data-replaces]').count()) > 0);
+  await record((ms) => ms > 3_000);
+  execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frames.flat(), '-o', output]);
+} finally {
+  await browser.close();
+  site.close();
+  rmSync(scratch, { recursive: true });
+}
+if (statSync(output).size > bytesMax) throw new Error(`${output} has more than ${bytesMax} bytes`);
+
+/** Adds frames until `isOver`, which gets the scene's length so far. */
+async function record(isOver) {
+  const startMs = await clusterMs();
+  for (let nowMs = startMs; !(await isOver(nowMs - startMs)); ) {
+    if (nowMs - startMs > sceneMsMax) throw new Error(`a scene did not end within ${sceneMsMax} ms`);
+    const path = join(scratch, `${frames.length}.png`);
+    // Only the view is shown, because the time bar has the speed of the recording.
+    await page.screenshot({ path, clip: await page.locator('main').boundingBox() });
+    while ((await clusterMs()) < nowMs + frameMsMin) await page.waitForTimeout(200);
+    const endMs = await clusterMs();
+    frames.push(['-d', String(endMs - nowMs), path]);
+    nowMs = endMs;
+  }
+}
+
+async function clusterMs() {
+  const [minutes, seconds] = (await page.locator('.time-clock strong').textContent()).split(':').map(Number);
+  return Math.round((minutes * 60 + seconds) * 1_000);
+}

@@ -1,0 +1,210 @@
+// Takes the docs' pictures of the web page: `node scripts/page-pictures.mjs DATA_DIRECTORY [VIEW...]`. The
+// cluster must be running; some workloads are created in it. Each view becomes two files,
+// docs/images/page-VIEW-light.webp and -dark.webp. `election` and `exercise` show a cluster in a tab, and
+// need no other. animation.mjs records README's moving picture.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { launchChromium } from '../../e2e/dist/src/browser.js';
+import { serveSite } from '../../e2e/dist/src/site-server.js';
+import { entry, root } from '../prepare.mjs';
+
+const [data = '.kubelab', ...wanted] = process.argv.slice(2);
+const folder = join(root, 'docs/images');
+const quality = 0.8;
+const kubelab = (args, input = '') =>
+  execFileSync(process.execPath, [entry('cli'), '--data', data, ...args], { input })
+    .toString()
+    .trim();
+
+const pod = (script, cpu = '20m') => ({
+  containers: [
+    {
+      name: 'main',
+      image: 'busybox',
+      args: ['-c', script],
+      resources: { requests: { cpu, memory: '16Mi' } },
+    },
+  ],
+});
+const workload = (kind, name, replicas, script) => ({
+  apiVersion: 'apps/v1',
+  kind,
+  metadata: { name },
+  spec: {
+    replicas,
+    ...(kind === 'StatefulSet' ? { serviceName: name } : {}),
+    selector: { matchLabels: { app: name } },
+    template: { metadata: { labels: { app: name } }, spec: pod(script) },
+  },
+});
+const serving = 'while true; do i=$((i + 1)); echo "$(date +%T) GET /cart/$i 200"; sleep 0.5; done';
+const objects = [
+  workload('Deployment', 'web', 3, 'sleep 10000'),
+  workload('Deployment', 'crashing', 1, 'echo "no DATABASE_URL"; exit 3'),
+  workload('StatefulSet', 'db', 2, serving),
+  { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'too-big' }, spec: pod('true', '500') },
+];
+
+const open = (hash, selector) => async (page) => {
+  await page.goto(`${origin}/${hash}`);
+  await page.locator(selector).first().waitFor();
+};
+const trace = async (page) => {
+  await open('#/traces', 'h1')(page);
+  await page.getByRole('button', { name: 'Trace a Deployment' }).click();
+  await page.locator('.tree-span', { hasText: 'container start' }).first().waitFor();
+  await page.waitForTimeout(4_000);
+};
+
+async function showHealthyTopology(page) {
+  kubelab(['chaos', 'heal']);
+  await open('#/', '.node-leads')(page);
+  await page.locator('.health-good').waitFor();
+  await page.locator('.machine-lost').waitFor({ state: 'detached' });
+  // Spreads the pods again, because an earlier picture has moved them all to one node.
+  kubelab(['kubectl', 'delete', 'pods', '-l', 'app in (web, db)', '--grace-period=1']);
+  await page.reload();
+  await page.locator('[data-machine=node-1] .pod-ready[aria-label^=web-]').first().waitFor();
+}
+
+async function untilPodsHaveMoved(page) {
+  await page.locator('.pod[data-replaces]').first().waitFor();
+  await page.locator('.pod-flight').last().waitFor({ state: 'detached' });
+}
+
+/** Functions that prepare a view for its picture. `incident` shows the failure of `topology`. */
+const views = {
+  topology: async (page) => {
+    await showHealthyTopology(page);
+    kubelab(['chaos', 'inject', 'kill', 'node-1', '--whole-node']);
+    await untilPodsHaveMoved(page);
+  },
+  pod: async (page) => {
+    kubelab(['chaos', 'heal']);
+    await open('#/', '.pod')(page);
+    await page.locator('.machine-lost').waitFor({ state: 'detached' });
+    await page.locator('.pod-failed[aria-label^=crashing-]').click();
+    await page.locator('.pod-last-lines').waitFor();
+  },
+  incident: async (page) => {
+    const incidents = JSON.parse(kubelab(['incidents', '-o', 'json']));
+    const { id } = incidents.find(({ subjects }) => subjects.includes('component/node-1'));
+    await open(`#/incidents/${id}`, '.story-facts')(page);
+  },
+  usage: (page) => {
+    const [{ startMs }] = JSON.parse(kubelab(['incidents', '-o', 'json']));
+    return open(
+      `#/usage?sinceMs=${Math.round(startMs) - 10_000}&untilMs=${Math.round(startMs) + 110_000}`,
+      '.uplot',
+    )(page);
+  },
+  search: open('#/logs?namespace=default', 'h1'),
+  raft: async (page) => {
+    await open('#/raft', '.raft-leader')(page);
+    kubelab(['kill', 'leader']);
+    await page.locator('.raft-events li').first().waitFor();
+  },
+  trace,
+  sequence: async (page) => {
+    if (!page.url().includes('/traces/')) await trace(page);
+    await page.getByRole('button', { name: 'Sequence' }).click();
+    await page.locator('.sequence-label').first().waitFor();
+  },
+  chaos: async (page) => {
+    await open('#/chaos', '.fault-kinds')(page);
+    const start = page.getByRole('button', { name: 'Start watching' });
+    if (await start.isVisible()) await start.click();
+    await page.getByText('Services answer').waitFor();
+    if ((await page.locator('.fault-active').count()) > 0) return;
+    await page.locator('.fault-kinds').getByRole('button', { name: 'Link' }).click();
+    await page.getByLabel('Delay').fill('40');
+    await page.getByRole('button', { name: 'Break the link' }).click();
+    await page.locator('.fault-active').waitFor();
+    await page.waitForTimeout(8_000);
+  },
+  workloads: open('#/workloads?ns=default', '.o-cell'),
+  nodes: open('#/nodes', '.o-node'),
+  objects: open('#/objects/pods', '.o-grid-row'),
+  logs: open('#/objects/pods/default/db-0?tab=logs', '.o-log-line'),
+  history: async (page) => {
+    await open('#/history?ns=default', '.o-changes tbody tr')(page);
+    await page.locator('.o-detail .o-yaml').waitFor();
+  },
+  why: open('#/why?pod=default%2Fdb-0', '.o-chosen'),
+  lab: async (page) => {
+    await open('#/labs/leader-failover', '.slide')(page);
+    await page.getByRole('button', { name: 'Step by step' }).click();
+    await page.locator('.lab-question').waitFor();
+  },
+};
+
+const press = (page, name) => page.getByRole('button', { name }).click();
+const tabViews = {
+  exercise: async (page) => {
+    await page.goto(`${site.url}#/exercises/never-starts`);
+    await press(page, 'Start the exercise');
+    await press(page, 'Hint');
+    await page.locator('.pod-failed').first().waitFor();
+    await page.locator('.command-inline').click();
+    await page.locator('.transcript-run[data-code]').waitFor();
+  },
+  election: async (page) => {
+    await page.goto('about:blank');
+    await page.goto(`${site.url}#/start/2?seed=1`);
+    await press(page, 'kubectl create');
+    await page.locator('.pod-ready').nth(2).waitFor();
+    await page.goto(`${site.url}#/start/10`);
+    await press(page, 'Kill the leader, and stop time');
+    const next = page.locator('.stepper[aria-busy=false] .stepper-words');
+    while (!(await next.textContent()).includes('RequestVote')) await press(page, 'Deliver it');
+  },
+};
+/** Views whose state lasts only for seconds, so they are prepared again for the dark picture. */
+const passing = ['topology'];
+
+const isWanted = (name) => wanted.length === 0 || wanted.includes(name);
+const needsCluster = Object.keys(views).some(isWanted);
+const site = await serveSite();
+const link = needsCluster ? kubelab(['dashboard']) : site.url;
+const { origin } = new URL(link);
+mkdirSync(folder, { recursive: true });
+if (needsCluster)
+  kubelab(
+    ['kubectl', 'apply', '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
+  );
+const browser = await launchChromium();
+const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
+page.setDefaultTimeout(90_000);
+page.on('pageerror', (error) => console.error('page error:', error.message));
+await page.goto(link);
+const painter = await browser.newPage();
+
+/** Converts a PNG to WebP in the browser, which makes it five times smaller. */
+async function asWebp(png) {
+  const encode = async ([data, quality]) => {
+    const image = await createImageBitmap(await (await fetch(`data:image/png;base64,${data}`)).blob());
+    const size = { width: image.width, height: image.height };
+    const canvas = Object.assign(document.createElement('canvas'), size);
+    canvas.getContext('2d').drawImage(image, 0, 0);
+    return canvas.toDataURL('image/webp', quality).split(',')[1];
+  };
+  return Buffer.from(await painter.evaluate(encode, [png.toString('base64'), quality]), 'base64');
+}
+
+for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
+  if (!isWanted(name)) continue;
+  for (const colorScheme of ['light', 'dark']) {
+    await page.emulateMedia({ colorScheme });
+    if (colorScheme === 'light' || passing.includes(name)) await show(page);
+    await page.mouse.move(1, 1);
+    await page.waitForTimeout(600);
+    const png = await page.screenshot({ timeout: 60_000 });
+    writeFileSync(join(folder, `page-${name}-${colorScheme}.webp`), await asWebp(png));
+    console.log(`${name} ${colorScheme}`);
+  }
+}
+await browser.close();
+site.close();
+if (needsCluster) kubelab(['chaos', 'heal']);

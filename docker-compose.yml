@@ -168,7 +168,7 @@ services:
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6495:6495"]
     depends_on: {set-up: *completed}
 
-  # The kubelab CLI. The `./kubelab` script runs its commands in this service.
+  # The kubelab CLI. The `./kubelab` script starts a container of this service for a command.
   kubelab:
     <<: *component
     build: *build
@@ -184,6 +184,20 @@ services:
       KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
     volumes: [state:/state:ro, pki-admin:/state/pki:ro, "${KUBELAB_DATA:-./.kubelab}:/out"]
     networks: [cluster]
+
+  # An idle container in which `./kubelab` runs everyday commands, which is faster than starting a container.
+  # The commands also work without it.
+  cli:
+    <<: *component
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    security_opt: ["no-new-privileges:${KUBELAB_NO_NEW_PRIVILEGES:-true}", label=disable]
+    entrypoint: [sleep, infinity]
+    environment:
+      KUBELAB_PORT_PREFIX: ${KUBELAB_PORT_PREFIX:-}
+      KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
+    volumes: [state:/state:ro, pki-admin:/state/pki:ro, "${KUBELAB_DATA:-./.kubelab}:/out", .:/work]
+    networks: [cluster]
+    depends_on: {set-up: *completed}
 
   # An etcd member: stores all objects, and replicates each write to the other members with Raft.
   etcd-raft-0:

@@ -67,7 +67,7 @@ call %compose% run %options% -e "KUBELAB_RESUME=%resume%" kubelab finish
 goto steps
 
 :failed
-echo kubelab: Docker could not do its part. When the cause is mended, 'kubelab finish' completes the change 1>&2
+echo kubelab: a Docker command failed. After you fix the cause, 'kubelab finish' completes the change 1>&2
 exit /b 1
 
 :step

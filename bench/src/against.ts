@@ -1,9 +1,11 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { failoverMs } from './cluster.js';
+import { BenchProject } from './containers/project.js';
+import { measureComposeWaits } from './containers/waits.js';
 import { cloneCommit, measureFirstStart } from './first-start.js';
 import { measureLibrary } from './library/main.js';
 import { machine } from './machine.js';
@@ -21,27 +23,66 @@ interface Options {
   readonly root: string;
   readonly commit: string;
   readonly rounds: number;
+  /** The name of one part. Default: all. */
+  readonly only: string | undefined;
+  /** Builds each side's base image with its scripts/build-base.sh, for machines without a registry. */
+  readonly buildsBase: boolean;
   readonly json: boolean;
 }
 
 /** Values by the title of their row. Less is better in all of them. */
 type Figures = ReadonlyMap<string, number>;
 
-/** Builds another commit in a temporary folder, and measures it and this checkout in alternating runs. */
-export async function benchAgainst({ root, commit, rounds, json }: Options): Promise<void> {
+/** Prepares a checkout, and returns the function that measures one round. */
+type Part = (checkout: string, options: Options) => Promise<() => Promise<Figures>>;
+
+const parts: Readonly<Record<string, Part>> = {
+  'first-start': async (checkout) => async () => new Map(measureFirstStart(checkout)),
+  processes: async (checkout) => {
+    execFileSync('npm', ['run', '--silent', 'build'], { cwd: checkout, stdio: ['ignore', 2, 2] });
+    await withCluster(checkout, () => sleep(warmUpMs));
+    return () => measureProcesses(checkout);
+  },
+  compose: async (checkout, { root, buildsBase }) => {
+    const image = checkout === root ? 'kubelab/bench' : 'kubelab/bench-against';
+    const baseImage = `${image}-base`;
+    if (buildsBase) execFileSync('sh', ['scripts/build-base.sh', baseImage], { cwd: checkout });
+    const project = new BenchProject(checkout, image, buildsBase ? { BASE_IMAGE: baseImage } : {});
+    return async () => new Map(await measureComposeWaits(project));
+  },
+};
+
+function chooseParts(only: string | undefined): Part[] {
+  const names = Object.keys(parts);
+  if (only !== undefined && !names.includes(only))
+    throw new Error(`--only must be one of ${names.join(', ')}`);
+  const lacksDocker = only === undefined && spawnSync('docker', ['info']).status !== 0;
+  if (lacksDocker) process.stderr.write('Compose is not measured, because no Docker engine responds.\n');
+  return Object.entries(parts)
+    .filter(([name]) => name === (only ?? name) && !(name === 'compose' && lacksDocker))
+    .map(([, part]) => part);
+}
+
+/** Clones another commit to a temporary folder, and measures it and this checkout in alternating runs. */
+export async function benchAgainst(options: Options): Promise<void> {
+  const { root, commit, rounds, json } = options;
+  const chosen = chooseParts(options.only);
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-against-'));
   try {
     cloneCommit({ root, commit, folder });
-    execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: ['ignore', 2, 2] });
     const ours: Figures[] = [];
     const theirs: Figures[] = [];
-    const sides = [
-      { checkout: root, results: ours },
-      { checkout: folder, results: theirs },
-    ];
-    for (const { checkout } of sides) await withCluster(checkout, () => sleep(warmUpMs));
-    for (let round = 0; round < rounds; round += 1)
-      for (const { checkout, results } of sides.reverse()) results.push(await measure(checkout));
+    for (const prepare of chosen) {
+      const sides = [
+        { measure: await prepare(root, options), results: ours },
+        { measure: await prepare(folder, options), results: theirs },
+      ];
+      for (let round = 0; round < rounds; round += 1) {
+        for (const { measure, results } of sides.reverse()) {
+          results[round] = new Map([...(results[round] ?? []), ...(await measure())]);
+        }
+      }
+    }
     const rows = [...(ours[0]?.keys() ?? [])].map((title) => {
       const column = (results: Figures[]) => results.map((figures) => figures.get(title) ?? Number.NaN);
       return { title, ours: column(ours), theirs: column(theirs) };
@@ -67,8 +108,7 @@ async function withCluster<T>(
   }
 }
 
-function measure(checkout: string): Promise<Figures> {
-  const firstStart = measureFirstStart(checkout);
+function measureProcesses(checkout: string): Promise<Figures> {
   const { importMs, coldMs } = measureLibrary(checkout, 'cold');
   return withCluster(checkout, async (cluster, startMs) => {
     await sleep(settleMs);
@@ -76,10 +116,9 @@ function measure(checkout: string): Promise<Figures> {
     const sum = (key: 'proportionalBytes' | 'cpuPercent') =>
       components.reduce((total, figures) => total + figures[key], 0);
     return new Map([
-      ...firstStart,
       ['up to ready, ms', startMs],
       ['idle memory, MiB', sum('proportionalBytes') / 2 ** 20],
-      ['idle, % of a processor', sum('cpuPercent')],
+      ['idle, % of a CPU', sum('cpuPercent')],
       ["leader killed to kubectl's write, ms", await failoverMs(cluster.processes, 0)],
       ["import 'kubelab', ms", importMs],
       ['first startCluster(), ms', coldMs],

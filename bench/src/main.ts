@@ -26,7 +26,7 @@ const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 const help = `Runs benchmarks and prints their figures (bench/README.md).
 
 Usage: npm run bench -- BENCHMARK [flags]
-       npm run bench -- --against COMMIT   first start, start, idle cost, failover and library, as ratios to that commit (Linux)
+       npm run bench -- --against COMMIT   this checkout as ratios to that commit (Linux); --only first-start, processes or compose
 
   start       time from "kubelab up" until the cluster is ready
   failover    time from killing the Raft leader to the next acknowledged write of kubectl
@@ -65,6 +65,7 @@ Usage: npm run bench -- BENCHMARK [flags]
                    kubernetes: take it, and the programs beside it, instead of conda-forge's
   --assets DIR     envtest: also measure the real etcd and kube-apiserver of this folder
   --directory DIR  containers: measure another checkout
+  --build-base     --against: build each side's base image instead of pulling one (root)
   --chart FILE     draw store's table as SVG
   --busy N         load: number of busy processes (default 20), for --seconds (default 60)
   --nodes N, --pods N   scheduler (default 5000, 10000) and pods (default 1000, 10000)
@@ -84,6 +85,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     against: { type: 'string' },
+    'build-base': { type: 'boolean', default: false },
     rounds: { type: 'string' },
     jobs: { type: 'string', default: '1' },
     seconds: { type: 'string' },
@@ -116,7 +118,8 @@ const sizes = (
 const json = values.output === 'json';
 if (!values.help && values.against !== undefined) {
   if (what !== undefined) throw new Error(`--against has its own rows: leave out '${what}'`);
-  await benchAgainst({ root, commit: values.against, rounds, json });
+  const { against: commit, only, 'build-base': buildsBase } = values;
+  await benchAgainst({ root, commit, rounds, only, buildsBase, json });
 } else if (!values.help && (what === 'start' || what === 'failover'))
   await benchCluster(root, what, { rounds, json });
 else if (!values.help && what === 'trace') await benchTrace({ root, rounds, json });

@@ -1,4 +1,5 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   copyFileSync,
   mkdirSync,
@@ -26,7 +27,7 @@ function machine(t: Test, mocks: readonly string[]) {
   const bin = join(home, 'bin');
   mkdirSync(bin);
   for (const name of mocks) symlinkSync(mock, join(bin, name));
-  for (const name of ['cat', 'dirname', 'mkdir', 'readlink', 'rm'])
+  for (const name of ['cat', 'cksum', 'date', 'dirname', 'env', 'grep', 'mkdir', 'readlink', 'rm'])
     symlinkSync(spawnSync('which', [name], { encoding: 'utf8' }).stdout.trim(), join(bin, name));
   symlinkSync(join(checkout, 'kubelab'), join(bin, 'kubelab'));
   const record = join(home, 'record');
@@ -106,6 +107,64 @@ esac`;
   t.equal(recorded().at(-1), '|compose fails');
   t.same(readdirSync(join(home, '.compose')), []);
 });
+
+/** A checkout whose Compose project has the container `abc`. `state` is what Docker reports about it. */
+function withIdleContainer(t: Test) {
+  const { home, run, recorded } = machine(t, []);
+  copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
+  const docker = `#!/bin/sh
+[ "$*" != 'compose version' ] || exit 0
+case $* in
+  'container inspect'*) echo "$state" ;;
+  'compose ps'*) echo ps >>"$record"; echo abc ;;
+  'compose run'*) echo run >>"$record" ;;
+  'exec abc sh'*) shift 6; echo "signal $2" >>"$record" ;;
+  *' kubectl wait') echo started; exec cat ;;
+  *) echo "$*" >>"$record"; cat; exit 3 ;;
+esac`;
+  writeFileSync(join(home, 'bin/docker'), docker, { mode: 0o755 });
+  const env = { PATH: join(home, 'bin'), record: join(home, 'record'), state: `running 1 ${home}` };
+  const kubelab = (args: readonly string[], more = {}) => {
+    writeFileSync(env.record, '');
+    const result = run(home, ['./kubelab', ...args], { ...env, ...more });
+    return { result, calls: recorded().map((line) => line.split(' ')[0]) };
+  };
+  return { home, env, kubelab, recorded };
+}
+
+t.test('everyday commands run in the idle container of the project that Compose selects', async (t) => {
+  const { home, kubelab, recorded } = withIdleContainer(t);
+  const first = kubelab(['kubectl', 'apply', '-f', '-']);
+  t.has(first.result, { status: 3, stdout: 'piped', stderr: '' });
+  t.strictSame(first.calls, ['ps', 'exec']);
+  t.match(
+    recorded()[1],
+    /^exec --interactive --workdir \/work .* abc node \S+ --data \/state kubectl apply -f -$/,
+  );
+  t.strictSame(kubelab(['status']).calls, ['exec'], 'Compose is asked once');
+  writeFileSync(join(home, '.env'), 'COMPOSE_PROJECT_NAME=other\n');
+  t.strictSame(kubelab(['status']).calls, ['ps', 'exec'], 'and again after a change of .env');
+  t.strictSame(kubelab(['status'], { COMPOSE_PROJECT_NAME: 'x' }).calls, ['ps', 'exec'], 'or of a variable');
+  t.strictSame(kubelab(['backup', 'lab.tar']).calls, ['run'], 'other commands get their own container');
+  for (const state of [`exited 1 ${home}`, `paused 1 ${home}`, `running 0 ${home}`, 'running 1 /', '']) {
+    t.strictSame(kubelab(['status'], { state }).calls, ['ps', 'run'], `not usable: '${state}'`);
+  }
+});
+
+for (const [signal, code] of [
+  ['INT', 130],
+  ['TERM', 143],
+  ['HUP', 129],
+] as const) {
+  t.test(`SIG${signal} reaches a command in the idle container`, async (t) => {
+    const { home, env, recorded } = withIdleContainer(t);
+    const wrapper = spawn('./kubelab', ['kubectl', 'wait'], { cwd: home, env });
+    await once(wrapper.stdout, 'data');
+    wrapper.kill(`SIG${signal}`);
+    t.strictSame(await once(wrapper, 'close'), [code, null]);
+    t.equal(recorded().at(-1), `signal ${signal}`);
+  });
+}
 
 t.test('without Docker, the wrapper says where to get Docker', async (t) => {
   const { home, run } = machine(t, []);

@@ -21,6 +21,7 @@ import { silenceUpstreamDns, takeTourWithDashboard } from './offline-tour.js';
 import { replacesDamagedMember, reshapeRows } from './reshape.js';
 import { serviceRows } from './services.js';
 import { windowsCheckout } from './windows-checkout.js';
+import { wrapperRows } from './wrapper.js';
 
 const buildMsMax = 900_000;
 const auditPolicy = `apiVersion: audit.k8s.io/v1
@@ -128,7 +129,7 @@ t.test('status has a remedy for a node that is connected again without its addre
   await t.resolves(cluster.untilReady());
 });
 
-runRows([...failoverRows, ...serviceRows, ...nodeRows, ...contractRows, ...courseRows]);
+runRows([...wrapperRows, ...failoverRows, ...serviceRows, ...nodeRows, ...contractRows, ...courseRows]);
 
 t.test("README's other tour works from the tools container", async (t) => {
   await takeSteps(t, tour.map(withDocker), onlyDocker);

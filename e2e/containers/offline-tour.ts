@@ -24,6 +24,7 @@ export function silenceUpstreamDns({ checkout }: ComposeCluster): void {
     'apiserver-1',
     'supervisor',
     'kubelab',
+    'cli',
   ];
   const services = names.map((name) => `  ${name}: { dns: ["\${KUBELAB_NET}.253"] }\n`);
   writeFileSync(join(checkout, 'docker-compose.override.yml'), `services:\n${services.join('')}`);

@@ -30,7 +30,7 @@ t.test('only set-up and the supervisor see all private keys; each component gets
   t.same(handedOut.sort(), [...identities.keys()].map((name) => `pki-${name}:/identities/${name}`).sort());
   for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
     if (service === 'set-up' || service === 'supervisor') continue;
-    const owner = service === 'kubelab' ? 'admin' : service;
+    const owner = ['kubelab', 'cli'].includes(service) ? 'admin' : service;
     const keys = volumes.filter((volume) => volume.startsWith('pki'));
     if (!identities.has(owner)) t.same(keys, [], service);
     else t.match(keys, [new RegExp(`^pki-${owner}:/(state/)?pki:ro$`)], service);

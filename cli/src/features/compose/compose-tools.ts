@@ -13,6 +13,7 @@ import {
   shapeText,
 } from '@kubelab/supervisor/containers';
 import { instancesOf, localPort, programOf, type Shape } from '@kubelab/topology';
+import { mountPoint } from '../../host/shared-directory.js';
 import { tuningEnvironment } from '../settings/tuning.js';
 import { nodesFolder, nodesVolume, runtimeExpression, withMachineFiles } from './compose-nodes.js';
 import type { Service } from './yaml-text.js';
@@ -27,7 +28,7 @@ const userFileCapabilities = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
 export function toolServices(file: FileShape): Service[] {
   const shape = shapeOfFile(file);
   const variables = { [fileShapeVariable]: shapeText(file) };
-  return [setUp(shape, variables), supervisor(shape, variables), commandLine(variables)];
+  return [setUp(shape, variables), supervisor(shape, variables), ...commandLines(variables)];
 }
 
 type Variables = Readonly<Record<string, string>>;
@@ -122,26 +123,42 @@ function supervisor(shape: Shape, variables: Variables): Service {
   };
 }
 
-function commandLine(variables: Variables): Service {
-  return {
-    name: 'kubelab',
-    comment: ['The kubelab CLI. The `./kubelab` script runs its commands in this service.'],
-    fields: {
-      '<<': '*component',
-      build: '*build',
-      profiles: ['tools'],
-      restart: 'no',
-      cap_add: userFileCapabilities,
-      security_opt: withMachineFiles,
-      entrypoint: ['node', `/kubelab/${programOf('kubelab')}`, '--data', '/state'],
-      command: ['status'],
-      environment: {
-        KUBELAB_COMMAND: 'docker compose run --rm kubelab',
-        KUBELAB_PORT_PREFIX: `\${KUBELAB_PORT_PREFIX:-}`,
-        ...variables,
+function commandLines(variables: Variables): Service[] {
+  const access = { cap_add: userFileCapabilities, security_opt: withMachineFiles };
+  const environment = { KUBELAB_PORT_PREFIX: `\${KUBELAB_PORT_PREFIX:-}`, ...variables };
+  const volumes = ['state:/state:ro', 'pki-admin:/state/pki:ro', `${outExpression}:/out`];
+  return [
+    {
+      name: 'kubelab',
+      comment: ['The kubelab CLI. The `./kubelab` script starts a container of this service for a command.'],
+      fields: {
+        '<<': '*component',
+        build: '*build',
+        profiles: ['tools'],
+        restart: 'no',
+        ...access,
+        entrypoint: ['node', `/kubelab/${programOf('kubelab')}`, '--data', '/state'],
+        command: ['status'],
+        environment: { KUBELAB_COMMAND: 'docker compose run --rm kubelab', ...environment },
+        volumes,
+        networks: ['cluster'],
       },
-      volumes: ['state:/state:ro', 'pki-admin:/state/pki:ro', `${outExpression}:/out`],
-      networks: ['cluster'],
     },
-  };
+    {
+      name: 'cli',
+      comment: [
+        'An idle container in which `./kubelab` runs everyday commands, which is faster than starting a container.',
+        'The commands also work without it.',
+      ],
+      fields: {
+        '<<': '*component',
+        ...access,
+        entrypoint: ['sleep', 'infinity'],
+        environment,
+        volumes: [...volumes, `.:${mountPoint}`],
+        networks: ['cluster'],
+        depends_on: { 'set-up': '*completed' },
+      },
+    },
+  ];
 }

@@ -1,0 +1,75 @@
+import { spawnSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { secondsUntilLink } from './start-times.js';
+
+const dataFolder = './.kubelab-bench';
+
+/** The Compose project of a checkout. Its names and ports do not collide with a cluster that is running. */
+export class BenchProject {
+  readonly name = 'kubelab-bench';
+  readonly #checkout: string;
+  readonly #image: string;
+  readonly #env: NodeJS.ProcessEnv;
+
+  /** `variables` are for Compose, such as BASE_IMAGE. */
+  constructor(checkout: string, image: string, variables: Readonly<Record<string, string>> = {}) {
+    this.#checkout = checkout;
+    this.#image = image;
+    this.#env = {
+      ...process.env,
+      COMPOSE_PROJECT_NAME: this.name,
+      KUBELAB_IMAGE: image,
+      KUBELAB_NET: '172.31.78',
+      KUBELAB_PORT_PREFIX: '2',
+      KUBELAB_DATA: dataFolder,
+      ...variables,
+    };
+  }
+
+  /** Builds the image with nothing cached but the base image, and returns the time in seconds. */
+  build(): number {
+    return secondsOf(() => this.#compose('build', '--no-cache', 'set-up'));
+  }
+
+  imageBytes(): number {
+    return Number(this.run('docker', 'image', 'inspect', '--format', '{{.Size}}', this.#image));
+  }
+
+  /** Returns the seconds until the cluster is ready. */
+  up(): Promise<number> {
+    const [program, ...args] = composeCommand();
+    return secondsUntilLink({ program, args: [...args, 'up'], cwd: this.#checkout, env: this.#env });
+  }
+
+  down(): void {
+    this.#compose('down', '--volumes', '--remove-orphans');
+    rmSync(join(this.#checkout, dataFolder), { recursive: true, force: true });
+  }
+
+  /** Runs a program in the checkout, and returns its output. Throws if it fails. */
+  run(program: string, ...args: readonly string[]): string {
+    const options = { encoding: 'utf8', env: this.#env, cwd: this.#checkout, maxBuffer: 2 ** 28 } as const;
+    const done = spawnSync(program, args, options);
+    if (done.status === 0) return done.stdout.trim();
+    const reason = done.error?.message ?? done.stderr.trim().split('\n').slice(-20).join('\n');
+    throw new Error(`'${program} ${args.join(' ')}' failed: ${reason}`);
+  }
+
+  #compose(...args: readonly string[]): string {
+    return this.run(...composeCommand(), ...args);
+  }
+}
+
+/** Uses the program docker-compose if the plugin `docker compose` is not installed. */
+function composeCommand(): [program: string, ...args: string[]] {
+  return spawnSync('docker', ['compose', 'version']).status === 0
+    ? ['docker', 'compose']
+    : ['docker-compose'];
+}
+
+export function secondsOf(work: () => unknown): number {
+  const startedMs = performance.now();
+  work();
+  return (performance.now() - startedMs) / 1000;
+}

@@ -1,0 +1,36 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { median } from '../median.js';
+import { type BenchProject, secondsOf } from './project.js';
+
+const everydayCommands = [
+  'kubectl get nodes',
+  'status',
+  'which leader',
+  'incidents',
+  'why service/kubernetes',
+];
+const repetitions = 5;
+/** The components are busy for a while after they become ready. */
+const settleMs = 10_000;
+
+/** Times what a user of Compose waits for: the image build, the start, and commands of `./kubelab`. */
+export async function measureComposeWaits(project: BenchProject): Promise<[title: string, value: number][]> {
+  const commandMs = (command: string) =>
+    1_000 * secondsOf(() => project.run('./kubelab', ...command.split(' ')));
+  try {
+    project.down();
+    const buildSeconds = project.build();
+    const upSeconds = await project.up();
+    await sleep(settleMs);
+    return [
+      ['image build, s', buildSeconds],
+      ['docker compose up, s', upSeconds],
+      ...everydayCommands.map((command): [string, number] => [
+        `./kubelab ${command}, ms`,
+        median(Array.from({ length: repetitions }, () => commandMs(command))),
+      ]),
+    ];
+  } finally {
+    project.down();
+  }
+}

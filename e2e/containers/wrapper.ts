@@ -1,0 +1,33 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { run, until } from '../src/run.js';
+import { docker, patienceMs, type Row } from './compose-cluster.js';
+
+const watch = 'kubectl get leases --all-namespaces --watch';
+
+const idleContainer: Row = {
+  title: './kubelab reuses the idle container, leaves no process in it, and works without it',
+  run: async (t, cluster) => {
+    const container = await cluster.container('cli');
+    const isWatching = async () => (await docker('top', container, '-eo', 'pid,args')).includes(watch);
+    const untilGone = () =>
+      until('the watch exits', async () => !(await isWatching()), { timeoutMs: patienceMs });
+    const options = { cwd: cluster.checkout, env: { ...process.env, ...cluster.env } };
+    const wrapper = spawn(join(cluster.checkout, 'kubelab'), watch.split(' '), options);
+    await once(wrapper.stdout, 'data');
+    t.ok(await isWatching(), 'the command runs in the idle container');
+    wrapper.kill('SIGTERM');
+    t.strictSame(await once(wrapper, 'exit'), [143, null]);
+    await untilGone();
+    t.match(await run('sh', ['-c', `./kubelab ${watch} | head -n 1`], { ...options, env: cluster.env }), {
+      stdout: /^NAMESPACE/,
+    });
+    await untilGone();
+    await cluster.compose('kill', 'cli');
+    t.match(await cluster.wrapper(['which', 'leader']), { code: 0, stdout: /^etcd-raft-\d\n$/ });
+    await docker('start', container);
+  },
+};
+
+export const wrapperRows: readonly Row[] = [idleContainer];

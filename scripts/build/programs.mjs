@@ -1,7 +1,7 @@
 // Bundles each program of the cluster and the command line to one file, dist/NAME.mjs, because loading
 // hundreds of modules takes most of a process' start. `node services/NAME/dist/src/main.js` is the same
-// program, unbundled. `dist/NAME.modules` lists a program's modules; it is bundled again when one of them
-// has changed.
+// program, unbundled. `dist/NAME.modules` lists a bundle's modules; it is built again when one of them has
+// changed.
 import {
   copyFileSync,
   existsSync,
@@ -39,28 +39,45 @@ const programs = {
 };
 
 /**
+ * Each of these contains a whole control plane. They share one bundle, dist/kubelab, so that a change of a
+ * service is not bundled three more times.
+ */
+const withControlPlane = ['kubelab', 'envtest-apiserver', 'library'];
+const bundleOf = (name) => (withControlPlane.includes(name) ? 'kubelab' : name);
+const bundles = [...new Set(Object.keys(programs).map(bundleOf))];
+const programsIn = (bundle) => Object.keys(programs).filter((name) => bundleOf(name) === bundle);
+
+/**
  * The components of a cluster, which start together, and the command line are CommonJS modules, because
  * Node.js 20 can cache compiled code only for those (load-program.cjs). `dist/NAME.mjs` loads them.
  */
-const components = new Set([...componentKinds, 'envtest-apiserver', 'kubelab']);
+const commonJsBundles = new Set([...componentKinds, 'kubelab']);
 
-const loadComponent = (file) => `import { createRequire } from 'node:module';
-const require = createRequire(import.meta.url);
-require('./${loader}');
-require('./${file}');
-`;
+/** The library does without the loader, which would change how its user's process loads modules. */
+function loadingModule({ name, fileName, exports }) {
+  const load = `require('./${fileName}');`;
+  const body =
+    name === 'library'
+      ? [`export const { ${exports.join(', ')} } = ${load}`]
+      : [`require('./${loader}');`, load];
+  const head = [
+    "import { createRequire } from 'node:module';",
+    'const require = createRequire(import.meta.url);',
+  ];
+  return [...head, ...body, ''].join('\n');
+}
 
 /**
  * A program's first module makes its stack traces readable. The library (`import ... from
  * 'kubelab'`) leaves the stacks of the process that it is loaded into as they are.
  */
-const entry = (name, main) => {
-  const path = JSON.stringify(sourcePath(main));
+const entry = (name) => {
+  const path = JSON.stringify(sourcePath(programs[name]));
   const code =
     name === 'library' ? `export * from ${path};` : `import ${JSON.stringify(stacks)};\nimport ${path};`;
   const filter = { id: new RegExp(`^${name}$`) };
   return {
-    name: 'entry',
+    name: `entry-${name}`,
     // `kubelab` is also the name under which the commands import the library.
     resolveId: { filter, handler: (id, importer) => (importer === undefined ? id : null) },
     load: { filter, handler: () => code },
@@ -132,16 +149,17 @@ function assertLatin1(fileName, code) {
     );
 }
 
-async function build(name, entryPath) {
+async function build(name) {
+  const isCommonJs = commonJsBundles.has(name);
   const loaded = new Set();
   const bundle = await rolldown({
-    input: name,
+    input: programsIn(name),
     platform: 'node',
     external: ['lmdb'], // Native code, which finds its files relative to its own path.
     checks: { bundlerTimings: false }, // Timing warnings only show a busy machine.
     tsconfig: false,
     transform: { typescript, target: 'es2023' },
-    plugins: [entry(name, entryPath), workspaceSources, modulePaths, collectInputs(loaded)],
+    plugins: [...programsIn(name).map(entry), workspaceSources, modulePaths, collectInputs(loaded)],
     // Only the first module of a program has an effect when it is loaded, so unused ones can be left out.
     treeshake: { moduleSideEffects: [{ test: /(?<!main)\.ts$/, sideEffects: false }] },
   });
@@ -149,11 +167,11 @@ async function build(name, entryPath) {
     dir: output,
     sourcemap: true,
     sourcemapExcludeSources: true,
-    ...(components.has(name)
+    ...(isCommonJs
       ? { format: 'cjs', entryFileNames: `${name}/main-[hash].cjs` }
       : { entryFileNames: '[name].mjs' }),
     // Loaded when it is needed.
-    chunkFileNames: `${name}/[name]-[hash].${components.has(name) ? 'cjs' : 'mjs'}`,
+    chunkFileNames: `${name}/[name]-[hash].${isCommonJs ? 'cjs' : 'mjs'}`,
     ...latin1,
   });
   await bundle.close();
@@ -161,9 +179,8 @@ async function build(name, entryPath) {
     if (file.type !== 'chunk') continue;
     assertLatin1(file.fileName, file.code);
     writeFileSync(join(output, `${file.fileName}.lines`), JSON.stringify(linesOf(file.fileName)));
+    if (isCommonJs && file.isEntry) writeFileSync(join(output, `${file.name}.mjs`), loadingModule(file));
   }
-  const main = files.find((file) => file.type === 'chunk' && file.isEntry);
-  if (components.has(name)) writeFileSync(join(output, `${name}.mjs`), loadComponent(main.fileName));
   recordInputs(modulesFile(name), loaded);
 }
 
@@ -171,8 +188,9 @@ function modulesFile(name) {
   return join(output, `${name}.modules`);
 }
 
-function isCurrent(name) {
-  return existsSync(join(output, `${name}.mjs`)) && inputsAreUnchanged(modulesFile(name));
+function isCurrent(bundle) {
+  const exists = programsIn(bundle).every((name) => existsSync(join(output, `${name}.mjs`)));
+  return exists && inputsAreUnchanged(modulesFile(bundle));
 }
 
 /** The texts of `kubectl explain` are plain CommonJS files, which programs load on demand. */
@@ -194,10 +212,11 @@ const known = new Set([...Object.keys(programs), loader.split('.')[0]]);
 for (const file of readdirSync(output))
   if (!known.has(file.split('.')[0])) rmSync(join(output, file), { recursive: true, force: true });
 copyFileSync(join(root, 'scripts/build', loader), join(output, loader));
-const stale = Object.entries(programs).filter(([name]) => !isCurrent(name));
-for (const [name] of stale)
+const stale = bundles.filter((name) => !isCurrent(name));
+for (const name of stale.flatMap(programsIn)) {
   for (const file of [`${name}.modules`, name, `${name}.mjs.lines`, `${name}.mjs.map`])
     rmSync(join(output, file), { recursive: true, force: true });
-await Promise.all(stale.map(([name, main]) => build(name, main)));
-const bundled = Object.keys(programs).flatMap((name) => recordedInputs(modulesFile(name)));
+}
+await Promise.all(stale.map(build));
+const bundled = bundles.flatMap((name) => recordedInputs(modulesFile(name)));
 writeFileSync(join(output, licensesFile), licensesOf(bundled));

@@ -138,5 +138,5 @@ t.test('Ctrl-C ends a lab with code 130, and explains the clean-up', async (t) =
   );
   t.equal(outcome.code, 130);
   t.match(outcome.result, /ok {6}apply web/);
-  t.match(outcome.progress, /^interrupted; in the background chaos-0 heals/);
+  t.match(outcome.progress, /^interrupted; chaos-0 is healing/);
 });

@@ -55,7 +55,7 @@ t.test('mistakes are reported before anything is written', async (t) => {
     labs: { mine: { 'lab.yaml': labApplying('../../outside.yaml') } },
   });
   const at = (name: string) => join(directory, name);
-  await t.rejects(writeSite(host, directory, {}), /has other files/);
+  await t.rejects(writeSite(host, directory, {}), /contains other files/);
   await t.rejects(writeSite(host, at('site'), { exercises: at('exercises') }), /mine.yaml, line/);
   await t.rejects(writeSite(host, at('site'), { labs: at('empty') }), /has no NAME\/lab.yaml/);
   await t.rejects(writeSite(host, at('site'), { labs: at('labs') }), /outside.yaml/);

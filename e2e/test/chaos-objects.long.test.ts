@@ -99,7 +99,7 @@ t.test('impossible faults are refused, and the cluster is healthy in the end', a
   const link = ['link', 'endpoint-0', 'apiserver-0', '--block'];
   const { code, stderr } = await cluster.kubelabResult('chaos', 'inject', ...link);
   t.equal(code, 2);
-  t.match(stderr, /forwards bytes of HTTPS.*kill, pause or stop/);
+  t.match(stderr, /forwards raw HTTPS traffic.*kill, pause or stop/);
   await patient.untilWhole();
   await cluster.untilReady();
   // Nodes that could not renew their leases have lost their pods. On a busy machine, new pods take some time.

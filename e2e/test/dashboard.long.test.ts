@@ -345,7 +345,7 @@ t.test(
     await open('#/labs');
     await page.locator('.entry', { hasText: 'Leader failover' }).click();
     const lab = page.locator('.guide');
-    await lab.getByRole('button', { name: 'Run through' }).click();
+    await lab.getByRole('button', { name: 'Run all steps' }).click();
     await lab.locator('.lab-result').waitFor({ timeout: 200_000 });
     t.match(await lab.locator('.lab-result').textContent(), 'The lab has passed.');
     t.equal(await lab.locator('.lab-passed').count(), await lab.locator('.lab-step').count());

@@ -73,7 +73,7 @@ t.test('a set-up that fails is undone', options, async (t) => {
     output: /could not be set up: line 17/,
   });
   const repair = 'patch: { object: deployment/web, merge: { spec: { replicas: 2 } } }';
-  t.match(await startOwn(repair, 'wait: deployment web runs 2'), { code: 1, output: /passes already/ });
+  t.match(await startOwn(repair, 'wait: deployment web runs 2'), { code: 1, output: /already passes/ });
   t.match(await type('kubelab exercise start wrong-terminal'), { code: 1, output: /your own machine/ });
   t.notMatch(await must('kubectl get namespaces'), /exercise/);
 });

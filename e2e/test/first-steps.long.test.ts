@@ -102,7 +102,7 @@ t.test('long output is shown from its top', patience, async (t) => {
 });
 
 t.test('the pages lead to a repaired application, and then bring in the components', patience, async (t) => {
-  for (const title of ['One name', 'The scheduler', 'Pull a plug', 'A broken', 'Repair it', 'Who did']) {
+  for (const title of ['One name', 'The scheduler', 'Pull the plug', 'A broken', 'Fix it', 'Who did']) {
     await turnTo(title);
     await clickCommands(page);
   }
@@ -168,7 +168,7 @@ t.test('an exercise is repaired with a hint and kubectl edit', patience, async (
   await type('kubectl -n exercise rollout status deployment/web');
   t.match(await outputOf('exercise rollout status'), 'successfully rolled out');
   await press('Check');
-  t.match(await page.locator('.exercise-check').textContent(), /^Repaired/);
+  t.match(await page.locator('.exercise-check').textContent(), /^Solved/);
 });
 
 t.test('a spare worker undoes the last command, and the text stays', patience, async (t) => {

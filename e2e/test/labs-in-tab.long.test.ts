@@ -58,7 +58,7 @@ t.test('the labs have left incidents', async (t) => {
     must(`kubelab incidents ${new RegExp(`^(\\d+) .* resolved .* ${title}$`, 'm').exec(output)?.[1]}`);
   t.match(await storyOf('kill leader'), /etcd-raft-\d/);
   t.match(
-    await storyOf('the store refuses all writes'),
+    await storyOf('etcd rejects all writes'),
     /A scenario's check failed for.*rewrites.*clears the alarm/s,
   );
 });
@@ -113,7 +113,7 @@ t.test('a scenario borrows no rights for objects of others', options, async (t) 
   );
   await must('kubectl apply -f mine.yaml');
   for (const [step, output] of [
-    [priority('name: mine'), /exists already/],
+    [priority('name: mine'), /already exists/],
     ['delete: priorityclass/mine', /forbidden/],
     ['delete: clusterrole/kubelab:scenario-loan', /reserved/],
   ] as const)
@@ -200,6 +200,6 @@ t.test('a stopped member does not hold up the clean-up', options, async (t) => {
   await until(run, () => scenario.output.includes('space exceeded'));
   await must('kubelab stop etcd-raft-1');
   await until(run, () => scenario.code !== undefined);
-  t.match(scenario.output, 'no answer from etcd-raft-1');
+  t.match(scenario.output, 'no response from etcd-raft-1');
   t.match(await type(ownScenario('wait: writes go on through etcd-raft-0')), { code: 0 });
 });

@@ -56,12 +56,12 @@ t.test(
     );
     const { code, stdout } = await cluster.kubelabResult('scenario', 'run', path);
     t.equal(code, 1);
-    t.match(stdout, /FAILED {2}line 4: expect pods nobody ready 3: seen: 0\n/);
+    t.match(stdout, /FAILED {2}line 4: expect pods nobody ready 3: seen: no ready pods\n/);
     t.notMatch(stdout, /sleep 1s/, 'steps after the failure do not run');
     t.match(stdout, /1 passed, 1 failed/);
     writeFileSync(path, 'title: wrong\nsteps:\n  - expect: pods are fine\n');
     const wrong = await cluster.kubelabResult('scenario', 'run', path);
     t.equal(wrong.code, 2);
-    t.match(wrong.stderr, /line 3: 'pods are fine' is no condition; write 'pods /);
+    t.match(wrong.stderr, /line 3: 'pods are fine' is not a condition; write 'pods /);
   },
 );

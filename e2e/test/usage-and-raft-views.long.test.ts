@@ -96,7 +96,7 @@ t.test('a lab shows its question, Continue and its view without scrolling', pati
   const lab = page.locator('.guide');
   await lab.getByRole('button', { name: 'Step by step' }).click();
   const parts = {
-    question: lab.getByText('How do the other members notice it'),
+    question: lab.getByText('How do the other members detect the failure'),
     button: lab.getByRole('button', { name: 'Continue' }),
     view: page.locator('.raft-leader .raft-facts'),
   };

@@ -1,4 +1,4 @@
-# The next three writes of ConfigMaps by kubectl fail with 409 Conflict. 'kubectl get faults' shows the hits.
+# The next three ConfigMap writes from kubectl fail with 409 Conflict. 'kubectl get faults' shows the hits.
 apiVersion: chaos.kubelab.dev/v1
 kind: Fault
 metadata:

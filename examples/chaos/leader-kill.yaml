@@ -1,4 +1,4 @@
-# Kills the store's leader with SIGKILL once a minute, five times. Clients should notice only short delays.
+# Kills the etcd leader with SIGKILL once a minute, five times. Clients should notice only short delays.
 apiVersion: chaos.kubelab.dev/v1
 kind: Fault
 metadata:

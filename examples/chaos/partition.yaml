@@ -1,4 +1,4 @@
-# Disconnects the store's leader from the other two members, which elect a new leader. `kubectl delete -f` heals the partition immediately.
+# Disconnects the etcd leader from the other two members, which elect a new leader. `kubectl delete -f` heals the partition immediately.
 apiVersion: chaos.kubelab.dev/v1
 kind: Fault
 metadata:

@@ -2,8 +2,8 @@ title: The morning after the maintenance
 topic: Scheduling
 level: 1
 symptom: |
-  Last night all nodes were serviced, and the work is finished. The old pods of `web` run. But I scaled it to 3 this
-  morning, and the third pod does not start.
+  All nodes had maintenance last night, and the work is finished. The existing `web` pods are running. But I scaled it
+  to 3 this morning, and the third pod does not start.
 steps:
   - apply: manifests/web.yaml
   - wait: deployment web runs 2
@@ -13,14 +13,14 @@ steps:
 check:
   - goal: The Deployment web is rolled out, with at least 3 pods.
     expect: deployment web runs 3 of kubelab/app
-  - goal: No node is left as it was during the maintenance.
+  - goal: No node is still in maintenance mode.
     expect: nodes schedulable
-    otherwise: at least one node still is
+    otherwise: at least one node is still in maintenance mode
 hints:
   - |
-    `kubectl -n exercise get events` has the scheduler's reason.
+    `kubectl -n exercise get events` shows the scheduler's reason.
   - |
-    Read the column STATUS of `kubectl get nodes`.
+    Look at the STATUS column of `kubectl get nodes`.
   - |
     The opposite of `kubectl cordon` is `kubectl uncordon`.
 solution: |
@@ -31,5 +31,5 @@ wrong:
   - kubectl uncordon node-1
 explanation: |
   The nodes were still cordoned. `kubectl cordon` and `kubectl drain` set `spec.unschedulable`, and nothing resets it,
-  not even a reboot. Pods that run already are not affected. So the mistake stays hidden until a new pod is needed,
-  often in the middle of another failure.
+  not even a reboot. Pods that are already running are not affected. So the mistake stays hidden until a new pod is
+  needed, often in the middle of another failure.

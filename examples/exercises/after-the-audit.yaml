@@ -2,8 +2,8 @@ title: After the security audit
 topic: Services
 level: 2
 symptom: |
-  The auditors demanded that only the shop may reach the database, and certainly not the pods of `guest`. Somebody saw
-  to that. Now every page of `web` is an error, although all pods are ready.
+  The auditors required that only the shop can reach the database, and certainly not the `guest` pods. Someone set
+  that up. Now every page of `web` returns an error, although all pods are ready.
 steps:
   - apply: manifests/db.yaml
   - apply: manifests/shop.yaml
@@ -37,7 +37,7 @@ steps:
   - wait: deployment guest runs 1
   - wait: service web fails
 check:
-  - goal: The Service web answers through every node.
+  - goal: The Service web responds through every node.
     expect: service web answers
   - goal: guest cannot reach the database.
     expect: policies deny guest to db:8080
@@ -45,10 +45,10 @@ check:
     expect: deployment web runs 2 of kubelab/app
   - goal: The shop still uses its database.
     expect: deployment web sets UPSTREAM to http://.+:5432/?
-    otherwise: web is no longer configured to ask the database
+    otherwise: web is no longer configured to use the database
   - goal: Only the shop may reach the database.
     expect: policies allow only web to db:8080
-    otherwise: the shop may not, or others may too
+    otherwise: the shop is blocked, or other pods can also connect
 hints:
   - |
     `kubectl -n exercise logs deployment/web` shows which connection fails. `kubectl -n exercise get networkpolicy db -o
@@ -56,7 +56,7 @@ hints:
   - |
     Follow the connection through `kubectl -n exercise get service db -o yaml`. At which port does it arrive?
   - |
-    The policy has to name the pod's port, 8080, and not that of the Service.
+    The policy must specify the pod's port, 8080, not the Service's port.
 solution: |
   kubectl -n exercise patch networkpolicy db --type=json -p '[{"op":"replace","path":"/spec/ingress/0/ports/0/port","value":8080}]'
 right:
@@ -65,6 +65,6 @@ wrong:
   - kubectl -n exercise patch networkpolicy db --type=merge -p '{"spec":{"ingress":[{"from":[{"podSelector":{"matchLabels":{"app":"web"}}},{"namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"default"}}}]}]}}'
   - kubectl -n exercise delete networkpolicy db
 explanation: |
-  The NetworkPolicy allowed port 5432, which only the Service has. Policies know nothing of Services: they judge the
-  connection that arrives at the pod, here at port 8080. Once a policy selects a pod for ingress, everything that no
-  policy allows is blocked. The probes still passed, because a pod's own node can always reach it.
+  The NetworkPolicy allowed port 5432, which only the Service uses. NetworkPolicies are not aware of Services: they
+  apply to the connection that arrives at the pod, here on port 8080. Once a policy selects a pod for ingress,
+  everything that no policy allows is blocked. The probes still passed, because a pod's own node can always reach it.

@@ -28,16 +28,16 @@ steps:
 check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
-  - goal: The Service web answers through every node.
+  - goal: The Service web responds through every node.
     expect: service web answers
 hints:
   - |
     `kubectl -n exercise get replicasets -o wide` shows both versions.
   - |
-    Deleting the pod does not help, because its ReplicaSet makes another. Look at `kubectl -n exercise rollout history
-    deployment/web`.
+    Deleting the pod does not help, because its ReplicaSet creates another. Look at `kubectl -n exercise rollout
+    history deployment/web`.
   - |
-    `kubectl rollout undo` goes back to the previous revision.
+    `kubectl rollout undo` rolls back to the previous revision.
 solution: |
   kubectl -n exercise rollout undo deployment/web
 right:
@@ -45,6 +45,7 @@ right:
 wrong:
   - kubectl -n exercise rollout pause deployment/web
 explanation: |
-  Version 2 needs a file that it does not have. With two replicas, a Deployment ends an old pod only when a new one is
-  available, so version 1 kept serving. Kubernetes never rolls back by itself. `rollout undo` copies the template of the
-  previous ReplicaSet into the Deployment. Correct your manifest too, or the next apply brings the mistake back.
+  Version 2 needs a file that does not exist. With two replicas, a Deployment terminates an old pod only when a new
+  one is available, so version 1 kept serving. Kubernetes never rolls back automatically. `rollout undo` copies the
+  template of the previous ReplicaSet into the Deployment. Fix your manifest too, or the next apply brings the mistake
+  back.

@@ -1,8 +1,8 @@
-title: Endpoints, and still no answer
+title: Endpoints, but no response
 topic: Services
 level: 1
 symptom: |
-  The Service `web` does not answer. I know about selectors: its endpoints list both pods, and they are ready.
+  The Service `web` does not respond. I have checked the selector: the endpoints list both pods, and they are ready.
 steps:
   - apply: manifests/web.yaml
   - apply:
@@ -14,11 +14,11 @@ steps:
 check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
-  - goal: The Service web answers through every node.
+  - goal: The Service web responds through every node.
     expect: service web answers
 hints:
   - |
-    An endpoint is more than an address.
+    An endpoint is more than an IP address.
   - |
     Compare `kubectl -n exercise get endpointslices` with `kubectl -n exercise logs deployment/web`.
   - |
@@ -32,6 +32,6 @@ right:
 wrong:
   - kubectl -n exercise rollout restart deployment/web
 explanation: |
-  The Service sent connections to port 8000 of the pods, and the program listens on 8080. `port` is what clients dial,
-  `targetPort` is where the connection arrives, and `nodePort` is a further entrance on each node. The probe has a port
-  of its own, so the pods were ready all along.
+  The Service sent connections to port 8000 of the pods, but the application listens on 8080. `port` is the port that
+  clients connect to, `targetPort` is the port on the pod, and `nodePort` is an additional port on each node. The
+  probe has its own port setting, so the pods were ready all along.

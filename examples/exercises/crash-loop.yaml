@@ -2,7 +2,7 @@ title: Up and down again
 topic: Pods
 level: 1
 symptom: |
-  The shop runs on my laptop, where it shows prices in EUR. In the cluster, its pods restart again and again.
+  The shop runs on my laptop, where it shows prices in EUR. In the cluster, its pods keep restarting.
 steps:
   - apply:
       apiVersion: apps/v1
@@ -31,15 +31,15 @@ check:
         path: ".spec.template.spec.containers[0].env",
         matches: 'REQUIRED_ENV","value":"CURRENCY',
       }
-    otherwise: REQUIRED_ENV was changed; treat it as a part of the program
+    otherwise: REQUIRED_ENV was changed; treat it as part of the application
 hints:
   - |
-    CrashLoopBackOff is no cause. It only says that the program has ended, and that the kubelet waits before the next
-    start.
+    CrashLoopBackOff is not a cause. It only means that the container has exited, and that the kubelet is waiting
+    before it restarts the container.
   - |
-    Read the program's last words with `kubectl -n exercise logs deployment/web`.
+    Read the container's last log lines with `kubectl -n exercise logs deployment/web`.
   - |
-    Give the container the variable that it asks for, for example with `kubectl set env`.
+    Give the container the environment variable that it needs, for example with `kubectl set env`.
 solution: |
   kubectl -n exercise set env deployment/web CURRENCY=EUR
 right:
@@ -49,6 +49,7 @@ right:
 wrong:
   - kubectl -n exercise set env deployment/web REQUIRED_ENV-
 explanation: |
-  The program needs the variable CURRENCY, and ended with exit code 1 without it. A container gets nothing from your
-  shell: its variables come from its image and its pod. The kubelet starts a container that has ended again, with
-  growing pauses. If the new one has written nothing yet, `kubectl logs --previous` shows the log of the one before.
+  The application needs the environment variable CURRENCY, and exited with code 1 without it. A container inherits
+  nothing from your shell: its variables come from its image and its pod spec. The kubelet restarts a container that
+  has exited, with increasing delays. If the new container has not logged anything yet, `kubectl logs --previous`
+  shows the log of the previous one.

@@ -2,8 +2,8 @@ title: A drain that never ends
 topic: Scheduling
 level: 2
 symptom: |
-  node-2 needs a new kernel, so it has to be emptied and closed for new pods. But `kubectl drain node-2` never finishes.
-  At least one pod of the shop has to be protected from such maintenance at all times.
+  node-2 needs a new kernel, so it must be emptied and must not accept new pods. But `kubectl drain node-2` never
+  finishes. At least one shop pod must be protected from such maintenance at all times.
 steps:
   - wait: node node-2 Ready
   - apply:
@@ -34,17 +34,17 @@ steps:
       spec: { minAvailable: 2, selector: { matchLabels: { app: web } } }
   - wait: deployment web runs 2
 check:
-  - goal: No pod of the shop is on node-2.
+  - goal: No shop pod is on node-2.
     expect: pods web count 0 on node-2
-  - goal: node-2 takes no new pods.
+  - goal: node-2 accepts no new pods.
     expect: { object: node/node-2, path: ".spec.unschedulable", equals: true }
-    otherwise: it is open for new pods
+    otherwise: node-2 still accepts new pods
   - goal: The next drain will not be stuck.
     expect: { object: pdb/web, path: ".status.disruptionsAllowed", atLeast: 1 }
-    otherwise: no pod of the shop may be evicted, or their protection is gone
+    otherwise: no shop pod can be evicted, or their protection was removed
   - goal: The shop is still protected.
     expect: { object: pdb/web, path: ".status.desiredHealthy", atLeast: 1 }
-    otherwise: all its pods could be evicted at once
+    otherwise: all shop pods could be evicted at once
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
 hints:
@@ -53,7 +53,7 @@ hints:
   - |
     Look at ALLOWED DISRUPTIONS in `kubectl -n exercise get poddisruptionbudgets`.
   - |
-    The budget demands 2 of 2 pods. Lower it or add a replica, and drain again.
+    The budget requires 2 of 2 pods to be available. Lower it or add a replica, and drain again.
 solution: |
   kubectl -n exercise patch poddisruptionbudget web -p '{"spec":{"minAvailable":1}}'
   kubectl drain node-2 --ignore-daemonsets
@@ -67,6 +67,6 @@ wrong:
     kubectl -n exercise delete pdb web
     kubectl drain node-2 --ignore-daemonsets
 explanation: |
-  A drain asks the API to evict each pod, and the API refuses while that would break a PodDisruptionBudget. With
-  `minAvailable` equal to the number of replicas, no pod can ever go. A budget only restrains evictions. It does not
-  help against `kubectl delete pod` or a node that fails.
+  A drain asks the API to evict each pod, and the API rejects an eviction that would violate a PodDisruptionBudget. If
+  `minAvailable` equals the number of replicas, no pod can ever be evicted. A budget limits only evictions. It does
+  not protect against `kubectl delete pod` or a node failure.

@@ -2,8 +2,8 @@ title: The import that gave up
 topic: Jobs
 level: 2
 symptom: |
-  The Job `import` failed, because its ConfigMap named the wrong price list. I have corrected that, but
-  nothing happens. Our release waits until a Job of this name has done the import. We keep its template in the
+  The Job `import` failed because its ConfigMap named the wrong price list. I have corrected that, but nothing
+  happens. Our release is blocked until a Job with this name has completed the import. We keep its template in the
   CronJob `import-template`.
 steps:
   - apply: { apiVersion: v1, kind: ConfigMap, metadata: { name: import }, data: { PRICES: sprnig } }
@@ -44,13 +44,13 @@ steps:
 check:
   - goal: The Job import has succeeded.
     expect: { object: job/import, path: .status.succeeded, atLeast: 1 }
-    otherwise: it has not
-  - goal: It has done the import.
+    otherwise: the Job has no successful pod
+  - goal: The Job ran the import.
     expect: { object: job/import, path: .spec.template.spec.containers, matches: "test .*PRICES.* = spring" }
-    otherwise: the Job is missing, or runs another command
+    otherwise: the Job is missing, or runs a different command
 hints:
   - |
-    `kubectl -n exercise describe job import` shows whether the Job still tries.
+    `kubectl -n exercise describe job import` shows whether the Job is still retrying.
   - |
     A Job that has failed never starts again. See `kubectl create job --help` for `--from`.
 solution: |
@@ -63,5 +63,5 @@ wrong:
     kubectl -n exercise delete job import
     kubectl -n exercise create job import --image=kubelab/node -- true
 explanation: |
-  A Job replaces failed pods only up to its `backoffLimit`. Then it gets the condition Failed, which is final:
-  neither a corrected setting nor a higher limit revives it. It takes a new Job.
+  A Job replaces failed pods only up to its `backoffLimit`. Then it gets the Failed condition, which is final: neither
+  a corrected setting nor a higher limit restarts it. You have to create a new Job.

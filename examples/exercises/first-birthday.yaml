@@ -14,15 +14,15 @@ steps:
 check:
   - goal: The cluster itself is healthy.
     expect: ready
-    otherwise: a part of the cluster is not ready
+    otherwise: a component or node is not ready
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
-    otherwise: the API does not confirm that
+    otherwise: the API does not report a finished rollout
 hints:
   - |
     Run `kubectl get nodes`, and read the whole message.
   - |
-    `kubelab status` does not need the API, and says why a component does not answer.
+    `kubelab status` does not need the API, and shows why a component does not respond.
   - |
     A restart does not help, because the component would read the same certificate. Use `kubelab renew`.
 solution: |
@@ -34,6 +34,6 @@ right:
 wrong:
   - kubelab renew apiserver-0
 explanation: |
-  The certificates of the apiservers had expired, so every client refused them. Nodes went on with the last state that
-  they knew, which kept the shop alive. Clients trust the authority that signs the certificates, so they need no change.
+  The apiserver certificates had expired, so every client rejected them. The nodes kept using the last state they had
+  received, which kept the shop running. Clients trust the CA that signs the certificates, so they need no change.
   kubeadm issues certificates for one year, and renews them with each upgrade or with `kubeadm certs renew all`.

@@ -1,9 +1,9 @@
-title: Corrected, and still wrong
+title: Fixed, but still failing
 topic: Configuration
 level: 2
 symptom: |
-  The address of the database in the ConfigMap `settings` was wrong, and I have corrected it. It is right now, see for
-  yourself. But every page of `web` is still an error.
+  The database address in the ConfigMap `settings` was wrong, and I have corrected it. You can see for yourself that
+  it is correct now. But every page of `web` still returns an error.
 steps:
   - apply: manifests/db.yaml
   - apply:
@@ -37,13 +37,13 @@ steps:
       data: { UPSTREAM: "http://db:5432" }
   - wait: service web fails
 check:
-  - goal: The Service web answers through every node.
+  - goal: The Service web responds through every node.
     expect: service web answers
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
   - goal: The shop still uses its database.
     expect: deployment web sets UPSTREAM to http://.+:5432/?
-    otherwise: web is no longer configured to ask the database
+    otherwise: web is no longer configured to use the database
 hints:
   - |
     `kubectl -n exercise logs deployment/web` shows which address the shop uses.
@@ -58,6 +58,7 @@ right:
 wrong:
   - kubectl -n exercise set env deployment/web UPSTREAM=http://localhost:8080/healthz
 explanation: |
-  The containers still had the value from the time of their start. A Deployment only rolls out when its pod template
-  changes, and the content of a ConfigMap is no part of that. Files in a ConfigMap's volume are updated after a while,
-  but variables never are. Many teams put a hash of the settings into the template, so that each change rolls out.
+  The containers still had the value from when they started. A Deployment rolls out only when its pod template
+  changes, and the content of a ConfigMap is not part of the template. Files in a ConfigMap volume are updated after a
+  while, but environment variables never are. Many teams put a hash of the settings into the template, so that each
+  change triggers a rollout.

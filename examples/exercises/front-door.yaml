@@ -2,8 +2,8 @@ title: The front door leads nowhere
 topic: Services
 level: 1
 symptom: |
-  Within the cluster, the Service `web` answers. But customers come through the Ingress `web`, at
-  http://shop.example.com/, and only get errors.
+  Inside the cluster, the Service `web` responds. But customers come through the Ingress `web`, at
+  http://shop.example.com/, and get only errors.
 steps:
   - apply: manifests/web.yaml
   - apply: manifests/service.yaml
@@ -19,16 +19,16 @@ steps:
                 - { path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 8000 } } } }
   - wait: deployment web runs 2
 check:
-  - goal: The Ingress leads shop.example.com to the shop.
+  - goal: The Ingress routes shop.example.com to the shop.
     expect: ingress web routes shop.example.com
-    otherwise: a request would not arrive
+    otherwise: requests do not reach the shop
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
 hints:
   - |
     Compare `kubectl -n exercise get ingress web -o yaml` with `kubectl -n exercise get service web`.
   - |
-    The backend has to name a `port` of the Service.
+    The backend must refer to a `port` that the Service exposes.
 solution: |
   kubectl -n exercise patch ingress web --type=json -p '[{"op":"replace","path":"/spec/rules/0/http/paths/0/backend/service/port/number","value":8080}]'
 right:
@@ -36,5 +36,5 @@ right:
 wrong:
   - kubectl -n exercise patch ingress web --type=json -p '[{"op":"replace","path":"/spec/rules/0/host","value":"www.example.com"}]'
 explanation: |
-  The Ingress named port 8000, and the Service has only 8080. The API does not compare them, because the
-  Service may come later. If both use a name for the port, its number can change freely.
+  The Ingress referred to port 8000, but the Service exposes only 8080. The API does not compare them, because the
+  Service may be created later. If both refer to the port by name, you can change its number freely.

@@ -1,9 +1,9 @@
 title: Four ordered, two delivered
-topic: Limits and rights
+topic: Limits and permissions
 level: 2
 symptom: |
-  We need 4 pods of `web` for the sale, and get only 2. The others are not even Pending. We measured that a pod needs
-  50m of CPU at most. Our team gets no larger share of the cluster.
+  We need 4 `web` pods for the sale, but get only 2. The others are not even Pending. We measured that a pod needs at
+  most 50m of CPU. Our team cannot get a larger share of the cluster.
 steps:
   - apply:
       apiVersion: v1
@@ -38,7 +38,7 @@ check:
     otherwise: the quota was changed or deleted
 hints:
   - |
-    A pod that does not exist has no Events. Ask the object that should create it: `kubectl -n exercise describe
+    A pod that does not exist has no Events. Look at the object that should create it: `kubectl -n exercise describe
     replicasets`.
   - |
     `kubectl -n exercise get resourcequota` shows how much is allowed, and how much is used.
@@ -51,6 +51,6 @@ right:
 wrong:
   - kubectl -n exercise delete resourcequota team
 explanation: |
-  The ResourceQuota allows requests of 500m, and each pod asked for 200m. The apiserver refused the third pod, so the
-  error went to the ReplicaSet's controller and not to you. This Deployment has the strategy Recreate. A rolling update
-  needs room in the quota for old and new pods together, and can get stuck without it.
+  The ResourceQuota allows CPU requests of 500m in total, and each pod requested 200m. The apiserver rejected the
+  third pod, so the error went to the ReplicaSet controller and not to you. This Deployment uses the Recreate
+  strategy. A rolling update needs enough quota for old and new pods together, and can get stuck without it.

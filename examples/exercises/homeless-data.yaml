@@ -1,4 +1,4 @@
-title: The database waits
+title: The database stays Pending
 topic: Storage
 level: 2
 symptom: |
@@ -30,22 +30,22 @@ steps:
                 readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
   - wait: pods db count 1
 check:
-  - goal: The database runs.
+  - goal: The database is running.
     expect: deployment db runs 1 of kubelab/app
-  - goal: Its data outlives its pod.
+  - goal: The database's data outlives its pod.
     expect: { object: deployment/db, path: ".spec.template.spec.volumes", matches: persistentVolumeClaim }
-    otherwise: the pod uses no claim
+    otherwise: the pod does not use a PVC
   - goal: The program finds its files where it expects them.
     expect: { object: deployment/db, path: .spec.template.spec.containers, matches: '"/data["/]' }
-    otherwise: no volume is mounted there
+    otherwise: no volume is mounted at the expected path
 hints:
   - |
-    `kubectl -n exercise describe pods` names what the pod waits for. Describe that object, too.
+    `kubectl -n exercise describe pods` shows what the pod is waiting for. Describe that object, too.
   - |
     Compare `kubectl -n exercise get pvc` with `kubectl get storageclasses`.
   - |
-    The class of a claim cannot be changed. Delete the claim, and create it again with a class that exists, or with
-    none.
+    You cannot change the StorageClass of a PVC. Delete the PVC, and create it again with a class that exists, or
+    without a class.
 solution: |
   kubectl -n exercise delete pvc data
   echo '{"apiVersion":"v1","kind":"PersistentVolumeClaim","metadata":{"name":"data"},"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}' | kubectl -n exercise apply -f -
@@ -56,6 +56,6 @@ right:
 wrong:
   - kubectl -n exercise patch deployment db -p '{"spec":{"template":{"spec":{"volumes":[{"name":"data","persistentVolumeClaim":null,"emptyDir":{}}]}}}}'
 explanation: |
-  The claim asked for the StorageClass `premium`, which this cluster does not have. So nobody made a volume, and the
-  scheduler could not place the pod. A claim without a class gets the cluster's default. Deleting this claim was
-  harmless, because it was never bound. Deleting a bound claim usually deletes its data.
+  The PVC requested the StorageClass `premium`, which this cluster does not have. So no volume was provisioned, and
+  the scheduler could not place the pod. A PVC without a class gets the cluster's default class. Deleting this PVC was
+  harmless, because it was never bound. Deleting a bound PVC usually deletes its data.

@@ -1,4 +1,4 @@
-title: Scaled, and nothing happens
+title: Scaled, but nothing happens
 topic: Control plane
 level: 3
 symptom: |
@@ -13,7 +13,7 @@ check:
     expect: deployment web runs 3 of kubelab/app
   - goal: The cluster itself is healthy.
     expect: ready
-    otherwise: a part of the cluster is not ready
+    otherwise: a component or node is not ready
 hints:
   - |
     Compare the Deployment with its ReplicaSet: `kubectl -n exercise get deployments,replicasets`.
@@ -31,6 +31,6 @@ right:
 wrong:
   - kubectl -n exercise run third --image=kubelab/app:1 --labels=app=web
 explanation: |
-  No controller-manager was running. "scaled" only means that the apiserver has stored your wish. Without controllers,
-  pods keep running, but none is replaced and no endpoints are updated. After its start, a controller compares wishes
-  with facts, so you need not repeat the command.
+  No controller-manager was running. "scaled" only means that the apiserver has stored the desired state. Without
+  controllers, pods keep running, but none are replaced and no endpoints are updated. When a controller starts, it
+  compares the desired state with the actual state, so you do not need to repeat the command.

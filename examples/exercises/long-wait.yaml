@@ -1,9 +1,9 @@
-title: A small program finds no place
+title: Pending pods on idle nodes
 topic: Scheduling
 level: 1
 symptom: |
-  The pods of `web` are Pending, although the nodes are nearly idle. The shop is tiny: a quarter of a processor is
-  plenty for each pod.
+  The `web` pods are Pending, although the nodes are nearly idle. The shop is tiny: a quarter of a CPU is plenty for
+  each pod.
 steps:
   - apply:
       apiVersion: apps/v1
@@ -31,7 +31,7 @@ hints:
   - |
     Compare the pod's requests with `allocatable` in `kubectl get node node-1 -o yaml`.
   - |
-    `cpu: 250` means 250 processors. A quarter of one is `250m`.
+    `cpu: 250` means 250 CPUs. A quarter of a CPU is `250m`.
 solution: |
   kubectl -n exercise set resources deployment/web --requests=cpu=250m
 right:
@@ -41,6 +41,5 @@ wrong:
     kubectl -n exercise delete deployment web
     kubectl -n exercise create deployment web --replicas=2 --image=pause
 explanation: |
-  A missing `m` turned 250 thousandths of a processor into 250 processors. The scheduler adds up the requests of the
-  pods on a node and compares them with what the node offers. It does not look at real usage, so an idle node can be
-  full.
+  A missing `m` turned 250 millicores into 250 CPUs. The scheduler adds up the requests of the pods on a node and
+  compares them with the node's allocatable resources. It does not look at actual usage, so an idle node can be full.

@@ -32,7 +32,7 @@ check:
     expect: deployment web runs 2 of kubelab/app
   - goal: The greeting still comes from the ConfigMap.
     expect: { object: deployment/web, path: ".spec.template.spec.containers[0]", matches: settings }
-    otherwise: the container does not refer to it
+    otherwise: the container does not refer to the ConfigMap
   - goal: The shop gets the greeting.
     expect: deployment web sets MESSAGE to .+
     otherwise: the variable MESSAGE has no value
@@ -42,7 +42,7 @@ hints:
   - |
     Compare the container's `env` with `kubectl -n exercise get configmap settings -o yaml`.
   - |
-    The pod asks for the key `message`, and the ConfigMap has `greeting`. Change either of them.
+    The pod refers to the key `message`, but the ConfigMap has `greeting`. Change either of them.
 solution: |
   kubectl -n exercise patch configmap settings -p '{"data":{"message":"Welcome"}}'
 right:

@@ -2,8 +2,8 @@ title: An autoscaler that does nothing
 topic: Rollouts
 level: 2
 symptom: |
-  The autoscaler `web` should keep 2 to 4 pods, and add one when they use more than 80m of CPU each. It has
-  never done anything, even in the sale.
+  The autoscaler `web` should keep 2 to 4 pods, and add one when they use more than 80m of CPU each. It has never done
+  anything, even during the sale.
 steps:
   - apply: manifests/web.yaml
   - apply:
@@ -18,10 +18,10 @@ steps:
           - { type: Resource, resource: { name: cpu, target: { type: Utilization, averageUtilization: 80 } } }
   - wait: deployment web runs 2
 check:
-  - goal: The autoscaler measures the CPU of the pods.
+  - goal: The autoscaler measures the pods' CPU usage.
     expect: { object: hpa/web, path: .status.currentMetrics, matches: cpu }
-    otherwise: it has no figure; after a repair, that can take a minute
-  - goal: It can grow to 4 pods.
+    otherwise: the autoscaler has no CPU metric; after a fix, the metric can take a minute to appear
+  - goal: The autoscaler can scale up to 4 pods.
     expect: { object: hpa/web, path: .spec.maxReplicas, equals: 4 }
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
@@ -29,9 +29,9 @@ hints:
   - |
     Read the conditions in `kubectl -n exercise describe hpa web`.
   - |
-    Its target is 80 percent. Of which amount?
+    The target is 80 percent. 80 percent of what?
   - |
-    Give the pods a request for CPU with `kubectl set resources`.
+    Give the pods a CPU request with `kubectl set resources`.
 solution: |
   kubectl -n exercise set resources deployment/web --requests=cpu=100m
 right:
@@ -39,5 +39,5 @@ right:
 wrong:
   - kubectl -n exercise scale deployment/web --replicas=4
 explanation: |
-  Utilization is the usage divided by the request. These pods requested no CPU, so the autoscaler could not
-  compute it, and left the number of pods alone. A target of the type AverageValue needs no request.
+  Utilization is the usage divided by the request. These pods had no CPU request, so the autoscaler could not compute
+  the utilization and did not scale. A target of type AverageValue needs no request.

@@ -2,8 +2,8 @@ title: Running, but never ready
 topic: Pods
 level: 1
 symptom: |
-  The pods of `web` are Running, and their log looks fine. Still, customers get no answer. The developers say that the
-  program serves `/` and `/healthz`, as it always did.
+  The `web` pods are Running, and their logs look fine. Still, customers get no response. The developers say that the
+  application serves `/` and `/healthz`, as it always has.
 steps:
   - apply:
       apiVersion: apps/v1
@@ -25,19 +25,20 @@ steps:
 check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
-  - goal: The Service web answers through every node.
+  - goal: The Service web responds through every node.
     expect: service web answers
-  - goal: A pod that stops answering would still get no requests.
+  - goal: A pod that stops responding would get no requests.
     expect:
       { object: deployment/web, path: ".spec.template.spec.containers[0].readinessProbe", matches: port|8080 }
-    otherwise: the container has no readiness probe that asks the server
+    otherwise: the container has no readiness probe that checks the server
 hints:
   - |
-    Running and ready are two things. Look at the column READY of `kubectl -n exercise get pods`.
+    Running is not the same as ready. Look at the READY column of `kubectl -n exercise get pods`.
   - |
-    The Events in `kubectl -n exercise describe pods` say what the kubelet tried, and which answer it got.
+    The Events in `kubectl -n exercise describe pods` show what the kubelet tried, and which response it got.
   - |
-    The readiness probe asks for a path that does not exist. Correct it with `kubectl -n exercise edit deployment web`.
+    The readiness probe requests a path that does not exist. Correct it with `kubectl -n exercise edit deployment
+    web`.
 solution: |
   kubectl -n exercise patch deployment web -p '{"spec":{"template":{"spec":{"containers":[{"name":"app","readinessProbe":{"httpGet":{"path":"/healthz"}}}]}}}}'
 right:
@@ -46,6 +47,6 @@ wrong:
   - kubectl -n exercise patch deployment web --type=json -p '[{"op":"remove","path":"/spec/template/spec/containers/0/readinessProbe"}]'
   - kubectl -n exercise patch deployment web -p '{"spec":{"template":{"spec":{"containers":[{"name":"app","readinessProbe":{"httpGet":null,"exec":{"command":["true"]}}}]}}}}'
 explanation: |
-  The readiness probe asked for `/health` and got 404. Only a status from 200 to 399 counts as success. A pod that is
-  not ready keeps running, but Services send it nothing. Removing the probe would also end the symptom. Then requests
-  would reach pods that are still starting, and a broken version would replace a working one.
+  The readiness probe requested `/health` and got 404. Only a status from 200 to 399 counts as success. A pod that is
+  not ready keeps running, but Services send it no traffic. Removing the probe would also hide the symptom. But then
+  requests would reach pods that are still starting, and a broken version could replace a working one.

@@ -28,7 +28,7 @@ check:
     otherwise: fewer than 2 pods run version 1 of the shop
 hints:
   - |
-    Begin with `kubectl -n exercise get pods`, and read the column STATUS.
+    Begin with `kubectl -n exercise get pods`, and look at the STATUS column.
   - |
     `kubectl -n exercise describe pods` ends with the Events of a pod. They say what the node is missing.
   - |
@@ -46,8 +46,8 @@ wrong:
     kubectl -n exercise create deployment web --replicas=2 --image=busybox -- sleep 3600
   - kubectl -n exercise set image deployment/web app=kubelab/app:2
 explanation: |
-  The image was called `kubelab/ap`. The apiserver does not check whether an image exists, so the mistake only shows
-  when a kubelet needs it. Without a container there is no log, and Events are the only witness.
+  The image name was `kubelab/ap`. The apiserver does not check whether an image exists, so the mistake shows only
+  when a kubelet needs the image. Without a container there is no log, so Events are the only evidence.
 
-  This pod forbids downloads, so its status was ErrImageNeverPull. With the usual policy, the same mistake shows as
-  ErrImagePull and ImagePullBackOff.
+  This pod has `imagePullPolicy: Never`, so its status was ErrImageNeverPull. With the usual policy, the same mistake
+  shows as ErrImagePull and ImagePullBackOff.

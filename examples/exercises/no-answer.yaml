@@ -1,8 +1,8 @@
-title: Healthy pods, and no answer
+title: Healthy pods, but no response
 topic: First steps
 level: 1
 symptom: |
-  Both pods of the shop are running and ready. But every request to the Service `web` fails at once.
+  Both shop pods are running and ready. But every request to the Service `web` fails immediately.
 steps:
   - apply: manifests/web.yaml
   - apply:
@@ -14,14 +14,14 @@ steps:
 check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
-  - goal: The Service web answers through every node.
+  - goal: The Service web responds through every node.
     expect: service web answers
-  - goal: It will also reach pods that replace these.
+  - goal: The Service will also select new pods of the Deployment.
     expect: deployment web backs service web
-    otherwise: it would not
+    otherwise: the labels in the Deployment's pod template still do not match the Service
 hints:
   - |
-    A Service passes connections to its endpoints. `kubectl -n exercise get endpointslices` shows them.
+    A Service forwards connections to its endpoints. `kubectl -n exercise get endpointslices` shows them.
   - |
     Compare `kubectl -n exercise get service web -o wide` with `kubectl -n exercise get pods --show-labels`.
   - |
@@ -35,6 +35,6 @@ right:
 wrong:
   - kubectl -n exercise label pods -l app=web app=webshop --overwrite
 explanation: |
-  The Service selected `app=webshop`, and the pods have `app=web`. Labels are the only tie between a Service and its
-  pods; equal names mean nothing. A selector that matches no pod is no error, because the pods may come later. When a
-  Service does not answer, look at its endpoints first.
+  The Service selected `app=webshop`, but the pods have `app=web`. Only labels connect a Service to its pods; having
+  the same name means nothing. A selector that matches no pod is not an error, because the pods may be created later.
+  When a Service does not respond, check its endpoints first.

@@ -1,4 +1,4 @@
-title: Pending, and nobody says why
+title: Pending without any Events
 topic: Control plane
 level: 3
 symptom: |
@@ -12,7 +12,7 @@ check:
     expect: deployment web runs 2 of kubelab/app
   - goal: The cluster itself is healthy.
     expect: ready
-    otherwise: a part of the cluster is not ready
+    otherwise: a component or node is not ready
 hints:
   - |
     `kubectl -n exercise get pods -o wide` shows that the pods have no node. Which component chooses one, or explains
@@ -30,6 +30,6 @@ right:
 wrong:
   - kubectl -n exercise patch deployment web -p '{"spec":{"template":{"spec":{"nodeName":"node-1"}}}}'
 explanation: |
-  No scheduler was running. A scheduler that finds no node writes an Event, so silence means that none has looked at the
-  pod. Nothing was lost: the scheduler lists the pods without a node when it starts. In a cluster of kubeadm, you would
-  look at the pod `kube-scheduler` in `kube-system`, and at its file in `/etc/kubernetes/manifests`.
+  No scheduler was running. A scheduler that finds no suitable node records an Event, so no Event means that no
+  scheduler has seen the pod. Nothing was lost: the scheduler lists all unscheduled pods when it starts. In a kubeadm
+  cluster, you would check the `kube-scheduler` pod in `kube-system`, and its manifest in `/etc/kubernetes/manifests`.

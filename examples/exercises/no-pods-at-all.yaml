@@ -1,5 +1,5 @@
 title: A Deployment without pods
-topic: Limits and rights
+topic: Limits and permissions
 level: 2
 symptom: |
   I took the manifest of `web` from a colleague, who had used it for debugging. The Deployment exists, but `kubectl get
@@ -34,7 +34,7 @@ check:
   - goal: The namespace's rules are still in force.
     expect:
       { object: namespace/exercise, path: ".metadata.labels", matches: 'enforce":"(baseline|restricted)' }
-    otherwise: the namespace no longer enforces its level of Pod Security
+    otherwise: the namespace no longer enforces its Pod Security level
 hints:
   - |
     Follow the chain from the Deployment to its ReplicaSet: `kubectl -n exercise describe replicasets`.
@@ -52,6 +52,6 @@ right:
 wrong:
   - kubectl label namespace exercise pod-security.kubernetes.io/enforce-
 explanation: |
-  The namespace enforces the level `baseline` of Pod Security, which forbids the capability SYS_PTRACE. Admission
-  enforces this for pods, not for their templates. So the Deployment was accepted, and each attempt of its ReplicaSet
-  was refused.
+  The namespace enforces the `baseline` Pod Security level, which forbids the SYS_PTRACE capability. Admission
+  enforces this for pods, not for pod templates. So the Deployment was accepted, but every pod that its ReplicaSet
+  tried to create was rejected.

@@ -23,18 +23,18 @@ steps:
                     image: kubelab/node
                     command: [sh, -c, "echo 12 tulips sold"]
 check:
-  - goal: The schedule has started a report.
+  - goal: The CronJob has started a report on schedule.
     expect: { object: cronjob/report, path: .status.lastScheduleTime, matches: "." }
-    otherwise: not so far; after a repair, wait for the next full minute
+    otherwise: no report has been scheduled; after a fix, wait for the next full minute
   - goal: A report has succeeded.
     expect: { object: cronjob/report, path: .status.lastSuccessfulTime, matches: "." }
-    otherwise: none so far
-  - goal: The same report will follow every minute.
+    otherwise: no report has succeeded yet
+  - goal: The same report will run every minute.
     expect:
       object: cronjob/report
       path: .spec
       matches: '^(?=.*"suspend":false)(?=.*"schedule":"(\*|\*/1|0-59)( \*){4}").*tulips sold'
-    otherwise: it will not
+    otherwise: the CronJob will not run this report every minute
 hints:
   - |
     Read every column of `kubectl -n exercise get cronjobs`.
@@ -47,5 +47,5 @@ right:
 wrong:
   - kubectl -n exercise create job once --from=cronjob/report
 explanation: |
-  Somebody suspended the CronJob for the holidays. That is a wanted state, so nothing reports it. Alert on the
-  age of `status.lastSuccessfulTime`, and not only on failures.
+  Someone suspended the CronJob for the holidays. Suspension is intentional, so nothing reports it as an error. Alert
+  on the age of `status.lastSuccessfulTime`, not only on failures.

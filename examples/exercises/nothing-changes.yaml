@@ -1,4 +1,4 @@
-title: The release that does not happen
+title: The release that never rolls out
 topic: Rollouts
 level: 2
 symptom: |
@@ -26,10 +26,10 @@ steps:
 check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
-  - goal: It has version 2.
+  - goal: The Deployment runs version 2.
     expect:
       { object: deployment/web, path: ".spec.template.spec.containers[0].image", equals: "kubelab/app:2" }
-    otherwise: the Deployment names another image
+    otherwise: the Deployment uses a different image
 hints:
   - |
     A rollout begins with a new ReplicaSet. Look for it with `kubectl -n exercise get replicasets -o wide`.
@@ -46,6 +46,6 @@ right:
 wrong:
   - kubectl -n exercise set image deployment/web app=kubelab/app:1
 explanation: |
-  The Deployment was paused. It then accepts changes of its template without rolling them out, so that several can be
-  released together. The old ReplicaSet goes on with its own copy of the template, which is why deleted pods came back
-  with version 1.
+  The Deployment was paused. A paused Deployment accepts changes to its template without rolling them out, so that you
+  can release several changes together. The old ReplicaSet keeps its own copy of the template, which is why deleted
+  pods came back with version 1.

@@ -2,8 +2,8 @@ title: It fails now and then
 topic: Services
 level: 2
 symptom: |
-  About one request in three to the Service `web` fails. The two pods of the Deployment `web` have no error in their
-  logs. Please leave the work of other people running.
+  About one in three requests to the Service `web` fails. The two pods of the Deployment `web` have no errors in their
+  logs. Please leave other people's workloads running.
 steps:
   - apply:
       apiVersion: apps/v1
@@ -40,11 +40,11 @@ steps:
   - wait: deployment web runs 2
   - wait: deployment experiment runs 1
 check:
-  - goal: The Service web answers every request.
+  - goal: The Service web responds to every request.
     expect: service web answers for 2s
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
-  - goal: Other people's work still runs.
+  - goal: Other people's workloads are still running.
     expect: deployment experiment runs 1 of kubelab/app
 hints:
   - |

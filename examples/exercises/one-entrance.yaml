@@ -1,8 +1,8 @@
-title: One entrance is closed
+title: Connections through one node fail
 topic: Nodes
 level: 3
 symptom: |
-  Our load balancer sends customers to the node port of `web` on each node in turn. Through one of the nodes, every
+  Our load balancer distributes customers across the `web` node port on all nodes. Through one of the nodes, every
   connection fails. Yet all nodes and all pods are ready.
 steps:
   - apply: manifests/web.yaml
@@ -12,19 +12,19 @@ steps:
   - stop: kube-proxy-1
   - wait: service web fails
 check:
-  - goal: The Service web answers through every node.
+  - goal: The Service web responds through every node.
     expect: service web answers
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
   - goal: The cluster itself is healthy.
     expect: ready
-    otherwise: a part of the cluster is not ready
+    otherwise: a component or node is not ready
 hints:
   - |
     The Service works through other nodes, so its selector and its ports are right.
   - |
-    A node is Ready if its kubelet is well. But another program of the node serves Services. `kubelab status` lists the
-    components of the cluster.
+    A node is Ready if its kubelet is healthy. But a different component on the node handles Service traffic. `kubelab
+    status` lists the components of the cluster.
   - |
     Start the kube-proxy that is stopped.
 solution: |
@@ -34,6 +34,7 @@ right:
 wrong:
   - kubectl cordon node-1
 explanation: |
-  The kube-proxy of node-1 was stopped, which a node's conditions do not show. By default, kubelab's kube-proxy forwards
-  connections itself, so they failed at once. In Kubernetes it writes rules for the kernel, which outlive it. There the
-  symptom comes later: the node still sends connections to pods that are gone, and knows no new Services.
+  The kube-proxy on node-1 was stopped, which the node's conditions do not show. By default, kubelab's kube-proxy
+  forwards connections itself, so they failed immediately. In Kubernetes, kube-proxy writes kernel rules, which stay
+  in place after it stops. So the symptom appears later: the node still sends connections to deleted pods, and does
+  not learn about new Services.

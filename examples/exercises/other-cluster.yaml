@@ -31,7 +31,7 @@ hints:
   - |
     Compare the pod's `nodeSelector` with `kubectl get nodes --show-labels`.
   - |
-    Give the nodes the label, or remove the selector. Both are right here.
+    Add the label to the nodes, or remove the selector. Either fix is correct here.
 solution: |
   kubectl label nodes --all disk=ssd
 right:
@@ -41,5 +41,6 @@ wrong:
     kubectl -n exercise delete deployment web
     kubectl -n exercise create deployment web --replicas=2 --image=pause
 explanation: |
-  The pods demand a node with the label `disk=ssd`. Kubernetes does not know what an SSD is: somebody had set this label
-  in the old cluster. When a node changes, the scheduler looks at the waiting pods again, so they need not be replaced.
+  The pods require a node with the label `disk=ssd`. Kubernetes does not know what an SSD is: someone had set this
+  label in the old cluster. When a node changes, the scheduler retries the pending pods, so you do not need to replace
+  them.

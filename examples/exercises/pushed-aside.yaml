@@ -2,9 +2,8 @@ title: Pushed aside
 topic: Scheduling
 level: 2
 symptom: |
-  The pod of `web` vanished when a colleague started `report`, and its successor is Pending. The shop needs
-  node-1, and must not share it with the report. The report should run somewhere, but never again push a pod
-  aside.
+  The `web` pod disappeared when a colleague started `report`, and its replacement is Pending. The shop needs node-1,
+  and must not share it with the report. The report should run somewhere, but must never displace another pod again.
 steps:
   - wait: node node-2 Ready
   - apply:
@@ -45,24 +44,24 @@ steps:
             containers: [{ name: app, image: "kubelab/app:1" }]
   - wait: deployment report runs 1
 check:
-  - goal: The shop runs.
+  - goal: The shop is running.
     expect: deployment web runs 1 of kubelab/app
-  - goal: It is on node-1.
+  - goal: The shop is on node-1.
     expect: pods web ready 1 on node-1
-  - goal: The report runs.
+  - goal: The report is running.
     expect: deployment report runs 1 of kubelab/app
-  - goal: It is on another node.
+  - goal: The report is on another node.
     expect: pods report count 0 on node-1
-  - goal: It no longer ranks above all applications.
+  - goal: The report no longer outranks all applications.
     expect: { object: deployment/report, path: .spec.template.spec, matches: '^(?!.*ClassName":"system-)' }
-    otherwise: it still does
+    otherwise: the report still outranks all applications
 hints:
   - |
-    `kubectl -n exercise get events` says who removed the pod.
+    `kubectl -n exercise get events` shows what removed the pod.
   - |
     Compare `priority` and `nodeSelector` of the two pods.
   - |
-    Remove the `priorityClassName` of the report, and send it to node-2.
+    Remove the report's `priorityClassName`, and move the report to node-2.
 solution: |
   kubectl -n exercise patch deployment report -p '{"spec":{"template":{"spec":{"priorityClassName":null,"nodeSelector":{"kubernetes.io/hostname":"node-2"}}}}}'
 right:
@@ -74,6 +73,6 @@ right:
 wrong:
   - kubectl -n exercise patch deployment report -p '{"spec":{"template":{"spec":{"nodeSelector":{"kubernetes.io/hostname":"node-2"}}}}}'
 explanation: |
-  The report had a priority that is meant for parts of the cluster. If such a pod fits nowhere, the scheduler
-  preempts pods of a lower priority for it. A ResourceQuota with a scope for the class keeps a namespace from
+  The report had a priority class that is meant for cluster components. If such a pod fits on no node, the scheduler
+  preempts lower-priority pods to make room. A ResourceQuota scoped to the priority class prevents a namespace from
   using it.

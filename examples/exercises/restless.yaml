@@ -2,8 +2,8 @@ title: Restarts without an error
 topic: Pods
 level: 2
 symptom: |
-  The shop now loads its catalogue when it starts, which takes some seconds. In the cluster it never gets that far: the
-  log says "starting", and then the pod restarts. The program reports no error.
+  The shop now loads its catalogue at startup, which takes a few seconds. In the cluster it never gets that far: the
+  log says "starting", and then the pod restarts. The application reports no error.
 steps:
   - apply:
       apiVersion: apps/v1
@@ -35,14 +35,14 @@ check:
         path: ".spec.template.spec.containers[0].env",
         matches: 'STARTUP_SECONDS","value":"10"',
       }
-    otherwise: STARTUP_SECONDS was changed; treat it as a part of the program
+    otherwise: STARTUP_SECONDS was changed; treat it as part of the application
   - goal: A shop that hangs later would still be restarted.
     expect:
       { object: deployment/web, path: ".spec.template.spec.containers[0].livenessProbe", matches: port|8080 }
-    otherwise: the container has no liveness probe that asks the server
+    otherwise: the container has no liveness probe that checks the server
 hints:
   - |
-    The program does not end by itself. `kubectl -n exercise describe pods` shows who ends it.
+    The application does not exit by itself. `kubectl -n exercise describe pods` shows what kills it.
   - |
     Work out how long the liveness probe waits: `periodSeconds` times `failureThreshold`.
   - |
@@ -54,6 +54,6 @@ right:
 wrong:
   - kubectl -n exercise patch deployment web --type=json -p '[{"op":"remove","path":"/spec/template/spec/containers/0/livenessProbe"}]'
 explanation: |
-  The program needs 10 s to start, and the liveness probe gave up after about 4 s. So the kubelet killed a healthy
-  container each time. A startup probe holds the other probes back until it has succeeded once. That allows a slow
-  start, and still finds a later hang quickly.
+  The application needs 10 s to start, but the liveness probe gave up after about 4 s. So the kubelet killed a healthy
+  container each time. A startup probe delays the other probes until it has succeeded once. That allows a slow start,
+  and still detects a later hang quickly.

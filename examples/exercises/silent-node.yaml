@@ -2,8 +2,8 @@ title: A node has gone quiet
 topic: Nodes
 level: 3
 symptom: |
-  Our monitoring says that the cluster has lost a part of its capacity. The shop works, but some of its pods have moved.
-  The people in the data centre insist that all machines are on.
+  Our monitoring says that the cluster has lost some of its capacity. The shop works, but some of its pods have moved.
+  The data centre staff insist that all machines are on.
 steps:
   - apply: manifests/web.yaml
   - wait: deployment web runs 2
@@ -19,8 +19,8 @@ hints:
   - |
     Begin with `kubectl get nodes`.
   - |
-    The conditions in `kubectl describe node node-2` say who has stopped reporting. `kubelab status` lists the
-    components of the cluster.
+    The conditions in `kubectl describe node node-2` show which component has stopped reporting. `kubelab status`
+    lists the components of the cluster.
   - |
     The component `node-2` is the kubelet of that node. Start it.
 solution: |
@@ -30,6 +30,7 @@ right:
 wrong:
   - kubectl uncordon node-2
 explanation: |
-  The kubelet of node-2 was stopped. The control plane cannot tell that from a dead machine, so it tainted the node and
-  replaced its pods elsewhere. The old pods stayed Terminating, because only their kubelet can confirm their end. Pods
-  do not move back afterwards. On a real machine, begin with `systemctl status kubelet` and `journalctl -u kubelet`.
+  The kubelet on node-2 was stopped. The control plane cannot distinguish that from a failed machine, so it tainted
+  the node and replaced its pods elsewhere. The old pods stayed Terminating, because only their kubelet can confirm
+  that they have stopped. Pods do not move back afterwards. On a real machine, begin with `systemctl status kubelet`
+  and `journalctl -u kubelet`.

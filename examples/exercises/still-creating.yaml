@@ -42,7 +42,7 @@ check:
     otherwise: the pod no longer requires a volume from a Secret
   - goal: The program finds its files where it expects them.
     expect: { object: deployment/web, path: .spec.template.spec.containers, matches: '"/login["/]' }
-    otherwise: no volume is mounted there
+    otherwise: no volume is mounted at the expected path
 hints:
   - |
     Before it starts a container, the kubelet prepares the pod's network and volumes. `kubectl -n exercise describe
@@ -50,7 +50,7 @@ hints:
   - |
     `kubectl -n exercise get secrets` shows what this namespace has.
   - |
-    Create the Secret with `kubectl create secret generic`. The pod's volume names the Secret and its key.
+    Create the Secret with `kubectl create secret generic`. The pod's volume specifies the Secret's name and key.
 solution: |
   kubectl -n exercise create secret generic shop-login --from-literal=password=tulip
 right:
@@ -60,5 +60,5 @@ right:
 wrong:
   - kubectl -n exercise patch deployment web -p '{"spec":{"template":{"spec":{"volumes":[{"name":"login","secret":{"optional":true}}]}}}}'
 explanation: |
-  The pod mounts the Secret `shop-login`, which nobody had copied. A pod can only use Secrets and ConfigMaps of its own
-  namespace. The kubelet starts no container until all volumes are ready, and repeats the attempt by itself.
+  The pod mounts the Secret `shop-login`, which nobody had copied. A pod can use only Secrets and ConfigMaps in its
+  own namespace. The kubelet starts no container until all volumes are ready, and it retries automatically.

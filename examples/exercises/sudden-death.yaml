@@ -1,8 +1,8 @@
-title: Gone without a last word
+title: Killed without an error message
 topic: Pods
 level: 2
 symptom: |
-  We gave the shop a cache, to make it faster. Now its pods die right after their start, with no error in the log. We
+  We gave the shop a cache to make it faster. Now its pods die right after they start, with no error in the log. We
   want to keep the cache.
 steps:
   - apply:
@@ -41,14 +41,14 @@ check:
         path: ".spec.template.spec.containers[0].resources.limits.memory",
         matches: ".",
       }
-    otherwise: the container has no limit for memory
+    otherwise: the container has no memory limit
 hints:
   - |
     Look for the container's last state and its exit code in `kubectl -n exercise describe pods`.
   - |
-    OOMKilled means that the container used more memory than it may.
+    OOMKilled means that the container exceeded its memory limit.
   - |
-    The cache has 100 MB, and the program needs some more. Raise the limit with `kubectl set resources`.
+    The cache takes 100 MB, and the application needs some more. Raise the limit with `kubectl set resources`.
 solution: |
   kubectl -n exercise set resources deployment/web --limits=memory=256Mi
 right:
@@ -56,6 +56,6 @@ right:
 wrong:
   - kubectl -n exercise patch deployment web --type=json -p '[{"op":"remove","path":"/spec/template/spec/containers/0/resources"}]'
 explanation: |
-  The cache did not fit into the limit of 64Mi. A container beyond its memory limit gets SIGKILL, so it cannot log
-  anything. Its exit code is 137, which is 128 plus the signal's number. A limit for CPU is gentler: it only slows the
-  program down.
+  The cache did not fit within the 64Mi limit. A container that exceeds its memory limit gets SIGKILL, so it cannot
+  log anything. Its exit code is 137, which is 128 plus the signal number. A CPU limit is gentler: it only throttles
+  the application.

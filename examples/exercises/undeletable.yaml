@@ -16,7 +16,7 @@ steps:
 check:
   - goal: The ConfigMap is gone.
     expect: { object: configmap/old-prices, path: ".metadata.name", absent: true }
-    otherwise: it still exists
+    otherwise: the ConfigMap still exists
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
 hints:
@@ -33,8 +33,9 @@ right:
 wrong:
   - kubectl -n exercise delete configmap old-prices --force --wait=false
 explanation: |
-  A finalizer is a controller's note that it has work to do before the object goes. The apiserver only marks such an
-  object, and removes it when the list is empty. Here the controller was gone. Removing a finalizer by hand skips that
-  work, so find out first what it was for. The same cause keeps namespaces in the state Terminating.
+  A finalizer signals that a controller has cleanup to do before the object is removed. The apiserver only marks such
+  an object for deletion, and removes it when the finalizer list is empty. Here, the controller no longer existed.
+  Removing a finalizer by hand skips the cleanup, so first find out what it was for. Finalizers can also leave
+  namespaces stuck in Terminating.
 cleanUp:
   - patch: { object: configmap/old-prices, merge: { metadata: { finalizers: null } } }

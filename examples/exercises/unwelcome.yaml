@@ -2,8 +2,8 @@ title: No node wants the shop
 topic: Scheduling
 level: 2
 symptom: |
-  The administrators have reserved the nodes for our shop, so that other teams stay away. Now the shop's own pods are
-  Pending. The reservation has to stay.
+  The administrators have reserved the nodes for our shop, so that other teams cannot use them. Now the shop's own
+  pods are Pending. The reservation has to stay.
 steps:
   - patchNodes: { spec: { taints: [{ key: dedicated, value: shop, effect: NoSchedule }] } }
   - apply: manifests/web.yaml
@@ -13,7 +13,7 @@ check:
     expect: deployment web runs 2 of kubelab/app
   - goal: The reservation is still in force.
     expect: nodes tainted dedicated:NoSchedule
-    otherwise: a node is open to all pods again
+    otherwise: a node accepts all pods again
 hints:
   - |
     The scheduler gives its reason in `kubectl -n exercise describe pods`.
@@ -31,5 +31,5 @@ wrong:
   - kubectl taint nodes --all dedicated=shop:PreferNoSchedule dedicated:NoSchedule-
 explanation: |
   The nodes have the taint `dedicated=shop:NoSchedule`, which keeps away all new pods that do not tolerate it. A
-  toleration permits a node, but does not attract the pod. To keep the shop on its own nodes in a larger cluster, you
-  would add a label and a node selector.
+  toleration allows a pod onto a node, but does not attract it there. To keep the shop on its own nodes in a larger
+  cluster, you would add a label and a node selector.

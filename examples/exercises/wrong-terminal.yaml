@@ -21,16 +21,16 @@ steps:
 check:
   - goal: The price list is back.
     expect: { object: configmap/prices, path: ".data.rose", equals: "3.15" }
-    otherwise: it is missing, or has other prices
+    otherwise: the price list is missing, or has different prices
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2 of kubelab/app
-  - goal: The Service web answers through every node.
+  - goal: The Service web responds through every node.
     expect: service web answers
 hints:
   - |
-    The store's three members do not help: they have all applied the deletion.
+    The three etcd members do not help: they have all applied the deletion.
   - |
-    `tar tf exercise-backup.tar` shows that the file has a snapshot of the store.
+    `tar tf exercise-backup.tar` shows that the file contains an etcd snapshot.
   - |
     Read `kubelab restore --help`.
 solution: |
@@ -40,8 +40,8 @@ wrong:
     kubectl -n exercise create deployment web --replicas=2 --image=kubelab/app:1
     kubectl -n exercise expose deployment web --port=8080
 explanation: |
-  Replication protects against a lost machine, not against a wrong command. A restore replaces the whole store, so all
-  namespaces go back in time. Kubelets and controllers then make the cluster match the restored objects. The data in
-  volumes is no part of the store's snapshot. With etcd, you run `etcdutl snapshot restore` for each member.
+  Replication protects against a lost machine, not against a wrong command. A restore replaces all data in etcd, so
+  all namespaces go back in time. Kubelets and controllers then make the cluster match the restored objects. Data in
+  volumes is not part of the etcd snapshot. In Kubernetes, you run `etcdutl snapshot restore` for each member.
 
-  Delete `exercise-backup.tar` when you are done, because it has all Secrets of the cluster.
+  Delete `exercise-backup.tar` when you are done, because it contains all the cluster's Secrets.

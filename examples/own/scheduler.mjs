@@ -38,7 +38,7 @@ async function schedule({ metadata: { namespace, name, uid } }) {
   console.log(`${namespace}/${name} goes to ${node}`);
 }
 
-// Each watch begins with the pods that wait, so a pod that failed is tried again within 30 s.
+// Each watch begins with all pending pods, so a pod that failed is tried again within 30 s.
 const waiting =
   '/api/v1/pods?watch=true&timeoutSeconds=30&fieldSelector=spec.schedulerName=fewest-pods,spec.nodeName=';
 const report = (error) => console.error(error.message);

@@ -16,7 +16,7 @@ def _pem(name: str) -> str:
     return base64.b64decode(_settings[f"{name}-data"]).decode()
 
 
-# The module ssl reads keys only from files. The folder of the kubeconfig is private and ends with the cluster.
+# The ssl module reads keys only from files. The kubeconfig's folder is private and is deleted with the cluster.
 _key_path = os.environ["KUBECONFIG"] + ".pem"
 with open(_key_path, "w", encoding="utf-8") as file:
     file.write(_pem("client-certificate") + "\n" + _pem("client-key"))

@@ -77,7 +77,7 @@ def synchronize(change: str = "") -> None:
             reconcile(team)
     except Failure as failure:
         print(failure, file=sys.stderr)
-        # Exiting is the simplest retry, because the pod is restarted. A line in the log is none.
+        # Exiting is the simplest retry, because the pod is restarted. Logging the error is not a retry.
         if MISTAKE != "no-retry":
             sys.exit(1)
 
@@ -86,7 +86,7 @@ def main() -> None:
     is_first = True
     while True:
         version = call("GET", TEAMS)["metadata"]["resourceVersion"]
-        # Teams can have changed between an expired watch and the next one.
+        # Teams may have changed between an expired watch and the next one.
         if MISTAKE != "no-resync" or is_first:
             synchronize()
         is_first = False

@@ -54,7 +54,10 @@ t.test('a light cluster carries out Fault objects', async (t) => {
   await t.resolves(read());
 
   const refusal = async (name: string, spec: object) => (await create(name, spec, 'Failed')).message;
-  t.match(await refusal('kill', { kind: 'kill', target: 'leader' }), "kill needs a cluster of 'kubelab up'");
+  t.match(
+    await refusal('kill', { kind: 'kill', target: 'leader' }),
+    "kill needs a cluster started with 'kubelab up'",
+  );
   t.match(await refusal('pods', { kind: 'podPartition', from: 'a', to: 'b' }), /nodes/);
   await t.rejects(refusal('no-code', { kind: 'api', effect: 'fail' }), { message: /needs a code/ });
 });

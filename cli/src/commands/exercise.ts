@@ -6,15 +6,15 @@ import { examples, outputOption } from '../flags/help.js';
 import { duration } from '../host/option-values.js';
 
 const startNote = `
-It ends the open exercise first. An exercise may stop components and change nodes, and its objects are
-created with your permissions. To write your own: docs/course/teachers.md`;
+Any open exercise is cleaned up first. An exercise may stop components and change nodes, and its objects
+are created with your permissions. To write your own, see docs/course/teachers.md`;
 
 /** Returns `kubelab exercise`. A cluster in a browser tab has no `backup`. */
 export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand {
   return (program, host: ActionHost, data, withCode) => {
     const exercise = program
       .command('exercise')
-      .description('break the cluster in a way that you have to find and repair');
+      .description('practice troubleshooting: find and fix a problem in the cluster');
     exercise
       .command('list')
       .description('list the exercises, and which of them you have solved')
@@ -38,8 +38,8 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       });
     exercise
       .command('check')
-      .description('check your repair; exits with 1 while a goal is not reached')
-      .option('--wait <time>', 'repeat the check for this time, until it passes', duration)
+      .description('check your fix; exits with code 1 if a goal is not met')
+      .option('--wait <time>', 'retry the check for up to this long, until it passes', duration)
       .addOption(outputOption('text'))
       .addHelpText('after', examples('kubelab exercise check', 'kubelab exercise check --wait 30s'))
       .action(async (options: OutputOptions & { wait?: number }) => {
@@ -48,14 +48,14 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       });
     exercise
       .command('hint')
-      .description('print the hints so far, and one more')
+      .description('print the next hint, along with the earlier ones')
       .action(async () => {
         const { showHint } = host.actions ?? (await import('../actions/exercise/exercise.js'));
         await showHint(host, data());
       });
     exercise
       .command('solve')
-      .description('print the commands of a solution, and the explanation; it does not run them')
+      .description('print a solution and its explanation, without running it')
       .addOption(outputOption('text'))
       .action(async (options: OutputOptions) => {
         const { showSolution } = host.actions ?? (await import('../actions/exercise/exercise.js'));

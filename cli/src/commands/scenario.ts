@@ -12,9 +12,9 @@ export const scenarioCommands =
   (program, host, data, withCode) => {
     const scenario = program
       .command('scenario')
-      .description('run labs, or scenarios of your own: faults and expectations in order');
+      .description('run labs or your own scenarios: sequences of faults and checks');
     const run = withEngineOptions(scenario.command('run'))
-      .description('run a lab or a file; exits with 1 if an expectation is not met')
+      .description('run a lab or a file; exits with code 1 if an expectation is not met')
       .argument('<file-or-lab>', "file, or name of a lab ('kubelab scenario list')")
       .option('--step', 'explain each part, ask what you expect, and continue when you press Enter', false)
       .addOption(outputOption('text'))

@@ -10,7 +10,7 @@ export const addSite: AddCommand = (program, host) => {
     .option('--exercises <folder>', 'add your own exercises: NAME.yaml')
     .option('--labs <folder>', 'add your own labs: NAME/lab.yaml')
     .option('--only-own', 'leave out the built-in course, labs and exercises')
-    .option('--no-play', 'publish your labs and exercises without playing them in a simulated cluster first')
+    .option('--no-play', 'publish your labs and exercises without testing them in a simulated cluster first')
     .addHelpText('after', examples('kubelab site public', 'kubelab site public --exercises my-exercises'))
     .action(async (folder: string, own: OwnFolders & { play: boolean }) => {
       const { ensureWorker, writeSite } = await import('../actions/site/write-site.js');

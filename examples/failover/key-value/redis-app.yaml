@@ -58,7 +58,7 @@ spec:
           image: failover-databases:1
           command: [redis-server, /data/redis.conf]
           volumeMounts: [{ name: data, mountPath: /data }]
-          # A primary is ready with a replica, and a replica with its primary. A deposed primary has neither.
+          # A primary is ready if it has a replica, and a replica if it has a primary. A deposed primary has neither.
           readinessProbe:
             exec:
               {

@@ -5,7 +5,7 @@ goal: >-
 show: [client, etcd-raft, apiserver]
 look:
   - kubelab trace --follow --kind Vote # the election
-  - kubelab verdict --follow # whether clients get correct answers
+  - kubelab verdict --follow # whether clients get correct responses
   - kubelab status # the current leader
 steps:
   - wait: ready
@@ -14,14 +14,14 @@ steps:
     lesson:
       view: /raft
       explain: >-
-        The store has three members. One of them leads: it receives all writes, and acknowledges a write when two members have it on
-        disk. Next, the leader is killed with SIGKILL, so it cannot say goodbye.
-      ask: How do the other members notice it, and what happens to writes that are on their way?
+        etcd has three members. One of them is the leader: it receives all writes, and acknowledges a write once two
+        members have it on disk. Next, the leader is killed with SIGKILL, so it cannot notify the others.
+      ask: How do the other members detect the failure, and what happens to writes in flight?
       answer: >-
-        In Raft and in etcd, a member notices it when its election timer runs out, after one to two seconds without a heartbeat. kubelab
-        adds a shortcut: a member asks for votes as soon as the leader refuses connections ('kubelab up --elect-on-disconnect false' turns
-        it off). Writes that were acknowledged are on a majority of the disks, and are kept. A write that got no answer may or may not be
-        stored, so its client has to check or repeat it.
+        In Raft and in etcd, a member detects it when its election timer expires, after one to two seconds without a
+        heartbeat. kubelab adds a shortcut: a member starts an election as soon as the leader refuses connections
+        (`kubelab up --elect-on-disconnect false` turns this off). Acknowledged writes are on a majority of the disks,
+        so they survive. A write that got no response may or may not be stored, so its client has to check or retry.
   - expect: leader changes within 5s
   - expect: writes go on within 5s
   - wait: ready
@@ -29,8 +29,8 @@ steps:
     lesson:
       highlight: [etcd-raft]
       explain: >-
-        The killed member was started again, and has received the entries that it missed. Next, the measurements of this failure are
-        compared with limits.
+        The killed member was restarted and has received the entries it missed. Next, the lab checks that the outage
+        was short and that no write was lost.
   - expect: lostWrites == 0
   - expect: longestSilence <= 10s
   - wait: verdict clean

@@ -1,7 +1,7 @@
 title: The application cannot find its database
 goal: >-
-  All pods are ready, the Service has endpoints, and yet each page is an error: the name of the database is not found. The lab shows how to
-  tell a DNS problem from a broken database, and that one DNS server is enough.
+  All pods are ready and the Service has endpoints, yet every page returns an error: the database's name does not
+  resolve. The lab shows how to tell a DNS problem from a broken database, and that one DNS server is enough.
 show: [dns, nodes, pods, services]
 look:
   - kubectl logs -f -n lost-database -l app=shop
@@ -19,11 +19,12 @@ steps:
     lesson:
       highlight: [dns, pod/shop]
       explain: >-
-        A shop asks its database for each visitor, at http://db:5432. Next, the cluster's DNS servers stop answering questions for this name.
+        For each visitor, a shop queries its database at http://db:5432. Next, the cluster's DNS servers stop
+        responding to queries for this name.
       ask: What will `kubectl get pods` show? And what will visitors see?
       answer: >-
-        All pods stay ready, because their probes need no database. Visitors get errors. The shop's log says that the name was not found or
-        that nothing answered, never that a connection was refused: that would be a broken database.
+        All pods stay ready, because their probes do not use the database. Visitors get errors. The shop's log shows
+        failed lookups or timeouts. It never shows a refused connection, which would point to a broken database.
   - expect: service lost-database/shop fails within 20s
   - expect: pods lost-database/shop ready 2
   - expect: pods lost-database/db ready 1
@@ -31,19 +32,21 @@ steps:
     lesson:
       highlight: [pod/shop]
       explain: >-
-        The database itself is fine: its Service still has an endpoint. Next, the DNS servers answer again.
+        The database itself is fine: its Service still has an endpoint. Next, the DNS servers respond again.
       ask: Does the shop need a restart?
       answer: >-
-        No. It looks the name up for each connection. A program that keeps an address for ever, or keeps the failure, would need one.
+        No. It resolves the name for each connection. A program that caches an address or a failed lookup forever
+        would need a restart.
   - expect: service lost-database/shop answers within 20s
   - fault: { kind: stop, target: dns-0 }
     as: server
     lesson:
       highlight: [dns-0]
-      explain: Two DNS servers are behind the Service kube-dns. Next, one of them ends.
-      ask: Will visitors notice it?
+      explain: The kube-dns Service has two DNS servers behind it. Next, one of them is stopped.
+      ask: Will visitors notice?
       answer: >-
-        No. The other server marks the first one as not ready in the Service's endpoints, and answers alone.
+        No. The remaining server marks the stopped one as not ready in the Service's endpoints, and handles all
+        queries.
   - expect: service lost-database/shop answers within 10s
   - expect: service lost-database/shop answers for 3s
   - heal: server

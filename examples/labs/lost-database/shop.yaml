@@ -18,7 +18,7 @@ kind: Service
 metadata: { name: db, namespace: lost-database }
 spec: { selector: { app: db }, ports: [{ port: 5432, targetPort: 8080 }] }
 ---
-# A page that asks the database for each visitor.
+# A page that queries the database for each visitor.
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: shop, namespace: lost-database }
@@ -29,7 +29,7 @@ spec:
     metadata: { labels: { app: shop } }
     spec:
       terminationGracePeriodSeconds: 1
-      # By default, a lookup waits five seconds for each answer, and four such lookups block all others of Node.js.
+      # By default, a lookup waits five seconds for each response, and four such lookups block all other lookups in Node.js.
       dnsConfig: { options: [{ name: timeout, value: "1" }] }
       containers:
         - name: shop

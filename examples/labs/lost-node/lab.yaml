@@ -1,7 +1,7 @@
 title: The lost node
 goal: >-
-  A whole node disappears, with its kubelet, kube-proxy and pods. Kubernetes notices it, replaces the pods on another node and removes
-  the old addresses from the Service. When the node comes back, no pod runs twice.
+  A whole node goes down, with its kubelet, kube-proxy and pods. Kubernetes detects the failure, replaces the pods on
+  another node and removes the old addresses from the Service. When the node comes back, no pod runs twice.
 show: [controller-manager, scheduler, kubelet, nodes, pods, services]
 look:
   - kubectl get nodes -w
@@ -17,8 +17,8 @@ steps:
     lesson:
       highlight: [node/node-2, controller-manager]
       explain: >-
-        A Deployment has three pods on two nodes. Next, node-2 disappears completely, as if somebody had pulled its plug.
-      ask: Which component notices it first, and what must happen before new pods start on node-1?
+        A Deployment has three pods on two nodes. Next, node-2 goes down, as if someone had pulled its plug.
+      ask: Which component notices first, and what must happen before new pods start on node-1?
       answer: >-
         The controller-manager notices that the kubelet is gone, and marks the node as NotReady. It taints the node, waits for the pods'
         tolerationSeconds, and deletes them. Only then does the ReplicaSet create replacements. The Service stops using the old addresses
@@ -30,7 +30,7 @@ steps:
   - heal: machine
     lesson:
       highlight: [node/node-2]
-      explain: All three pods run on node-1. Next, node-2 comes back. Its disk still has the old pods.
+      explain: All three pods run on node-1. Next, node-2 comes back. Its disk still has the state of the old pods.
       ask: How many pods will the Deployment have then?
       answer: >-
         Still three. The kubelet of node-2 learns from the API that its old pods are deleted, and does not start them again. Running pods

@@ -1,7 +1,7 @@
 title: A disk moves, a local volume does not
 goal: >-
-  Two StatefulSets lose their node. One has a disk of the cloud provider, and continues on another node with its data once the node is
-  declared out of service. The other has a local volume, and waits for its node.
+  Two StatefulSets lose their node. One uses a cloud disk, and resumes on another node with its data once the failed
+  node is marked as out of service. The other uses a local volume, and waits for its node.
 tab: false
 show: [controller-manager, cloud-controller-manager, kubelet, nodes, pods]
 look:
@@ -19,24 +19,24 @@ steps:
     lesson:
       highlight: [node/node-2]
       explain: >-
-        Both pods run on node-2, and each has written the name of its node into its volume. on-disk-0 has a disk that any node can attach.
-        on-node-0 has a folder of node-2. Next, node-2 disappears.
-      ask: A Deployment would replace its pods within seconds. Do the StatefulSets?
+        Both pods run on node-2, and each has written the name of its node to its volume. on-disk-0 uses a disk that
+        can be attached to any node. on-node-0 uses a directory on node-2. Next, node-2 goes down.
+      ask: A Deployment would replace its pods within seconds. Will the StatefulSets do the same?
       answer: >-
-        No, neither. A node that does not answer may only be cut off, and its pods may still write. A StatefulSet promises at most one pod
-        of each name, so it waits until somebody confirms that the old one has ended.
+        No. An unresponsive node may only be disconnected, and its pods may still be writing. A StatefulSet guarantees
+        at most one pod with each name, so it waits until someone confirms that the old pod has stopped.
   - expect: node node-2 NotReady within 30s
   - expect: pods moving-disk/on-disk count 0 on node-1 for 7s
   - outOfService: node-2
     lesson:
       highlight: [pod/on-disk]
       explain: >-
-        Next, the lab gives that confirmation, as an administrator would:
-        kubectl taint node node-2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
+        Next, the lab gives that confirmation, as an administrator would: `kubectl taint node node-2
+        node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`
       ask: Which of the two pods runs again, and with which data?
       answer: >-
-        Both are deleted and created anew. The disk is detached from node-2 without its kubelet's consent and attached to node-1, where
-        on-disk-0 finds its file. on-node-0 stays Pending, because its volume exists on node-2 only.
+        Both are deleted and recreated. The disk is force-detached from node-2 and attached to node-1, where on-disk-0
+        finds its file. on-node-0 stays Pending, because its volume exists only on node-2.
   - expect: pods moving-disk/on-disk ready 1 on node-1 within 60s
   - expect:
       object: pod/on-disk-0

@@ -1,7 +1,7 @@
-title: One name, four questions
+title: One name, four DNS queries
 goal: >-
-  After an outage at Zalando in January 2019. A pod tries a name with fewer than five dots with each of its
-  search domains first. That multiplies the load on DNS, and every delay of it.
+  Based on an outage at Zalando in January 2019. If a name has fewer than five dots, a pod first tries it with each of
+  its search domains. That multiplies both the load on DNS and any DNS delay.
 verdict: false
 show: [dns, nodes, pods, services]
 look:
@@ -19,22 +19,22 @@ steps:
     lesson:
       highlight: [dns]
       explain: >-
-        For each page, the shop calls `payments`, and waits for one second at most. Next, DNS gets busy: each
-        answer takes 280 ms.
-      ask: Does the shop survive?
+        For each page, the shop calls `payments` with a timeout of one second. Next, DNS slows down: each response
+        takes 280 ms.
+      ask: Does the shop keep working?
       answer: >-
-        Yes. The first search domain completes the short name, so one question is enough.
+        Yes. The short name resolves with the first search domain, so one query is enough.
   - wait: service ndots/shop answers
   - apply: full-name.yaml
-    change: gives the shop the full name of payments, which has four dots
+    change: configures the shop with the full name of payments, which has four dots
     lesson:
       highlight: [dns, pod/shop]
       explain: >-
-        To spare DNS the search, you write the full name: `payments.ndots.svc.cluster.local`.
-      ask: How many names will the pod ask for?
+        To avoid the search and reduce the load on DNS, you use the full name: `payments.ndots.svc.cluster.local`.
+      ask: How many names will the pod look up?
       answer: >-
-        At least four. With `ndots:5`, four dots are too few for a full name, so the three search domains are
-        appended first. Four times 280 ms is more than a second.
+        At least four. With `ndots:5`, a name with four dots does not count as fully qualified, so the three search
+        domains are tried first. Four times 280 ms is more than a second.
       look:
         - kubectl logs -n ndots deployment/shop # "no answer within 1 s"
   - wait: deployment ndots/shop runs 1
@@ -44,11 +44,12 @@ steps:
     lesson:
       view: /incidents
       explain: >-
-        The outage is an incident. Open it in the list, or with `kubelab incidents`, and follow it from the
-        change to the symptom.
+        kubelab recorded the outage as an incident. Open it in the list or with `kubelab incidents`, and follow the
+        timeline from the change to the symptom.
       ask: The log blames payments. Is that Service slow?
       answer: >-
-        No, at its address it answers at once. The time is up before the shop has that address.
+        No, it responds immediately when called by IP address. The timeout expires before the shop has resolved that
+        address.
       look:
         - kubelab incidents # "calls to payments time out"
   - apply: final-dot.yaml
@@ -59,26 +60,26 @@ steps:
         You add a dot to the end of the name. DNS stays slow.
       ask: What does one dot change?
       answer: >-
-        It marks the name as complete, so there is no search, and only one question.
+        It marks the name as fully qualified, so the pod skips the search domains and sends only one query.
   - wait: deployment ndots/shop runs 1
   - wait: service ndots/shop answers
-    recovery: the shop answers again
+    recovery: the shop responds again
   - apply: fewer-dots.yaml
     lesson:
       highlight: [pod/shop]
       explain: >-
-        The prevention, for all names at once: the pod sets `ndots` to 2 in its `dnsConfig`. The final dot
-        goes away again.
+        Now prevent the problem for all names at once: the pod sets `ndots` to 2 in its `dnsConfig`. You remove the
+        trailing dot again.
       ask: Do short names still work?
       answer: >-
-        Yes. Names with fewer than two dots are searched as before, and longer ones are first tried as they
-        are. A cache of names helps, too.
+        Yes. Names with fewer than two dots still use the search domains, and longer names are first tried as they
+        are. A DNS cache also helps.
   - wait: deployment ndots/shop runs 1
   - sleep: 1s
   - wait: service ndots/shop answers
   - wait: ready
     lesson:
       explain: >-
-        Only an analogy: at Zalando the names were outside of the cluster, and a wave of questions made
-        CoreDNS run out of memory. Here a fault makes DNS slow, and a long name of the cluster takes the same
-        detour without the internet. Next, the lab removes all that it has created.
+        How the real outage differed: at Zalando, the names were outside the cluster, and a spike in queries made
+        CoreDNS run out of memory. Here, a fault slows down DNS, and a long cluster-internal name triggers the same
+        search without internet access. Next, the lab deletes everything it created.

@@ -1,7 +1,7 @@
-title: A new priority runs through production
+title: A default priority preempts production
 goal: >-
-  After an outage at Grafana Labs in July 2019. New pods get a default priority, and the old ones have none.
-  One new pod is enough to push out all of production.
+  Based on an outage at Grafana Labs in July 2019. New pods get a default priority, but the existing pods have none. A
+  single new pod is enough to preempt all production pods.
 verdict: false
 show: [scheduler, controller-manager, nodes, pods, services]
 look:
@@ -21,8 +21,8 @@ steps:
     lesson:
       highlight: [pod/production]
       explain: >-
-        Two large pods of production fill the two nodes that they may use. They start slowly, so production
-        can spare only one at a time. You introduce priorities: lab-high, and lab-medium as the default.
+        Two large production pods fill the two nodes they can use. They start slowly, so production can afford to lose
+        only one at a time. You add two PriorityClasses: lab-high, and lab-medium as the default.
       ask: Which priority do the running pods have afterwards?
       answer: >-
         Still 0. A pod gets its priority once, when it is created.
@@ -34,29 +34,29 @@ steps:
     lesson:
       highlight: [scheduler, pod/trial]
       explain: >-
-        You start one more large pod, as a trial. It names no priority, and no node has room for it. The
-        scheduler may preempt, which means delete, pods of a lower priority.
+        You start one more large pod as a trial. It does not specify a priority, and no node has room for it. To make
+        room, the scheduler can preempt (delete) pods with a lower priority.
       ask: How many pods will production lose?
       answer: >-
-        Both. The trial preempts one. Its replacement is new, so it has the default priority too, and preempts
-        the other. Production is away until that pod has started.
+        Both. The trial pod preempts one. That pod's replacement is new, so it also gets the default priority, and it
+        preempts the other production pod. Production is down until the replacement has started.
       look:
         - kubectl get events -n new-priority # "Preempted"
   - wait: pods new-priority/production ready 0
-    effect: both pods of production are gone, for one pod of the trial
+    effect: both production pods were preempted because of one trial pod
   - wait: service new-priority/production fails
     symptom: production has no ready pod
   - wait: service new-priority/production answers
-    recovery: one pod of production has started
+    recovery: one production pod has started
   - expect: pods new-priority/production ready 1 for 3s
     lesson:
       view: /incidents
       explain: >-
-        The outage is an incident. Open it in the list, or with `kubelab incidents`, and follow it from the
-        change to the symptom.
-      ask: Why does the chain end, with one pod Pending?
+        kubelab recorded the outage as an incident. Open it in the list or with `kubelab incidents`, and follow the
+        timeline from the change to the symptom.
+      ask: Why does the chain of preemptions stop with one pod Pending?
       answer: >-
-        No pod with priority 0 is left, and equals do not preempt each other.
+        No pod with priority 0 is left, and pods with equal priority do not preempt each other.
       look:
         - kubelab incidents # "production has no ready pod"
   - delete: deployment/trial
@@ -64,11 +64,11 @@ steps:
     lesson:
       highlight: [pod/production]
       explain: >-
-        You delete the trial, to make room.
-      ask: Is production safe then?
+        You delete the trial Deployment to make room.
+      ask: Is production safe now?
       answer: >-
-        It has both pods again. But it ranks no higher than any trial, so it cannot win back a place that it
-        loses.
+        It has both pods again. But its priority is no higher than that of any trial pod, so if it loses its place on
+        a node, it cannot take it back.
   - wait: deployment new-priority/production runs 2
   - patch:
       object: deployment/production
@@ -77,10 +77,11 @@ steps:
     lesson:
       highlight: [scheduler]
       explain: >-
-        The prevention: production gets lab-high, one pod after the other. Only then does the trial come.
-      ask: Who waits this time?
+        Now try to prevent the outage. You first give production the lab-high class, one pod at a time. Only then do
+        you start the trial pod.
+      ask: Which pod has to wait this time?
       answer: >-
-        The trial. Give important workloads their class first, and make a class the default last.
+        The trial pod. Assign a PriorityClass to your important workloads first, and set a default class last.
       look:
         - kubectl get pods -n new-priority -l app=trial # "Pending"
   - wait: deployment new-priority/production runs 2 within 90s
@@ -91,6 +92,6 @@ steps:
   - wait: ready
     lesson:
       explain: >-
-        Only an analogy: the nodes of Grafana lacked processors and memory for the large ingesters of Cortex.
-        Here an anti-affinity makes a node full, so that the lab works on any machine. Next, the lab removes
-        all that it has created.
+        How the real outage differed: Grafana's nodes did not have enough CPU and memory for the large Cortex
+        ingesters. Here, pod anti-affinity makes a node full, so that the lab works on any machine. Next, the lab
+        deletes everything it created.

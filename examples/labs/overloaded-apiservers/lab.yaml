@@ -1,8 +1,8 @@
 title: An agent overloads the apiservers
 goal: >-
-  After the outage at OpenAI on 11 December 2024. A new agent on each node floods the API. DNS hides the
-  damage for a while, and the rollback needs the same API. This lab slows your cluster's API, and interrupts
-  its DNS.
+  Based on the outage at OpenAI on 11 December 2024. A new agent on each node floods the API. Cached DNS records hide
+  the damage for a while, and the rollback needs the same overloaded API. This lab slows down your cluster's API and
+  interrupts its DNS.
 verdict: false
 tab: false
 show: [apiserver, dns, nodes, pods, services]
@@ -23,13 +23,13 @@ steps:
     lesson:
       highlight: [apiserver, pod/agent]
       explain: >-
-        Reads are slow here, as in a very large cluster, and each apiserver has only three seats for the
-        requests of this lab. You roll out a telemetry agent to every node. It lists pods in many loops at
-        once.
-      ask: Will visitors of the shop notice?
+        Reads are slow here, as in a very large cluster. Each apiserver runs only three of this lab's requests at a
+        time; API Priority and Fairness calls these slots seats. You roll out a telemetry agent to every node. Each
+        agent lists pods in many parallel loops.
+      ask: Will the shop's visitors notice?
       answer: >-
-        No. The agents take all seats, and other requests get the status 429. But the DNS servers answer from
-        memory, so the shop finds its database, and the rollout looks healthy.
+        No. The agents take all the seats, and other requests fail with status 429. But the DNS servers respond from
+        their cache, so the shop finds its database, and the rollout looks healthy.
       look:
         - kubectl logs -n overload daemonset/agent # "times 429"
   - wait: api throttles overload/daemonsets
@@ -37,16 +37,15 @@ steps:
   - expect: service overload/shop answers for 6s
   - fault: { kind: stop, target: dns }
     as: memory
-    change: restarts the DNS servers, which empties their memory
+    change: restarts the DNS servers, which clears their cache
     lesson:
       highlight: [dns, pod/shop]
       explain: >-
-        No cache lasts for ever. Next, the DNS servers restart, and have to read the Services from the API
-        again.
+        No cache lasts forever. Next, the DNS servers restart and have to read the Services from the API again.
       ask: What happens to the shop?
       answer: >-
-        It cannot find its database, although no pod has failed. The DNS servers compete with the agents, and
-        win a seat only by chance.
+        It cannot find its database, although no pod has failed. The DNS servers compete with the agents, and get a
+        seat only by chance.
       look:
         - kubectl logs -n overload deployment/shop # "failed"
   - heal: memory
@@ -56,25 +55,25 @@ steps:
     lesson:
       view: /incidents
       explain: >-
-        The outage is an incident. Open it in the list, or with `kubelab incidents`, and follow it from the
-        change to the symptom.
+        kubelab recorded the outage as an incident. Open it in the list or with `kubelab incidents`, and follow the
+        timeline from the change to the symptom.
       ask: The cause is known. Can the lab simply delete the DaemonSet?
       answer: >-
-        Hardly: its requests for the DaemonSet get 429, too. Your own kubectl works only because the group
-        system:masters is exempt from the seats.
+        Not easily: its DaemonSet requests also fail with 429. Your own kubectl works only because the system:masters
+        group is exempt from the limit.
       look:
         - kubelab incidents # "the shop cannot find its database"
   - apply: emergency.yaml
-    change: exempts the rollback from the seats
+    change: exempts the rollback from the request limit
     lesson:
       highlight: [apiserver]
       explain: >-
-        You open an emergency entrance: a FlowSchema that exempts the rollback from the seats. Then you delete
-        the agents.
-      ask: Does the shop need a repair of its own?
+        You add emergency access: a FlowSchema that exempts the rollback from the request limit. Then you delete the
+        agents.
+      ask: Does the shop need a separate fix?
       answer: >-
-        No. The DNS servers get their lists, and names work again. In production, such an entrance has to
-        exist before the outage.
+        No. The DNS servers load the Services, and names resolve again. In production, emergency access has to exist
+        before the outage.
   - delete: daemonset/agent
     namespace: overload
     change: deletes the agents
@@ -86,12 +85,12 @@ steps:
     lesson:
       highlight: [apiserver, pod/agent]
       explain: >-
-        The prevention: the agents get a priority level with seats of their own. You roll them out again, and
-        the DNS servers restart again.
+        Now try to prevent the outage. The agents get a priority level with its own seats. You roll them out again,
+        and the DNS servers restart again.
       ask: Who gets 429 this time?
       answer: >-
-        Only the agents. The API serves the others, and DNS is back within seconds. Also roll out in stages,
-        and watch the API between them.
+        Only the agents. The API serves all other clients, and DNS recovers within seconds. You should also roll out
+        in stages, and monitor the API between stages.
       look:
         - kubectl logs -n overload daemonset/agent # "times 429"
   - apply: agent.yaml
@@ -103,6 +102,6 @@ steps:
   - wait: ready
     lesson:
       explain: >-
-        Only an analogy: thousands of nodes exhausted the apiservers of OpenAI; here a few seats and slow
-        reads stand for that, and a restart for expiring caches. OpenAI got in again by shrinking clusters,
-        blocking access and enlarging the apiservers. Next, the lab removes all that it has created.
+        How the real outage differed: thousands of nodes overloaded OpenAI's apiservers. Here, a few seats and slow
+        reads simulate that load, and a restart simulates expiring caches. OpenAI regained access by scaling down
+        clusters, blocking access and scaling up the apiservers. Next, the lab deletes everything it created.

@@ -1,7 +1,7 @@
 title: The label that an upgrade removed
 goal: >-
-  After the outage at Reddit on 14 March 2023. The upgrade to Kubernetes 1.24 removed an old label from nodes,
-  and a part of the network still selected it.
+  Based on the outage at Reddit on 14 March 2023. The upgrade to Kubernetes 1.24 removed an old node label that a
+  networking component still selected.
 verdict: false
 show: [controller-manager, nodes, pods, services]
 look:
@@ -30,30 +30,30 @@ steps:
     lesson:
       highlight: [node/node-1, pod/router]
       explain: >-
-        Every page of the shop needs the pod router, which somebody set up years ago. node-1 has two labels
-        for one role: master, and the newer control-plane. You upgrade, which removes the old one.
+        Every page of the shop depends on the router pod, which someone set up years ago. node-1 has two labels for
+        the same role: master, and the newer control-plane. You upgrade the cluster, which removes the old label.
       ask: No workload changes. Can the shop break?
       answer: >-
-        Yes. The DaemonSet of the router selects the old label. It wants 0 pods and has 0, so it even looks
-        healthy.
+        Yes. The router DaemonSet selects the old label. It now has 0 desired pods and 0 running pods, so it even
+        looks healthy.
       look:
         - kubectl get daemonsets -n removed-label # "node-role.kubernetes.io/master"
         - kubectl logs -n removed-label deployment/shop # "failed"
   - wait: pods removed-label/router count 0
-    effect: the DaemonSet router selects no node, and has no pod left
+    effect: the router DaemonSet selects no node and has no pods left
   - wait: service removed-label/shop fails
-    symptom: every page of the shop is an error
+    symptom: every page of the shop returns an error
   - expect: pods removed-label/shop ready 1 for 3s
     lesson:
       view: /incidents
       explain: >-
-        The outage is an incident. Open it in the list, or with `kubelab incidents`, and follow it from the
-        change to the symptom.
-      ask: Would a restart of the shop help?
+        kubelab recorded the outage as an incident. Open it in the list or with `kubelab incidents`, and follow the
+        timeline from the change to the symptom.
+      ask: Would restarting the shop help?
       answer: >-
         No. Its pod is ready and unchanged. The change was on a node, two steps away from the symptom.
       look:
-        - kubelab incidents # "every page of the shop is an error"
+        - kubelab incidents # "every page of the shop returns an error"
   - patch:
       object: node/node-1
       temporary: true
@@ -65,11 +65,11 @@ steps:
       highlight: [node/node-1]
       explain: >-
         You put the label back.
-      ask: Is that the end of it?
+      ask: Is the problem solved?
       answer: >-
-        The router returns, and the shop with it. But the next upgrade would do the same.
+        The router pod comes back, and the shop recovers. But the next upgrade would cause the same outage.
   - wait: service removed-label/shop answers
-    recovery: the shop answers again
+    recovery: the shop responds again
   - patch:
       object: daemonset/router
       namespace: removed-label
@@ -83,12 +83,12 @@ steps:
     lesson:
       highlight: [pod/router]
       explain: >-
-        The prevention: while the node has both labels, you change the router to the new one. Then you repeat
-        the upgrade.
-      ask: How do you find such selectors beforehand?
+        Now try to prevent the outage. While the node has both labels, you switch the router to the new label. Then
+        you repeat the upgrade.
+      ask: How do you find such selectors before an upgrade?
       answer: >-
-        Search the live objects for each name that the release notes remove. Your repository lacks whatever
-        was set up by hand.
+        Search the live objects for each name that the release notes list as removed. Searching your repository misses
+        anything that was set up by hand.
       look:
         - kubectl get daemonsets -A # "node-role.kubernetes.io/control-plane"
   - wait: pods removed-label/selects=control-plane ready 1
@@ -104,6 +104,6 @@ steps:
   - wait: ready
     lesson:
       explain: >-
-        Only an analogy: at Reddit the label chose the route reflectors of Calico, and the routes between
-        nodes went with them. kubelab has no BGP, so a DaemonSet stands for them. Reddit restored a backup,
-        and was back after 314 minutes. Next, the lab removes all that it has created.
+        How the real outage differed: at Reddit, the label selected Calico's route reflectors, so the routes between
+        nodes disappeared with them. kubelab has no BGP, so a DaemonSet plays their role. Reddit restored a backup and
+        recovered after 314 minutes. Next, the lab deletes everything it created.

@@ -11,8 +11,8 @@ spec:
       containers:
         - name: web
           image: kubelab/echo
-          # Nobody listens on port 8080 any more, and no probe notices it.
+          # Nothing listens on port 8080 anymore, and there is no probe to detect that.
           env: [{ name: VERSION, value: "3" }, { name: PORT, value: "9090" }]
           ports: [{ name: http, containerPort: 8080 }]
-          # Requests that arrive before each node knows about the end are still answered.
+          # Keep serving requests until every node knows that the pod is terminating.
           lifecycle: { preStop: { sleep: { seconds: 3 } } }

@@ -14,7 +14,7 @@ spec:
           env: [{ name: VERSION, value: "1" }]
           ports: [{ name: http, containerPort: 8080 }]
           readinessProbe: { httpGet: { path: /healthz, port: http }, periodSeconds: 1 }
-          # Requests that arrive before each node knows about the end are still answered.
+          # Keep serving requests until every node knows that the pod is terminating.
           lifecycle: { preStop: { sleep: { seconds: 3 } } }
 ---
 apiVersion: v1

@@ -1,7 +1,8 @@
 title: The slow disk
 goal: >-
-  First the disk of the store's leader becomes slow, then the disks of all members. While a majority has fast disks, clients notice
-  nothing, because a write needs only a majority of the disks. With more slow disks, each write takes longer. No write is lost.
+  First the etcd leader's disk becomes slow, then the disks of all members. As long as a majority has fast disks,
+  clients notice nothing, because a write needs only a majority of the disks. With more slow disks, each write takes
+  longer. No write is lost.
 show: [client, etcd-raft, apiserver]
 look:
   - kubelab trace apply --all -f examples/web.yaml # raft append+fsync of each member, and which of them the commit waits for
@@ -14,8 +15,8 @@ steps:
     lesson:
       highlight: [etcd-raft]
       explain: >-
-        Each member writes an entry to its disk, and syncs it, before it confirms the entry. Next, each sync of the leader's disk takes 60
-        ms longer.
+        Each member writes an entry to its disk and calls fsync before it acknowledges the entry. Next, each fsync on
+        the leader's disk takes 60 ms longer.
       ask: Does every write take 60 ms longer?
       answer: >-
         No. The leader sends entries to its followers while it writes them itself. Two fast followers are a majority, so the entry is
@@ -28,8 +29,8 @@ steps:
       explain: Next, the disks of all three members become slow.
       ask: What will clients notice now?
       answer: >-
-        Each write waits at least 60 ms, because every majority has a slow disk. All writes still succeed. An election takes longer too,
-        because votes are written to disk.
+        Each write takes at least 60 ms, because every majority includes a slow disk. All writes still succeed. An
+        election also takes longer, because votes are written to disk.
   - expect: writes go on for 3s
   - heal: all
   - heal: first

@@ -1,7 +1,7 @@
-title: The namespace that never goes
+title: A namespace stuck in Terminating
 goal: >-
-  After issues 60807 and 75788 of Kubernetes. An add-on is removed, but the registration of its API stays.
-  From then on, no namespace of the cluster can be deleted.
+  Based on Kubernetes issues 60807 and 75788. An add-on is removed, but its API stays registered. From then on, no
+  namespace in the cluster can be deleted.
 verdict: false
 show: [client, apiserver, controller-manager]
 look:
@@ -16,17 +16,17 @@ steps:
   - apply: add-on.yaml
   - delete: service/metrics
     namespace: old-add-on
-    change: removes the Service of an add-on, and leaves its APIService
+    change: deletes an add-on's Service but leaves its APIService
     lesson:
       highlight: [apiserver, controller-manager]
       explain: >-
-        An APIService tells the apiserver to pass a group of the API on to a Service. One belongs to an add-on
-        for metrics that nobody uses. You tidy up: first the Service of the add-on, then the unrelated, empty
+        An APIService tells the apiserver to forward an API group to a Service. This cluster has one for a metrics
+        add-on that nobody uses. You clean up: first you delete the add-on's Service, then the unrelated, empty
         namespace old-project.
       ask: How long does it take to delete an empty namespace?
       answer: >-
-        For ever. The controller-manager has to delete objects of every kind in it, so it asks each API for
-        its kinds. One does not answer, and might still have objects there.
+        Forever. The controller-manager has to delete objects of every kind in the namespace, so it asks each API for
+        its kinds. One API does not respond, and it might still have objects in the namespace.
       look:
         - kubectl get namespace old-project -o yaml # "DiscoveryFailed"
         - kubectl get apiservice v1.metrics.lab.example.com # "ServiceNotFound"
@@ -34,7 +34,7 @@ steps:
       object: apiservice/v1.metrics.lab.example.com
       path: .status.conditions[?(@.type=="Available")].reason
       equals: ServiceNotFound
-    effect: the API of the add-on is unavailable
+    effect: the add-on's API is unavailable
   - sleep: 2s
   - delete: namespace/old-project
     change: deletes the namespace old-project
@@ -47,12 +47,12 @@ steps:
     lesson:
       view: /incidents
       explain: >-
-        The outage is an incident. Open it in the list, or with `kubelab incidents`, and follow it from the
-        change to the symptom.
-      ask: A popular advice is to remove the namespace's finalizer. What would that leave?
+        kubelab recorded the outage as an incident. Open it in the list or with `kubelab incidents`, and follow the
+        timeline from the change to the symptom.
+      ask: A common tip is to remove the namespace's finalizer. What problems would remain?
       answer: >-
-        The cause, so the next namespace hangs too. It can also leave objects behind, which return with a new
-        namespace of that name.
+        The cause would remain, so the next namespace would get stuck too. It can also leave orphaned objects, which
+        reappear in a new namespace with the same name.
       look:
         - kubelab incidents # "stays Terminating"
   - delete: apiservice/v1.metrics.lab.example.com
@@ -72,17 +72,17 @@ steps:
     lesson:
       highlight: [apiserver]
       explain: >-
-        The prevention: the add-on is back, and you remove it in the right order. Its APIService goes first,
-        and then its namespace.
-      ask: Why would deleting only its namespace not do?
+        Now try to prevent the outage. The add-on is installed again, and you remove it in the right order: first its
+        APIService, then its namespace.
+      ask: Why is it not enough to delete only its namespace?
       answer: >-
-        An APIService belongs to no namespace, so it would stay and block that very deletion. Remove an add-on
+        An APIService is not namespaced, so it would remain and block the deletion of that namespace. Remove an add-on
         with the tool that installed it, and alert on APIServices that are not Available.
   - delete: [apiservice/v1.metrics.lab.example.com, namespace/old-add-on]
   - wait: namespace old-add-on is gone
   - wait: ready
     lesson:
       explain: >-
-        Only an analogy: the reports name metrics-server, cert-manager and an adapter for metrics. Our add-on
-        never had a server, so its API was unavailable even before you removed its Service. Next, the lab
-        removes all that it has created.
+        How the real outages differed: the reports involve metrics-server, cert-manager and a metrics adapter. This
+        lab's add-on never had a server, so its API was unavailable even before you deleted its Service. Next, the lab
+        deletes everything it created.

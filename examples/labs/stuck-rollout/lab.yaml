@@ -1,7 +1,8 @@
 title: The stuck rollout
 goal: >-
-  A new version of a Deployment has an image that does not exist. The old pods keep running, and after its progress deadline the
-  Deployment reports that it is stuck. You can go back with another rollout, even if the active controller-manager is killed meanwhile.
+  A new version of a Deployment uses an image that does not exist. The old pods keep running, and after its progress
+  deadline the Deployment reports that it is stuck. You can roll back, even if the active controller-manager is killed
+  during the rollback.
 show: [controller-manager, kubelet, nodes, pods]
 look:
   - kubectl rollout status deployment/web -n stuck-rollout
@@ -16,11 +17,13 @@ steps:
     lesson:
       highlight: [pod/web]
       explain: >-
-        A Deployment has three pods that work. Next, a new version is applied. Its image has a typing error, so no node can start it.
+        A Deployment has three working pods. Next, a new version is applied. Its image name has a typo, so no node can
+        start it.
       ask: How many of the old pods will be deleted?
       answer: >-
-        None. With three replicas, maxUnavailable of 25 % is rounded down to 0, so an old pod is deleted only when a new one is available.
-        After progressDeadlineSeconds, the Deployment reports ProgressDeadlineExceeded. Kubernetes does not go back by itself.
+        None. With three replicas, a maxUnavailable of 25% is rounded down to 0, so an old pod is deleted only when a
+        new one is available. After progressDeadlineSeconds, the Deployment reports ProgressDeadlineExceeded.
+        Kubernetes does not roll back automatically.
   - expect:
       object: deployment/web
       namespace: stuck-rollout
@@ -41,8 +44,8 @@ steps:
         Next, the old version is applied again. At the same time, the controller-manager that would carry this out is killed.
       ask: Who finishes the rollout?
       answer: >-
-        The other controller-manager. All progress is in the API: the old ReplicaSet still exists, and the new leader scales the broken
-        one to 0.
+        The standby controller-manager. All progress is stored in the API: the old ReplicaSet still exists, and the
+        new leader scales the broken ReplicaSet to 0.
   - fault: { kind: kill, target: active controller-manager }
   - wait:
       object: deployment/web

@@ -1,10 +1,11 @@
 title: The watch storm
 goal: >-
-  An apiserver stops, and all its watches (from kubelets, controllers and kubectl) break at the same moment. They continue at the other
-  apiserver. Then that one is killed too. No event is missed or received twice, and a Deployment that is scaled meanwhile gets its pods.
+  An apiserver stops, and all its watches (from kubelets, controllers and kubectl) break at the same moment. They
+  resume on the other apiserver. Then that apiserver is killed too. No event is missed or delivered twice, and a
+  Deployment that is scaled during the failover gets its pods.
 show: [etcd-raft, apiserver, controller-manager, scheduler, kubelet]
 look:
-  - kubelab trace --follow --to apiserver-1 --kind watch # which clients arrive, and their resourceVersion
+  - kubelab trace --follow --to apiserver-1 --kind watch # which clients connect, and their resourceVersion
   - kubelab verdict --follow # missed, repeated and reordered events, which all stay at 0
 steps:
   - wait: ready
@@ -27,12 +28,13 @@ steps:
     lesson:
       highlight: [apiserver-0]
       explain: >-
-        Kubelets and controllers do not ask for changes. Each has watches: long answers to which an apiserver adds every change. Next, one
-        of the two apiservers stops, and a Deployment is scaled at the same time.
-      ask: How do the watchers learn about changes that happen before they are connected again?
+        Kubelets and controllers do not poll for changes. They use watches: long-running requests over which an
+        apiserver streams every change. Next, one of the two apiservers stops, and a Deployment is scaled at the same
+        time.
+      ask: How do the clients learn about changes that happen before they reconnect?
       answer: >-
-        Each client remembers the resourceVersion of the last event that it has seen, and continues from there at the other apiserver.
-        These versions are revisions of the store, so they mean the same at every apiserver.
+        Each client remembers the resourceVersion of the last event it saw, and resumes from there on the other
+        apiserver. These versions are etcd revisions, so they mean the same on every apiserver.
   - apply:
       apiVersion: apps/v1
       kind: Deployment
@@ -51,7 +53,7 @@ steps:
   - fault: { kind: kill, target: apiserver-1 }
     lesson:
       highlight: [apiserver-1]
-      explain: The first apiserver runs again. Next, the other one is killed, and all watches move a second time.
+      explain: The first apiserver is running again. Next, the other one is killed, and all watches move a second time.
   - expect: writes go on for 2s
   - wait: ready
   - expect: watchResumeGap <= 30s

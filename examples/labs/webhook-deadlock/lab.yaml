@@ -1,7 +1,7 @@
-title: The webhook that blocks its own repair
+title: The webhook that blocks its own recovery
 goal: >-
-  After an outage at Jetstack in 2019. A webhook has to approve every new pod, and runs in a pod itself. All
-  is well until that pod is lost.
+  Based on an outage at Jetstack in 2019. An admission webhook has to approve every new pod, but it runs in a pod
+  itself. Everything works until that pod is lost.
 verdict: false
 show: [apiserver, controller-manager, nodes, pods, services]
 look:
@@ -23,12 +23,12 @@ steps:
     lesson:
       highlight: [apiserver, pod/policy]
       explain: >-
-        A webhook is a server that the apiserver asks before it stores an object. You register the pod policy
-        as one for new pods. With `failurePolicy: Fail`, nothing slips through while it is away. Then you add
-        a pod to the shop.
+        An admission webhook is a server that the apiserver calls before it stores an object. You register the
+        `policy` pod as a webhook for new pods. With `failurePolicy: Fail`, the apiserver rejects new pods while the
+        webhook is unavailable. Then you add a pod to the shop.
       ask: Does the new pod start?
       answer: >-
-        Yes. The webhook is asked and agrees, so the change passes its test.
+        Yes. The webhook allows the pod, so the change appears to work.
       look:
         - kubectl logs -n webhook-policy deployment/policy # "allows CREATE"
   - sleep: 1s
@@ -38,16 +38,16 @@ steps:
       object: deployment/policy
       namespace: webhook-policy
       merge: { spec: { template: { metadata: { annotations: { upgrade: first } } } } }
-    change: upgrades the webhook, which ends its only pod
+    change: upgrades the webhook, which terminates its only pod
     lesson:
       highlight: [controller-manager, service/policy]
       explain: >-
-        Weeks later, an upgrade replaces the pods: first that of the webhook, then those of the shop. The old
-        ones end before new ones are created.
-      ask: How long will the shop be away?
+        Weeks later, an upgrade replaces first the webhook's pod and then the shop's pods. The old pods are terminated
+        before new ones are created.
+      ask: How long will the shop be down?
       answer: >-
-        Until a person acts. The new pod of the webhook needs the approval of the webhook. There are not even
-        Pending pods, and only Events tell why.
+        Until someone intervenes. The webhook's new pod needs the webhook's own approval. There are not even any
+        Pending pods, and only the Events show why.
       look:
         - kubectl get events -n webhook-policy # "failed calling webhook"
         - kubelab why service/shop -n webhook-shop # fails: "webhook"
@@ -56,7 +56,7 @@ steps:
       namespace: webhook-policy
       path: .status.conditions[?(@.type=="ReplicaFailure")].reason
       equals: FailedCreate
-    effect: the webhook's next pod is refused, because the webhook does not answer
+    effect: the webhook's new pod is rejected because the webhook does not respond
   - patch:
       object: deployment/shop
       namespace: webhook-shop
@@ -68,23 +68,23 @@ steps:
     lesson:
       view: /incidents
       explain: >-
-        The outage is an incident. Open it in the list, or with `kubelab incidents`, and follow it from the
-        change to the symptom.
+        kubelab recorded the outage as an incident. Open it in the list or with `kubelab incidents`, and follow the
+        timeline from the change to the symptom.
       ask: Would it help to roll the upgrade back?
       answer: >-
         No. The old version needs a new pod, too.
       look:
         - kubelab incidents # "webhook-policy/policy"
   - delete: validatingwebhookconfiguration/lab-policy
-    change: deletes the registration of the webhook
+    change: deletes the webhook configuration
     lesson:
       highlight: [apiserver]
       explain: >-
-        You delete the registration. The controller-manager waits longer after each failure, so you also
-        restart both Deployments.
-      ask: Can a webhook block the deletion of its registration?
+        You delete the webhook configuration. The controller-manager backs off after each failure, so you also restart
+        both Deployments.
+      ask: Can a webhook block the deletion of its own configuration?
       answer: >-
-        No. The apiserver never asks webhooks about webhook configurations, so this way out stays open.
+        No. The apiserver never calls webhooks for webhook configurations, so this fix is always possible.
       look:
         - kubectl get pods -n webhook-shop # "Running"
   - patch:
@@ -98,17 +98,17 @@ steps:
       merge: { spec: { template: { metadata: { annotations: { upgrade: second } } } } }
   - wait: deployment webhook-shop/shop runs 2
   - wait: service webhook-shop/shop answers
-    recovery: the shop answers again
+    recovery: the shop responds again
   - apply: safe.yaml
     lesson:
       highlight: [pod/policy]
       explain: >-
-        The prevention: you register the webhook again, still failing closed, but leave out its own namespace.
-        Then all three pods are killed.
+        Now try to prevent the outage. You register the webhook again. It still fails closed, but it excludes its own
+        namespace. Then all three pods are killed.
       ask: Do they come back this time?
       answer: >-
-        Yes. The webhook needs no approval, and once it runs, it approves the shop. In production, leave out
-        kube-system too, and run several pods of the webhook.
+        Yes. The webhook's pod needs no approval, and once it runs, it approves the shop's pods. In production, also
+        exclude kube-system, and run several replicas of the webhook.
       look:
         - kubectl get pods -n webhook-policy # "Running"
   - sleep: 1s
@@ -120,6 +120,6 @@ steps:
   - wait: ready
     lesson:
       explain: >-
-        Only an analogy: at Jetstack the circle was wider. During an upgrade on GKE, the webhook of Open
-        Policy Agent kept an apiserver unhealthy, and the nodes were replaced again and again. Our webhook has
-        no policy, and in a tab no TLS. Next, the lab removes all that it has created.
+        How the real outage differed: at Jetstack, the dependency cycle was longer. During a GKE upgrade, the Open
+        Policy Agent webhook kept an apiserver unhealthy, and the nodes were replaced repeatedly. This lab's webhook
+        has no policy, and in a browser tab it does not use TLS. Next, the lab deletes everything it created.

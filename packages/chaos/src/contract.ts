@@ -163,7 +163,16 @@ export interface LabSummary extends Stage {
   readonly goal: string;
   /** Commands to run in parallel, each with an explanation of what it shows. */
   readonly look: readonly string[];
+  /** The steps in the syntax of scenarios. */
   readonly steps: readonly string[];
+  /** The same steps, for learners. */
+  readonly outline: readonly StepOutline[];
+}
+
+export interface StepOutline {
+  readonly sentence: string;
+  /** Whether the step is a check or a pause that is not part of the lab's incident. */
+  readonly isRoutine: boolean;
 }
 
 /** The text and the question that a learner gets before a step, and the answer for afterwards. */

@@ -126,7 +126,7 @@ export async function startExercise(caller: ExerciseCaller, source: ExerciseSour
     );
     await caller.call(exerciseMethods.proceed, { id: event.id, ...result });
   }
-  throw new Error('chaos-0 ended before the exercise was set up');
+  throw new Error('chaos-0 went down before the exercise was set up');
 }
 
 const exercisePath =
@@ -139,7 +139,7 @@ async function perform(caller: ExerciseCaller, task: CallerTask): Promise<unknow
   }
   const { path, body } = task;
   // The user's permissions may be used only within the exercise's namespaces.
-  if (!exercisePath.test(path)) throw new Error(`${path} is no object in a namespace of the exercise`);
+  if (!exercisePath.test(path)) throw new Error(`${path} is not an object in an exercise namespace`);
   const query = { fieldManager: 'kubelab-exercise', force: 'true' };
   return caller.patch({ path, query, contentType: 'application/apply-patch+yaml', body });
 }

@@ -13,5 +13,5 @@ export function violationOf({
 export function outageOf({ outageMs }: VerdictReport['services']): string | undefined {
   return outageMs === undefined
     ? undefined
-    : `the Service answered no request for ${humanDuration(outageMs)}, although it had ready endpoints`;
+    : `the Service did not respond for ${humanDuration(outageMs)}, although it had ready endpoints`;
 }

@@ -36,14 +36,14 @@ t.test("a caller lends its permissions only for objects in the exercise's namesp
   ]) {
     const { patched, answers } = await performed({ do: 'apply', path, body: '{}' });
     t.same(patched, [], path);
-    t.match(answers, [{ id: 't1', error: /no object in a namespace of the exercise/ }]);
+    t.match(answers, [{ id: 't1', error: /not an object in an exercise namespace/ }]);
   }
 });
 
 t.test('the page cannot write a backup, and a stream without a result is an error', async (t) => {
   t.match(await performed({ do: 'backup' }), {
     answers: [{ error: /your own machine/ }],
-    failure: { message: /ended before/ },
+    failure: { message: /went down before/ },
   });
 });
 

@@ -46,7 +46,7 @@ async function follow(engine: ChaosEngine, stream: WireStream): Promise<void> {
   const stop = engine.follow((record) => {
     held.push(record);
     if (held.length > heldMax)
-      stream.fail(new WireError('resourceExhausted', 'the follower reads too slowly'));
+      stream.fail(new WireError('resourceExhausted', 'the client reads the stream too slowly'));
     wake();
   });
   stream.signal.addEventListener('abort', () => wake(), { once: true });

@@ -67,14 +67,14 @@ export class ComponentCalls {
     const head = await this.call(name, 'debug.status', {});
     const { role, ready, pid, uptimeMs } = isRecord(head) ? head : {};
     if (typeof role !== 'string' || typeof pid !== 'number' || typeof uptimeMs !== 'number')
-      throw new WireError('internal', `${name} answered debug.status with something other than its status`);
+      throw new WireError('internal', `${name} sent an invalid response to debug.status`);
     return { role, ready: ready === true, pid, uptimeMs };
   }
 
   async faults(name: string): Promise<ComponentFaults> {
     const head = await this.call(name, 'debug.faults', {});
     if (isFaults(head)) return head;
-    throw new WireError('internal', `${name} answered debug.faults with something other than its faults`);
+    throw new WireError('internal', `${name} sent an invalid response to debug.faults`);
   }
 
   #client(name: string): WireClient {

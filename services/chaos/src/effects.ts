@@ -79,7 +79,7 @@ function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = fals
   if (linked.length === 0 && !mayBeEmpty)
     throw new FaultError(
       `fault.${field}`,
-      first === undefined ? 'there is no link between these' : whyNotLinked(first.from, first.to),
+      first === undefined ? 'there is no link between these components' : whyNotLinked(first.from, first.to),
     );
   return linked;
 }
@@ -100,7 +100,7 @@ function targets(target: string, field: string, { names, leader, active }: Surro
     if (name !== undefined) return [name];
     if (!names.some((other) => kindOf(other) === kind))
       throw new FaultError(`fault.${field}`, `this cluster has no ${kind}`);
-    const problem = role === 'leader' ? 'the store has no leader' : `no ${kind} is active`;
+    const problem = role === 'leader' ? 'etcd has no leader' : `no ${kind} is active`;
     throw new WireError('unavailable', `${problem} at this moment; try again`, { retryable: true });
   }
   const found = names.filter((name) => name === target || (kindOf(name) === target && !isObserver(name)));

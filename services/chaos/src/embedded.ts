@@ -62,7 +62,7 @@ export class EmbeddedEngine implements FaultEngine {
     if (!isTrafficFault(fault) || fault.kind === 'podLink')
       throw new WireError(
         'unimplemented',
-        `${fault.kind} needs a cluster of 'kubelab up'; a test cluster has the kinds api, podPartition, podDelay`,
+        `${fault.kind} needs a cluster started with 'kubelab up'; a test cluster supports only api, podPartition and podDelay`,
       );
     const { clock, timers } = this.#world;
     const { durationMs, ...withoutDuration } = fault;

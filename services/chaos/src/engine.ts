@@ -189,7 +189,7 @@ export class ChaosEngine {
           notHealed: [
             ...left.map(({ record }) => ({
               id: record.id,
-              why: this.find(record.id)?.error ?? 'its components are not back yet',
+              why: this.find(record.id)?.error ?? 'its components have not recovered yet',
             })),
             ...swept,
           ],

@@ -149,7 +149,7 @@ export class Keeper {
 
   async #requireKept(name: string): Promise<void> {
     const problem = await this.keep(name);
-    if (problem !== undefined) throw new WireError('unavailable', `waits for ${problem}`);
+    if (problem !== undefined) throw new WireError('unavailable', `waiting for ${problem}`);
   }
 
   async #keepFaults(name: string, desired: Desired): Promise<void> {
@@ -170,7 +170,7 @@ export class Keeper {
       // It gets the fault again after its restart.
       const ended = error instanceof WireError && error.code === 'unavailable';
       if (!ended || desired.disk?.full !== true) throw error;
-      log.info({ name }, 'the member ended because its disk is full');
+      log.info({ name }, 'the member exited because its disk is full');
     }
   }
 

@@ -103,7 +103,7 @@ function openSurroundings(
   const stores = new Map<string, Store>();
   const writeThrough = (member: string) => {
     const address = kindOf(member) === 'etcd-raft' ? calls.address(member) : undefined;
-    if (address === undefined) return Promise.resolve(`there is no member ${member}`);
+    if (address === undefined) return Promise.resolve(`there is no etcd member ${member}`);
     const store = stores.get(member) ?? connectStore(context, { addresses: [address], tls });
     stores.set(member, store);
     return probe(store, `${world.clock.nowMs()}`);

@@ -60,7 +60,7 @@ export function planObject({
   if (dueAtMs <= nowMs) return { ...wait, inject: injections };
   const leftMs = dueAtMs - nowMs;
   if (injections > 0) return { ...wait, afterMs: leftMs };
-  const message = `is injected ${formatDuration(schedule.startAfterMs)} after the object is created`;
+  const message = `will be injected ${formatDuration(schedule.startAfterMs)} after the object is created`;
   return { inject: undefined, afterMs: leftMs, status: { phase: 'Pending', message, record } };
 }
 

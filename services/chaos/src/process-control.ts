@@ -61,7 +61,7 @@ export function supervisorControl(
     const components: unknown[] =
       isRecord(answer) && Array.isArray(answer.components) ? answer.components : [];
     const found = components.filter(isRecord).find((component) => component.name === name);
-    if (found === undefined) throw new WireError('notFound', `the supervisor knows no ${name}`);
+    if (found === undefined) throw new WireError('notFound', `the supervisor has no component ${name}`);
     return found;
   };
   return {

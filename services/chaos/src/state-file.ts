@@ -60,7 +60,7 @@ export class StateFile {
       if (error instanceof DiskError && error.code === 'notFound') return emptyState;
       if (!(error instanceof DamagedDocumentError)) throw error;
       const advice = 'remove it, and restart components that are still broken';
-      throw new Error(`${this.#path} is not what a chaos engine writes (${error.message}); ${advice}`);
+      throw new Error(`${this.#path} is not a valid chaos state file (${error.message}); ${advice}`);
     }
   }
 

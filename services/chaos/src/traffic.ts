@@ -59,11 +59,11 @@ export async function keepTraffic(
   report: (activities: readonly FaultActivity[]) => Promise<void>,
 ): Promise<void> {
   const carrier = carriers.find(({ component }) => component === kindOf(name));
-  if (carrier === undefined) throw new Error(`${name} cannot have faults of traffic`);
+  if (carrier === undefined) throw new Error(`${name} does not support traffic faults`);
   const call = async (method: string, head: object, withinMs?: number): Promise<readonly FaultActivity[]> => {
     const answer = await calls.call(name, method, head, withinMs);
     if (isRecord(answer) && Array.isArray(answer.faults)) return answer.faults;
-    throw new WireError('internal', `the answer to ${method} has no list of faults`);
+    throw new WireError('internal', `the response to ${method} has no list of faults`);
   };
   await report(await call(carrier.methods.list, {}));
   await report(await call(carrier.methods.set, { faults }, setDeadlineMs));

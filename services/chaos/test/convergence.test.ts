@@ -72,7 +72,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   [
     'a Deployment whose latest generation was not observed',
     { deployments: [deployment({ ...whole, observedGeneration: 1 })] },
-    [/^Deployment default\/web is not looked at yet$/],
+    [/^Deployment default\/web is not reconciled yet$/],
   ],
   [
     'a rollout that is stuck',
@@ -85,7 +85,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
         }),
       ],
     },
-    [/^Deployment default\/web: 1 of 1 available, 1 updated, 2 in all \(ProgressDeadlineExceeded\)$/],
+    [/^Deployment default\/web: 1 of 1 available, 1 updated, 2 total \(ProgressDeadlineExceeded\)$/],
   ],
   [
     'a ReplicaSet that is a pod short while its status says that all is well',
@@ -95,7 +95,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   [
     'endpoints of a pod that is no longer ready',
     { pods: [pod(false)], endpoints: [] },
-    [/^EndpointSlices of default\/web hold 127.64.1.9, not the ready pods' nothing$/],
+    [/^EndpointSlices of default\/web list 127.64.1.9, but the ready pods have nothing$/],
   ],
   [
     'a Service with an IPv6 address only',
@@ -110,7 +110,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   [
     'a Service with addresses of both families, whose second has no endpoints yet',
     { pods: [{ ...pod(true), status: ofBoth }], services: [withFamilies('IPv4', 'IPv6')] },
-    [/^EndpointSlices of default\/web hold nothing, not the ready pods' fd00:244::9$/],
+    [/^EndpointSlices of default\/web list nothing, but the ready pods have fd00:244::9$/],
   ],
 ];
 

@@ -110,9 +110,9 @@ t.test('impossible faults are refused with an alternative', async (t) => {
     [{ kind: 'clock', target: 'chaos-0', skew: '1s' }, /heals the faults/],
     [
       { kind: 'link', from: 'endpoint-0', to: 'apiserver-0', blocked: true },
-      /bytes of HTTPS.*kill, pause or stop/,
+      /raw HTTPS traffic.*kill, pause or stop/,
     ],
-    [{ kind: 'link', from: 'kube-proxy-1', to: 'node-2', delay: '1s' }, /pods' TCP.*kill pods/],
+    [{ kind: 'link', from: 'kube-proxy-1', to: 'node-2', delay: '1s' }, /pod traffic.*kill pods/],
     [{ kind: 'link', from: 'scheduler-0', to: 'node-1', delay: '1s' }, /do not talk to each other/],
     [{ kind: 'partition', groups: [['chaos-0'], ['apiserver-0']] }, /needed to heal/],
   ];

@@ -51,22 +51,22 @@ t.test('an exercise lists its requirements', async (t) => {
 
 t.test('a mistake is reported with its line', async (t) => {
   const mistakes: [Record<string, string>, RegExp][] = [
-    [{ symptom: "''" }, /the text symptom is missing/],
+    [{ symptom: "''" }, /the field symptom is missing/],
     [{ level: '4' }, /line 8: level must be one of 1, 2, 3/],
     [{ hint: 'a' }, /line 8: an exercise has no field 'hint'/],
-    [{ hints: '[{ Look: here }]' }, /line 5: a hint must be a text/],
+    [{ hints: '[{ Look: here }]' }, /line 5: a hint must be a string/],
     [{ hints: `[${'a,'.repeat(21)}]` }, /line 5: hints: at most 20/],
     [{ check: '[]' }, /line 4: check must be a list/],
-    [{ check: '[ready]' }, /line 4: an item of check is a map/],
+    [{ check: '[ready]' }, /line 4: each check must be a map/],
     [{ check: '[{ goal: a, expect: ready within 11s }]' }, /line 4: .* at most 10s/],
     [{ check: '[{ goal: a, expect: writes go on }]' }, /line 4: .* live verdict/],
-    [{ check: '[{ goal: a, expect: account a may get tulips }]' }, /line 4: .* is no condition/],
+    [{ check: '[{ goal: a, expect: account a may get tulips }]' }, /line 4: .* is not a condition/],
     [{ steps: '[{ stop: chaos }]' }, /line 3: an exercise cannot stop chaos/],
     [{ steps: '[{ stop: leader }]' }, /line 3: stop needs an instance/],
-    [{ steps: '[{ patchNodes: all }]' }, /line 3: patchNodes is a map/],
+    [{ steps: '[{ patchNodes: all }]' }, /line 3: patchNodes must be a map/],
     [{ steps: applying('Secret', '{ name: a, namespace: kube-system }') }, /line 3: Secret a: .* only/],
     [{ steps: applying('Node', '{ name: a, namespace: exercise }') }, /line 3: Node a: .* only/],
-    [{ cleanUp: '[{ sleep: 1s }]' }, /line 8: a step of cleanUp/],
+    [{ cleanUp: '[{ sleep: 1s }]' }, /line 8: a cleanUp step/],
   ];
   for (const [changes, message] of mistakes) t.throws(() => parseExercise(exerciseWith(changes)), message);
   t.throws(() => parseScenario(exerciseWith({})), /this is an exercise/);
@@ -96,5 +96,5 @@ t.test("a teacher's folder adds and replaces exercises, and a wrong file hides n
       ['a', 2],
     ],
   );
-  t.match(invalid, [/My File.yaml.*small letters/, /wrong.yaml.*8.*level/]);
+  t.match(invalid, [/My File.yaml.*lowercase letters/, /wrong.yaml.*8.*level/]);
 });

@@ -27,12 +27,12 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
   [
     'a condition',
     'steps:\n\n  - expect: pods are fine\n',
-    /^line 3: 'pods are fine' is no condition; write 'pods /,
+    /^line 3: 'pods are fine' is not a condition; write 'pods /,
   ],
   [
     'a time in a condition',
     'steps:\n  - expect: ready within soon\n',
-    /^line 2: 'ready within soon' is no condition/,
+    /^line 2: 'ready within soon' is not a condition/,
   ],
   [
     'a field of a fault',
@@ -44,11 +44,7 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
     'steps:\n  - fault: { kind: burn }\n',
     /^line 2: fault.kind: must be one of kill, /,
   ],
-  [
-    'an unknown name',
-    'steps:\n  - heal: split\n',
-    /^line 2: heal: no fault before this one is called 'split'/,
-  ],
+  ['an unknown name', 'steps:\n  - heal: split\n', /^line 2: heal: no earlier fault is called 'split'/],
   [
     'a file that is not there',
     'steps:\n  - apply: web.yaml\n',
@@ -73,15 +69,15 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
   [
     'an invalid entry of look',
     'look:\n  - the report: at the end\nsteps:\n  - sleep: 1s\n',
-    /^line 2: look must be a text/,
+    /^line 2: look must be a string/,
   ],
   [
     'a lesson without its text',
     'steps:\n  - sleep: 1s\n    lesson: { ask: why }\n',
-    /^line 3: lesson: the text explain is missing/,
+    /^line 3: lesson: the field explain is missing/,
   ],
-  ['a long sleep', 'steps:\n  - sleep: 99999h\n', /^line 2: a time is at most 576h$/],
-  ['a long wait', 'steps:\n  - wait: ready within 577h\n', /^line 2: a time is at most 576h$/],
+  ['a long sleep', 'steps:\n  - sleep: 99999h\n', /^line 2: a duration must be at most 576h$/],
+  ['a long wait', 'steps:\n  - wait: ready within 577h\n', /^line 2: a duration must be at most 576h$/],
   ['deep nesting', `title: a\nsteps: ${'['.repeat(50_000)}`, /^line 2: nested deeper than 100 levels$/],
   ['two documents', 'steps: [sleep: 1s]\n---\nsteps: []\n', /^line 3: a scenario is one YAML document/],
   ['a repeated key', 'steps:\r\n  - sleep: 1s\r\n    sleep: 2s\r\n', /^line 3: key "sleep" already set/],
@@ -283,7 +279,7 @@ t.test('mistakes in the steps of outages are reported with their line', async (t
     ['certificate: a/b', /name of a Service/],
     ['wait: leader changes', /needs the live verdict/],
     ['wait: service web works', /write 'service .{0,120}$/],
-    ['wait: deployment web sets A to (', /no condition/],
+    ['wait: deployment web sets A to (', /not a condition/],
     ['{ sleep: 1s, change: a, symptom: b }', /either the change or the symptom/],
     ['{ sleep: 1s, lesson: { explain: a, view: //example.com } }', /view must be a path/],
   ] as const)

@@ -27,5 +27,5 @@ t.test('a state file of a newer version is left alone; a damaged one may be remo
   writeFileSync(`${directory}/faults.json`, '{"format":2,"faults":[]}');
   await t.rejects(file.read(), { name: 'NewerFormatError' });
   writeFileSync(`${directory}/faults.json`, '{"next":');
-  await t.rejects(file.read(), /is not what a chaos engine writes .*remove it/);
+  await t.rejects(file.read(), /is not a valid chaos state file .*remove it/);
 });

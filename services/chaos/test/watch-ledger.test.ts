@@ -28,7 +28,7 @@ const cases: readonly {
       for (const at of [11, 12, 14, 15]) ledger.event('b', event(at));
     },
     counts: [1, 0, 0],
-    example: /b left out MODIFIED watched-0 = v13 at 13, which a knows, and went on to 15/,
+    example: /b skipped MODIFIED watched-0 = v13 at 13, which a saw, and continued to 15/,
   },
   {
     name: 'the last events are missing, and a bookmark passes them',
@@ -51,7 +51,7 @@ const cases: readonly {
       for (const at of [11, 12, 12, 13, 14, 15]) ledger.event('b', event(at));
     },
     counts: [0, 1, 0],
-    example: /b told .* at 12 twice/,
+    example: /b delivered .* at 12 twice/,
   },
   {
     name: 'an event arrives out of order',
@@ -59,7 +59,7 @@ const cases: readonly {
       for (const at of [11, 13, 12, 14, 15]) ledger.event('b', event(at));
     },
     counts: [0, 0, 1],
-    example: /b told .* at 12 after it had told everything up to 13/,
+    example: /b delivered .* at 12 after it had delivered everything up to 13/,
   },
   {
     name: 'an event has different content',
@@ -67,7 +67,7 @@ const cases: readonly {
       for (const at of [11, 12, 13, 14, 15]) ledger.event('b', event(at, at === 13 ? 'old' : undefined));
     },
     counts: [1, 0, 0],
-    example: /b told .* = old at 13; a knows it as .* = v13 at 13/,
+    example: /b delivered .* = old at 13; a saw it as .* = v13 at 13/,
   },
   {
     name: 'a bookmark that goes back',
@@ -101,7 +101,7 @@ t.test('an acknowledged write that no watch reported is a gap in each of them', 
   for (const watch of ['a', 'b']) ledger.event(watch, event(13));
   ledger.finish();
   t.equal(ledger.counts().gaps, 2);
-  t.match(ledger.counts().example, /which its writer knows/);
+  t.match(ledger.counts().example, /which its writer saw/);
   t.end();
 });
 

@@ -2,7 +2,7 @@ import type { ScenarioEvent } from '@kubelab/chaos';
 import { splitComment } from '@kubelab/chaos';
 import t from 'tap';
 import { parseChapter, sectionAt } from '../page/src/learn/model/chapter.js';
-import { type LabRun, slidesOf, withEvent } from '../page/src/learn/model/lab-slides.js';
+import { type LabRun, slidesOf, stepRowsOf, withEvent } from '../page/src/learn/model/lab-slides.js';
 import { stopwatchText } from '../page/src/model/format.js';
 import type { ShellEvent } from '../page/src/tab/contract.js';
 import { messageWords } from '../page/src/workbench/model/message-words.js';
@@ -15,9 +15,34 @@ import {
   withShellEvent,
 } from '../page/src/workbench/model/transcript.js';
 
+const outline = [
+  { sentence: 'Wait.', isRoutine: true },
+  { sentence: 'Kill.', isRoutine: false },
+  { sentence: 'Check.', isRoutine: true },
+];
+const lab = { name: 'lab', title: 'Lab', goal: '', look: [], steps: ['wait', 'kill', 'expect'], outline };
+const begun: LabRun = { lab, steps: new Map(), lessons: [] };
+
+t.test('a routine check is folded only after it has passed', async (t) => {
+  const rowsWith = (state: 'running' | 'passed' | 'failed') => {
+    const events: ScenarioEvent[] = [
+      { atMs: 0, step: 1, state: 'passed', text: 'wait' },
+      { atMs: 0, step: 2, state: 'passed', text: 'kill' },
+      { atMs: 0, step: 3, state, text: 'line 9: expect' },
+    ];
+    return stepRowsOf(events.reduce(withEvent, begun), [2, 3]);
+  };
+  const kill = { number: 2, state: 'passed', sentence: 'Kill.' };
+  const check = { number: 3, sentence: 'Check.' };
+  t.strictSame(rowsWith('running'), { shown: [kill, { ...check, state: 'running' }], folded: [] });
+  t.strictSame(rowsWith('passed'), { shown: [kill], folded: [{ ...check, state: 'passed' }] });
+  t.strictSame(rowsWith('failed'), {
+    shown: [kill, { ...check, state: 'failed', error: 'line 9: expect' }],
+    folded: [],
+  });
+});
+
 t.test('a lab shows an answer only after the steps that demonstrate it', async (t) => {
-  const lab = { name: 'lab', title: 'Lab', goal: '', look: [], steps: ['wait', 'kill', 'expect'] };
-  const begun: LabRun = { lab, steps: new Map(), lessons: [] };
   const events: ScenarioEvent[] = [
     { atMs: 0, step: 1, state: 'passed', text: 'wait' },
     { atMs: 0, step: 2, state: 'waiting', text: 'kill', lesson: { explain: 'first', answer: 'yes' } },

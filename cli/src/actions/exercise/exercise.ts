@@ -50,7 +50,7 @@ export async function checkExercise(
     terminal.progress(
       passed
         ? "Start the next exercise, or clean up with 'kubelab exercise end'."
-        : "A repair needs some seconds to take effect. 'kubelab exercise hint' gives a hint.",
+        : "Not solved yet. Run 'kubelab exercise hint' for a hint. If you just made a change, add '--wait 30s'.",
     );
   }
   return passed ? 0 : 1;
@@ -75,7 +75,7 @@ export async function showHint(host: CommandHost, dataDirectory: string): Promis
   const texts = hints.map((hint, index) => `Hint ${index + 1} of ${hints.length + hintsLeft}: ${hint}`);
   for (const line of proseLines(terminal, texts.join('\n\n'))) terminal.print(line);
   if (hintsLeft === 0)
-    terminal.progress("That was the last hint. 'kubelab exercise solve' shows a solution.");
+    terminal.progress("That was the last hint. Run 'kubelab exercise solve' to see a solution.");
 }
 
 export async function showSolution(
@@ -94,7 +94,7 @@ export async function showSolution(
       .join(' | '),
   );
   for (const line of [...proseLines(terminal, explanation), '', ...commands, '']) terminal.print(line);
-  terminal.progress("Run these commands, and then 'kubelab exercise check'.");
+  terminal.progress("Run these commands, then run 'kubelab exercise check'.");
 }
 
 export async function endExercise(host: CommandHost, dataDirectory: string): Promise<void> {

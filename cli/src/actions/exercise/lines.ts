@@ -31,6 +31,9 @@ export function checkLines(terminal: Terminal, goals: ExerciseCheck['goals']): s
   return goals.flatMap(({ text, met, saw }) =>
     met
       ? [`${styled(terminal, 'green', 'ok')}       ${text}`]
-      : [`${styled(terminal, 'red', 'not yet')}  ${text}`, `         ${styled(terminal, 'dim', saw ?? '')}`],
+      : [
+          `${styled(terminal, 'red', 'not yet')}  ${text}`,
+          `         ${styled(terminal, 'dim', saw === undefined ? '' : `Found: ${saw}`)}`,
+        ],
   );
 }

@@ -49,9 +49,9 @@ export async function openExercise(
   for (const line of [styled(terminal, 'bold', title), ...proseLines(terminal, symptom), ''])
     terminal.print(line);
   terminal.progress(
-    `The objects are in the namespace '${exerciseNamespace}': add '-n ${exerciseNamespace}' to kubectl's commands.`,
+    `The objects are in the '${exerciseNamespace}' namespace. Add '-n ${exerciseNamespace}' to your kubectl commands.`,
   );
-  terminal.progress("'kubelab exercise check' shows the goals, and 'kubelab exercise hint' gives a hint.");
+  terminal.progress("Run 'kubelab exercise check' to see the goals, or 'kubelab exercise hint' for a hint.");
 }
 
 /** A single word names a built-in exercise. An exercise from a file is named after that file. */

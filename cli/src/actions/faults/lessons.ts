@@ -36,7 +36,7 @@ export class Lessons {
     if (ask !== undefined)
       this.#print('', ...wrapped(ask, width).map((line) => styled(this.#terminal, 'bold', line)));
     const prompt =
-      ask === undefined ? 'Press Enter to continue.' : 'Write what you expect, or just press Enter.';
+      ask === undefined ? 'Press Enter to continue.' : 'Type your prediction, or just press Enter.';
     this.#terminal.progress(prompt);
     const expected = (await this.#readLine()) ?? '';
     this.#asked = { lesson, expected: expected.trim() };
@@ -53,7 +53,7 @@ export class Lessons {
     if (lesson.look !== undefined)
       this.#print(
         '',
-        'See it in a second terminal:',
+        'Verify it in a second terminal:',
         ...lesson.look.map((line) => `  ${withWrapper(line, this.#wrapper)}`),
       );
   }

@@ -31,13 +31,15 @@ export async function runScenario(
   options: ScenarioOptions,
 ): Promise<number> {
   const { step = false } = options;
-  if (step && options.output === 'json') throw new UsageError('--step is for people: leave out -o json', 2);
+  if (step && options.output === 'json')
+    throw new UsageError('--step is interactive and cannot be combined with -o json', 2);
   const given = await readScenario(host, options);
   const head = { ...given.head, ...(step ? { step } : {}) };
   return withEngine(host, dataDirectory, options, async (client) => {
+    const isLab = options.output === 'text' && given.about === undefined;
+    const lab = isLab ? (await labsOf(client)).find(({ name }) => name === options.scenario) : undefined;
     if (options.output === 'text') {
-      const about = given.about ?? (await labsOf(client)).find(({ name }) => name === options.scenario);
-      for (const line of introduction(host, about)) host.terminal.print(line);
+      for (const line of introduction(host, given.about ?? lab)) host.terminal.print(line);
     }
     const stream = client.openStream(
       liveMethods.run,
@@ -76,13 +78,13 @@ export async function runScenario(
         }
         if ('done' in event) lessons.answer();
         if (options.output === 'json') host.terminal.print(JSON.stringify(event));
-        else showEvent(host.terminal, live, event);
+        else showEvent(host.terminal, live, step ? forLearners(event, lab) : event);
         if ('done' in event) return event.failed === 0 ? 0 : 1;
       }
     } catch (error) {
       if (!interrupted || !(error instanceof WireError)) throw error;
     }
-    if (!interrupted) throw new UsageError('chaos-0 ended before the scenario did');
+    if (!interrupted) throw new UsageError('chaos-0 went down before the scenario finished');
     live.clear();
     host.terminal.progress(interruptedNotice);
     return interruptedCode;
@@ -90,9 +92,16 @@ export async function runScenario(
 }
 
 const interruptedNotice =
-  'interrupted; in the background chaos-0 heals what the scenario broke and removes what it applied';
+  'interrupted; chaos-0 is healing the faults and deleting the objects of the scenario in the background';
 /** The exit code that shells use for a command that SIGINT ended. */
 const interruptedCode = 130;
+
+/** Replaces the scenario syntax of a lab's step with a sentence. A failed step keeps its details. */
+function forLearners(event: ScenarioEvent, lab: Partial<LabSummary> | undefined): ScenarioEvent {
+  if ('done' in event || event.state === 'failed') return event;
+  // A cluster that an earlier release started sends no outline.
+  return { ...event, text: lab?.outline?.[event.step - 1]?.sentence ?? event.text };
+}
 
 function showEvent(terminal: Terminal, live: LiveLine, event: ScenarioEvent): void {
   if ('state' in event && event.state === 'running') {
@@ -110,10 +119,12 @@ export async function listLabs(
 ): Promise<void> {
   await withEngine(host, dataDirectory, engine, async (client) => {
     const labs = await labsOf(client);
-    if (output === 'json') host.terminal.print(JSON.stringify(labs, null, 2));
-    else
-      for (const line of columns([['NAME', 'TITLE'], ...labs.map(({ name, title }) => [name, title])]))
-        host.terminal.print(line);
+    const summaries = labs.map(({ outline: _forLearners, ...summary }) => summary);
+    const lines =
+      output === 'json'
+        ? [JSON.stringify(summaries, null, 2)]
+        : columns([['NAME', 'TITLE'], ...labs.map(({ name, title }) => [name, title])]);
+    for (const line of lines) host.terminal.print(line);
   });
 }
 

@@ -45,7 +45,7 @@ export async function playOwn(
   }
   if (failed > 0)
     throw new UsageError(
-      `${failed} of ${trials.length} failed, so nothing was written; --no-play publishes them as they are`,
+      `${failed} of ${trials.length} failed, so nothing was written; use --no-play to publish without testing`,
     );
 }
 

@@ -72,7 +72,7 @@ async function resultOf(next: () => Promise<FromWorker>): ReturnType<TypeLine> {
     if (message.type === 'time') {
       untilMs ??= message.time.elapsedMs + commandMinutesMax * 60_000;
       if (message.time.elapsedMs > untilMs)
-        return failed(`it has not ended after ${commandMinutesMax} minutes`);
+        return failed(`it did not finish within ${commandMinutesMax} minutes`);
     }
     if (message.type !== 'shell') continue;
     const { event } = message;

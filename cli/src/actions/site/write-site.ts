@@ -99,7 +99,9 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
   await write('LICENSE.txt', await disk.readFile(join(host.root, 'LICENSE')));
   // In docker compose this process is root, so it gives the files to the owner of the working directory.
   if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined) await giveToOwnerOf('.', written);
-  host.terminal.print(`Wrote the site to ${folder} (build ${build}). Put it on any file server.`);
+  host.terminal.print(
+    `Wrote the site to ${folder} (build ${build}). You can host it on any static web server.`,
+  );
   host.terminal.print("To try it, run 'python3 -m http.server --bind 127.0.0.1' in that folder.");
 }
 
@@ -125,5 +127,5 @@ async function requireOwnFolder(disk: Disk, folder: string): Promise<void> {
     Buffer.from(await disk.readFile(join(folder, 'index.html'))).includes(marker)
   )
     return;
-  throw new UsageError(`${folder} has other files; name a new or empty folder`);
+  throw new UsageError(`${folder} contains other files; choose a new or empty folder`);
 }

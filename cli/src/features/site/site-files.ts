@@ -64,7 +64,9 @@ export async function readSiteFiles(disk: Disk, root: string, own: OwnFolders): 
     for (const [path, text] of folder === undefined ? [] : await readFolder(disk, folder, format))
       files.set(posix.join(place, path), text);
   if ([...files.values()].reduce((sum, text) => sum + Buffer.byteLength(text), 0) > filesBytesMax)
-    throw new UsageError(`the labs and exercises of a site may have ${filesBytesMax / 2 ** 20} MiB in all`);
+    throw new UsageError(
+      `the labs and exercises of a site must not exceed ${filesBytesMax / 2 ** 20} MiB in total`,
+    );
   return [...files];
 }
 

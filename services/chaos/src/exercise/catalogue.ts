@@ -6,7 +6,8 @@ import { parseExercise } from './parse.js';
 
 const exercisesMax = 500;
 export const exerciseName = /^[a-z0-9][a-z0-9-]{0,62}$/;
-export const exerciseNameRule = 'the name of an exercise has at most 63 small letters, digits and hyphens';
+export const exerciseNameRule =
+  'an exercise name must consist of at most 63 lowercase letters, digits and hyphens';
 
 /** Reads an exercise and the files that it applies. Rejects with DiskError or UserFileError. */
 export function readExerciseFile(disk: Disk, path: string): Promise<ScenarioFile<Exercise>> {

@@ -47,7 +47,7 @@ export async function deleteNamespaces({ world, client }: ScenarioParts): Promis
     if (first === undefined) return;
     if (world.clock.monotonicMs() > untilMs)
       throw new StepFailure(
-        `the namespace ${first.name} is not deleted yet; 'kubelab status' and 'kubectl get namespace ${first.name} -o yaml' show why`,
+        `the namespace ${first.name} is not deleted yet; to see why, run 'kubelab status' and 'kubectl get namespace ${first.name} -o yaml'`,
       );
     for (const { name, deletionTimestamp } of left)
       if (deletionTimestamp === undefined)

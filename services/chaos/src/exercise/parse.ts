@@ -66,7 +66,8 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
   if (node.is === 'map' && patch !== undefined) {
     onlyFields(node, ['patchNodes'], "a step 'patchNodes'");
     const merge = plainValue(patch);
-    if (!isObject(merge)) throw errorAt(node, 'patchNodes is a map like { spec: { unschedulable: true } }');
+    if (!isObject(merge))
+      throw errorAt(node, 'patchNodes must be a map like { spec: { unschedulable: true } }');
     return { line, do: 'patchNodes', merge };
   }
   const step = parser.step(node);
@@ -80,7 +81,7 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
   )
     throw errorAt(
       node,
-      'store, certificate, temporary patches and the parts of an incident are only for scenarios',
+      'store, certificate, temporary patches and incident fields are allowed only in scenarios',
     );
   if (step.do === 'expect') refuseVerdict(step.expectation.condition, node);
   return step;
@@ -99,7 +100,7 @@ function stopStep(node: YamlMap): SetUpStep {
 function cleanUpStep(node: YamlNode, parser: StepParser): Step {
   const step = parser.step(node);
   if (step.do === 'patch' || step.do === 'delete') return step;
-  throw errorAt(node, 'a step of cleanUp is a patch or a delete');
+  throw errorAt(node, 'a cleanUp step must be a patch or a delete');
 }
 
 function namespaceOf({ apiVersion, kind, metadata }: KubeObject, step: Step): string {
@@ -118,7 +119,7 @@ function goalOf(node: YamlNode, parser: StepParser): Goal {
   if (node.is !== 'map' || expected === undefined)
     throw errorAt(
       node,
-      'an item of check is a map like { goal: The shop answers., expect: service web answers }',
+      'each check must be a map like { goal: The shop responds., expect: service web answers }',
     );
   onlyFields(node, ['goal', 'expect', 'otherwise'], 'an item of check');
   const { expectation } = parser.expectation('expect', plainValue(expected), expected);
@@ -126,7 +127,7 @@ function goalOf(node: YamlNode, parser: StepParser): Goal {
   if (expectation.withinMs + expectation.forMs > goalMsMax)
     throw errorAt(
       expected,
-      `in a check, 'within' and 'for' are at most ${formatDuration(goalMsMax)} together`,
+      `in a check, 'within' and 'for' must add up to at most ${formatDuration(goalMsMax)}`,
     );
   return { text: requiredText(node, 'goal'), expectation, otherwise: textOf(node, 'otherwise') };
 }
@@ -142,7 +143,7 @@ function repairsOf(top: YamlMap, field: string): string[][] {
     if (typeof value === 'string') return value.trim().split('\n');
     throw errorAt(
       node,
-      "a repair is a text with one command in each line; begin it with | if it contains ': '",
+      "a repair must be a string with one command per line; begin it with | if it contains ': '",
     );
   });
 }
@@ -150,7 +151,7 @@ function repairsOf(top: YamlMap, field: string): string[][] {
 function hintOf(node: YamlNode): string {
   const value = plainValue(node);
   if (typeof value === 'string') return prose(value.trim());
-  throw errorAt(node, "a hint must be a text; put it in quotes if it contains ': '");
+  throw errorAt(node, "a hint must be a string; put it in quotes if it contains ': '");
 }
 
 /** Joins the lines of each paragraph, so that the page and the terminal can wrap them at their own width. */

@@ -30,7 +30,7 @@ export async function playRepair(
 ): Promise<string | undefined> {
   // One script keeps variables, here-documents and continued lines together.
   const typed = await type(lines.join('\n'));
-  if (typed.code !== 0) return `${title} ends with exit code ${typed.code}:\n${typed.output}`;
+  if (typed.code !== 0) return `${title} exited with code ${typed.code}:\n${typed.output}`;
   const { code, output } = await type(
     `kubelab exercise check --wait ${isRight ? patience.right : patience.wrong}`,
   );

@@ -83,5 +83,8 @@ async function sourceOf(
   if (typeof text === 'string') return { name, text, files: filesOfRequest(text, files) };
   const found = await findExercise(disk, folders, name);
   if (found !== undefined) return found;
-  throw new WireError('notFound', `there is no exercise '${name}'; 'kubelab exercise list' shows all`);
+  throw new WireError(
+    'notFound',
+    `there is no exercise '${name}'; run 'kubelab exercise list' to see all exercises`,
+  );
 }

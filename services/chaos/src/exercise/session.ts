@@ -47,7 +47,7 @@ export class ExerciseSession {
     if (missing !== '')
       throw new WireError(
         'failedPrecondition',
-        `${source.name} needs ${missing}, which this cluster does not have; 'kubelab add' adds components`,
+        `${source.name} needs ${missing}, which this cluster does not have; add components with 'kubelab add'`,
       );
     starter.onStep(0, exercise.steps.length);
     return this.#serialized(async (cluster) => {
@@ -106,7 +106,7 @@ export class ExerciseSession {
     } catch (error) {
       throw new WireError(
         'failedPrecondition',
-        `${attempt.source.name} is not cleaned up: ${stepErrorText(error)}. 'kubelab exercise end' tries again`,
+        `${attempt.source.name} could not be cleaned up: ${stepErrorText(error)}. Run 'kubelab exercise end' to try again`,
       );
     }
     await this.#save({ solved });
@@ -131,7 +131,7 @@ export class ExerciseSession {
   #serialized<T>(work: (cluster: ScenarioParts) => Promise<T>): Promise<T> {
     if (this.#waiting >= waitingMax)
       return Promise.reject(
-        new WireError('resourceExhausted', `${waitingMax} calls about the exercise wait already`),
+        new WireError('resourceExhausted', `${waitingMax} exercise requests are already waiting`),
       );
     this.#waiting += 1;
     return this.#takeTurn(() => {
@@ -158,7 +158,10 @@ function exerciseOf({ text, files }: Required<ExerciseSource>): Exercise {
 
 function openAttemptOf({ attempt }: Progress): Attempt {
   if (attempt?.isOpen === true) return attempt;
-  throw new WireError('failedPrecondition', "no exercise is open; 'kubelab exercise start NAME' starts one");
+  throw new WireError(
+    'failedPrecondition',
+    "no exercise is open; start one with 'kubelab exercise start NAME'",
+  );
 }
 
 function publicPartOf({ solved, attempt }: Progress): ExerciseProgress {

@@ -95,7 +95,7 @@ export async function setUp(
     });
   }
   if ((await checkGoals(cluster, exercise.goals)).passed)
-    throw new StepFailure('its check passes already, so there is nothing to repair');
+    throw new StepFailure('its check already passes, so there is nothing to fix');
 }
 
 /** Waits for the default service account, without which a namespace accepts no pods. */

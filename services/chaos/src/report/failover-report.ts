@@ -125,7 +125,7 @@ function storeFigures(
   { fromMs, toMs, healedMs, judgedToMs = fromMs }: ReportSpan,
 ): Figures<'lostWrites' | 'ambiguousWrites' | 'longestSilenceMs'> {
   const longestSilenceMs = Math.round(operations.longestSilenceMs(fromMs, toMs));
-  const silence = `longest time in which no client got an answer from the store: ${humanDuration(longestSilenceMs)}`;
+  const silence = `longest time without a response from etcd: ${humanDuration(longestSilenceMs)}`;
   if (judgedToMs < healedMs) {
     const text = [silence, 'the writes could not be checked up to the end of the fault'];
     return { lostWrites: null, ambiguousWrites: null, longestSilenceMs, text };

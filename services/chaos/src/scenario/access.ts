@@ -21,7 +21,7 @@ export async function policiesMeet(condition: Condition & { is: 'policies' }, cl
     client.for<Namespace>(namespaceKind).list(),
   ]);
   if (sources.length === 0 || targets.length === 0)
-    return { holds: false, saw: `no pod with ${(sources.length === 0 ? from : to).selector} runs` };
+    return { holds: false, saw: `no pod with ${(sources.length === 0 ? from : to).selector} is running` };
   const pods = [...sources, ...targets];
   const index = new PolicyIndex({ pods, policies: policies.items, namespaces: namespaces.items });
   const holds = sources.every((source) =>
@@ -59,7 +59,7 @@ async function strangersOf(
       return labelSets.map((labels): Pod => ({ ...source, metadata: { name: '(new)', namespace, labels } }));
     }),
   );
-  return [...others, ...imagined].map((pod) => [`a pod of ${pod.metadata.namespace}`, { pod }]);
+  return [...others, ...imagined].map((pod) => [`a pod in namespace ${pod.metadata.namespace}`, { pod }]);
 }
 
 async function runningPods({ namespace, selector }: PodSet, client: Client): Promise<Pod[]> {

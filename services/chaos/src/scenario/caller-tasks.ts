@@ -22,7 +22,7 @@ export class CallerTasks<Task> {
     this.#count += 1;
     const id = `t${this.#count}`;
     const result = new Promise<string | undefined>((resolve) => this.#waiting.set(id, { task, resolve }));
-    const giveUp = () => this.#waiting.get(id)?.resolve('the caller did not answer');
+    const giveUp = () => this.#waiting.get(id)?.resolve('the caller did not respond');
     const timer = this.#world.timers.setTimeout(giveUp, taskMsMax);
     signal.addEventListener('abort', giveUp);
     announce(id);
@@ -40,7 +40,7 @@ export class CallerTasks<Task> {
   finish(head: unknown): void {
     const { id, error } = isRecord(head) ? head : {};
     const waiting = this.#waiting.get(id);
-    if (waiting === undefined) throw new WireError('failedPrecondition', 'no step waits for this task');
+    if (waiting === undefined) throw new WireError('failedPrecondition', 'no step is waiting for this task');
     waiting.resolve(typeof error === 'string' ? error : undefined);
   }
 }

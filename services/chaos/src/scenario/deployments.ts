@@ -21,14 +21,15 @@ export async function deploymentMeets(
   const { metadata, spec, status } = deployment;
   const wanted = spec?.replicas ?? 1;
   const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {};
-  if (wanted < count) return { holds: false, saw: `${name} asks for ${wanted} of ${count} pods` };
+  if (wanted < count)
+    return { holds: false, saw: `${name} is scaled to ${wanted}, but needs at least ${count}` };
   if (image !== undefined && !spec?.template.spec?.containers.some((container) => runs(container, image)))
-    return { holds: false, saw: `${name} does not run the program of ${image}` };
+    return { holds: false, saw: `${name} does not run the image ${image} with its default command` };
   if (observedGeneration !== metadata.generation)
-    return { holds: false, saw: `the status of ${name} is older than its last change` };
+    return { holds: false, saw: `the latest change to ${name} is not reconciled yet` };
   return {
     holds: isDeploymentSettled(deployment),
-    saw: `pods of ${name}: ${wanted} wanted, ${replicas} present, ${updatedReplicas} up to date, ${availableReplicas} available`,
+    saw: `pods of ${name}: ${wanted} desired, ${replicas} total, ${updatedReplicas} up to date, ${availableReplicas} available`,
   };
 }
 
@@ -63,7 +64,7 @@ export async function variableMeets(
   const holds = values.some((value) => value !== undefined && new RegExp(`^(?:${pattern})$`).test(value));
   return {
     holds,
-    saw: `${variable} ${holds ? 'has the expected value' : 'has another value, or none outside of Secrets'}`,
+    saw: `${variable} ${holds ? 'has the expected value' : 'has a different value, is not set, or comes from a Secret'}`,
   };
 }
 

@@ -12,6 +12,7 @@ import type { Client } from '@kubelab/client';
 import { isReady, ownerOf } from '../verdict/convergence.js';
 import { accountMeets, policiesMeet } from './access.js';
 import { compare, describeMetric } from './condition.js';
+import { countOf } from './condition-clause.js';
 import { backingMeets, deploymentMeets, variableMeets } from './deployments.js';
 import { readObject } from './objects.js';
 import { kindInfoOf, type ScenarioParts } from './parts.js';
@@ -41,7 +42,7 @@ export async function evaluate(condition: Condition, around: Surroundings): Prom
     return await look(condition, around);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return { holds: false, saw: `the apiserver answered: ${error.message}` };
+    return { holds: false, saw: `the apiserver returned: ${error.message}` };
   }
 }
 
@@ -96,7 +97,7 @@ async function apiMeets(condition: Condition & { is: 'api' }, client: Client): P
   const { namespace, serves } = condition;
   try {
     await client.for(kindInfoOf(condition)).list({ namespace });
-    return { holds: serves, saw: 'the list is answered' };
+    return { holds: serves, saw: 'the list request succeeded' };
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 429) throw error;
     return { holds: !serves, saw: `429: ${error.message}` };
@@ -125,9 +126,9 @@ async function ready({ notReady, client }: Surroundings): Promise<Seen> {
 
 function leader(what: 'changes' | 'stays' | 'is absent', { leader: now, leaderBefore }: Surroundings): Seen {
   const leads = now();
-  const saw = leads === undefined ? 'nobody leads' : `${leads} leads`;
+  const saw = leads === undefined ? 'there is no leader' : `${leads} is the leader`;
   if (what === 'is absent') return { holds: leads === undefined, saw };
-  const before = leaderBefore === undefined ? '' : `; before it was ${leaderBefore}`;
+  const before = leaderBefore === undefined ? '' : `; the previous leader was ${leaderBefore}`;
   const holds = leads !== undefined && (leads === leaderBefore) === (what === 'stays');
   return { holds, saw: `${saw}${before}` };
 }
@@ -141,7 +142,9 @@ async function writes(condition: Condition & { is: 'writes' }, around: Surroundi
       return { holds: false, saw: 'there was no leader at the time of the last fault' };
     const failure = await around.writeThrough(member);
     const saw =
-      failure === undefined ? `a write by ${member} was acknowledged` : `a write by ${member}: ${failure}`;
+      failure === undefined
+        ? `a write through ${member} was acknowledged`
+        : `a write through ${member} failed: ${failure}`;
     return { holds: (failure === undefined) === wanted, saw };
   }
   const nowMs = around.nowMs();
@@ -149,7 +152,7 @@ async function writes(condition: Condition & { is: 'writes' }, around: Surroundi
   const wrote = around.wroteAfter(fromMs);
   // At the beginning, the period is too short to conclude that no writes succeed.
   const isLong = nowMs - around.sinceMs >= writingMs;
-  const saw = `${wrote ? 'a' : 'no'} write that was called in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
+  const saw = `${wrote ? 'a' : 'no'} write sent in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
   return { holds: wanted ? wrote : !wrote && isLong, saw };
 }
 
@@ -164,15 +167,16 @@ export async function podsMeet(condition: Condition & { is: 'pods' }, client: Cl
   const podTexts = items.map((pod) => podText(pod));
   return {
     holds: fits.length === count,
-    saw: `${fits.length}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
+    saw: `${countOf(fits.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
   };
 }
 
 function podText(pod: Pod): string {
   const state =
-    pod.metadata.deletionTimestamp !== undefined ? 'leaving' : isReady(pod) ? 'ready' : 'not ready';
-  const owner = ownerOf(pod.metadata) === undefined ? ' without owner' : '';
-  return `${pod.metadata.name} on ${pod.spec?.nodeName ?? 'no node'} ${state}${owner}`;
+    pod.metadata.deletionTimestamp !== undefined ? 'terminating' : isReady(pod) ? 'ready' : 'not ready';
+  const owner = ownerOf(pod.metadata) === undefined ? ' and has no owner' : '';
+  const place = pod.spec?.nodeName === undefined ? '(unscheduled)' : `on ${pod.spec.nodeName}`;
+  return `${pod.metadata.name} ${place} is ${state}${owner}`;
 }
 
 async function node(name: string, wanted: boolean, client: Client): Promise<Seen> {
@@ -200,7 +204,7 @@ async function component(
   { silence }: Surroundings,
 ): Promise<Seen> {
   const why = await silence(name);
-  return { holds: (why === undefined) === answers, saw: why ?? `${name} answers` };
+  return { holds: (why === undefined) === answers, saw: why ?? `${name} responds` };
 }
 
 function verdict(state: string, now: VerdictReport): Seen {
@@ -210,9 +214,9 @@ function verdict(state: string, now: VerdictReport): Seen {
       ? []
       : [`${store.counterexample.property}: ${store.counterexample.message}`],
     watch.example === undefined ? [] : [watch.example],
-    store.linearizable === null ? ['no window of the store is judged yet'] : [],
+    store.linearizable === null ? ['no etcd operations have been checked yet'] : [],
     controllers.converged ? [] : [`waiting for ${controllers.waitingFor.join('; ')}`],
-    services.requests === 0 ? [services.skipped ?? 'no request was answered yet'] : [],
+    services.requests === 0 ? [services.skipped ?? 'no request has succeeded yet'] : [],
   ].flat();
   const saw = `${now.state}${why.length === 0 ? '' : ` (${why.join('; ')})`}`;
   return { holds: now.state === state, saw, isFinal: now.state === 'violated' };
@@ -237,7 +241,8 @@ const metricSubjects: Readonly<Partial<Record<Metric, string>>> = {
 
 /** The result is final once the report exists. An unknown figure fulfils no expectation. */
 export function reportMeets(condition: Condition & { is: 'report' }, fault: FaultRecord | undefined): Seen {
-  if (fault === undefined) return { holds: false, saw: 'nothing was broken before this step', isFinal: true };
+  if (fault === undefined)
+    return { holds: false, saw: 'no fault was injected before this step', isFinal: true };
   if (fault.report === undefined) {
     const why = fault.state === 'healed' ? 'has no report yet' : `is ${fault.state}`;
     return { holds: false, saw: `${fault.text} ${why}` };
@@ -246,7 +251,7 @@ export function reportMeets(condition: Condition & { is: 'report' }, fault: Faul
   const value = figures[metric](fault.report);
   if (value === null) {
     const why = fault.report.text.join('; ');
-    return { holds: false, saw: `${metric} cannot be told (${why})`, isFinal: true };
+    return { holds: false, saw: `${metric} is unknown (${why})`, isFinal: true };
   }
   const holds = compare(value, comparison, wanted);
   const subject = metricSubjects[metric] ?? '';
@@ -262,7 +267,7 @@ export function fieldMeets(
   found: KubeObject | undefined,
 ): Seen {
   const what = `${name.kind.kind} ${name.name}`;
-  if (found === undefined) return { holds: test.is === 'absent', saw: `${what} is not there` };
+  if (found === undefined) return { holds: test.is === 'absent', saw: `${what} does not exist` };
   const values = parseJsonPath(path)?.(found) ?? [];
   const saw = `${path} of ${what} is ${values.length === 0 ? 'absent' : values.map(textOf).join(', ')}`;
   return { holds: passes(test, values), saw };

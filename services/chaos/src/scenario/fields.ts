@@ -12,16 +12,16 @@ export function textOf(map: YamlMap, field: string): string | undefined {
   const value = node && plainValue(node);
   if (value === undefined || value === null) return undefined;
   if (typeof value === 'string') return value.trim();
-  throw errorAt(node ?? map, `${field} must be a text`);
+  throw errorAt(node ?? map, `${field} must be a string`);
 }
 
 export function textsOf(map: YamlMap, field: string): string[] {
   const node = fieldOf(map, field);
   if (node === undefined) return [];
-  if (node.is !== 'list') throw errorAt(node, `${field} must be a list of texts`);
+  if (node.is !== 'list') throw errorAt(node, `${field} must be a list of strings`);
   // A comment at the end of the line is part of the text.
   return node.items.map((item) => {
-    if (item.is !== 'scalar') throw errorAt(item, `${field} must be a text`);
+    if (item.is !== 'scalar') throw errorAt(item, `${field} must be a string`);
     return `${String(plainValue(item))}${item.comment ? `   #${item.comment}` : ''}`;
   });
 }
@@ -47,7 +47,7 @@ export function itemsOf(map: YamlMap, field: string, itemsMax: number): readonly
 
 export function requiredText(map: YamlMap, field: string): string {
   const text = textOf(map, field);
-  if (text === undefined || text === '') throw errorAt(map, `the text ${field} is missing`);
+  if (text === undefined || text === '') throw errorAt(map, `the field ${field} is missing`);
   return text;
 }
 

@@ -1,6 +1,7 @@
 import type { LabSummary } from '@kubelab/chaos';
 import { DiskError, type World } from '@kubelab/world';
 import { readScenarioFile } from './file.js';
+import { outlineOf } from './outline.js';
 import type { Scenario } from './scenario.js';
 
 const labFile = 'lab.yaml';
@@ -20,7 +21,15 @@ export class Labs {
     return Promise.all(
       names.map(async (name) => {
         const { title, goal, look, stage, steps } = await this.#scenario(name);
-        return { name, title, goal, look, ...stage, steps: steps.map(({ text }) => text) };
+        return {
+          name,
+          title,
+          goal,
+          look,
+          ...stage,
+          steps: steps.map(({ text }) => text),
+          outline: steps.map(outlineOf),
+        };
       }),
     );
   }

@@ -23,7 +23,7 @@ export function lessonOf(step: YamlMap): Pick<Step, 'lesson'> {
   if (node.is !== 'map') throw errorAt(step, 'lesson must be a map with explain, ask and answer');
   onlyFields(node, ['explain', 'ask', 'answer', 'look', ...stageFields], 'a lesson');
   const [explain, ask, answer] = ['explain', 'ask', 'answer'].map((field) => textOf(node, field));
-  if (explain === undefined) throw errorAt(node, 'lesson: the text explain is missing');
+  if (explain === undefined) throw errorAt(node, 'lesson: the field explain is missing');
   return {
     lesson: {
       explain,

@@ -49,7 +49,7 @@ export class ObjectWriter {
         );
         if (is === 'lentObject' && !isOwn)
           throw new StepFailure(
-            `${target.kind.kind} ${target.name} exists already, and a scenario borrows rights only for objects of its own`,
+            `${target.kind.kind} ${target.name} already exists, and a scenario can borrow permissions only for objects that it creates`,
           );
         // An object of the user is changed, but never noted for deletion.
         await patiently(world, send, mayPass);

@@ -91,7 +91,8 @@ export interface ParseOptions {
 /** Parses a scenario. Throws ScenarioError with the line. */
 export function parseScenario(text: string, files: ScenarioFiles = {}, options: ParseOptions = {}): Scenario {
   const top = topOf(text);
-  if (top.fields.has('symptom')) throw errorAt(top, "this is an exercise; 'kubelab exercise start' runs it");
+  if (top.fields.has('symptom'))
+    throw errorAt(top, "this is an exercise; run it with 'kubelab exercise start'");
   const client = top.fields.get('client');
   if (client !== undefined && !options.isFailoverTest)
     throw errorAt(client, "this is a failover test; run it with 'kubelab test --scenario FILE'");
@@ -207,7 +208,10 @@ export class StepParser {
       case 'heal': {
         const as = value === 'all' || value === null ? undefined : String(value);
         if (as !== undefined && !this.#faultNames.has(as))
-          throw errorAt(at, `heal: no fault before this one is called '${as}' (as: ${as}); or 'heal: all'`);
+          throw errorAt(
+            at,
+            `heal: no earlier fault is called '${as}'; add 'as: ${as}' to the fault, or use 'heal: all'`,
+          );
         return { do: kind, as, text: as === undefined ? 'heal all' : `heal ${as}` };
       }
       case 'sleep': {
@@ -238,7 +242,10 @@ export class StepParser {
   /** Parses `{ object: deployment/web, merge: { spec: { replicas: 2 } } }`. */
   #patch(value: unknown, at: YamlNode) {
     if (at.is !== 'map' || !isObject(value) || !isObject(value.merge))
-      throw errorAt(at, 'patch is a map like { object: deployment/web, merge: { spec: { replicas: 2 } } }');
+      throw errorAt(
+        at,
+        'patch must be a map like { object: deployment/web, merge: { spec: { replicas: 2 } } }',
+      );
     onlyFields(at, ['object', 'namespace', 'merge', 'temporary'], 'a patch');
     const target = this.#objectName(value.object, value.namespace, at);
     const text = `patch ${String(value.object)} ${JSON.stringify(value.merge)}`;
@@ -248,7 +255,7 @@ export class StepParser {
 
   #rewrite(value: unknown, at: YamlNode) {
     if (at.is !== 'map' || !isObject(value) || typeof value.configMap !== 'string')
-      throw errorAt(at, 'rewrite is a map like { configMap: report, kibibytes: 300, times: 5 }');
+      throw errorAt(at, 'rewrite must be a map like { configMap: report, kibibytes: 300, times: 5 }');
     onlyFields(at, ['configMap', 'namespace', 'kibibytes', 'times', 'untilFull'], 'rewrite');
     const amount = (field: keyof typeof rewriteLimits) => {
       const given = value[field];
@@ -298,7 +305,7 @@ export class StepParser {
     const withinDefault = kind === 'wait' ? waitMsDefault : 0;
     if (typeof value === 'string') {
       const parsed = parseCondition(value, this.#namespace);
-      if (parsed === undefined) throw errorAt(at, `'${value}' is no condition; ${conditionAdvice(value)}`);
+      if (parsed === undefined) throw errorAt(at, `'${value}' is not a condition; ${conditionAdvice(value)}`);
       const { condition, forMs = 0 } = parsed;
       const otherwise = Math.max(withinDefault, withinMsDefaults[condition.is] ?? 0);
       const withinMs = parsed.withinMs ?? otherwise;
@@ -339,7 +346,7 @@ export class StepParser {
       return { is, value: typeof value === 'object' ? JSON.stringify(value) : String(value) };
     if (is === 'matches') {
       if (isPattern(String(value))) return { is, pattern: new RegExp(String(value)).source };
-      throw errorAt(at, `matches: '${String(value)}' is no regular expression`);
+      throw errorAt(at, `matches: '${String(value)}' is not a regular expression`);
     }
     if (typeof value !== 'number') throw errorAt(at, `${is} must be a number`);
     return { is, value };
@@ -347,7 +354,7 @@ export class StepParser {
 
   #limitTimes(at: YamlNode, ...timesMs: readonly number[]): void {
     if (timesMs.some((ms) => ms > timeMsMax))
-      throw errorAt(at, `a time is at most ${formatDuration(timeMsMax)}`);
+      throw errorAt(at, `a duration must be at most ${formatDuration(timeMsMax)}`);
   }
 
   #time(value: unknown, otherwise: number, at: YamlNode): number {

@@ -15,7 +15,7 @@ export async function serviceMeets(
   parts: Parts,
 ): Promise<Seen> {
   const failure = await failureOf(parts, { namespace, name });
-  return { holds: (failure === undefined) === answers, saw: failure ?? `${name} answers through each node` };
+  return { holds: (failure === undefined) === answers, saw: failure ?? `${name} responds through each node` };
 }
 
 /** It needs no controller of Ingresses, which a tab does not have. */
@@ -33,7 +33,7 @@ export async function ingressMeets(
     backend === undefined
       ? `no rule matches http://${host}/`
       : await failureOf(parts, { namespace, name: backend.name }, backend.port?.name || backend.port?.number);
-  return { holds: failure === undefined, saw: failure ?? `${host} leads to a Service that answers` };
+  return { holds: failure === undefined, saw: failure ?? `${host} is routed to a Service that responds` };
 }
 
 /** Sends a GET through each Ready node in parallel, by default to the first port. Returns the first error. */

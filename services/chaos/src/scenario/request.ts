@@ -17,7 +17,7 @@ export function filesOfRequest(scenario: string, files: unknown): ScenarioFiles 
   if (size > scenarioBytesMax)
     throw new WireError(
       'invalidArgument',
-      `a scenario with its files has at most ${scenarioBytesMax} characters`,
+      `a scenario and its files must not exceed ${scenarioBytesMax} characters`,
     );
   return Object.fromEntries(texts);
 }

@@ -60,7 +60,7 @@ export async function requireRights(
       if (user.organizations.includes(groups.masters) || (await isAllowed(client, user, right))) continue;
       throw new WireError(
         'permissionDenied',
-        `this file needs a right that ${user.commonName} lacks: ${describeRight(right)}`,
+        `this file needs a permission that ${user.commonName} lacks: ${describeRight(right)}`,
       );
     }
   } catch (error) {

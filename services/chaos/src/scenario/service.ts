@@ -60,7 +60,7 @@ export class Scenarios {
         [liveMethods.proceed]: ({ head }) => {
           if (this.#current !== undefined && idOf(head) !== undefined) this.#current.loans.finish(head);
           else if (this.#current?.proceed() !== true)
-            throw new WireError('failedPrecondition', 'no scenario waits for you to continue');
+            throw new WireError('failedPrecondition', 'no scenario is waiting for you to continue');
           return answer({});
         },
       },
@@ -98,12 +98,12 @@ export class Scenarios {
   #obstacleOf(scenario: Scenario, names: readonly string[]): string | undefined {
     const missing = missingFor(scenario, names).join(' and ');
     if (missing !== '')
-      return `'${scenario.title}' needs ${missing}, which this cluster does not have; 'kubelab add' adds components`;
+      return `'${scenario.title}' needs ${missing}, which this cluster does not have; add components with 'kubelab add'`;
     if (this.#current !== undefined)
-      return `the scenario '${this.#current.title}' is running: wait for its end`;
+      return `the scenario '${this.#current.title}' is running: wait for it to finish`;
     if (this.#timer === undefined) return this.#unreadable;
     const left = this.#leftovers.all.map(describeLeftover).join(', ');
-    return `chaos-0 is still undoing the last scenario (${left}); if that lasts, see 'kubelab logs chaos-0'`;
+    return `chaos-0 is still undoing the last scenario (${left}); if this persists, see 'kubelab logs chaos-0'`;
   }
 
   #undoLater(): void {
@@ -115,7 +115,7 @@ export class Scenarios {
       const failures = await undo(parts, this.#leftovers)
         .finally(close)
         .catch((error: unknown) => [String(error)]);
-      if (failures.length > 0) log.warn({ failures }, 'the last scenario is not undone completely');
+      if (failures.length > 0) log.warn({ failures }, 'the last scenario was not completely undone');
       this.#undoLater();
     }, lateLoanMs);
   }

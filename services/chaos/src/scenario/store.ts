@@ -12,11 +12,11 @@ const maintenanceMsMax = 30_000;
 /** Asks every member, even if one fails. Returns the smallest size, because some may still be compacting. */
 export async function maintainStore({ calls }: ScenarioParts, request: StoreAction): Promise<string> {
   const members = calls.names.filter((name) => kindOf(name) === 'etcd-raft');
-  if (members.length === 0) throw new StepFailure("this cluster does not use kubelab's store");
+  if (members.length === 0) throw new StepFailure("this cluster does not use kubelab's built-in etcd");
   const answers = members.map((name) => calls.call(name, 'store.maintain', request, maintenanceMsMax));
   await Promise.allSettled(answers);
   const sizes = (await Promise.all(answers)).map((answer) => (isRecord(answer) ? Number(answer.dbBytes) : 0));
-  return `the database has ${(Math.min(...sizes) / 2 ** 20).toFixed(1)} MiB`;
+  return `the database size is ${(Math.min(...sizes) / 2 ** 20).toFixed(1)} MiB`;
 }
 
 export async function rewrite(
@@ -34,7 +34,7 @@ export async function rewrite(
       throw error;
     }
   }
-  if (untilFull) throw new StepFailure(`the store still has room after ${times} writes`);
+  if (untilFull) throw new StepFailure(`etcd still has free space after ${times} writes`);
   return `${times} writes`;
 }
 
@@ -50,9 +50,9 @@ export async function restoreQuota({ calls }: ScenarioParts): Promise<void> {
     { action: 'disarm' },
   );
   if (members.length > 0 && cleared.every(({ status }) => status === 'rejected'))
-    throw new WireError('unavailable', 'no member of the store can clear the alarm');
+    throw new WireError('unavailable', 'no etcd member can clear the alarm');
   if (silent.length > 0)
     throw new StepFailure(
-      `no answer from ${silent.join(' and ')}; a member gets its quota back when it restarts`,
+      `no response from ${silent.join(' and ')}; a member gets its quota back when it restarts`,
     );
 }

@@ -51,7 +51,7 @@ export function describeLeftover(entry: Leftover): string {
   if (entry.is === 'taint') return `the taint of ${entry.node}`;
   return {
     faults: 'faults',
-    quota: "the store's quota",
+    quota: 'the etcd quota',
     loan: `the role ${loanName}`,
     symptom: 'an incident',
   }[entry.is];
@@ -88,7 +88,7 @@ async function undoEntry(parts: ScenarioParts, entry: Leftover): Promise<unknown
       return parts.tracer.step({
         kind: 'app.recovered',
         subject: entry.subject,
-        text: 'ends the scenario, and undoes its changes',
+        text: 'finishes the scenario and undoes its changes',
       });
     default:
       return entry satisfies never;

@@ -151,7 +151,7 @@ export class ControllersVerdict {
 
   #look(): void {
     if (!this.#all.every((informer) => informer.synced)) {
-      this.#set(['a first look at the cluster']);
+      this.#set(['the first check of the cluster']);
       return;
     }
     if (!this.#isDirty) return;

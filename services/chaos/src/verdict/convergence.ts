@@ -49,9 +49,9 @@ function deployment(object: Deployment): string[] {
   if (spec?.paused === true) return [];
   const wanted = spec?.replicas ?? 1;
   const { updatedReplicas = 0, availableReplicas = 0, replicas = 0 } = status ?? {};
-  if (!isObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not looked at yet`];
+  if (!isObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not reconciled yet`];
   if (isDeploymentSettled(object)) return [];
-  const figures = `${availableReplicas} of ${wanted} available, ${updatedReplicas} updated, ${replicas} in all`;
+  const figures = `${availableReplicas} of ${wanted} available, ${updatedReplicas} updated, ${replicas} total`;
   return [`Deployment ${nameOf(metadata)}: ${figures}${why(status?.conditions)}`];
 }
 
@@ -63,11 +63,11 @@ function why(conditions: readonly { type: string; status: string; reason?: strin
 function replicaSet({ metadata, spec, status }: ReplicaSet, podsOf: ReadonlyMap<string, Pod[]>): string[] {
   const wanted = spec?.replicas ?? 1;
   const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
-  if (!isObserved(metadata, status)) return [`ReplicaSet ${nameOf(metadata)} is not looked at yet`];
+  if (!isObserved(metadata, status)) return [`ReplicaSet ${nameOf(metadata)} is not reconciled yet`];
   if (pods !== wanted) return [`ReplicaSet ${nameOf(metadata)} has ${pods} pods, not ${wanted}`];
   if ((status?.replicas ?? 0) !== pods)
     return [
-      `the status of ReplicaSet ${nameOf(metadata)} tells of ${status?.replicas ?? 0} pods, not ${pods}`,
+      `the status of ReplicaSet ${nameOf(metadata)} reports ${status?.replicas ?? 0} pods, not ${pods}`,
     ];
   const available = status?.availableReplicas ?? 0;
   // The availability of a Deployment's ReplicaSet is reported for the Deployment.
@@ -78,7 +78,7 @@ function replicaSet({ metadata, spec, status }: ReplicaSet, podsOf: ReadonlyMap<
 function statefulSet({ metadata, spec, status }: StatefulSet, podsOf: ReadonlyMap<string, Pod[]>): string[] {
   const wanted = spec?.replicas ?? 1;
   const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
-  if (!isObserved(metadata, status)) return [`StatefulSet ${nameOf(metadata)} is not looked at yet`];
+  if (!isObserved(metadata, status)) return [`StatefulSet ${nameOf(metadata)} is not reconciled yet`];
   if (pods !== wanted) return [`StatefulSet ${nameOf(metadata)} has ${pods} pods, not ${wanted}`];
   const ready = status?.readyReplicas ?? 0;
   if (ready !== wanted) return [`StatefulSet ${nameOf(metadata)}: ${ready} of ${wanted} ready`];
@@ -92,7 +92,7 @@ function statefulSet({ metadata, spec, status }: StatefulSet, podsOf: ReadonlyMa
 function daemonSet({ metadata, spec, status }: DaemonSet): string[] {
   const { desiredNumberScheduled = 0, numberReady = 0, updatedNumberScheduled = 0 } = status ?? {};
   const misscheduled = status?.numberMisscheduled ?? 0;
-  if (!isObserved(metadata, status)) return [`DaemonSet ${nameOf(metadata)} is not looked at yet`];
+  if (!isObserved(metadata, status)) return [`DaemonSet ${nameOf(metadata)} is not reconciled yet`];
   if (numberReady !== desiredNumberScheduled)
     return [`DaemonSet ${nameOf(metadata)}: ${numberReady} of ${desiredNumberScheduled} ready`];
   if (misscheduled > 0)
@@ -154,7 +154,7 @@ function differs(what: string, found: readonly string[], wanted: readonly string
   const text = (addresses: readonly string[]) => [...new Set(addresses)].sort().join(', ') || 'nothing';
   return text(found) === text(wanted)
     ? []
-    : [`${what} hold ${text(found)}, not the ready pods' ${text(wanted)}`];
+    : [`${what} list ${text(found)}, but the ready pods have ${text(wanted)}`];
 }
 
 function isActive({ metadata, status }: Pod): boolean {

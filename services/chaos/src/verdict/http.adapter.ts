@@ -13,13 +13,13 @@ export function httpFailure(
     const call = request({ ...target, agent: false, timeout: timeoutMs }, (response) => {
       response.resume();
       response.on('end', () =>
-        resolve(response.statusCode === 200 ? undefined : `${where} answered ${response.statusCode}`),
+        resolve(response.statusCode === 200 ? undefined : `${where} returned ${response.statusCode}`),
       );
       response.on('error', (error) => resolve(`${where}: ${error.message}`));
     });
     // `timeout` only detects a silent socket. This timer also limits a response that arrives slowly.
-    const timer = setTimeout(() => call.destroy(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);
-    call.on('timeout', () => call.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+    const timer = setTimeout(() => call.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
+    call.on('timeout', () => call.destroy(new Error(`no response within ${timeoutMs} ms`)));
     call.on('error', (error) => resolve(`${where}: ${error.message}`));
     call.on('close', () => clearTimeout(timer));
     call.end();

@@ -107,7 +107,8 @@ export class ServiceVerdict {
       await client.for<Namespace>(namespaceKind).delete({ name: namespace });
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (!isNotFound(error)) this.#lastFailure = `namespace ${namespace} is left: ${error.message}`;
+      if (!isNotFound(error))
+        this.#lastFailure = `namespace ${namespace} could not be deleted: ${error.message}`;
     }
   }
 
@@ -182,7 +183,7 @@ export class ServiceVerdict {
   async #failureOfOne(): Promise<string | undefined> {
     const target = this.#target();
     if (target === undefined) return 'no node is Ready';
-    if (this.#underWay > underWayMax) return `${underWayMax} requests wait already`;
+    if (this.#underWay > underWayMax) return `${underWayMax} requests are already waiting`;
     return this.#parts.request(target, timeoutMs);
   }
 

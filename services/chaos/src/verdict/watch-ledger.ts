@@ -95,12 +95,12 @@ export class WatchLedger {
     if (position === undefined) return;
     this.#events += 1;
     const { resourceVersion } = event;
-    const delivery = `${watch} told ${describe(event)}`;
+    const delivery = `${watch} delivered ${describe(event)}`;
     if (resourceVersion <= this.#settledTo) {
       // The events up to this version have been judged and dropped, so only the order can be checked.
       if (resourceVersion <= position.completeTo) {
         this.#backwards += 1;
-        this.#note(`${delivery} after it had told everything up to ${position.completeTo}`);
+        this.#note(`${delivery} after it had delivered everything up to ${position.completeTo}`);
       }
       position.lastVersion = Math.max(position.lastVersion, resourceVersion);
       position.completeTo = Math.max(position.completeTo, resourceVersion);
@@ -112,10 +112,10 @@ export class WatchLedger {
       this.#note(`${delivery} twice`);
     } else if (resourceVersion <= position.completeTo) {
       this.#backwards += 1;
-      this.#note(`${delivery} after it had told everything up to ${position.completeTo}`);
+      this.#note(`${delivery} after it had delivered everything up to ${position.completeTo}`);
     } else if (known.event.type !== event.type || known.event.content !== event.content) {
       this.#gaps += 1;
-      this.#note(`${delivery}; ${known.source} knows it as ${describe(known.event)}`);
+      this.#note(`${delivery}; ${known.source} saw it as ${describe(known.event)}`);
     }
     known.seenBy.add(watch);
     position.lastVersion = Math.max(position.lastVersion, resourceVersion);
@@ -183,7 +183,7 @@ export class WatchLedger {
   #judgeFor(watch: string, { startVersion, completeTo }: Position, { event, source, seenBy }: Known): void {
     if (event.resourceVersion <= startVersion || seenBy.has(watch)) return;
     this.#gaps += 1;
-    this.#note(`${watch} left out ${describe(event)}, which ${source} knows, and went on to ${completeTo}`);
+    this.#note(`${watch} skipped ${describe(event)}, which ${source} saw, and continued to ${completeTo}`);
   }
 
   /**

@@ -2,6 +2,7 @@ import { computed, useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import './styles/frame.css';
 import { fetchView, type Lazy, LazyView } from './lazy.js';
+import { LabNotice } from './learn/lab-notice.js';
 import { guidePath, hasOnlyOwnMaterial, isAtGuide } from './learn/open-guide.js';
 import { components, connection, startLive } from './live/live.js';
 import { ServiceHealth } from './live/service-health.js';
@@ -184,6 +185,7 @@ function Content() {
   }, [view]);
   return (
     <main id="main" class="content" tabIndex={-1}>
+      <LabNotice />
       <ViewTabs current={view} />
       {view === undefined ? <Nothing /> : (refusalOf(view) ?? <LazyView key={view.path} view={view} />)}
     </main>

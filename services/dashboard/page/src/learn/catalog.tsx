@@ -31,14 +31,14 @@ export interface Entry {
 
 export function Entries(props: {
   readonly entries: readonly Entry[];
-  /** Such as `read` or `repaired`. */
+  /** Such as `read` or `solved`. */
   readonly doneWord: string;
   readonly forget: () => void;
 }) {
   const { entries, doneWord } = props;
   const done = entries.filter(({ isDone }) => isDone).length;
   const forget = () => {
-    if (confirm('Forget the progress of this list?')) props.forget();
+    if (confirm('Reset your progress in this list?')) props.forget();
   };
   return (
     <>
@@ -49,7 +49,7 @@ export function Entries(props: {
         </span>
         {done === 0 ? null : (
           <button type="button" class="button button-quiet button-small" onClick={forget}>
-            Forget my progress
+            Reset progress
           </button>
         )}
       </p>

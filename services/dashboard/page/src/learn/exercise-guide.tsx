@@ -116,13 +116,15 @@ function Offered({ exercise }: { readonly exercise: ExerciseSummary }) {
     <Sheet exercise={exercise} foot={foot}>
       {obstacle === undefined ? (
         <p>
-          The start causes this problem in your cluster. Then you look for the cause, repair it, and have your
-          repair checked.
-          {other === undefined ? '' : ` The exercise “${other.title}” ends first.`}
+          Starting the exercise creates this problem in your cluster. Find the cause, fix it, and check your
+          fix.
+          {other === undefined ? '' : ` The current exercise, “${other.title}”, is cleaned up first.`}
         </p>
       ) : (
         <>
-          <p class="callout callout-warn">This exercise {obstacle}. With kubelab on your machine, run:</p>
+          <p class="callout callout-warn">
+            This exercise {obstacle}. Install kubelab on your machine and run:
+          </p>
           <Command text={`kubelab exercise start ${exercise.name}`} copyOnly />
         </>
       )}
@@ -137,7 +139,7 @@ function Started(props: { readonly exercise: OpenExercise; readonly next: Exerci
   const foot = (
     <>
       <Action action="end" class="button-quiet">
-        {isRepaired ? 'Tidy up' : 'End'}
+        {isRepaired ? 'Clean up' : 'End'}
       </Action>
       <span class="slide-place" />
       {isRepaired ? (
@@ -176,8 +178,8 @@ function Started(props: { readonly exercise: OpenExercise; readonly next: Exerci
   return (
     <Sheet exercise={exercise} foot={foot}>
       <p>
-        It is broken now. The objects are in the namespace <code>{exerciseNamespace}</code>. Find the cause,
-        repair it, and press <strong>Check</strong>.
+        The exercise is set up in the <code>{exerciseNamespace}</code> namespace. Find the cause, fix it, and
+        press <strong>Check</strong>.
       </p>
       <Command text={`kubectl get all -n ${exerciseNamespace}`} />
       {hints.map((hint, at) => (
@@ -200,13 +202,18 @@ function Started(props: { readonly exercise: OpenExercise; readonly next: Exerci
 function Checked({ check: { passed, goals } }: { readonly check: ExerciseCheck }) {
   return (
     <Callout class={`exercise-check callout-${passed ? 'good' : 'warn'}`}>
-      <strong>{passed ? 'Repaired.' : 'Not repaired yet.'}</strong>
+      <strong>{passed ? 'Solved.' : 'Not solved yet.'}</strong>
       <ul class="lab-steps">
         {goals.map(({ text, met, saw }, at) => (
           <li key={at} class={`lab-step lab-${met ? 'passed' : 'failed'}`}>
             <span class="lab-mark" role="img" aria-label={met ? 'met' : 'not met'} />
             <span>
-              <WithCode text={saw === undefined ? text : `${text}: ${saw}`} />
+              <WithCode text={text} />
+              {saw === undefined ? null : (
+                <span class="exercise-observation muted">
+                  Found: <WithCode text={saw} />
+                </span>
+              )}
             </span>
           </li>
         ))}

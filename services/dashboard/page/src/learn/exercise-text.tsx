@@ -1,11 +1,14 @@
 import type { ExerciseSummary } from '@kubelab/chaos';
+import type { ComponentChildren } from 'preact';
 
-/** Shows a text of an exercise, in which backticks mark code. With `run`, its commands can be clicked. */
+/** Shows a text of a lab or an exercise, in which backticks mark code. With `run`, its commands can be clicked. */
 export function WithCode(props: {
   readonly text: string;
   readonly run?: ((command: string) => void) | undefined;
+  /** Renders the text outside the backticks. */
+  readonly prose?: (words: string) => ComponentChildren;
 }) {
-  const { text, run } = props;
+  const { text, run, prose = (words) => words } = props;
   const codeOf = (code: string) =>
     run !== undefined && /^kube(ctl|lab)\s/.test(code) ? (
       <button type="button" class="command-inline" title="Run" onClick={() => run(code)}>
@@ -19,7 +22,7 @@ export function WithCode(props: {
       {text
         .replaceAll('\n', ' ')
         .split(/`([^`]+)`/)
-        .map((part, at) => (at % 2 === 0 ? part : codeOf(part)))}
+        .map((part, at) => (at % 2 === 0 ? prose(part) : codeOf(part)))}
     </>
   );
 }

@@ -13,18 +13,18 @@ export default function ExercisesView() {
   return (
     <Catalog
       title="Exercises"
-      lead="Something is broken, and a user complains. Find the cause and repair it. Hints help if you are stuck."
+      lead="A user reports a problem. Find the cause and fix it. If you get stuck, ask for a hint."
     >
       <Material method={exerciseMethods.list}>
         {({ exercises, invalid }: ExerciseList) => (
           <>
             <Entries
               entries={easiestFirst(exercises).map(entryOf)}
-              doneWord="repaired"
+              doneWord="solved"
               forget={() => forgetProgress('exercise')}
             />
             {invalid.map((message) => (
-              <Notice key={message} tone="warn" title="A file is no valid exercise">
+              <Notice key={message} tone="warn" title="Invalid exercise file">
                 {message}
               </Notice>
             ))}

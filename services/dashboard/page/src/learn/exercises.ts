@@ -53,7 +53,7 @@ export function easiestFirst(exercises: readonly ExerciseSummary[]): ExerciseSum
 /** Returns why this page cannot start the exercise, or undefined. */
 export function obstacleOf({ runsInTab, needsCommandLine }: ExerciseSummary): string | undefined {
   if (tab.value !== undefined && !runsInTab) return 'needs a real cluster';
-  return needsCommandLine ? 'starts on the command line' : undefined;
+  return needsCommandLine ? 'must be started from the command line' : undefined;
 }
 
 const caller: ExerciseCaller = {
@@ -61,7 +61,7 @@ const caller: ExerciseCaller = {
   stream: headsOf,
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
   onStep: (step, steps) => {
-    activity.value = step === 0 ? 'Tidying up' : `Breaking the cluster: step ${step} of ${steps}`;
+    activity.value = step === 0 ? 'Cleaning up' : `Breaking the cluster: step ${step} of ${steps}`;
   },
 };
 
@@ -71,7 +71,7 @@ const actions = {
   hint: { text: 'Fetching a hint', run: () => call(engine, exerciseMethods.hint) },
   solve: { text: 'Fetching the solution', run: () => call(engine, exerciseMethods.solve) },
   // This stream has no messages, so its first result is its end.
-  end: { text: 'Tidying up', run: () => headsOf(exerciseMethods.end, {}).next() },
+  end: { text: 'Cleaning up', run: () => headsOf(exerciseMethods.end, {}).next() },
 };
 
 export type ExerciseAction = keyof typeof actions;

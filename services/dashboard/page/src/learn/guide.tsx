@@ -19,7 +19,7 @@ export default function Guide() {
     <>
       <header class={`guide-head guide-${kind}`}>
         <a href={`#/${kind}`}>{kind === 'start' ? guide.title : `‹ ${guide.title}`}</a>
-        {isAtGuide.value ? null : <a href={`#${guidePath.value}`}>Show the drawing</a>}
+        {isAtGuide.value ? null : <a href={`#${guidePath.value}`}>Show the diagram</a>}
         <button
           type="button"
           class="button button-quiet"

@@ -1,11 +1,13 @@
 import type { LabSummary } from '@kubelab/chaos';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { clockSpeed } from '../cluster-clock.js';
 import { go, link } from '../router.js';
 import { tab } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
+import { WithCode } from './exercise-text.js';
 import { labPage, labRun, proceed, runningLab, startLab, stopLab } from './lab-run.js';
+import { LabSteps } from './lab-steps.js';
 import { Material } from './material.js';
 import { type LabRun, type LabSlide, slidesOf } from './model/lab-slides.js';
 import { guideParts } from './open-guide.js';
@@ -28,7 +30,9 @@ export default function LabGuide() {
 function Missing({ name }: { readonly name: string }) {
   if (tab.value === undefined) return <Notice title={`There is no lab '${name}'`} />;
   return (
-    <Notice title={`This tab has no lab '${name}'`}>Some labs run only with kubelab on your machine.</Notice>
+    <Notice title={`The lab '${name}' is not available in a browser tab`}>
+      Some labs need kubelab installed on your machine.
+    </Notice>
   );
 }
 
@@ -39,14 +43,14 @@ function Goal({ lab }: { readonly lab: LabSummary }) {
   const foot = (
     <Pager back={() => go('#/labs')} next={start(true)} nextLabel="Step by step">
       <button type="button" class="button button-quiet" disabled={other !== undefined} onClick={start(false)}>
-        Run through
+        Run all steps
       </button>
     </Pager>
   );
   return (
     <Slide title={lab.title} page={0} foot={foot}>
       <p>
-        <NamingText text={lab.goal} />
+        <LabText text={lab.goal} />
       </p>
       {other === undefined ? null : (
         <p class="callout callout-warn">
@@ -75,7 +79,7 @@ function Running({ run }: { readonly run: LabRun }) {
   const foot = (
     <Pager back={turn(-1)} next={isAsking ? answer : turn(1)} nextLabel={isAsking ? 'Continue' : 'Next'}>
       <button type="button" class="button button-quiet" onClick={stopLab}>
-        {run.result === undefined ? 'Stop the lab' : 'Start again'}
+        {run.result === undefined ? 'Stop the lab' : 'Start over'}
       </button>
     </Pager>
   );
@@ -83,7 +87,7 @@ function Running({ run }: { readonly run: LabRun }) {
     <Slide title={run.lab.title} page={page} foot={foot}>
       <progress value={run.steps.size} max={run.lab.steps.length} aria-label="Steps of the lab" />
       {clockSpeed.value === 0 && run.result === undefined ? (
-        <p class="callout callout-warn">The cluster is paused, so the lab waits.</p>
+        <p class="callout callout-warn">The cluster is paused, so the lab is waiting.</p>
       ) : null}
       <Text slide={slide} run={run} />
       {isAsking && slide.lesson.ask !== undefined ? (
@@ -108,7 +112,7 @@ function Running({ run }: { readonly run: LabRun }) {
 function Watching({ lab }: { readonly lab: LabSummary }) {
   return (
     <>
-      {lab.look.length === 0 ? null : <h3>To watch in a terminal</h3>}
+      {lab.look.length === 0 ? null : <h3>Follow along in a terminal</h3>}
       {lab.look.map((command) => (
         <Command key={command} text={command} />
       ))}
@@ -120,8 +124,10 @@ function Text({ slide, run }: { readonly slide: LabSlide; readonly run: LabRun }
   if (slide.kind === 'goal')
     return (
       <>
-        <p>{run.lab.goal}</p>
-        <Steps numbers={slide.steps} run={run} />
+        <p>
+          <LabText text={run.lab.goal} />
+        </p>
+        <LabSteps numbers={slide.steps} run={run} />
       </>
     );
   const { explain, ask, answer, look = [] } = slide.lesson;
@@ -129,19 +135,23 @@ function Text({ slide, run }: { readonly slide: LabSlide; readonly run: LabRun }
     return (
       <>
         <p>
-          <NamingText text={explain} />
+          <LabText text={explain} />
         </p>
-        {ask === undefined ? null : <p class="callout lab-question">{ask}</p>}
+        {ask === undefined ? null : (
+          <p class="callout lab-question">
+            <WithCode text={ask} />
+          </p>
+        )}
       </>
     );
   return (
     <>
-      <Steps numbers={slide.steps} run={run} />
+      <LabSteps numbers={slide.steps} run={run} />
       {slide.isComplete && answer !== undefined ? (
         <Callout class="lab-answer">
           {slide.expected ? <p class="muted">You expected: {slide.expected}</p> : null}
           <p>
-            <NamingText text={answer} />
+            <LabText text={answer} />
           </p>
         </Callout>
       ) : null}
@@ -152,38 +162,16 @@ function Text({ slide, run }: { readonly slide: LabSlide; readonly run: LabRun }
   );
 }
 
-function Steps({ numbers, run }: { readonly numbers: readonly number[]; readonly run: LabRun }) {
-  const list = useRef<HTMLOListElement>(null);
-  useEffect(() => {
-    list.current?.querySelector('.lab-running')?.scrollIntoView({ block: 'nearest' });
-  }, [numbers.length]);
-  return (
-    <ol class="lab-steps" aria-live="polite" ref={list}>
-      {numbers.map((number) => {
-        const { state, text = '' } = run.steps.get(number) ?? {};
-        const title = run.lab.steps[number - 1] ?? text;
-        // The message begins with the step's title. Show only the observation after it.
-        const seen = text === title ? '' : text.replace(`${title}: `, '');
-        return (
-          <li key={number} class={`lab-step lab-${state}`}>
-            <span class="lab-mark" aria-hidden="true" />
-            <span>
-              {title}
-              {seen === '' ? null : <span class="muted"> · {seen}</span>}
-              <span class="visually-hidden">: {state}</span>
-            </span>
-          </li>
-        );
-      })}
-    </ol>
-  );
-}
-
 function Result({ run: { result, error } }: { readonly run: LabRun }) {
   return (
     <Callout class={`lab-result callout-${result === 'passed' ? 'good' : 'bad'}`}>
       <strong>The lab has {result}.</strong>
-      <p>{error ?? <a href="#/incidents">Read the story under Incidents</a>}</p>
+      <p>{error ?? <a href="#/incidents">Read the incident report</a>}</p>
     </Callout>
   );
+}
+
+/** A text from lab.yaml. Backticks mark code, and the names of parts highlight their boxes in the diagram. */
+function LabText({ text }: { readonly text: string }) {
+  return <WithCode text={text} prose={(words) => <NamingText text={words} />} />;
 }

@@ -3,6 +3,7 @@ import { computed, signal } from '@preact/signals';
 import { call, follow, request } from '../api.js';
 import { onRewind, tab } from '../tab/tab.js';
 import { storedList } from '../ui/stored.js';
+import { announcedLab } from './lab-notice.js';
 import { problemOf } from './material.js';
 import { type LabRun, slidesOf, withEvent } from './model/lab-slides.js';
 import { achieve } from './progress.js';
@@ -12,6 +13,9 @@ export const labRun = signal<LabRun | undefined>(undefined);
 export const runningLab = computed(() =>
   labRun.value?.result === undefined ? labRun.value?.lab : undefined,
 );
+runningLab.subscribe((lab) => {
+  announcedLab.value = lab && { name: lab.name, title: lab.title, stop: stopLab };
+});
 /** The index of the slide that is shown. */
 export const labPage = signal(0);
 
@@ -62,7 +66,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
       },
       closed: (error) => {
         const isRewound = tab.value?.phase.value.type === 'replaying';
-        if (!isStopped && !isRewound) fail(error ?? 'the lab ended without a result');
+        if (!isStopped && !isRewound) fail(error ?? 'The lab stopped without a result.');
       },
     },
   );

@@ -1,6 +1,7 @@
 import type { LabSummary } from '@kubelab/chaos';
 import { link } from '../router.js';
 import { Catalog, Entries, type Entry } from './catalog.js';
+import { WithCode } from './exercise-text.js';
 import { runningLab } from './lab-run.js';
 import { Material } from './material.js';
 import { forgetProgress, hasAchieved } from './progress.js';
@@ -9,7 +10,7 @@ export default function LabsView() {
   return (
     <Catalog
       title="Labs"
-      lead="A lab breaks one part of the cluster. Say what you expect, then watch how the cluster recovers."
+      lead="A lab breaks one part of the cluster. Predict what will happen, then watch the cluster recover."
     >
       <Material method="lab.list">
         {({ labs }: { labs: readonly LabSummary[] }) => (
@@ -24,7 +25,7 @@ function entryOf({ name, title, goal }: LabSummary): Entry {
   return {
     target: link('/labs', name),
     title,
-    text: goal,
+    text: <WithCode text={goal} />,
     isDone: hasAchieved('lab', name),
     badges: runningLab.value?.name === name ? <span class="badge badge-accent">running</span> : null,
   };

@@ -65,14 +65,15 @@ function CodeBlock({ code: { lang, text } }: { readonly code: Tokens.Code }) {
         <Command key={at} text={line} copyOnly={lang === 'bash'} />
       ))}
       {lang === 'bash' && tab.value !== undefined ? (
-        <p class="prose-note">This needs kubelab on your machine.</p>
+        <p class="prose-note">These commands need kubelab installed on your machine.</p>
       ) : null}
     </div>
   );
 }
 
 function ToolButton({ name }: { readonly name: string }) {
-  if (tab.value === undefined) return <p class="prose-note">Only a cluster in a browser tab can do this.</p>;
+  if (tab.value === undefined)
+    return <p class="prose-note">This works only with a cluster in a browser tab.</p>;
   const button = tools.value?.buttons.get(name);
   return button === undefined ? null : (
     <button type="button" class="button button-primary" onClick={button.press}>

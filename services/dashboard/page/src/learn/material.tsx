@@ -35,7 +35,7 @@ export function Material<Answer>(props: {
   if (answer !== undefined) return <>{props.children(answer)}</>;
   if (problem === '') return <div class="loading" aria-busy="true" />;
   return (
-    <Notice tone="warn" title="The texts could not be read from chaos-0">
+    <Notice tone="warn" title="Could not load labs and exercises from chaos-0">
       {problem}
     </Notice>
   );

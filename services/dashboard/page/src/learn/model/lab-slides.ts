@@ -50,3 +50,26 @@ export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
   }
   return slides;
 }
+
+export interface StepRow {
+  readonly number: number;
+  readonly state: 'running' | 'passed' | 'failed';
+  readonly sentence: string;
+  /** The message of a failed step, with its line in lab.yaml and what was observed. */
+  readonly error?: string;
+}
+
+/** Splits the steps into those to show and the routine checks that have passed. */
+export function stepRowsOf(run: LabRun, numbers: readonly number[]): { shown: StepRow[]; folded: StepRow[] } {
+  const shown: StepRow[] = [];
+  const folded: StepRow[] = [];
+  for (const [number, { state, text }] of run.steps) {
+    if (!numbers.includes(number)) continue;
+    // A number after the last step stands for a problem in the cleanup or in the verdict.
+    const { sentence = 'The lab cleans up and checks the result.', isRoutine = false } =
+      run.lab.outline[number - 1] ?? {};
+    const rows = isRoutine && state === 'passed' ? folded : shown;
+    rows.push({ number, state, sentence, ...(state === 'failed' && { error: text }) });
+  }
+  return { shown, folded };
+}

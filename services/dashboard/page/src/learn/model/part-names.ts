@@ -15,6 +15,7 @@ const partsByWord = new Map(
     'kube-proxy': 'kube-proxy',
     'DNS server': 'dns',
     store: 'etcd-raft',
+    etcd: 'etcd-raft',
   }),
 );
 const instances = /(?:node|apiserver|scheduler|controller-manager|etcd-raft|kube-proxy|dns)-\d+/;

@@ -1,0 +1,105 @@
+/** Describes the steps of a lab in plain sentences, for learners who do not know the scenario syntax. */
+import { describeFault, type Fault, formatDuration, type StepOutline } from '@kubelab/chaos';
+import { conditionClause, countOf, objectPhrase } from './condition-clause.js';
+import type { Step, StoreAction } from './scenario.js';
+
+const storeActions: Readonly<Record<StoreAction['action'], string>> = {
+  compact: 'compacts the etcd history',
+  defragment: 'defragments each etcd member',
+  disarm: 'clears the etcd alarm',
+  limit: 'lowers the etcd quota',
+  unlimit: 'restores the etcd quota',
+};
+
+const processVerbs = { kill: 'kills', stop: 'stops', pause: 'pauses', restart: 'restarts' };
+
+/** The author's own sentence for an incident is preferred, because it also gives the purpose of the step. */
+export function outlineOf(step: Step): StepOutline {
+  const { role, text } = step.incident ?? {};
+  if (text !== undefined) {
+    return { sentence: `The lab ${role === 'change' ? text : `checks that ${text}`}.`, isRoutine: false };
+  }
+  return {
+    sentence: `The lab ${predicateOf(step)}.`,
+    isRoutine: step.do === 'expect' || step.do === 'sleep',
+  };
+}
+
+function predicateOf(step: Step): string {
+  switch (step.do) {
+    case 'apply':
+      return `applies ${listOf(step.objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`))}`;
+    case 'patch':
+      return `updates ${objectPhrase(step.target)}`;
+    case 'delete':
+      return `deletes ${listOf(step.targets.map(objectPhrase))}`;
+    case 'certificate':
+      return `issues a certificate for Service ${step.service}`;
+    case 'rewrite':
+      return `rewrites ${objectPhrase(step.target)} ${step.untilFull ? 'until etcd is full' : countOf(step.times, 'time')}`;
+    case 'store':
+      return storeActions[step.request.action];
+    case 'fault':
+      return faultPredicate(step.fault);
+    case 'heal':
+      return step.as === undefined ? 'heals all its faults' : 'heals the fault';
+    case 'outOfService':
+      return `marks ${step.node} as out of service`;
+    case 'inService':
+      return `returns ${step.node} to service`;
+    case 'sleep':
+      return `waits for ${formatDuration(step.ms)}`;
+    case 'expect': {
+      const { condition, forMs } = step.expectation;
+      return `checks that ${conditionClause(condition)}${forMs > 0 ? ` for ${formatDuration(forMs)}` : ''}`;
+    }
+    default:
+      return step satisfies never;
+  }
+}
+
+function faultPredicate(fault: Fault): string {
+  switch (fault.kind) {
+    case 'kill':
+    case 'stop':
+    case 'pause':
+    case 'restart':
+      return `${processVerbs[fault.kind]} ${targetPhrase(fault.target)}${fault.wholeNode ? ' with all its pods' : ''}`;
+    case 'certificate':
+      return `gives ${targetPhrase(fault.target)} an expired certificate`;
+    case 'disk':
+      return `${fault.full ? 'fills' : 'slows down'} the disk of ${targetPhrase(fault.target)}`;
+    case 'dns': {
+      const names = fault.names === undefined ? '' : ` for ${listOf(fault.names)}`;
+      return `${fault.answer === undefined ? 'delays' : 'breaks'} DNS lookups${names}`;
+    }
+    case 'link':
+      return `disrupts traffic from ${targetPhrase(fault.from)} to ${targetPhrase(fault.to)}`;
+    case 'partition': {
+      const sides = fault.groups.map((group) => listOf(group.map(targetPhrase)));
+      return `partitions the network between ${listOf(sides)}`;
+    }
+    case 'podKill':
+      return `kills ${fault.name ?? countOf(fault.count ?? 1, 'pod')} in namespace ${fault.namespace}`;
+    case 'api':
+      return `disrupts API requests${fault.resource ? ` for ${fault.resource}` : ''}${fault.user ? ` from ${fault.user}` : ''}`;
+    default:
+      return `injects a fault: ${describeFault(fault)}`;
+  }
+}
+
+const targetPhrases = new Map([
+  ['leader', 'the etcd leader'],
+  ['etcd-raft', 'the etcd members'],
+  ['apiserver', 'the apiservers'],
+  ['dns', 'the DNS servers'],
+  ['*', 'all components'],
+]);
+
+function targetPhrase(target: string): string {
+  return targetPhrases.get(target) ?? (target.startsWith('active ') ? `the ${target}` : target);
+}
+
+function listOf(items: readonly string[]): string {
+  return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`;
+}

@@ -1,0 +1,53 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import t from 'tap';
+import { outlineOf } from '../src/scenario/outline.js';
+import { filesOf, parseScenario } from '../src/scenario/parse.js';
+
+function outlineOfStep(step: string) {
+  return parseScenario(`steps:\n  - ${step}\n`).steps.map(outlineOf);
+}
+
+t.test('actions are sentences that stay visible', async (t) => {
+  for (const [step, sentence] of [
+    ['fault: { kind: kill, target: leader }', 'The lab kills the etcd leader.'],
+    ['fault: { kind: stop, target: node-2, wholeNode: true }', 'The lab stops node-2 with all its pods.'],
+    ['delete: [deploy/a, service/a, cm/a]', 'The lab deletes Deployment a, Service a and ConfigMap a.'],
+    ['patch: { object: deploy/web, merge: { spec: { replicas: 2 } } }', 'The lab updates Deployment web.'],
+    ['{ delete: service/web, change: removes the entry point }', 'The lab removes the entry point.'],
+    ['{ wait: service web fails, symptom: the shop is down }', 'The lab checks that the shop is down.'],
+  ] as const) {
+    t.strictSame(outlineOfStep(step), [{ sentence, isRoutine: false }]);
+  }
+});
+
+t.test('other checks are routine', async (t) => {
+  for (const [step, clause] of [
+    ['wait: pods shop/web ready 0', 'web has no ready pods'],
+    ['wait: pods web count 1 on node-2', 'web has 1 pod on node-2'],
+    ['expect: writes stop through former leader for 2s', 'writes through the former leader fail for 2s'],
+    ['expect: lostWrites == 0', 'the number of lost writes is 0'],
+    ['wait: namespace old is gone', 'Namespace old does not exist'],
+    [
+      'wait: { object: deploy/web, path: .status.readyReplicas, atLeast: 3 }',
+      'the readyReplicas field of Deployment web is at least 3',
+    ],
+  ] as const) {
+    t.strictSame(outlineOfStep(step), [{ sentence: `The lab checks that ${clause}.`, isRoutine: true }]);
+  }
+});
+
+t.test('no step of a built-in lab shows scenario syntax', async (t) => {
+  const root = new URL('../../../../examples/labs/', import.meta.url);
+  const labs = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  const sentences = labs.flatMap(({ name }) => {
+    const read = (file: string) => readFileSync(new URL(`${name}/${file}`, root), 'utf8');
+    const text = read('lab.yaml');
+    const files = Object.fromEntries(filesOf(text).map((file) => [file, read(file)]));
+    return parseScenario(text, files).steps.map((step) => outlineOf(step).sentence);
+  });
+  t.ok(sentences.length > labs.length);
+  t.strictSame(
+    sentences.filter((sentence) => /[{}[\]|`]|[<=]=|->|injects a fault|undefined/.test(sentence)),
+    [],
+  );
+});

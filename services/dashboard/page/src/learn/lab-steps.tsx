@@ -1,0 +1,43 @@
+import { useEffect, useRef } from 'preact/hooks';
+import { type LabRun, type StepRow, stepRowsOf } from './model/lab-slides.js';
+
+/** The steps of a slide, as one sentence each. Routine checks that have passed are folded. */
+export function LabSteps({ numbers, run }: { readonly numbers: readonly number[]; readonly run: LabRun }) {
+  const list = useRef<HTMLOListElement>(null);
+  useEffect(() => {
+    list.current?.querySelector('.lab-running')?.scrollIntoView({ block: 'nearest' });
+  }, [numbers.length]);
+  const { shown, folded } = stepRowsOf(run, numbers);
+  return (
+    <>
+      <ol class="lab-steps" aria-live="polite" ref={list}>
+        {shown.map((row) => (
+          <Row key={row.number} row={row} />
+        ))}
+      </ol>
+      {folded.length === 0 ? null : (
+        <details class="lab-checks">
+          <summary>{folded.length === 1 ? '1 check passed' : `${folded.length} checks passed`}</summary>
+          <ol class="lab-steps">
+            {folded.map((row) => (
+              <Row key={row.number} row={row} />
+            ))}
+          </ol>
+        </details>
+      )}
+    </>
+  );
+}
+
+function Row({ row: { state, sentence, error } }: { readonly row: StepRow }) {
+  return (
+    <li class={`lab-step lab-${state}`}>
+      <span class="lab-mark" aria-hidden="true" />
+      <span>
+        {sentence}
+        <span class="visually-hidden"> ({state})</span>
+        {error === undefined ? null : <span class="lab-error muted">{error}</span>}
+      </span>
+    </li>
+  );
+}

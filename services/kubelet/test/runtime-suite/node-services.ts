@@ -10,7 +10,7 @@ const create = TestPod.create;
 export const nodeServices: readonly Behaviour[] = [
   {
     name: 'a Memory emptyDir has the size of its sizeLimit, or of the pod’s memory limit',
-    not: { process: 'only if the kubelet may mount; otherwise a pod beyond sizeLimit is evicted' },
+    not: { process: 'only if the kubelet may mount; otherwise a pod that exceeds sizeLimit is evicted' },
     run: async (node) => {
       const prefix = uniqueName('sized');
       const look = (name: string, emptyDir: object, limits: Record<string, string>) =>
@@ -38,7 +38,7 @@ export const nodeServices: readonly Behaviour[] = [
   },
   {
     name: 'setHostnameAsFQDN and hostnameOverride set the host name',
-    not: { process: 'the variable HOSTNAME has the name' },
+    not: { process: 'only the HOSTNAME variable is set' },
     run: async (node) => {
       const look = (name: string, spec: object) =>
         create(node, name, {

@@ -12,7 +12,7 @@ const strict = {
 /** Protection of the machine from containers: user namespaces and filters of system calls. */
 export const confinement: readonly Behaviour[] = [
   {
-    name: 'hostUsers: false: root in the pod is an unprivileged user of the machine, and owns its volumes',
+    name: 'hostUsers: false: root in the pod is an unprivileged host user, and owns its volumes',
     refused: {
       process: /hostUsers: false asks for a user namespace/,
       cri: /hostUsers: false is not supported/,
@@ -75,7 +75,7 @@ export const confinement: readonly Behaviour[] = [
     },
   },
   {
-    name: 'RuntimeDefault answers unknown system calls with ENOSYS, so that programs fall back to older ones',
+    name: 'RuntimeDefault returns ENOSYS for unknown system calls, so that programs fall back to older ones',
     not: { process: 'the process runtime sets no filters' },
     run: async (node) => {
       const securityContext = { seccompProfile: { type: 'RuntimeDefault' } };
@@ -88,7 +88,7 @@ export const confinement: readonly Behaviour[] = [
     },
   },
   {
-    name: 'a localhost seccomp profile: the node’s file decides',
+    name: 'a Localhost seccomp profile is loaded from the node’s file',
     refused: { process: /seccomp profile "strict.json" is not supported/ },
     refusedPod: (node, name) => create(node, name, { containers: [script('true', strict)] }),
     run: async (node) => {

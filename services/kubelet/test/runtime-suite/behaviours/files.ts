@@ -235,7 +235,7 @@ export const files: readonly Behaviour[] = [
   },
   {
     name: 'readOnly mounts cannot be written to',
-    not: { process: 'a mount is another name of the same directory' },
+    not: { process: 'a mount is only another path to the same directory' },
     run: async (node) => {
       const pod = create(node, 'read-only', {
         ...never,

@@ -23,7 +23,7 @@ const withImageVolume = (node: Node, name: string, reference: string, container:
 /** Tests of the settings and files of an image, together with those of the pod. */
 export const imageSettings: readonly Behaviour[] = [
   {
-    name: 'an image volume shows an image or a folder of it, read-only (containerd: from 2.2 on)',
+    name: 'an image volume mounts an image or one of its directories, read-only (containerd 2.2 and later)',
     sinceContainerd: '2.2',
     not,
     refused: { cri: /image volumes need containerd 2\.1/ },
@@ -49,8 +49,8 @@ export const imageSettings: readonly Behaviour[] = [
     },
   },
   {
-    name: 'an image volume of the catalogue has the files of the image’s folder, which no pod can change',
-    not: { cri: 'containerd has no catalogue' },
+    name: 'an image volume can mount a built-in image, read-only',
+    not: { cri: 'containerd has no built-in images' },
     run: async (node) => {
       const command = ['sh', '-c', 'cat $0; rm $0', '/image/image.json'];
       for (const name of ['of-folder', 'of-folder-again'])
@@ -61,7 +61,7 @@ export const imageSettings: readonly Behaviour[] = [
     },
   },
   {
-    name: 'an image’s USER and groups; runAsUser replaces its group too, and the main group is a supplementary one',
+    name: 'an image’s USER and groups apply; runAsUser also replaces the group, and the primary group is also a supplementary group',
     not,
     run: async (node) => {
       const ids = 'echo $(id -u) $(id -g) $HOME; cat /proc/self/status';
@@ -98,7 +98,7 @@ export const imageSettings: readonly Behaviour[] = [
     },
   },
   {
-    name: 'an image’s STOPSIGNAL asks its container to end',
+    name: 'an image’s STOPSIGNAL is used to stop its container',
     not,
     run: async (node) => {
       const text = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
@@ -109,7 +109,7 @@ export const imageSettings: readonly Behaviour[] = [
     },
   },
   {
-    name: 'a mountPath may lead through links of the image whose targets are missing',
+    name: 'a mountPath can pass through dangling symlinks in the image',
     not,
     run: async (node) => {
       const volumes = [
@@ -127,7 +127,7 @@ export const imageSettings: readonly Behaviour[] = [
     },
   },
   {
-    name: 'a program’s file capabilities count if the container has them, also without privilege escalation',
+    name: 'a program’s file capabilities apply if the container has them, even without privilege escalation',
     not,
     run: async (node) => {
       const securityContext = {

@@ -6,7 +6,7 @@ import { type Node, script, TestPod, textOf, uniqueName, world } from '../harnes
 
 const never = { restartPolicy: 'Never' };
 const create = TestPod.create;
-const oneNamespaceForAll = 'pods share the namespaces of the machine';
+const oneNamespaceForAll = 'pods share the host’s namespaces';
 const asKubelet = 'everything runs as the kubelet’s user';
 const serve = (answer: string, where = '') =>
   `require('node:http').createServer((q, r) => r.end(${JSON.stringify(answer)})).listen(8080${where})`;
@@ -68,8 +68,8 @@ export const isolation: readonly Behaviour[] = [
     },
   },
   {
-    name: 'containers reach those of the same pod at localhost, but not others',
-    not: { process: 'all pods share the machine’s loopback interface' },
+    name: 'localhost reaches the containers of the same pod, but not those of other pods',
+    not: { process: 'all pods share the host’s loopback interface' },
     run: async (node) => {
       const ask =
         "const go = () => require('node:http').get('http://127.0.0.1:8080', (r) => r.on('data', (d) => console.log(String(d)))).on('error', () => setTimeout(go, 50)); go()";
@@ -144,7 +144,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'hostname, /etc/hosts with hostAliases, /etc/resolv.conf with dnsConfig',
-    not: { process: 'the variable HOSTNAME has the name; the files are the machine’s' },
+    not: { process: 'only the HOSTNAME variable is set; the files are the host’s' },
     run: async (node) => {
       const pod = create(node, 'named', {
         ...never,
@@ -227,7 +227,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'a container has its own root file system; others do not see its changes',
-    not: { process: 'containers see and change the machine’s files' },
+    not: { process: 'containers use the host’s file system' },
     run: async (node) => {
       const text =
         'echo mine >/etc/isolation-kubelab; echo mine >/usr/bin/isolation-kubelab; cat /etc/isolation-kubelab; ls /tmp | grep -vc kubelab; cat /etc/shadow /etc/shadow- /etc/ssl/private/* 2>/dev/null | wc -c';
@@ -237,8 +237,8 @@ export const isolation: readonly Behaviour[] = [
     },
   },
   {
-    name: 'a device node that a container makes gives it no access to the machine’s devices',
-    not: { process: 'containers see and change the machine’s files' },
+    name: 'a device node that a container creates gives it no access to the host’s devices',
+    not: { process: 'containers use the host’s file system' },
     run: async (node) => {
       // This is /dev/kmsg, which anybody may open for writing.
       const text = `for at in /node /dev/node /data/node; do
@@ -258,7 +258,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'readOnlyRootFilesystem, with writable volumes',
-    not: { process: 'containers see and change the machine’s files' },
+    not: { process: 'containers use the host’s file system' },
     run: async (node) => {
       const pod = create(node, uniqueName('read-only-root'), {
         ...never,
@@ -321,7 +321,7 @@ export const isolation: readonly Behaviour[] = [
     },
   },
   {
-    name: 'capabilities: the usual ones, add, drop; allowPrivilegeEscalation: false',
+    name: 'capabilities: the default set, add, drop; allowPrivilegeEscalation: false',
     not: { process: asKubelet },
     run: async (node) => {
       const text = 'grep -E "CapBnd|NoNewPrivs" /proc/self/status';

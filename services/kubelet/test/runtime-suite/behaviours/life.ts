@@ -246,8 +246,8 @@ export const life: readonly Behaviour[] = [
     },
   },
   {
-    name: 'the first process of a pid namespace only receives signals that it handles',
-    not: { process: 'a container is an ordinary process of the machine' },
+    name: 'PID 1 receives only the signals that it handles',
+    not: { process: 'a container is an ordinary host process' },
     run: async (node) => {
       const pod = create(node, 'pid-1', { containers: [{ name: 'main', command: ['sleep', '60'] }] });
       await pod.ready();

@@ -6,13 +6,13 @@ import { cadvisorOf } from './usage.js';
 
 const never = { restartPolicy: 'Never' };
 const create = TestPod.create;
-const noGroups = 'the process runtime has no control groups';
+const noGroups = 'the process runtime has no cgroups';
 
 /** Tests of limits that control groups enforce. They run only where control groups can be written. */
 export const limits: readonly Behaviour[] = [
   {
     name: 'memory limits: OOMKilled, exit code 137',
-    not: { process: 'only checked every second, without control groups' },
+    not: { process: 'only checked every second, without cgroups' },
     run: async (node) => {
       const hungry = 'const all = []; setInterval(() => all.push(Buffer.alloc(8 << 20, 1)), 1)';
       const pod = create(node, 'oom', {
@@ -28,7 +28,7 @@ export const limits: readonly Behaviour[] = [
   {
     name: 'containers share the memory limit of their pod',
     not: {
-      process: 'only checked every second, without control groups',
+      process: 'only checked every second, without cgroups',
       cri: 'each container gets the whole limit, with a warning',
     },
     run: async (node) => {
@@ -61,7 +61,7 @@ export const limits: readonly Behaviour[] = [
     },
   },
   {
-    name: 'CPU limits: a container gets no more than its share of time',
+    name: 'CPU limits: a container gets no more than its share of CPU time',
     not: { process: noGroups },
     run: async (node) => {
       const pod = create(node, 'cpu', {
@@ -92,8 +92,8 @@ export const limits: readonly Behaviour[] = [
     },
   },
   {
-    name: 'process limits: a pod cannot use up the machine’s process ids',
-    not: { process: noGroups, cri: 'the runtime’s own configuration decides' },
+    name: 'process limits: a pod cannot use up the host’s PIDs',
+    not: { process: noGroups, cri: 'the runtime’s own configuration applies' },
     run: async (node) => {
       const pod = create(node, 'pid-limit', { containers: [script('exec sleep 60')] });
       await pod.ready();

@@ -80,7 +80,7 @@ export const owners: readonly Behaviour[] = [
     },
   },
   {
-    name: 'every user of a pod can write to a claim of the local provisioner',
+    name: 'every user of a pod can write to a PVC from the local provisioner',
     not,
     run: async (node) => {
       const hostPath = { path: `${node.directory}/volumes/pvc-open`, type: 'DirectoryOrCreate' };

@@ -5,13 +5,13 @@ import { script, TestPod } from '../harness.js';
 
 const never = { restartPolicy: 'Never' };
 const create = TestPod.create;
-const ofMachine = 'a container is an ordinary process of the machine';
+const ofMachine = 'a container is an ordinary host process';
 
 /** Tests of the state in which a container's processes start, and of how they end. */
 export const processes: readonly Behaviour[] = [
   {
     name: 'a workingDir is created, and no shell interprets its name',
-    not: { process: 'it must exist on the machine' },
+    not: { process: 'it must exist on the host' },
     run: async (node) => {
       const odd = "/a\"b 'c' `id` $(id -u)";
       const made = create(node, 'odd-folder', { ...never, containers: [script('pwd', { workingDir: odd })] });
@@ -26,7 +26,7 @@ export const processes: readonly Behaviour[] = [
     },
   },
   {
-    name: 'a container’s environment reaches no program outside of it',
+    name: 'a container’s environment variables do not affect programs outside it',
     not: { process: ofMachine },
     run: async (node) => {
       const env = [{ name: 'LD_PRELOAD', value: '/no/library.so' }];
@@ -42,7 +42,7 @@ export const processes: readonly Behaviour[] = [
     },
   },
   {
-    name: 'a process starts with three descriptors, the umask 022, and no ignored or blocked signals',
+    name: 'a process starts with three file descriptors, umask 022, and no ignored or blocked signals',
     not: { process: ofMachine },
     run: async (node) => {
       const look = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
@@ -55,8 +55,8 @@ export const processes: readonly Behaviour[] = [
     },
   },
   {
-    name: 'a process that a command leaves in the background stays; a command that takes too long is killed',
-    not: { process: 'a command is ended together with its processes' },
+    name: 'a process that a command leaves in the background keeps running; a command that times out is killed',
+    not: { process: 'all processes of a command are killed when it exits' },
     run: async (node) => {
       const pod = create(node, 'background', { containers: [script('exec sleep 60')] });
       await pod.ready();
@@ -74,7 +74,7 @@ export const processes: readonly Behaviour[] = [
     },
   },
   {
-    name: 'a process that a hook leaves in the background can go on writing',
+    name: 'a process that a hook leaves in the background can keep writing',
     not: { process: 'the hook lasts as long as that process' },
     run: async (node) => {
       const postStart = { exec: { command: ['sh', '-c', '(sleep 1; echo late && touch /tmp/late) &'] } };
@@ -105,7 +105,7 @@ export const processes: readonly Behaviour[] = [
     },
   },
   {
-    name: 'each container has its own /dev; a privileged one has the machine’s devices',
+    name: 'each container has its own /dev; a privileged container has the host’s devices',
     not: { process: ofMachine },
     run: async (node) => {
       const devices = (await hostDevices()).filter((path) => /tun|fuse|kmsg/.test(path));
@@ -123,7 +123,7 @@ export const processes: readonly Behaviour[] = [
     },
   },
   {
-    name: 'every user may listen on low ports and ping',
+    name: 'every user can listen on ports below 1024 and use ping',
     not: { process: ofMachine },
     run: async (node) => {
       const program = `require('net').createServer().listen(80, () => {
@@ -136,7 +136,7 @@ export const processes: readonly Behaviour[] = [
     },
   },
   {
-    name: 'sysctls also apply to privileged containers and may have slashes; a wrong value fails the sandbox',
+    name: 'sysctls also apply to privileged containers and can contain slashes; an invalid value fails the sandbox',
     not: { process: 'sysctls are refused' },
     run: async (node) => {
       const withSysctl = (name: string, sysctl: { name: string; value: string }) =>

@@ -84,8 +84,8 @@ export const settings: readonly Behaviour[] = [
     },
   },
   {
-    name: 'a claim with readOnly cannot be written to',
-    not: { process: 'a mount is another name of the same directory' },
+    name: 'a PVC with readOnly cannot be written to',
+    not: { process: 'a mount is only another path to the same directory' },
     run: async (node) => {
       const path = `${node.directory}/read-only-claim`;
       await mkdir(path);
@@ -99,7 +99,7 @@ export const settings: readonly Behaviour[] = [
     },
   },
   {
-    name: 'recursiveReadOnly: mounts below a volume are read-only too (containerd from version 2 on)',
+    name: 'recursiveReadOnly: mounts below a volume are read-only too (containerd 2 and later)',
     sinceContainerd: '2.0',
     refused: { process: /recursiveReadOnly/, cri: /recursiveReadOnly/ },
     refusedPod: (node, name) => recursivelyReadOnly(node, name, 'Enabled'),

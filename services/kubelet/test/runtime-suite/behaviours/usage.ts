@@ -45,8 +45,8 @@ export const usage: readonly Behaviour[] = [
     },
   },
   {
-    name: '/metrics/cadvisor has the traffic of a pod',
-    not: { process: 'pods share the machine’s interfaces' },
+    name: '/metrics/cadvisor reports a pod’s network traffic',
+    not: { process: 'pods share the host’s interfaces' },
     run: async (node) => {
       const source = `require('net').createServer((socket) => socket.end(Buffer.alloc(4 << 20)))
         .listen(8080, () => console.log('listening'))`;

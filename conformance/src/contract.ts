@@ -48,8 +48,11 @@ export function areaOf(area: string) {
   });
 }
 
-/** `second try`: it failed beside the other checks, and passed when it was repeated alone. */
-export const states = ['passes', 'second try', 'fails', 'not run'] as const;
+/**
+ * `second try`: the check failed while others were running, and passed when it was repeated alone.
+ * `not applicable`: the check did not pass, but it requires a later Kubernetes version than the cluster runs.
+ */
+export const states = ['passes', 'second try', 'fails', 'not run', 'not applicable'] as const;
 export type State = (typeof states)[number];
 
 export interface Outcome {

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { newestVersion, versionText } from '@kubelab/api';
 import { testCluster } from '@kubelab/e2e';
 import { Connection } from '@kubelab/e2e/connection';
 import { messageOf } from '@kubelab/world/helpers';
@@ -29,19 +30,19 @@ const help = `Runs kubelab's own checks, which are modelled on Kubernetes' confo
 
 Usage: npm run conformance -- [flags] [WORD...]
 
-Everything is checked, or one area, and conformance/record.json and docs/conformance.md are written.
-With words, only behaviours whose title contains one of them are checked, and nothing is written.
+Runs all checks, or those of one area, and writes conformance/record.json and docs/conformance.md.
+With WORDs, runs only the checks whose title contains one of them, and writes no files.
 
-  --kubeconfig FILE  the cluster to check (default: KUBECONFIG; without that, kubelab clusters for this run)
-  --kubernetes       check the checks: run them on Kubernetes' own programs, and write docs/conformance-kubernetes.md
-                     (needs etcd and micromamba; the two nodes also root and containerd)
-  --area AREA        only this area: ${areas.join(', ')}
-  --jobs N           behaviours at a time (default 8)
-  --slow             also behaviours that take minutes
-  --accept           write both files even if something fails that passed before
+  --kubeconfig FILE  the cluster to check (default: KUBECONFIG, or temporary kubelab clusters if it is unset)
+  --kubernetes       verify the checks: run them on Kubernetes, and write docs/conformance-kubernetes.md
+                     (needs etcd and micromamba; the two nodes also need root and containerd)
+  --area AREA        run only this area: ${areas.join(', ')}
+  --jobs N           number of checks to run in parallel (default 8)
+  --slow             also run the checks that take several minutes
+  --accept           write both files even if a check fails that passed before
   -o json            print JSON
 
-The exit code is 1 if a behaviour fails that passes in the record, and 2 if the arguments are wrong.
+The exit code is 1 if a check fails that is recorded as passing, and 2 if the arguments are invalid.
 
 Examples:
   npm run conformance
@@ -95,7 +96,7 @@ const chosen = behaviours.filter(
     (values.area === undefined || area === values.area) &&
     (words.length === 0 || words.some((word) => title.toLowerCase().includes(word))),
 );
-if (chosen.length === 0) wrong(`no behaviour has ${positionals.join(' or ')} in its title`);
+if (chosen.length === 0) wrong(`no check has ${positionals.join(' or ')} in its title`);
 
 const startedMs = performance.now();
 const kubeconfig = values.kubeconfig ?? process.env.KUBECONFIG;
@@ -125,7 +126,7 @@ function wantsContainers({ area, needs }: Behaviour): boolean {
 async function onOwnClusters(): Promise<Result> {
   const first = await inContainers(chosen.filter(wantsContainers));
   const rest = chosen.filter((behaviour) => sameIn(first, behaviour) === undefined);
-  const cluster = await startCluster({ nodes: 2 });
+  const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
   const { version, outcomes } = await check(cluster.kubeconfig.path, rest).finally(() => cluster.stop());
   const all = [...first, ...outcomes];
   return { version, outcomes: chosen.flatMap((behaviour) => sameIn(all, behaviour) ?? []) };
@@ -139,7 +140,7 @@ async function inContainers(some: readonly Behaviour[]): Promise<readonly Outcom
     await cluster.up('--runtime', 'namespace');
   } catch (error) {
     await cluster.remove();
-    process.stderr.write(`no cluster with real containers:\n${messageOf(error)}\n`);
+    process.stderr.write(`could not start a cluster with containers:\n${messageOf(error)}\n`);
     return [];
   }
   return (await check(cluster.kubeconfig, some).finally(() => cluster.remove())).outcomes;
@@ -148,7 +149,7 @@ async function inContainers(some: readonly Behaviour[]): Promise<readonly Outcom
 async function check(path: string, some: readonly Behaviour[]): Promise<Result> {
   const connection = await Connection.open(path);
   const facts = await factsOf(connection, values);
-  if (!json) print(`${some.length} behaviours, ${connection.server.href} (${facts.version})`);
+  if (!json) print(`${some.length} checks, ${connection.server.href} (${facts.version})`);
   const before = recorded();
   const outcomes = await runBehaviours(connection, facts, some, {
     jobs,
@@ -162,19 +163,14 @@ async function check(path: string, some: readonly Behaviour[]): Promise<Result> 
   return { version: facts.version, outcomes };
 }
 
-/** A check that fails on Kubernetes is wrong, unless it targets a later version. Returns the exit code. */
+/** A check that fails on Kubernetes is wrong. Returns the exit code. */
 async function checkKubernetes(path: string): Promise<number> {
   const { version, outcomes } = await check(path, chosen);
   if (chosen.length === behaviours.length)
     writeFileSync(join(root, 'docs/conformance-kubernetes.md'), kubernetesRecordText(outcomes, version));
   if (json) print(JSON.stringify({ version, outcomes }, null, 2));
   else printTable(outcomes);
-  const minor = Number(version.split('.')[1]);
-  return chosen.some(
-    (behaviour) => behaviour.since <= minor && sameIn(outcomes, behaviour)?.state === 'fails',
-  )
-    ? 1
-    : 0;
+  return outcomes.some(({ state }) => state === 'fails') ? 1 : 0;
 }
 
 /** Prints the result, writes the record, and returns the exit code. */
@@ -195,7 +191,7 @@ function finish({ version, outcomes }: Result): number {
     printTable(outcomes);
     print("These are kubelab's own checks, not Kubernetes' official suite.");
     print(`${Math.round((performance.now() - startedMs) / 1000)} s`);
-    if (writes) print('conformance/record.json and docs/conformance.md are written');
+    if (writes) print('wrote conformance/record.json and docs/conformance.md');
     for (const { area, title } of worse) print(`passed before: ${area}: ${title}`);
   }
   return worse.length === 0 ? 0 : 1;
@@ -213,7 +209,7 @@ function printTable(outcomes: readonly Outcome[]): void {
     area,
     ...states.map((state) => String(counts[state])),
   ]);
-  const sums = [1, 2, 3, 4].map((column) => String(rows.reduce((sum, row) => sum + Number(row[column]), 0)));
+  const sums = states.map((state) => String(outcomes.filter((outcome) => outcome.state === state).length));
   for (const row of [['area', ...states].map((word) => word.toUpperCase()), ...rows, ['all', ...sums]])
-    print(row.map((cell, column) => (column === 0 ? cell.padEnd(18) : cell.padStart(12))).join(''));
+    print(row.map((cell, column) => (column === 0 ? cell.padEnd(18) : cell.padStart(16))).join(''));
 }

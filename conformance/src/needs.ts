@@ -15,7 +15,7 @@ export async function factsOf(connection: Connection, { slow }: { readonly slow:
   const version = await connection.call('GET', '/version');
   if (version.code !== 200)
     throw new Error(
-      `${connection.server.href} answers ${version.code} to /version: ${version.text.slice(0, 200)}`,
+      `${connection.server.href} returned ${version.code} for /version: ${version.text.slice(0, 200)}`,
     );
   const nodes = at((await connection.call('GET', '/api/v1/nodes')).body, 'items');
   const ready = (Array.isArray(nodes) ? nodes : []).filter(
@@ -39,7 +39,7 @@ export async function factsOf(connection: Connection, { slow }: { readonly slow:
   else if (missing.has('isolated containers') && !mayMount())
     missing.set('DNS', 'needs containers with their own resolv.conf (root, or --runtime namespace)');
   if (spawnSync('kubectl', ['version', '--client']).status !== 0) missing.set('kubectl', 'needs kubectl');
-  if (!slow) missing.set('patience', 'takes minutes (--slow)');
+  if (!slow) missing.set('patience', 'takes several minutes; run it with --slow');
   return {
     version: String(at(version.body, 'gitVersion')),
     minor: Number.parseInt(String(at(version.body, 'minor')), 10),

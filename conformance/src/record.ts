@@ -4,7 +4,13 @@ import { type Outcome, type State, states } from './contract.js';
 export function countsByArea(outcomes: readonly Outcome[]): Map<string, Record<State, number>> {
   const areas = new Map<string, Record<State, number>>();
   for (const { area, state } of outcomes) {
-    const counts = areas.get(area) ?? { passes: 0, 'second try': 0, fails: 0, 'not run': 0 };
+    const counts = areas.get(area) ?? {
+      passes: 0,
+      'second try': 0,
+      fails: 0,
+      'not run': 0,
+      'not applicable': 0,
+    };
     counts[state] += 1;
     areas.set(area, counts);
   }
@@ -17,20 +23,21 @@ export function recordText(outcomes: readonly Outcome[], version: string): strin
     '# Conformance',
     '',
     "These are kubelab's own checks, modelled on Kubernetes' conformance suite. **The official suite was not run,** and kubelab is not certified.",
-    'The same checks also [run on Kubernetes](conformance-kubernetes.md), which shows whether they are right.',
-    '[CONTRIBUTING](../CONTRIBUTING.md#the-official-conformance-suite) says how to run the official suite.',
+    'The same checks also [run on Kubernetes](conformance-kubernetes.md), to verify the checks themselves.',
+    '[CONTRIBUTING](../CONTRIBUTING.md#the-official-conformance-suite) explains how to run the official suite.',
     '',
-    '`npm run conformance` runs them and writes this page; it exits with code 1 if one fails that passes in [the record of all checks](../conformance/record.json). To check another cluster,',
-    'set KUBECONFIG or use `--kubeconfig FILE`. Without these, the checks of storage and network that start pods, and those that need isolation,',
-    'run with containers if the machine allows that. The others run on a cluster inside the checker, whose pods are processes.',
-    'Programs of this machine stand in for the image busybox, so the checks of DNS need `nslookup`.',
+    `## Results for ${version}`,
     '',
-    `Checked against ${version}. *Second try* means that a check failed beside the others, and passed when it was repeated alone.`,
-    '*Not run* means that the cluster lacks something that the check needs. Failures include behaviours of newer versions of Kubernetes.',
+    ...results(outcomes),
+    '## Running the checks',
     '',
-    ...summary(outcomes),
+    '`npm run conformance` runs the checks on the default version of `kubelab up` and writes this page.',
+    'It exits with code 1 if a check fails that is [recorded as passing](../conformance/record.json).',
+    'To check another cluster, set KUBECONFIG or use `--kubeconfig FILE`.',
     '',
-    ...exceptions(outcomes),
+    'Checks that need isolation, and storage and network checks that start pods, run in containers if the machine supports them.',
+    'The other checks run on an embedded cluster whose pods are processes.',
+    "There, the host's programs replace the busybox image, so the DNS checks need `nslookup`.",
     '',
   ].join('\n');
 }
@@ -41,15 +48,25 @@ export function kubernetesRecordText(outcomes: readonly Outcome[], version: stri
     '# The conformance checks on Kubernetes',
     '',
     `\`npm run conformance -- --kubernetes\` runs [kubelab's own checks](conformance.md) on Kubernetes ${version}, and writes this page.`,
-    'A check that fails here is wrong, unless it asks for a later version.',
+    'If a check fails here, the check itself is wrong.',
     '',
-    "As root, the control plane gets two nodes with Kubernetes' kubelet, kube-proxy and containerd, in a network of their own. There is no cluster DNS.",
+    "When run as root, the command also starts two nodes with Kubernetes' kubelet, kube-proxy and containerd in a separate network namespace. There is no cluster DNS.",
     '',
+    ...results(outcomes),
+  ].join('\n');
+}
+
+function results(outcomes: readonly Outcome[]): string[] {
+  return [
     ...summary(outcomes),
+    '',
+    '- *Second try*: the check failed while other checks were running, and passed when it was repeated alone.',
+    '- *Not run*: the cluster or the run does not meet a requirement of the check.',
+    '- *Not applicable*: the check tests a feature of a later Kubernetes version.',
     '',
     ...exceptions(outcomes),
     '',
-  ].join('\n');
+  ];
 }
 
 function summary(outcomes: readonly Outcome[]): string[] {
@@ -64,7 +81,7 @@ function summary(outcomes: readonly Outcome[]): string[] {
 
 function exceptions(outcomes: readonly Outcome[]): string[] {
   return [
-    row(['behaviour', 'state', 'why']),
+    row(['check', 'result', 'reason']),
     row(['---', '---', '---']),
     ...outcomes
       .filter(({ state }) => state !== 'passes')

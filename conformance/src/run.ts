@@ -79,7 +79,7 @@ async function runOne(
   const isLater = since > facts.minor;
   const ownLimitMs = isLater ? Math.min(limitMs, newerVersionLimitMs) : limitMs;
   const limit = sleep(ownLimitMs, undefined, { signal: stop.signal }).then(() => {
-    throw new Error(`no end within ${ownLimitMs / 1000} s`);
+    throw new Error(`timed out after ${ownLimitMs / 1000} s`);
   });
   try {
     await Promise.race([lab.begin().then(() => run(lab)), limit]);
@@ -88,8 +88,9 @@ async function runOne(
     const why = messageOf(error);
     const note = why.replaceAll(id, 'NAME').replace(/\s+/g, ' ').slice(0, 240);
     const tookMs = performance.now() - startedMs;
-    const origin = isLater ? `in the suite since Kubernetes 1.${since}: ` : '';
-    return { area, title, state: 'fails', note: `${origin}${note}`, tookMs };
+    return isLater
+      ? { area, title, state: 'not applicable', note: `requires Kubernetes 1.${since}`, tookMs }
+      : { area, title, state: 'fails', note, tookMs };
   } finally {
     stop.abort();
     await Promise.allSettled([limit, lab.end()]);

@@ -1,16 +1,17 @@
 import { readFileSync } from 'node:fs';
+import { newestVersion, versionText } from '@kubelab/api';
 import { Connection } from '@kubelab/e2e/connection';
 import { startCluster } from 'kubelab';
 import t from 'tap';
 import { behaviours } from '../src/areas/index.js';
 import { factsOf } from '../src/needs.js';
-import { readRecord, regressions } from '../src/record.js';
+import { readRecord, regressions, sameIn } from '../src/record.js';
 import { runBehaviours } from '../src/run.js';
 
 const record = readRecord(readFileSync(new URL('../../record.json', import.meta.url), 'utf8'));
 
 t.test('behaviours that need only the API agree with the record', async (t) => {
-  const cluster = await startCluster();
+  const cluster = await startCluster({ kubernetesVersion: versionText(newestVersion) });
   t.teardown(() => cluster.stop());
   const connection = await Connection.open(cluster.kubeconfig.path);
   t.teardown(() => connection.close());
@@ -24,4 +25,8 @@ t.test('behaviours that need only the API agree with the record', async (t) => {
   });
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
   t.same(regressions(record, outcomes), [], 'every behaviour that is recorded as passing still passes');
+  const lost = outcomes.filter(
+    (outcome) => outcome.state === 'not applicable' && sameIn(record, outcome)?.state !== outcome.state,
+  );
+  t.strictSame(lost, [], 'and so do those of a later version');
 });

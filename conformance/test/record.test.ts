@@ -16,6 +16,7 @@ t.test('a record is read as it was written', async (t) => {
   const outcomes = [
     outcome('pods | run', 'passes'),
     outcome('pods end', 'fails', 'status is "a|b" <none>'),
+    outcome('new pods', 'not applicable', 'requires Kubernetes 1.38'),
     { ...outcome('names', 'not run', 'needs cluster DNS'), area: 'network' },
   ];
   const text = recordText(outcomes, 'v1.33.0');
@@ -23,7 +24,7 @@ t.test('a record is read as it was written', async (t) => {
   t.same(readRecord(recordJson(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
   t.notMatch(text, 'pods \\| run', 'the page has no row for a check that passes');
   t.match(text, '| pods end | fails | status is "a\\|b" &lt;none> |');
-  t.match(text, /\| apps \| 1 \| 0 \| 1 \| 0 \|/);
+  t.match(text, /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
   t.same([...countsByArea(outcomes).keys()], ['apps', 'network']);
 });
 

@@ -7,7 +7,7 @@ t.test('a violation is described with its cause', async (t) => {
   const services = { requests: 300, failed: 250 };
   t.equal(violationOf({ store, watch, services }), undefined);
   const outage = { ...services, outageMs: 12_300 };
-  t.match(violationOf({ store, watch, services: outage }), /^the Service answered no request for 12\.3 s/);
+  t.match(violationOf({ store, watch, services: outage }), /^the Service did not respond for 12\.3 s/);
   const example = 'an event came twice';
   t.equal(violationOf({ store, watch: { ...watch, example }, services: outage }), example);
 });

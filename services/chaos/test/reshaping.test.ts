@@ -149,7 +149,7 @@ t.test('the watch of a removed apiserver is judged up to its last event', async 
   ledger.end('complete');
   t.equal(ledger.counts().gaps, 0);
   ledger.end('skipping');
-  t.match(ledger.counts(), { gaps: 1, example: /^skipping left out/ });
+  t.match(ledger.counts(), { gaps: 1, example: /^skipping skipped/ });
 });
 
 t.test('a scenario names the components that it needs and the cluster lacks', async (t) => {

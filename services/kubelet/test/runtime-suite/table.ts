@@ -20,7 +20,8 @@ export function runtimeBehaviourPage(): string {
 <!-- Written by \`npm run generate\`, from services/kubelet/test/runtime-suite. -->
 
 One test suite checks all [runtimes](runtimes.md#supported-behaviour). Probes, hooks, init containers, logs,
-\`exec\` and the common volumes work in every runtime. This table lists the behaviours that at least one runtime lacks.
+\`exec\` and the common volumes work in every runtime.
+This table lists the behaviours that at least one runtime lacks.
 *No* means that the runtime ignores the setting. *Refused* means that the pod does not start, and an Event says why.
 
 | behaviour | process | namespace | containerd |

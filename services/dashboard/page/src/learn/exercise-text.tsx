@@ -1,7 +1,7 @@
 import type { ExerciseSummary } from '@kubelab/chaos';
 import type { ComponentChildren } from 'preact';
 
-/** Shows a text of a lab or an exercise, in which backticks mark code. With `run`, its commands can be clicked. */
+/** Shows text in which backticks mark code. With `run`, its commands can be clicked. */
 export function WithCode(props: {
   readonly text: string;
   readonly run?: ((command: string) => void) | undefined;

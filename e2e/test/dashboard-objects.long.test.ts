@@ -216,7 +216,7 @@ t.test(
     await page.getByRole('button', { name: 'Check' }).click();
     await page.locator('.o-line-added', { hasText: 'replicas: 2' }).waitFor();
     await page.getByRole('button', { name: 'Apply' }).click();
-    await page.getByText('See what followed').waitFor();
+    await page.getByText('View the trace').waitFor();
     t.equal(await field('deployment', 'web', 'spec.replicas'), 2);
 
     await page.getByRole('tab', { name: 'YAML' }).focus();

@@ -203,7 +203,7 @@ t.test('a component is killed on the page, which shows its recovery', async (t) 
   await page.locator('[data-component=scheduler-0] .node-restarts').waitFor({ timeout: patienceMs });
   await page.locator('[data-component=scheduler-0].node-running').waitFor({ timeout: patienceMs });
   t.not((await cluster.component('scheduler-0')).pid, before, 'the scheduler has a new process');
-  const notice = page.locator('.happenings li', { hasText: /scheduler-0 (is back after|was started again)/ });
+  const notice = page.locator('.happenings li', { hasText: /scheduler-0 (is back after|was restarted)/ });
   await notice.first().waitFor({ timeout: patienceMs });
   await open('#/chaos');
   await page.locator('.fault-past', { hasText: 'scheduler-0' }).first().waitFor();

@@ -114,7 +114,7 @@ t.test('the pages lead to a repaired application, and then bring in the componen
 t.test('the leader is killed, and nothing is lost', patience, async (t) => {
   await turnTo('memory');
   await clickCommands(page);
-  await page.locator('.happenings', { hasText: 'leads the store' }).waitFor();
+  await page.locator('.happenings', { hasText: 'is the new leader' }).waitFor();
   await page.locator('.health-good').waitFor();
   t.match(await outputOf('get deployments'), /web +6\/6/);
 });

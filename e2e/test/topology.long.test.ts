@@ -59,13 +59,13 @@ t.test('after Kill the leader, one election follows, and one click leads to the 
   await page.locator(`${leading}:not([data-component=${before}])`).waitFor();
   const lines = page.locator('.happenings li');
   await lines.filter({ hasText: `${before} is back after` }).waitFor();
-  const story = lines.getByRole('link', { name: 'leads the store now' });
+  const story = lines.getByRole('link', { name: 'is the new leader' });
   await story.first().waitFor();
   const texts = (await lines.allTextContents()).reverse();
   const terms = texts.flatMap((text) => /in term (\d+)/.exec(text)?.[1] ?? []);
   t.same(terms, [...new Set(terms)], 'a busy machine may need another election, but each is listed once');
-  const death = texts.findIndex((text) => new RegExp(`${before} (is down|does not answer)`).test(text));
-  const election = texts.findIndex((text) => text.includes('leads the store now'));
+  const death = texts.findIndex((text) => new RegExp(`${before} (is down|is not responding)`).test(text));
+  const election = texts.findIndex((text) => text.includes('is the new leader'));
   t.ok(death >= 0 && death < election, texts.join('; '));
   t.notMatch(texts[election], before);
   await story.last().click();
@@ -153,12 +153,12 @@ t.test('the message that has bound the new pod opens, and own changes outlast a 
   );
   t.match(
     await page.getByRole('dialog').textContent(),
-    /The scheduler binds.*kind: Binding.*Answer after.*201/s,
+    /The scheduler binds.*kind: Binding.*Response after.*201/s,
   );
   await page.keyboard.press('Escape');
   await page.getByLabel('Capture contents').uncheck();
   await page.locator('.message').first().click();
-  await page.getByText('This content is not kept').first().waitFor();
+  await page.getByText('The content of this message is not available').first().waitFor();
   await open('#/');
   await page.reload();
   await page.getByRole('link', { name: 'You created Deployment default/mover' }).waitFor();

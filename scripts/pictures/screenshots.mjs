@@ -115,7 +115,7 @@ const views = {
     await open('#/chaos', '.fault-kinds')(page);
     const start = page.getByRole('button', { name: 'Start watching' });
     if (await start.isVisible()) await start.click();
-    await page.getByText('Services answer').waitFor();
+    await page.getByText('Services respond').waitFor();
     if ((await page.locator('.fault-active').count()) > 0) return;
     await page.locator('.fault-kinds').getByRole('button', { name: 'Link' }).click();
     await page.getByLabel('Delay').fill('40');

@@ -38,7 +38,7 @@ export async function answer(parts: Parts, path: string, body: unknown, visitor:
   if (!isOperator(visitor))
     throw new WireError(
       'permissionDenied',
-      `this is for members of ${operatorsGroup}; you are ${visitor.commonName}`,
+      `this requires membership of ${operatorsGroup}; you are ${visitor.commonName}`,
     );
   if (path === 'components') return { components: await parts.live.freshStates() };
   if (path === 'message') return parts.live.openMessage(body);

@@ -137,7 +137,8 @@ function unknownError(name: string, names: readonly string[]): WireError {
 }
 
 function assertAllowed(allowed: readonly string[], method: string): void {
-  if (!isAllowed(allowed, method)) throw new WireError('permissionDenied', `the page may not call ${method}`);
+  if (!isAllowed(allowed, method))
+    throw new WireError('permissionDenied', `the dashboard may not call ${method}`);
 }
 
 function isAllowed(allowed: readonly string[], method: string): boolean {

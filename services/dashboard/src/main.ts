@@ -7,14 +7,14 @@ const site = join(dirname(fileURLToPath(import.meta.url)), '../site');
 
 void runComponent({
   component: 'dashboard',
-  about: 'Serves the web page, which shows the components and their messages, and controls the cluster.',
+  about: 'Serves the dashboard, which shows the components and their messages, and controls the cluster.',
   example:
     '--secure-listen 127.0.0.1:6498 --apiserver 127.0.0.1:6444 --components etcd-raft-0=127.0.0.1:6464',
   flags: {
-    'secure-listen': { kind: 'address', description: 'address of the web page over HTTPS' },
+    'secure-listen': { kind: 'address', description: 'address of the dashboard over HTTPS' },
     'plain-listen': {
       kind: 'string',
-      description: 'address of the web page over HTTP, only for browsers on this machine: HOST:PORT',
+      description: 'address of the dashboard over HTTP, only for browsers on this machine: HOST:PORT',
       default: '',
     },
     apiserver: { kind: 'addresses', changes: true, description: "the apiservers' HTTPS addresses" },

@@ -23,9 +23,9 @@ const cases: readonly {
   {
     what: 'a foreign name that points here',
     facts: { ...plain, host: 'evil.example:6499' },
-    refused: /not this machine/,
+    refused: /not a local host name/,
   },
-  { what: 'no name at all', facts: { ...plain, host: '' }, refused: /not this machine/ },
+  { what: 'no name at all', facts: { ...plain, host: '' }, refused: /not a local host name/ },
   { what: 'any name over HTTPS', facts: secure, refused: undefined },
   { what: 'a write without an Origin', facts: { ...plain, method: 'POST' }, refused: /Origin/ },
   {
@@ -36,18 +36,22 @@ const cases: readonly {
   {
     what: 'a write of another port',
     facts: { ...plain, method: 'POST', origin: 'http://127.0.0.1:80' },
-    refused: /may not ask/,
+    refused: /are not allowed/,
   },
   {
     what: 'a read of another page',
     facts: { ...plain, origin: 'https://evil.example' },
-    refused: /may not ask/,
+    refused: /are not allowed/,
   },
-  { what: 'an opaque origin', facts: { ...plain, method: 'POST', origin: 'null' }, refused: /may not ask/ },
+  {
+    what: 'an opaque origin',
+    facts: { ...plain, method: 'POST', origin: 'null' },
+    refused: /are not allowed/,
+  },
   {
     what: 'HTTP page to HTTPS',
     facts: { ...secure, origin: 'http://dashboard.example:8443' },
-    refused: /may not ask/,
+    refused: /are not allowed/,
   },
   { what: 'a WebSocket without an Origin', facts: { ...plain, upgrade: true }, refused: /Origin/ },
   {
@@ -63,7 +67,7 @@ const cases: readonly {
   {
     what: 'a certificate that a foreign page uses',
     facts: { ...secure, method: 'POST', certificate: true, origin: 'https://evil.example' },
-    refused: /may not ask/,
+    refused: /are not allowed/,
   },
 ];
 

@@ -121,7 +121,7 @@ t.test('a vote and a refusal have different words', async (t) => {
     isDatagram: true,
   };
   t.equal(messageWords({ raft: { term: 3 }, ...message })[0], 'a votes for b in term 3.');
-  t.equal(messageWords({ raft: { term: 3, rejected: true }, ...message })[0], 'a refuses b its vote.');
+  t.equal(messageWords({ raft: { term: 3, rejected: true }, ...message })[0], 'a refuses to vote for b.');
   t.equal(stopwatchText(119_999.9), '1:59.999');
 });
 

@@ -87,7 +87,7 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
     [deployment({}, full), 'complete', /3 of 3/],
     [deployment({}, full, 2), 'progressing', /has not seen/],
     [deployment({}, { ...full, updatedReplicas: 1 }), 'progressing', /1 of 3 pods have the new/],
-    [deployment({}, { ...full, replicas: 4 }), 'progressing', /One old pod has/],
+    [deployment({}, { ...full, replicas: 4 }), 'progressing', /One old pod is pending/],
     [deployment({}, { ...full, availableReplicas: 2 }), 'progressing', /2 of 3 new pods/],
     [deployment({ paused: true }, { ...full, updatedReplicas: 1 }), 'paused', /Paused/],
     [deployment({ replicas: 0 }, { observedGeneration: 1 }), 'complete', /Scaled to 0/],
@@ -238,7 +238,7 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
   t.same(load?.node.conditions.map(isBad), [true, false]);
   t.same(
     [isBad({ type: 'NetworkPolicies', status: 'True' }), isBad({ type: 'ResourceLimits', status: 'False' })],
-    [false, true],
+    [false, false],
   );
   t.same(load?.node.taints.map(taintText), ['a=b:NoSchedule']);
   t.same(shareOf(3, 1, 2), { requested: 1, used: 0.5, over: true });

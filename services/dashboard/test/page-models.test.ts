@@ -71,7 +71,7 @@ t.test('the history of Raft has the latest status of each member at any moment',
   t.same(
     history.events.map(({ atMs, member: who, text }) => [atMs, who, text]),
     [
-      [200, 'etcd-raft-0', 'does not answer'],
+      [200, 'etcd-raft-0', 'is not responding'],
       [300, 'etcd-raft-1', 'leader in term 2'],
       [400, 'etcd-raft-0', 'is back as follower in term 2'],
     ],

@@ -62,7 +62,7 @@ t.test('the Raft view shows the members of each moment, and counts voters for th
   t.equal(quorumText(history.at(25)), 'quorum 2 of 2 voters');
   t.same(
     history.events.map(({ text }) => text),
-    ['joins as learner', 'is promoted to a voter', 'is removed from the cluster'],
+    ['joins as learner', 'was promoted to voter', 'was removed from the cluster'],
   );
   const state = { name: 'etcd-raft-3', state: 'running', role: 'learner', ready: true, restarts: 0 };
   t.match(cardOf(state.name, state, []), { look: 'learner', words: 'learner · no vote' });
@@ -82,7 +82,7 @@ t.test('a removal is shown as one event, and not as a failure', async (t) => {
   seen.look([look('node-2', 'running')], 2);
   t.same(
     seen.list.map(({ name, text }) => `${name} ${text}`),
-    ['node-1 is removed from the cluster', 'node-2 is added to the cluster'],
+    ['node-1 was removed from the cluster', 'node-2 was added to the cluster'],
   );
 });
 

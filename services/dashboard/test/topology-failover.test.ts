@@ -35,7 +35,7 @@ t.test('the death of the leader is followed by one election, whatever arrives fi
   seen.look([look('etcd-raft-0', 'running', 'follower', 3_500), next], 5_000);
   t.same(linesOf(seen), [
     '1000 etcd-raft-0 is down',
-    '1200 etcd-raft-1 leads the store now, in term 3',
+    '1200 etcd-raft-1 is the new leader in term 3',
     '3500 etcd-raft-0 is back after 2.5 s',
   ]);
   const step = { kind: 'raft.elected', instance: 'etcd-raft-1', timeMs: 1_042 } as IncidentStep;
@@ -65,8 +65,8 @@ t.test('the replacements of one failure share a line', async (t) => {
   for (const at of [2, 3, 2]) seen.replaced({ from: 'node-1', to: `node-${at}` }, at);
   seen.replaced({ from: 'node-1', to: 'node-2' }, 60_000);
   t.same(linesOf(seen), [
-    '2 node-1 loses 3 pods, which are replaced on 2 nodes',
-    '60000 node-1 loses a pod, which is replaced on node-2',
+    '2 node-1 lost 3 pods, replaced on 2 nodes',
+    '60000 node-1 lost a pod, replaced on node-2',
   ]);
 });
 
@@ -166,8 +166,8 @@ t.test('scaling to zero and back replaces no pod, and empties the Service for a 
   for (const [at, serves] of [false, true, false, true].entries())
     seen.services(new Map([['a/web', serves]]), at * 2_500);
   t.same(linesOf(seen), [
-    '5000 Service a/web loses its last ready pod',
-    '7500 Service a/web has a pod again after 2.5 s',
+    '5000 Service a/web lost its last ready pod',
+    '7500 Service a/web has a ready pod again after 2.5 s',
   ]);
 });
 

@@ -97,7 +97,7 @@ t.test(
     t.equal((await who({})).status, 401);
     t.equal((await signIn(token)).status, 403, 'the link works once');
     const again = await fetch(`${origin}/login?token=${token}`, { headers: { accept: html } });
-    t.match([again.status, await again.text()], [403, /This link was used/]);
+    t.match([again.status, await again.text()], [403, /This link has already been used/]);
     for (const body of ['', '{', 'null', '{"token":{}}']) {
       const odd = await fetch(`${origin}/dashboard/login`, { method: 'POST', headers: { origin }, body });
       t.equal(odd.status, 403, body);

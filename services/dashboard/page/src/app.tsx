@@ -67,11 +67,11 @@ function SignIn() {
     <main class="sign-in">
       <Logo />
       <h1>Sign in</h1>
-      <p>A link from the terminal signs you in. It works once, for five minutes:</p>
+      <p>Run this command to get a sign-in link. The link works once and expires after five minutes.</p>
       <pre>npx kubelab dashboard</pre>
-      <p>With docker compose:</p>
+      <p>With Docker Compose:</p>
       <pre>./kubelab dashboard</pre>
-      <p class="muted">Or open the page over HTTPS with a client certificate of the cluster.</p>
+      <p class="muted">Or open the dashboard over HTTPS with a client certificate issued by the cluster.</p>
       {sessionError.value === '' ? null : (
         <Notice tone="bad" title="You are not signed in">
           {sessionError.value}
@@ -106,11 +106,6 @@ function targetOf({ views }: MenuEntry): string {
 }
 
 function Navigation() {
-  // Centre the current entry, because on a phone the navigation is a row that scrolls.
-  useEffect(() => {
-    const entry = document.querySelector<HTMLElement>('.nav [aria-current]');
-    entry?.closest('nav')?.scrollTo({ left: entry.offsetLeft - (innerWidth - entry.offsetWidth) / 2 });
-  }, [currentEntry.value]);
   return (
     <nav class="nav" aria-label="Views">
       <a class="nav-logo" href="#/">
@@ -214,7 +209,7 @@ function exists(view: View): boolean {
 
 function Nothing() {
   return (
-    <Notice title="There is nothing here">
+    <Notice title="Page not found">
       <a href="#/">Go to the topology</a>
     </Notice>
   );
@@ -225,16 +220,16 @@ function refusalOf(view: View) {
   if (!exists(view)) return <Nothing />;
   if (view.needs !== undefined && session.value?.isTestCluster === true)
     return (
-      <Notice title={`${view.title}: not in a test cluster`}>
-        This view needs {view.needs}, which a cluster of <code>kubelab up</code> has.{' '}
+      <Notice title={`${view.title}: not available in a test cluster`}>
+        This view needs {view.needs}. Start a cluster with <code>kubelab up</code> to use it.{' '}
         <a href="#/objects">Go to the objects</a>
       </Notice>
     );
   if (view.isForOperators === true && tab.value === undefined && session.value?.operator !== true)
     return (
       <Notice title="Only operators can see the live views">
-        You are {session.value?.user}, in no group called <code>kubelab:operators</code>.{' '}
-        <a href="#/objects">The objects that you may read are shown</a>
+        You are {session.value?.user}, and this user is not in the group <code>kubelab:operators</code>.{' '}
+        <a href="#/objects">Go to the objects that you can read</a>
       </Notice>
     );
   return undefined;

@@ -102,7 +102,7 @@ export const menu: readonly MenuEntry[] = [
   },
   {
     title: 'Monitor',
-    question: 'What do pods and components print and use?',
+    question: 'What do pods and components log, and which resources do they use?',
     icon: 'M4 4v16h16M7.5 15l4-5 3 3 5-7',
     views: [
       {
@@ -121,13 +121,13 @@ export const menu: readonly MenuEntry[] = [
   },
   {
     title: 'Raft',
-    question: 'How do the members of the store agree?',
+    question: 'How do the etcd members reach consensus?',
     icon: 'M4 6h16M4 12h16M4 18h16M9 4v4M15 10v4M12 16v4',
     views: [
       {
         path: '/raft',
         title: 'Raft',
-        needs: 'a store with Raft members',
+        needs: 'an etcd cluster',
         isForOperators: true,
         load: () => import('./live/raft/raft-view.js'),
       },

@@ -191,7 +191,7 @@ class Proxying {
         this.attempt(request, response, this.#nextAttempt(target), body);
         return;
       }
-      log.warn({ error }, 'no apiserver answers');
+      log.warn({ error }, 'no apiserver responds');
       const message = `no apiserver can be reached: ${error.message}`;
       refuse(response, { code: 503, reason: 'ServiceUnavailable', message });
     });

@@ -21,9 +21,10 @@ const loopbackHosts: ReadonlySet<string> = new Set(['127.0.0.1', 'localhost', '[
 export function refusal(facts: RequestFacts): string | undefined {
   const { method, secure, host, origin, upgrade, certificate } = facts;
   if (!secure && !loopbackHosts.has(host.replace(/:\d+$/, '')))
-    return `'${host}' is not this machine: over plain HTTP the page is for browsers of this machine`;
+    return `'${host}' is not a local host name: over plain HTTP, the dashboard accepts only local browsers`;
   const own = `${secure ? 'https' : 'http'}://${host}`;
-  if (origin !== undefined && origin !== own) return `a page of ${origin} may not ask; this is ${own}`;
+  if (origin !== undefined && origin !== own)
+    return `requests from ${origin} are not allowed; the dashboard's origin is ${own}`;
   const wantsOrigin = upgrade || !safeMethods.has(method);
   if (wantsOrigin && origin === undefined && !certificate)
     return 'a request that changes something, or opens a WebSocket, must have an Origin';

@@ -30,7 +30,7 @@ const connectionsMax = 500;
 const headersTimeoutMs = 10_000;
 const bodyBytesMax = 1 << 20;
 const apiPaths = /^\/(apis?|openapi|version|readyz|livez|healthz|metrics)(\/|\?|$)/;
-const notBuilt = 'The page is not built: run `npm run build` and restart dashboard-0.\n';
+const notBuilt = 'The dashboard is not built: run `npm run build` and restart dashboard-0.\n';
 
 /** The page's own service for visitors that are signed in. Paths are relative to /dashboard/. */
 export interface PageService {
@@ -90,7 +90,7 @@ export async function serveWeb(
         socket.on('close', () => sockets.delete(socket));
         upgrade(options, request, socket, head);
       },
-      failed: (error) => options.log.warn({ error }, 'a request of the page failed'),
+      failed: (error) => options.log.warn({ error }, 'a dashboard request failed'),
     });
     await listening(server, address);
     servers.push(server);
@@ -175,7 +175,7 @@ async function serve(
   if (visitor === undefined)
     return json(response, 401, {
       message:
-        "who are you? 'npx kubelab dashboard' (with docker compose: './kubelab dashboard') prints a link that signs you in",
+        "you are not signed in; 'npx kubelab dashboard' (with Docker Compose: './kubelab dashboard') prints a sign-in link",
     });
   if (isApi) return options.proxy.serve(request, response, `${url.pathname}${url.search}`, visitor);
   if (url.pathname === '/dashboard/logout') return logout(options, request, response, visit);
@@ -206,7 +206,7 @@ function upgrade(options: WebServerOptions, request: IncomingMessage, socket: Du
 }
 
 const usedLink =
-  "This link was used, or is older than five minutes. 'npx kubelab dashboard' (with docker compose: './kubelab dashboard') prints a new one.";
+  "This link has already been used, or is older than five minutes. 'npx kubelab dashboard' (with docker compose: './kubelab dashboard') prints a new one.";
 
 /**
  * Serves the page itself when a browser opens a sign-in link. The page exchanges the token for a session

@@ -19,7 +19,7 @@ export function relay(
   let begun = false;
   const sendOrClose = (frame: object) => {
     // Disconnect a page that reads too slowly, because a stream with missing changes would be wrong.
-    if (!send(JSON.stringify(frame))) close('read too slowly');
+    if (!send(JSON.stringify(frame))) close('the client read too slowly');
   };
   const follow = async (head: unknown) => {
     try {

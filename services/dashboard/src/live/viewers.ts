@@ -59,7 +59,8 @@ export class Viewers {
     let viewer: Viewer | undefined;
     return {
       opened: (send, close) => {
-        if (this.#viewers.size >= viewersMax) return close(`${viewersMax} pages look already`);
+        if (this.#viewers.size >= viewersMax)
+          return close(`the limit of ${viewersMax} open dashboards is reached`);
         viewer = { send, knowsNames: false, edge: undefined, messages: [], wantsContents: false };
         this.#begin();
         send(JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#states() }));

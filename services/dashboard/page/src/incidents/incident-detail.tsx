@@ -29,7 +29,7 @@ export function IncidentDetail({ id }: { readonly id: string }) {
   return (
     <Notice
       tone={isUnknown ? 'plain' : 'bad'}
-      title={isUnknown ? 'There is no such incident' : 'Incidents cannot be read at the moment'}
+      title={isUnknown ? 'Incident not found' : 'Incidents could not be loaded'}
     >
       {isUnknown ? null : `${error.message}. `}
       <a href="#/incidents">All incidents</a>
@@ -61,7 +61,7 @@ function Story(props: {
           </a>
           {folded.length === incident.steps.length ? null : (
             <button type="button" class="button" onClick={() => setQuery({ all: all ? undefined : '1' })}>
-              {all ? 'Fold repetitions' : `Show all ${incident.steps.length} steps`}
+              {all ? 'Collapse repeated steps' : `Show all ${incident.steps.length} steps`}
             </button>
           )}
           <a class="button" href={viewLink('/logs', around(incident))}>
@@ -77,7 +77,7 @@ function Story(props: {
       </div>
       {problem === undefined ? null : (
         <p class="story-loss incident-stale" role="alert">
-          New steps cannot be read at the moment: {problem}
+          New steps could not be loaded: {problem}
         </p>
       )}
       {elementsOf(

@@ -19,10 +19,10 @@ export function IncidentTable() {
     <>
       <header class="view-head">
         <h1>Incidents</h1>
-        <p class="muted">Each failure, and what the cluster did about it.</p>
+        <p class="muted">Failures, and how the cluster responded to them.</p>
       </header>
       {error === undefined ? null : (
-        <Notice tone="bad" title="Incidents cannot be read at the moment">
+        <Notice tone="bad" title="Incidents could not be loaded">
           {error.message}
         </Notice>
       )}
@@ -42,7 +42,7 @@ export function IncidentTable() {
                 <th>State</th>
                 <th class="number">Recovered after</th>
                 <th class="number">Steps</th>
-                <th>Began</th>
+                <th>Started</th>
               </tr>
             </thead>
             <tbody>

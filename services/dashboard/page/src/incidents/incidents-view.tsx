@@ -10,7 +10,7 @@ export default function IncidentsView() {
   if (session.value?.operator !== true)
     return (
       <Notice title="Only operators can see incidents">
-        You are {session.value?.user}, in no group called <code>kubelab:operators</code>.
+        You are {session.value?.user}, and this user is not in the group <code>kubelab:operators</code>.
       </Notice>
     );
   const [id] = segments(route.value.path, '/incidents');

@@ -148,8 +148,8 @@ function Details({ line, onClose }: { readonly line: LogLine; readonly onClose: 
       </header>
       <pre>{text}</pre>
       <footer>
-        <a href={logsLink({ ...sourceOf(line), ...around })}>Its lines around this one</a>
-        <a href={logsLink(around)}>All lines around this one</a>
+        <a href={logsLink({ ...sourceOf(line), ...around })}>Surrounding lines from this source</a>
+        <a href={logsLink(around)}>Surrounding lines from all sources</a>
         {traceId === undefined ? null : <a href={logsLink({ traceId })}>All lines of the trace</a>}
         {namespace === undefined || pod === undefined ? null : <a href={podLink(namespace, pod)}>The pod</a>}
       </footer>

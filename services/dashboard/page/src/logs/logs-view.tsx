@@ -115,7 +115,7 @@ function NoLines({ address }: { readonly address: LogAddress }) {
       ) : null}
       {session.value?.operator === true ? null : (
         <p>
-          You see the pods whose <code>pods/log</code> you may read.
+          You see only the pods whose <code>pods/log</code> you may read.
         </p>
       )}
       {allTimesLink === logsLink(address) ? (

@@ -32,8 +32,8 @@ type Condition = Pick<Card, 'words' | 'look'> & { readonly leads?: boolean };
 
 /** The states of the dashboard and of the supervisor in which a component does not respond. */
 const absences: Readonly<Record<string, Condition>> = {
-  silent: { look: 'silent', words: 'no answer' },
-  unresponsive: { look: 'silent', words: 'no answer' },
+  silent: { look: 'silent', words: 'no response' },
+  unresponsive: { look: 'silent', words: 'no response' },
   paused: { look: 'silent', words: 'paused' },
   down: { look: 'down', words: 'down' },
   stopped: { look: 'down', words: 'stopped' },
@@ -80,6 +80,6 @@ function memberCondition(state: Reported, members: readonly MemberMoment[]): Con
     const words = own === undefined ? role : `${role} · term ${own.term}`;
     return { look: 'running', words, leads: role === 'leader' };
   }
-  if (role === 'follower') return { look: 'unready', words: 'knows no leader' };
+  if (role === 'follower') return { look: 'unready', words: 'no leader' };
   return { look: 'unready', words: otherLeads ? 'cut off' : roleText(role) };
 }

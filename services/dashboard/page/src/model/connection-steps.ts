@@ -21,7 +21,7 @@ export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
   const steps: ConnectionStep[] = questions.map(({ timeMs, server, type, name, answer }) => ({
     afterMs: timeMs,
     actor: server,
-    text: answer === 'NOERROR' ? `resolves ${name} (${type})` : `answers ${answer} for ${name} (${type})`,
+    text: answer === 'NOERROR' ? `resolves ${name} (${type})` : `returns ${answer} for ${name} (${type})`,
   }));
   const actor = first.clientPod === undefined ? 'A client' : `Pod ${shortKey(first.clientPod)}`;
   steps.push({
@@ -56,9 +56,9 @@ export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
 function taskOf(hop: Hop): string {
   const service = `Service ${shortKey(serviceOf(hop))}`;
   if (hop.role === 'load-balancer') return 'chooses a node';
-  if (leadsOn(hop)) return 'passes it on to the ingress controller';
+  if (leadsOn(hop)) return 'forwards it to the ingress controller';
   if (hop.isHostPort === true) return `serves a hostPort of ${shortKey(hop.service)}`;
   if (hop.role !== 'ingress') return `chooses an endpoint of ${service}`;
   if (hop.ingress === undefined) return 'finds no Ingress for the request';
-  return `follows Ingress ${shortKey(hop.ingress)}: ${hop.rule} leads to ${service}`;
+  return `follows Ingress ${shortKey(hop.ingress)}: ${hop.rule} routes to ${service}`;
 }

@@ -15,6 +15,29 @@ export const faultChoices = [...new Set<FaultKind>(['kill', 'pause', ...faultKin
   return { ...form, kind, fields: isInstant ? form.fields : [...form.fields, duration] };
 });
 
+export const faultGroups = ['Processes', 'Network', 'Pods', 'Other'] as const;
+
+/** The heading under which the form offers each kind. */
+export const faultGroupOf: Readonly<Record<FaultKind, (typeof faultGroups)[number]>> = {
+  kill: 'Processes',
+  pause: 'Processes',
+  stop: 'Processes',
+  restart: 'Processes',
+  powerOff: 'Processes',
+  isolate: 'Network',
+  partition: 'Network',
+  link: 'Network',
+  dns: 'Network',
+  podKill: 'Pods',
+  podPartition: 'Pods',
+  podDelay: 'Pods',
+  podLink: 'Pods',
+  disk: 'Other',
+  clock: 'Other',
+  certificate: 'Other',
+  api: 'Other',
+};
+
 /** A fault in any of the forms that parseFault reads. */
 export type FaultInput = Fault | { readonly kind: FaultKind; readonly [field: string]: unknown };
 

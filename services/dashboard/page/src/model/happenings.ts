@@ -20,6 +20,8 @@ export interface Happening {
   readonly name: string;
   readonly text: string;
   readonly tone: 'good' | 'warn' | 'bad' | 'accent';
+  /** How often it happened, if it stands for several equal events. */
+  readonly count?: number;
   /** The step that the component `name` records for this happening. */
   readonly step?: IncidentStep['kind'];
   /** The page that tells more, in place of an incident's story. */
@@ -101,7 +103,7 @@ export class Happenings {
     for (const { name, role, term } of members.toSorted((a, b) => a.term - b.term)) {
       if (role !== 'leader' || term <= this.#term) continue;
       this.#term = term;
-      const text = `leads the store now, in term ${term}`;
+      const text = `is the new leader in term ${term}`;
       // A member that leads in its first report was elected before the page was opened.
       if (this.#members.has(name)) this.add({ atMs, name, text, tone: 'accent', step: 'raft.elected' });
     }
@@ -119,9 +121,14 @@ export class Happenings {
       ];
       if (served && serves === false) {
         this.#emptiedMs.set(service, atMs);
-        this.add({ atMs, name, text: 'loses its last ready pod', tone: 'bad' });
+        this.add({ atMs, name, text: 'lost its last ready pod', tone: 'bad' });
       } else if (serves && sinceMs !== undefined)
-        this.add({ atMs, name, text: `has a pod again after ${durationText(atMs - sinceMs)}`, tone: 'good' });
+        this.add({
+          atMs,
+          name,
+          text: `has a ready pod again after ${durationText(atMs - sinceMs)}`,
+          tone: 'good',
+        });
       if (serves !== false) this.#emptiedMs.delete(service);
     }
     this.#serving = serving;
@@ -154,7 +161,7 @@ export class Happenings {
     const count = (earlier?.count ?? 0) + 1;
     const targets = new Set([...(earlier?.targets ?? []), nodes.to]);
     const place = targets.size === 1 ? nodes.to : `${targets.size} nodes`;
-    const text = `loses ${count === 1 ? 'a pod, which is' : `${count} pods, which are`} replaced on ${place}`;
+    const text = `lost ${count === 1 ? 'a pod' : `${count} pods`}, replaced on ${place}`;
     const happening = {
       atMs: earlier?.happening.atMs ?? atMs,
       name: nodes.from,
@@ -206,7 +213,7 @@ export class Happenings {
 
   #compareNames(looks: readonly Look[], atMs: number): void {
     for (const { name } of looks)
-      if (!this.#looks.has(name)) this.add({ atMs, name, text: 'is added to the cluster', tone: 'good' });
+      if (!this.#looks.has(name)) this.add({ atMs, name, text: 'was added to the cluster', tone: 'good' });
     for (const name of this.#looks.keys()) {
       if (looks.some((look) => look.name === name)) continue;
       const absence = this.#absences.get(name);
@@ -215,7 +222,7 @@ export class Happenings {
         this.#list = this.#list.filter((other) => other !== absence);
       for (const known of [this.#absences, this.#members, this.#seekingSinceMs, this.#cutOff])
         known.delete(name);
-      this.add({ atMs, name, text: 'is removed from the cluster', tone: 'accent' });
+      this.add({ atMs, name, text: 'was removed from the cluster', tone: 'accent' });
     }
   }
 
@@ -228,7 +235,7 @@ export class Happenings {
       const happening: Happening =
         state === 'down'
           ? { atMs, name, text: 'is down', tone: 'bad' }
-          : { atMs, name, text: 'does not answer', tone: 'warn' };
+          : { atMs, name, text: 'is not responding', tone: 'warn' };
       // A silent component turned out to be down, so replace the previous message.
       this.#list = this.#list.filter((other) => other !== absence);
       this.#absences.set(name, happening);
@@ -239,7 +246,7 @@ export class Happenings {
       this.add({ atMs, name, text: `is back after ${durationText(atMs - absence.atMs)}`, tone: 'good' });
     } else if (before !== undefined && after.restarts > before.restarts) {
       // The page was not connected while the component was down.
-      this.add({ atMs: sinceMs, name, text: 'was started again', tone: 'good' });
+      this.add({ atMs: sinceMs, name, text: 'was restarted', tone: 'good' });
     }
   }
 }

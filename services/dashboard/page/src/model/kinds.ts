@@ -4,7 +4,7 @@ export type MessageGroup = (typeof messageGroups)[number];
 
 export const groupTitles: Readonly<Record<MessageGroup, string>> = {
   raft: 'Raft',
-  store: 'Store',
+  store: 'etcd',
   request: 'API requests',
   watch: 'Watch events',
   node: 'Kubelet',

@@ -77,7 +77,7 @@ const wideShareMin = 0.85;
 
 const columns: readonly (readonly (readonly [Appearance['zone'], string])[])[] = [
   [
-    ['clients', 'Ways in'],
+    ['clients', 'Entry points'],
     ['controllers', 'Controllers'],
   ],
   [
@@ -103,7 +103,8 @@ export function fittedLayout(contents: Contents, frame: Size): { layout: Layout;
   const first = fitted(
     { ...parts, rows: parts.rows?.slice(0, firstRows.count) },
     frame,
-    isCompact ? compact.scaleMin : scaleMin,
+    // On a phone, the width already makes the text small, so a tall diagram scrolls.
+    isCompact ? compact.scaleMin : frame.width < compact.widthMax ? 1 : scaleMin,
   );
   const least = Math.min(first.scale, firstRows.scaleMin);
   const plain = fitted(parts, frame, least);
@@ -125,12 +126,14 @@ function fitted(parts: Parts, frame: Size, least: number) {
   };
   const most =
     parts.hasControlPlane || !parts.cardsOf.has(noMachine) ? scaleMax.withComponents : scaleMax.onlyPods;
+  // On a phone the machines are stacked, because side by side their text would be too small to read.
+  const sideBySide = frame.width < compact.widthMax && !parts.isCompact ? 1 : 2;
   const inOneTier = frame.width / machinesWidth(parts, 3);
   const best = shrunk(
     Math.min(
       most,
-      frame.width / widthMin(parts),
-      parts.isCompact || inOneTier >= scaleMin ? inOneTier : most,
+      frame.width / widthMin(parts, sideBySide),
+      parts.isCompact || (sideBySide > 1 && inOneTier >= scaleMin) ? inOneTier : most,
     ),
   );
   const wideScale = frame.width / (wideWidthMin(parts) + 1);
@@ -158,7 +161,7 @@ function layoutOf(parts: Parts, room: Size): Layout {
     : margin - channelHeight;
   const lower = machineLayout(parts, top, room);
   const places = [...store, ...apis, ...sides.places, ...lower.places];
-  const storeCaption = { text: 'Store (etcd)', x: store[0]?.x ?? 0, y: margin - 4 };
+  const storeCaption = { text: 'etcd', x: store[0]?.x ?? 0, y: margin - 4 };
   return {
     ...lower,
     width,
@@ -251,9 +254,9 @@ function wideWidthMin(parts: Parts): number {
   return parts.sideCards === 0 ? 0 : centreWidthMin(parts) + 2 * (margin + sideWidth + railRoom);
 }
 
-function widthMin(parts: Parts): number {
+function widthMin(parts: Parts, machines: number): number {
   const columnsWidth = parts.sideCards === 0 ? 0 : 2 * sideWidth + middleRoom;
-  return Math.max(machinesWidth(parts, 2), Math.max(columnsWidth, centreWidthMin(parts)) + 2 * margin);
+  return Math.max(machinesWidth(parts, machines), Math.max(columnsWidth, centreWidthMin(parts)) + 2 * margin);
 }
 
 function rowOf(

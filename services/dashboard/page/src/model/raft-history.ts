@@ -24,6 +24,12 @@ export interface RaftMoment {
   readonly status: RaftMemberStatus | undefined;
 }
 
+/** How a voter has voted in a term, from the point of view of one candidate. */
+export interface Ballot {
+  readonly voter: string;
+  readonly vote: 'granted' | 'other' | 'none' | 'unknown';
+}
+
 /** A period in which a member's role did not change. */
 export interface RoleSpan {
   readonly fromMs: number;
@@ -69,7 +75,7 @@ export class RaftHistory {
     for (const [member, samples] of left) {
       const atMs = Math.max(timeMs, samples.at(-1)?.atMs ?? 0);
       samples.push({ atMs, status: undefined, isRemoved: true });
-      this.#note({ atMs, member, text: 'is removed from the cluster', tone: 'plain' });
+      this.#note({ atMs, member, text: 'was removed from the cluster', tone: 'plain' });
     }
     return left.length > 0;
   }
@@ -104,6 +110,23 @@ export class RaftHistory {
       const sample = latest(samples, atMs);
       const isAbsent = sample === undefined ? samples[0]?.status?.role === 'learner' : sample.isRemoved;
       return isAbsent ? [] : [{ name, status: sample?.status }];
+    });
+  }
+
+  /**
+   * Returns the votes in the term of a candidate or leader, and nothing for other roles. They come from the
+   * voters' own reports, so the candidate may not have received them yet.
+   */
+  ballotsFor(candidate: RaftMemberStatus, atMs: number): Ballot[] {
+    if (candidate.role !== 'candidate' && candidate.role !== 'leader') return [];
+    return (candidate.voters ?? this.names).toSorted().map((voter): Ballot => {
+      const samples = this.#members.get(voter) ?? [];
+      // A vote cannot change within its term, so it stays known after the voter has gone down.
+      const vote = samples.findLast((sample) => sample.atMs <= atMs && sample.status?.term === candidate.term)
+        ?.status?.vote;
+      if (vote) return { voter, vote: vote === candidate.name ? 'granted' : 'other' };
+      const term = latest(samples, atMs)?.status?.term;
+      return { voter, vote: term === undefined || term > candidate.term ? 'unknown' : 'none' };
     });
   }
 
@@ -169,11 +192,11 @@ function eventOf(
   before: RaftMemberStatus | undefined,
   after: RaftMemberStatus | undefined,
 ): RaftEvent | undefined {
-  if (after === undefined) return { atMs, member, text: 'does not answer', tone: 'gone' };
+  if (after === undefined) return { atMs, member, text: 'is not responding', tone: 'gone' };
   if (before === undefined)
     return { atMs, member, text: `is back as ${roleText(after.role)} in term ${after.term}`, tone: 'plain' };
   if (before.role === 'learner' && after.role === 'follower')
-    return { atMs, member, text: 'is promoted to a voter', tone: 'plain' };
+    return { atMs, member, text: 'was promoted to voter', tone: 'plain' };
   if (before.role !== after.role) {
     const tone = after.role === 'leader' ? 'leader' : after.role === 'follower' ? 'plain' : 'candidate';
     return { atMs, member, text: `${roleText(after.role)} in term ${after.term}`, tone };

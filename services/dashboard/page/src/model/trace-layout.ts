@@ -105,7 +105,7 @@ export function sequenceOf(nodes: readonly StoryNode[]): {
 /** The groups of spans, which have the same colours in the tree and in the sequence diagram. */
 export const spanGroups = {
   request: 'Request',
-  store: 'Write to the store',
+  store: 'etcd write',
   watch: 'Watch event',
   node: 'Work',
   raft: 'Raft',

@@ -130,14 +130,14 @@ export function useNodeMetrics(): NodeUse {
       try {
         const { items } = await list('/apis/metrics.k8s.io/v1beta1/nodes', {}, gone.signal);
         const byNode = new Map(items.map(({ metadata, usage }) => [metadata.name, amountsOf(usage)]));
-        setUse({ byNode, missing: byNode.size === 0 ? 'No kubelet reports the use of its node.' : '' });
+        setUse({ byNode, missing: byNode.size === 0 ? 'No kubelet reports node usage.' : '' });
       } catch (error) {
         if (gone.signal.aborted) return;
         if (!(error instanceof Error)) throw error;
         const isAbsent = error instanceof ApiError && error.code === 404;
         setUse((before) => ({
           ...before,
-          missing: isAbsent ? 'The API metrics.k8s.io is missing.' : error.message,
+          missing: isAbsent ? 'The metrics.k8s.io API is not available.' : error.message,
         }));
       }
     };

@@ -1,4 +1,5 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
+import { missingFeatureNotes } from './model/nodes.js';
 import { Age } from './parts.js';
 
 /** Conditions that indicate a problem if they are True. */
@@ -36,6 +37,7 @@ export function ConditionList({ object }: { readonly object: JsonObject }) {
 
 function toneOf(type: string, status: string): string {
   if (status === 'Unknown') return 'badge-warn';
+  if (missingFeatureNotes.has(type) && status === 'False') return '';
   const isFine = troubles.test(type) ? status === 'False' : status === 'True';
   return isFine ? (troubles.test(type) ? '' : 'badge-good') : 'badge-bad';
 }

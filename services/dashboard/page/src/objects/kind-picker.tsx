@@ -82,9 +82,7 @@ export function KindPicker(props: {
             </div>
           ))}
           {found.length === 0 ? (
-            <p class="muted">
-              No kind has this name. Custom kinds appear when their definition is established.
-            </p>
+            <p class="muted">No kind matches. Custom resources appear once their CRD is established.</p>
           ) : null}
         </div>
       ) : null}

@@ -5,7 +5,7 @@ import { Notice } from '../ui/notice.js';
 import { kinds, kindsError } from './discovery.js';
 import type { Feed } from './feed.js';
 import { KindPicker } from './kind-picker.js';
-import { type Kind, kindKey, pathOf } from './model/kinds.js';
+import { commonKinds, type Kind, kindKey, pathOf } from './model/kinds.js';
 import {
   type Column,
   compareRows,
@@ -89,6 +89,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
           <span>All columns</span>
         </label>
       </header>
+      <KindLinks current={kind} namespace={query.get('ns') ?? ''} />
       {feed === undefined ? (
         <Spinner what={kind.resource} />
       ) : (
@@ -101,6 +102,24 @@ export function ListView({ kind }: { readonly kind: Kind }) {
         />
       )}
     </div>
+  );
+}
+
+/** Links to the most used kinds. The picker lists all kinds. */
+function KindLinks({ current, namespace }: { readonly current: Kind; readonly namespace: string }) {
+  return (
+    <nav class="o-kinds" aria-label="Common kinds">
+      {commonKinds(kinds.value ?? []).map((kind) => (
+        <a
+          key={kindKey(kind)}
+          class="badge"
+          href={listLink(kind, { ns: namespace })}
+          aria-current={kindKey(kind) === kindKey(current) ? 'page' : undefined}
+        >
+          {kind.kind}
+        </a>
+      ))}
+    </nav>
   );
 }
 
@@ -176,7 +195,7 @@ function Empty({ kind, filtered }: { readonly kind: Kind; readonly filtered: boo
         </button>
       ) : (
         <>
-          Create one: <code>kubectl create -f FILE</code>. The list updates by itself.
+          Create one: <code>kubectl create -f FILE</code>. The list updates automatically.
         </>
       )}
     </Notice>
@@ -200,7 +219,7 @@ export function NoKind({ word }: { readonly word: string }) {
         />
       </header>
       <Notice title={`The cluster has no kind '${word}'`}>
-        Choose another one above. Custom kinds appear when their definition is established.
+        Choose another kind above. Custom resources appear once their CRD is established.
       </Notice>
     </>
   );

@@ -6,7 +6,16 @@ import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { useNodeMetrics, useNodes, usePods } from './cluster-feeds.js';
 import type { Feed } from './feed.js';
-import { isBad, type NodeCard, type NodeLoad, nodeLoads, shareOf, taintText, zoneOf } from './model/nodes.js';
+import {
+  isBad,
+  missingFeatureNotes,
+  type NodeCard,
+  type NodeLoad,
+  nodeLoads,
+  shareOf,
+  taintText,
+  zoneOf,
+} from './model/nodes.js';
 import { bytesText, cpuText, type PodCell } from './model/pods.js';
 import { cordonPatch } from './model/rollout-patches.js';
 import { Age, FeedBanner, PodCells, Spinner, ToneLegend, Trouble } from './parts.js';
@@ -85,7 +94,7 @@ function All(props: {
       <FeedBanner state={state} />
       <p class="o-count" role="status">
         {loads.filter(({ node }) => node.ready).length} of {loads.length} nodes are ready
-        {missing === '' ? '' : `. Actual use is not shown: ${missing}`}
+        {missing === '' ? '' : `. Usage is not shown: ${missing}`}
         {loads.length > cardsMax ? `. The first ${cardsMax} are shown; search for others by name` : ''}
       </p>
       <ul class="o-nodes">
@@ -167,7 +176,12 @@ function Card({ load }: { readonly load: NodeLoad }) {
 /** Shows taints and problematic conditions. */
 function Signs({ node }: { readonly node: NodeCard }) {
   const bad = node.conditions.filter(isBad);
-  const fine = node.conditions.filter((condition) => !isBad(condition)).map(({ type }) => type);
+  const notes = node.conditions.filter(
+    ({ type, status }) => missingFeatureNotes.has(type) && status !== 'True',
+  );
+  const fine = node.conditions
+    .filter((condition) => !isBad(condition) && !notes.includes(condition))
+    .map(({ type }) => type);
   return (
     <ul class="o-signs">
       {bad.map(({ type, status, message }) => (
@@ -175,11 +189,16 @@ function Signs({ node }: { readonly node: NodeCard }) {
           {type} {status}
         </li>
       ))}
+      {notes.map(({ type, message }) => (
+        <li key={type} class="badge" title={message}>
+          {missingFeatureNotes.get(type)}
+        </li>
+      ))}
       {node.taints.map((taint) => (
         <li
           key={taintText(taint)}
           class="badge badge-warn"
-          title="Pods that do not tolerate this taint stay away"
+          title="Only pods that tolerate this taint are scheduled here"
         >
           {taintText(taint)}
         </li>
@@ -266,7 +285,9 @@ function CordonButton({ node }: { readonly node: NodeCard }) {
         class="button button-small"
         aria-label={`${word} ${node.name}`}
         title={
-          node.unschedulable ? 'Allow new pods on this node' : 'Allow no new pods on this node; its pods stay'
+          node.unschedulable
+            ? 'Allow new pods on this node'
+            : 'Stop scheduling new pods on this node. Existing pods keep running'
         }
         onClick={act}
       >

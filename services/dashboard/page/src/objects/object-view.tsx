@@ -83,7 +83,7 @@ function Head(props: {
   const historyOf = `${kindKey(kind)}/${namespace === '' ? '-' : namespace}/${name}`;
   return (
     <header class="o-head">
-      <nav aria-label="Where this is">
+      <nav aria-label="Breadcrumb">
         <a href={listLink(kind, query)}>{kind.kind}</a>
         {namespace === '' ? null : <span class="muted"> in {namespace}</span>}
       </nav>
@@ -146,8 +146,8 @@ function DeleteDialog(props: { readonly place: Place; readonly uid: unknown; rea
       onClose={props.onClose}
     >
       <p>
-        {namespace === '' ? 'It belongs to no namespace.' : `It is in namespace ${namespace}.`} You cannot
-        undo this. If the object belongs to a controller, the controller creates a new one.
+        {namespace === '' ? 'It is cluster-scoped.' : `It is in namespace ${namespace}.`} You cannot undo
+        this. If the object belongs to a controller, the controller creates a new one.
       </p>
       <label class="field">
         Objects that it owns

@@ -23,8 +23,8 @@ export default function WhyView() {
       </header>
       {name === undefined || name === '' ? (
         <Notice title="Choose a pod">
-          For each of its last 1,000 decisions, the scheduler remembers why it rejected a node, and the scores
-          of the others.
+          For its last 1,000 decisions, the scheduler records why it rejected each node and how it scored the
+          others.
         </Notice>
       ) : (
         <Decisions pod={`${namespace}/${name}`} />
@@ -85,14 +85,14 @@ function Decisions({ pod }: { readonly pod: string }) {
       fieldSelector: `metadata.name=${name}`,
     });
     const [current] = found.items;
-    if (current === undefined) throw new Error(`the pod ${pod} does not exist any more`);
+    if (current === undefined) throw new Error(`the pod ${pod} no longer exists`);
     const spec = { ...propertiesOf(current.spec), nodeName: undefined };
     const answer = await askLeader(names, 'debug.whatIf', { pod: { ...current, spec, status: undefined } });
     if (isDecision(answer)) setWhatIf(answer);
   };
   if (error !== '')
     return (
-      <Notice tone="bad" title="No scheduler answered">
+      <Notice tone="bad" title="No scheduler responded">
         {error}
       </Notice>
     );
@@ -126,10 +126,10 @@ function Decisions({ pod }: { readonly pod: string }) {
         <a href={`${podLink(pod.split('/')[0] ?? '', pod.split('/')[1] ?? '')}`}>The pod</a>
       </div>
       {shown === undefined ? (
-        <Notice title="The scheduler remembers no decision about this pod">
-          The active scheduler remembers the last 1,000 decisions that it made itself, and history-0 keeps
-          earlier ones if it runs. Static pods are not scheduled at all. “Try again now” shows how it would
-          decide at the moment.
+        <Notice title="The scheduler has no record of this pod">
+          The active scheduler keeps its own last 1,000 decisions, and history-0, if it is running, keeps
+          earlier ones. Static pods are not scheduled at all. “Try again now” shows what the scheduler would
+          decide now.
         </Notice>
       ) : (
         <DecisionCard decision={shown} isQuestion={whatIf !== undefined} />
@@ -225,7 +225,7 @@ function Matrix({ decision }: { readonly decision: Decision }) {
         // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys.
         <section class="card o-matrix" tabIndex={0} aria-label="Nodes by plugins">
           <table class="table">
-            <caption class="visually-hidden">The answer of each plugin for each node</caption>
+            <caption class="visually-hidden">The result of each plugin for each node</caption>
             <thead>
               <tr>
                 <th scope="col">Node</th>

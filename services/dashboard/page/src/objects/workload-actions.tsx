@@ -50,7 +50,7 @@ export function WorkloadActions(props: {
       )}
       {traceId === '' || error !== '' ? null : (
         <a class="o-trace" href={link('/traces', traceId)}>
-          See what followed
+          View the trace
         </a>
       )}
       {kind === 'Deployment' || kind === 'StatefulSet' ? (
@@ -138,7 +138,7 @@ function ScaleDialog(props: {
           onInput={(event) => setCount(event.currentTarget.valueAsNumber)}
         />
       </label>
-      {count === 0 ? <p>All its pods end.</p> : null}
+      {count === 0 ? <p>All of its pods will be terminated.</p> : null}
     </Dialog>
   );
 }

@@ -77,7 +77,7 @@ function forgetRun(transport: WorkerTransport, toMs: number): void {
 
 async function loadSite(build: string): Promise<Site> {
   const response = await fetch(`assets/site-${build}.json`);
-  if (!response.ok) throw new Error(`the server answers ${response.status}`);
+  if (!response.ok) throw new Error(`the server responded with ${response.status}`);
   return response.json();
 }
 

@@ -102,7 +102,7 @@ export function Filters({ address }: Props) {
       {scope === 'pods' ? (
         <>
           <label class="field">
-            A line for each
+            Group by
             <select
               value={address.by}
               onChange={({ currentTarget }) => setQuery({ by: currentTarget.value })}

@@ -26,7 +26,7 @@ export default function UsageView() {
       </header>
       <Filters address={address} />
       {error === undefined ? null : (
-        <Notice tone="bad" title={isRefused ? 'This cannot be shown' : 'The usage cannot be read'}>
+        <Notice tone="bad" title={isRefused ? 'This query is not valid' : 'Usage data could not be loaded'}>
           {error.message}
         </Notice>
       )}
@@ -97,7 +97,7 @@ function Legend(props: { readonly usage: Usage; readonly highlighted: Signal<num
           </a>
         </li>
       ))}
-      {answer.isLimited ? <li class="muted">Smaller ones are left out</li> : null}
+      {answer.isLimited ? <li class="muted">Smaller series are hidden</li> : null}
     </ul>
   );
 }

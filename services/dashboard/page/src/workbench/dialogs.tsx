@@ -9,7 +9,7 @@ import { attempt, cluster } from './state.js';
 const dialogs = {
   rewind: { title: 'Rewind', Content: Rewind },
   link: { title: 'A link to this moment', Content: Link },
-  anew: { title: 'Start anew', Content: Anew },
+  anew: { title: 'Start over', Content: Anew },
   about: { title: 'This cluster runs in your browser tab', Content: About },
 };
 
@@ -96,8 +96,8 @@ function Link() {
         />
       )}
       <p>
-        Another browser repeats everything that you did, and pauses at the same moment. So the link contains
-        your commands and files, also Secrets.
+        The link replays everything that you did, and pauses at the same moment. It contains your commands and
+        files, including Secrets.
       </p>
     </>
   );
@@ -107,8 +107,8 @@ function Anew() {
   return (
     <>
       <p>
-        You get a new cluster. This one is lost with its objects and files, unless you copy a link first. Your
-        progress in the course and the exercises stays.
+        This replaces the cluster with a new one. Its objects and files are lost unless you copy a link first.
+        Your progress in the course and exercises is kept.
       </p>
       <button type="button" class="button button-primary button-danger" onClick={() => cluster().startOver()}>
         Start a new cluster

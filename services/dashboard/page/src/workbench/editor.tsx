@@ -76,7 +76,7 @@ function FileEditor() {
   useEffect(() => attempt(load()), []);
   const isSaved = files.get(name) === text;
   const save = async () => {
-    if (!fileName.test(name)) throw new Error("A file's name consists of letters, digits and . / - _");
+    if (!fileName.test(name)) throw new Error('A file name may contain only letters, digits and . / - _');
     if (!isSaved) await cluster().saveFile(name, text);
     draft.value = [name, text, text];
     await load();
@@ -87,7 +87,7 @@ function FileEditor() {
   };
   const open = (list: HTMLSelectElement) => {
     const content = files.get(list.value) ?? '';
-    if (text === original || confirm(`Discard the changes of ${name}?`))
+    if (text === original || confirm(`Discard the changes to ${name}?`))
       draft.value = [list.value, content, content];
     list.value = '';
   };

@@ -58,12 +58,12 @@ function Next({ message }: { readonly message: PendingMessage }) {
   const isForNobody = components.value.some(({ name, state }) => name === message.to && state === 'down');
   const loss = message.isDatagram
     ? 'The network loses this message'
-    : 'TCP loses no single message, so its connection breaks';
+    : 'TCP does not lose single messages, so this breaks the connection';
   return (
     <>
       <div class="stepper-words">
         <strong>{sentence}</strong>
-        <p>{isForNobody ? `${message.to} is down, so no answer will come.` : rule}</p>
+        <p>{isForNobody ? `${message.to} is down, so it will not respond.` : rule}</p>
         <code class="muted">
           {message.kind} {message.key}
         </code>{' '}
@@ -112,7 +112,7 @@ function NoMessage() {
       <>
         <div class="stepper-words">
           <strong>
-            The election is over: {leader.name} leads in term {leader.status?.term}.
+            The election is over: {leader.name} is the leader in term {leader.status?.term}.
           </strong>
           <p>Rewind to try it again, and drop other messages.</p>
         </div>
@@ -124,7 +124,7 @@ function NoMessage() {
   return (
     <>
       <div class="stepper-words">
-        <strong>{isPaused.value ? 'No such message is on its way.' : 'The cluster is running.'}</strong>
+        <strong>{isPaused.value ? 'No matching message is in flight.' : 'The cluster is running.'}</strong>
         <p>
           “Next message” stops at the next one.
           {isAboutElections ? ' An election begins when the leader fails.' : ''}

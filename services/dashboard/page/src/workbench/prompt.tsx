@@ -56,7 +56,9 @@ const controlKeys = new Map([
 
 function placeholder(): string {
   if (running.value === undefined) return 'Type a command';
-  return running.value.isReading ? 'Type here for the program above. Ctrl+D ends it' : 'A command is running';
+  return running.value.isReading
+    ? 'Input for the running program. Ctrl+D ends the input'
+    : 'A command is running';
 }
 
 /** Returns undefined for keys that the browser handles. */

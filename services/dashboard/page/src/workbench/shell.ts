@@ -45,7 +45,7 @@ export function runCommand(line: string): void {
   showPane('Terminal');
   remember(line);
   if (line === 'clear') clearTranscript();
-  else if (queued.value.length >= queuedMax) refusal.value = `${queuedMax} commands are waiting already.`;
+  else if (queued.value.length >= queuedMax) refusal.value = `${queuedMax} commands are already queued.`;
   else {
     queued.value = [...queued.value, line];
     attempt(startNext());

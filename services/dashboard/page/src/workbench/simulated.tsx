@@ -3,12 +3,12 @@ export function Simulated() {
   return (
     <>
       <p class="callout callout-good">
-        <strong>Real:</strong> the store with Raft, the apiservers, controllers, schedulers and kubelets. They
-        run the same code as kubelab on a machine.
+        <strong>Real:</strong> etcd with Raft, the apiservers, controllers, schedulers and kubelets. They run
+        the same code as kubelab on a machine.
       </p>
       <p class="callout callout-warn">
         <strong>Simulated:</strong> the clock, the network, the disks and the programs in pods. No image is
-        downloaded, and the logs and usage of pods are made up.
+        downloaded, and pod logs and resource usage are synthetic.
       </p>
     </>
   );

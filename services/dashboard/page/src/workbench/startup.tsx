@@ -24,7 +24,7 @@ export default function Startup() {
     return (
       <>
         <h1>Going to {stopwatchText(phase.totalMs)}</h1>
-        <p>The cluster repeats your actions up to that moment.</p>
+        <p>Replaying your actions up to that moment.</p>
         <progress class="startup-progress" value={phase.doneMs} max={phase.totalMs} aria-label="Replay" />
         <button type="button" class="button" onClick={() => attempt(cluster().stopReplay())}>
           Stop here
@@ -34,7 +34,7 @@ export default function Startup() {
   return (
     <>
       <h1>Your cluster is starting</h1>
-      <p>All of it runs in this tab.</p>
+      <p>It runs entirely in this browser tab.</p>
       <div class="loading" aria-busy="true" />
     </>
   );

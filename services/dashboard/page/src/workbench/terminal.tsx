@@ -63,7 +63,7 @@ export function Terminal() {
         ))}
         {queued.value.map((line, at) => (
           <p class="transcript-line muted" key={at}>
-            {line} (waits)
+            {line} (queued)
           </p>
         ))}
         {running.value !== undefined && isPaused.value ? (

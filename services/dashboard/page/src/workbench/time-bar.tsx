@@ -68,7 +68,7 @@ export function TimeBar() {
           </optgroup>
         ))}
       </select>
-      <span class="time-clock number" title="The time since the cluster's start">
+      <span class="time-clock number" title="Time since the cluster started">
         <strong role="timer">{clock}</strong>{' '}
         <span class="time-label" role="status">
           {isPaused.value ? 'paused' : ''}
@@ -81,7 +81,7 @@ export function TimeBar() {
         shortcut="?"
         press={open('about')}
       />
-      <Tool icon={icons.anew} label="Start anew" class="button-quiet" press={open('anew')} />
+      <Tool icon={icons.anew} label="Start over" class="button-quiet" press={open('anew')} />
       <Tool icon={icons.link} label="Copy a link" shortcut="L" press={open('link')} />
     </section>
   );

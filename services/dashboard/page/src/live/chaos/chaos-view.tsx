@@ -27,7 +27,7 @@ export default function ChaosView() {
         </button>
       </header>
       {chaosError.value === '' ? null : (
-        <Notice tone="warn" title={lacks('chaos') ? 'Faults need chaos-0' : 'chaos-0 does not answer'}>
+        <Notice tone="warn" title={lacks('chaos') ? 'Faults need chaos-0' : 'chaos-0 is not responding'}>
           {chaosError.value}
         </Notice>
       )}

@@ -71,14 +71,14 @@ function followVerdict(): void {
 
 /** Injects a fault and reports the result. Returns its id, or undefined if it was rejected. */
 export async function inject(fault: FaultInput, text: string): Promise<string | undefined> {
-  if (clockSpeed.value === 0) chaosMessage.value = 'It happens when time goes on';
+  if (clockSpeed.value === 0) chaosMessage.value = 'The fault takes effect when you resume the cluster';
   return showingErrors(async () => {
     const { id } = await call<{ id: string }>(engine, 'chaos.inject', {
       fault,
       origin: 'page',
-      reason: 'from the page',
+      reason: 'from the dashboard',
     });
-    chaosMessage.value = `${text}: done (${id})`;
+    chaosMessage.value = `${text}: done (fault ${id})`;
     return id;
   });
 }

@@ -1,6 +1,12 @@
-import type { FaultField } from '@kubelab/chaos';
+import type { FaultField, FaultKind } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
-import { faultChoices, faultOf, withPresentNames } from '../../model/fault-fields.js';
+import {
+  faultChoices,
+  faultGroupOf,
+  faultGroups,
+  faultOf,
+  withPresentNames,
+} from '../../model/fault-fields.js';
 import { route } from '../../router.js';
 import { Check } from '../../ui/check.js';
 import { components } from '../live.js';
@@ -42,18 +48,7 @@ export function FaultForm() {
         <h2>Break something</h2>
       </div>
       <form class="card-body fault-form" onSubmit={(event) => void submit(event)}>
-        <fieldset class="segments fault-kinds" aria-label="Kind of fault">
-          {faultChoices.map((option) => (
-            <button
-              type="button"
-              key={option.kind}
-              aria-pressed={option === choice}
-              onClick={() => (kind.value = option.kind)}
-            >
-              {option.title}
-            </button>
-          ))}
-        </fieldset>
+        <KindChoice chosen={choice.kind} choose={(chosen) => (kind.value = chosen)} />
         <p class="muted">{choice.about}</p>
         <div class="fault-fields" data-kind={choice.kind}>
           {fields.map((field) => (
@@ -74,6 +69,34 @@ export function FaultForm() {
         </button>
       </form>
     </section>
+  );
+}
+
+function KindChoice(props: { readonly chosen: FaultKind; readonly choose: (kind: FaultKind) => void }) {
+  return (
+    <div class="fault-kinds">
+      {faultGroups.map((group) => (
+        <div key={group}>
+          <span class="muted" aria-hidden="true">
+            {group}
+          </span>
+          <fieldset class="segments" aria-label={`Kind of fault: ${group}`}>
+            {faultChoices
+              .filter(({ kind }) => faultGroupOf[kind] === group)
+              .map(({ kind, title }) => (
+                <button
+                  type="button"
+                  key={kind}
+                  aria-pressed={kind === props.chosen}
+                  onClick={() => props.choose(kind)}
+                >
+                  {title}
+                </button>
+              ))}
+          </fieldset>
+        </div>
+      ))}
+    </div>
   );
 }
 

@@ -47,7 +47,7 @@ export function FaultLists() {
 
 const origins: Readonly<Record<FaultRecord['origin'], string>> = {
   command: 'the command line',
-  page: 'the page',
+  page: 'the dashboard',
   object: 'an API object',
   scenario: 'a scenario',
 };
@@ -62,9 +62,7 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
         <span class="badge number">{past.length}</span>
       </div>
       {past.length === 0 ? (
-        <p class="card-body muted">
-          Faults that have ended are listed here, with their effects on the users of the cluster.
-        </p>
+        <p class="card-body muted">Past faults are listed here, with their impact on clients.</p>
       ) : (
         <ul class="faults">
           {past.map((record) => (
@@ -133,7 +131,7 @@ function Details({ record }: { readonly record: FaultRecord }) {
     ['Watch gap', ms(report.watchResumeGapMs)],
     ['Rescheduled after', ms(report.rescheduleMs)],
     ['Failed requests', count(report.failedRequests)],
-    ['Longest silence', ms(report.longestSilenceMs)],
+    ['Longest outage', ms(report.longestSilenceMs)],
   ];
   return (
     <div class="fault-details">

@@ -41,9 +41,9 @@ export function VerdictPanel() {
       </div>
       {report === undefined || report.state === 'off' ? (
         <p class="card-body muted">
-          Test clients write, read and watch while you break the cluster. The verdict says whether all their
-          answers were correct: reads and writes of the store, events of watches, the work of controllers, and
-          requests to Services.
+          Test clients write, read and watch while you break the cluster. The verdict reports whether every
+          result was correct: etcd reads and writes, watch events, controller reconciliation, and requests to
+          Services.
         </p>
       ) : (
         <Lines report={report} />
@@ -58,19 +58,19 @@ function Lines({ report }: { readonly report: VerdictReport }) {
   const wrong = watch.gaps + watch.duplicates + watch.backwards;
   const waiting = controllers.waitingFor.slice(0, 3).join(', ');
   const { outageMs, lastFailure, skipped } = services;
-  const failure = outageMs === undefined ? lastFailure : `no answer for ${durationText(outageMs)}`;
+  const failure = outageMs === undefined ? lastFailure : `no response for ${durationText(outageMs)}`;
   const counts = `${countText(services.requests)} requests, ${countText(services.failed)} failed`;
   const answers = failure === undefined ? counts : `${counts}: ${failure}`;
   return (
     <ul class="verdict-lines">
       <Line
         good={store.linearizable}
-        title="Store is linearizable"
+        title="etcd is linearizable"
         text={`${countText(store.operations)} operations, checked up to ${clockText(store.checkedTo).slice(0, 8)}, ${countText(store.unknown)} with unknown outcome`}
       />
       <Line
         good={watch.watches === 0 ? null : wrong === 0}
-        title="Watches miss nothing"
+        title="Watches miss no events"
         text={`${countText(watch.events)} events on ${watch.watches} watches: ${watch.gaps} gaps, ${watch.duplicates} duplicates, ${watch.backwards} in the wrong order`}
       />
       <Line
@@ -84,7 +84,7 @@ function Lines({ report }: { readonly report: VerdictReport }) {
       />
       <Line
         good={services.requests === 0 ? null : outageMs === undefined}
-        title="Services answer"
+        title="Services respond"
         text={skipped === undefined ? answers : `not checked: ${skipped}`}
       />
     </ul>
@@ -136,7 +136,7 @@ function Example({ example }: { readonly example: Counterexample }) {
       </ol>
       {example.html === undefined ? null : (
         <button type="button" class="button button-small" onClick={save}>
-          Save the drawing
+          Save the diagram
         </button>
       )}
     </div>

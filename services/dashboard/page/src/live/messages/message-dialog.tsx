@@ -78,7 +78,7 @@ export function MessageDialog({
         )}
       </p>
       {opened === undefined ? (
-        <p role="status">{error === '' ? 'Opening …' : `It cannot be opened: ${error}.`}</p>
+        <p role="status">{error === '' ? 'Opening …' : `The message could not be opened: ${error}.`}</p>
       ) : (
         <Contents message={opened} />
       )}
@@ -103,16 +103,16 @@ function Contents({ message }: { readonly message: OpenedMessage }) {
         <Part title="Content" part={message} />
         {answer === undefined ? null : (
           <Part
-            title={`Answer after ${answer.afterMs < 1 ? 'less than 1 ms' : durationText(answer.afterMs)}`}
+            title={`Response after ${answer.afterMs < 1 ? 'less than 1 ms' : durationText(answer.afterMs)}`}
             part={answer}
           />
         )}
         {answer === undefined && expectsAnswer && body !== undefined ? (
-          <h3>No answer has been seen</h3>
+          <h3>No response was recorded</h3>
         ) : null}
       </div>
       {JSON.stringify(message).includes('(hidden') ? (
-        <p class="muted">(hidden) stands for a value that could be secret. It is never captured.</p>
+        <p class="muted">(hidden) replaces a value that may be secret. Such values are never captured.</p>
       ) : null}
     </>
   );
@@ -126,8 +126,8 @@ function Part({ title, part }: { readonly title: string; readonly part: OpenedPa
       </h3>
       {part.body === undefined ? (
         <p class="muted">
-          This content is not kept. Contents are captured while the topology is open with “Capture contents”,
-          and only the latest stay.
+          The content of this message is not available. Contents are captured only while the topology is open
+          with “Capture contents” selected, and only the most recent are kept.
         </p>
       ) : (
         <pre>

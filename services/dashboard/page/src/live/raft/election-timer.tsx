@@ -1,3 +1,4 @@
+import type { RaftElectionTimer } from '@kubelab/telemetry/recording';
 import { useEffect, useState } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import type { RaftHistory } from '../../model/raft-history.js';
@@ -16,8 +17,13 @@ interface ElectionTimerProps {
   readonly isLive: boolean;
 }
 
-/** Shows the time until a member starts an election. */
-export function ElectionTimer({ history, name, momentMs, isLive }: ElectionTimerProps) {
+/** Returns a member's timer, which runs down between reports. Undefined: it has none, or it is unknown. */
+export function useElectionTimer({
+  history,
+  name,
+  momentMs,
+  isLive,
+}: ElectionTimerProps): RaftElectionTimer | undefined {
   const [frame, setFrame] = useState({ momentMs, passedMs: 0 });
   useEffect(() => {
     if (!isLive || matchMedia('(prefers-reduced-motion: reduce)').matches) return undefined;
@@ -25,14 +31,23 @@ export function ElectionTimer({ history, name, momentMs, isLive }: ElectionTimer
     const frames = setInterval(() => setFrame({ momentMs, passedMs: clusterNowMs() - startMs }), frameMs);
     return () => clearInterval(frames);
   }, [momentMs, isLive]);
-  const timer = history.timerAt(name, momentMs + (frame.momentMs === momentMs ? frame.passedMs : 0));
+  return history.timerAt(name, momentMs + (frame.momentMs === momentMs ? frame.passedMs : 0));
+}
+
+export function isLow({ leftMs, timeoutMs }: RaftElectionTimer): boolean {
+  return leftMs < lowShare * timeoutMs;
+}
+
+/** Shows the time until a member starts an election. */
+export function ElectionTimer(props: ElectionTimerProps) {
+  const timer = useElectionTimer(props);
   if (timer === undefined) return null;
   const share = Math.min(1, timer.leftMs / timer.timeoutMs);
   return (
-    <div class={`raft-timer ${share < lowShare ? 'raft-timer-low' : ''}`}>
+    <div class={`raft-timer ${isLow(timer) ? 'raft-timer-low' : ''}`}>
       <span class="raft-timer-label">Election timer</span>
       <span class="number raft-timer-left">
-        {seconds(timer.leftMs)} of {seconds(timer.timeoutMs)} s
+        {secondsText(timer.leftMs)} of {secondsText(timer.timeoutMs)} s
       </span>
       <span class="raft-timer-track" aria-hidden="true">
         <span class="raft-timer-bar" style={{ width: `${100 * share}%` }} />
@@ -41,6 +56,6 @@ export function ElectionTimer({ history, name, momentMs, isLive }: ElectionTimer
   );
 }
 
-function seconds(ms: number): string {
+export function secondsText(ms: number): string {
   return (ms / 1_000).toFixed(2);
 }

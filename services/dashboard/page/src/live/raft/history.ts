@@ -1,4 +1,5 @@
 import { signal } from '@preact/signals';
+import { clusterNowMs } from '../../cluster-clock.js';
 import { RaftHistory } from '../../model/raft-history.js';
 import { onRewind } from '../../tab/tab.js';
 import { components, onRaft } from '../live.js';
@@ -15,6 +16,11 @@ export const raftChanges = signal(0);
  * ahead.
  */
 let reportedMs = 0;
+
+/** The present. The dashboard's clock is rounded and can lag, so it may be behind the latest report. */
+export function raftNowMs(): number {
+  return Math.max(reportedMs, clusterNowMs());
+}
 
 onRaft(({ atMs, members, gone }) => {
   reportedMs = atMs;

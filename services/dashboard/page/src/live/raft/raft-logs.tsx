@@ -59,7 +59,7 @@ export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] 
               ))}
               <span class="visually-hidden">
                 {status === undefined
-                  ? 'no answer'
+                  ? 'no response'
                   : `log to ${status.lastIndex}, committed to ${status.commitIndex}, applied to ${status.appliedIndex}`}
               </span>
             </div>

@@ -1,12 +1,21 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { clockText, durationText } from '../../model/format.js';
-import { quorumText, type RaftHistory, type RaftMoment, roleText } from '../../model/raft-history.js';
+import {
+  type Ballot,
+  quorumText,
+  type RaftHistory,
+  type RaftMoment,
+  roleText,
+} from '../../model/raft-history.js';
+import { link } from '../../router.js';
 import { Notice } from '../../ui/notice.js';
 import { nextMessage } from '../next-message.js';
+import type { EarlierElections } from './earlier-elections.js';
 import { ElectionTimer } from './election-timer.js';
 import { RaftLogs } from './raft-logs.js';
 import { shortName } from './short-name.js';
+import { Votes } from './votes.js';
 
 interface RaftPanelProps {
   readonly history: RaftHistory;
@@ -15,17 +24,21 @@ interface RaftPanelProps {
   readonly title?: string;
   /** Set if a recording has its own time slider. */
   readonly atMs?: number;
+  /** Absent in a recording. */
+  readonly earlier?: EarlierElections;
 }
 
 /** Shows the members, logs and time line of a live or recorded history. */
-export function RaftPanel({ history, nowMs, title, atMs }: RaftPanelProps) {
+export function RaftPanel({ history, nowMs, title, atMs, earlier }: RaftPanelProps) {
   const chosen = useSignal<number | undefined>(undefined);
   const span = history.span();
   if (span === undefined)
     return (
       <>
         {title === undefined ? null : <Head title={title} moments={[]} />}
-        <Notice title="No member has answered yet">The page asks them five times a second.</Notice>
+        <Notice title="No etcd member has responded yet">
+          The dashboard polls them five times a second.
+        </Notice>
       </>
     );
   const endMs = Math.max(span.toMs, nowMs);
@@ -42,7 +55,11 @@ export function RaftPanel({ history, nowMs, title, atMs }: RaftPanelProps) {
       ) : null}
       <div class="raft-members">
         {moments.map((moment) => (
-          <Member key={moment.name} moment={moment}>
+          <Member
+            key={moment.name}
+            moment={moment}
+            ballots={moment.status ? history.ballotsFor(moment.status, momentMs) : []}
+          >
             <ElectionTimer history={history} name={moment.name} momentMs={momentMs} isLive={isLive} />
             {isLive ? <MessageMark name={moment.name} /> : null}
           </Member>
@@ -51,6 +68,7 @@ export function RaftPanel({ history, nowMs, title, atMs }: RaftPanelProps) {
       <RaftLogs moments={moments} />
       <Events
         history={history}
+        earlier={earlier}
         momentMs={momentMs}
         choose={atMs === undefined ? (ms) => (chosen.value = ms) : undefined}
       />
@@ -75,7 +93,7 @@ function Head(props: {
         <>
           <span class="badge number">term {term}</span>
           <span class={`badge ${leader === undefined ? 'badge-bad' : 'badge-accent'}`} aria-live="polite">
-            {leader === undefined ? 'no leader' : `${leader} leads`}
+            {leader === undefined ? 'no leader' : `leader: ${leader}`}
           </span>
           <span class="badge number">{quorumText(moments)}</span>
           <span class="spacer" />
@@ -98,14 +116,18 @@ function Head(props: {
   );
 }
 
-function Member(props: { readonly moment: RaftMoment; readonly children: ComponentChildren }) {
+function Member(props: {
+  readonly moment: RaftMoment;
+  readonly ballots: readonly Ballot[];
+  readonly children: ComponentChildren;
+}) {
   const { name, status } = props.moment;
   const role = status?.role ?? 'gone';
   return (
     <section class={`card raft-member raft-${role}`} aria-label={name}>
       <div class="raft-member-head">
         <h2>{name}</h2>
-        <span class="badge raft-role">{status === undefined ? 'no answer' : roleText(role)}</span>
+        <span class="badge raft-role">{status === undefined ? 'no response' : roleText(role)}</span>
       </div>
       <dl class="raft-facts">
         <Fact label="Term" value={status?.term} />
@@ -117,8 +139,15 @@ function Member(props: { readonly moment: RaftMoment; readonly children: Compone
         <Fact label="Commit" value={status?.commitIndex} />
         <Fact label="Applied" value={status?.appliedIndex} />
       </dl>
+      {props.ballots.length === 0 ? null : (
+        <p class="raft-note muted">
+          <Votes ballots={props.ballots} />
+        </p>
+      )}
       {props.children}
-      {role === 'learner' ? <p class="muted raft-note">It copies the log, but has no vote.</p> : null}
+      {role === 'learner' ? (
+        <p class="muted raft-note">A learner replicates the log but does not vote.</p>
+      ) : null}
       {status?.followers === undefined || status.followers.length === 0 ? null : (
         <table class="raft-followers">
           <caption class="visually-hidden">Followers as {name} sees them</caption>
@@ -158,7 +187,7 @@ function MessageMark({ name }: { readonly name: string }) {
         {kind} → {to}
       </p>
     );
-  return name === to ? <p class="raft-message raft-message-awaited">{kind} is on its way here</p> : null;
+  return name === to ? <p class="raft-message raft-message-awaited">{kind} incoming</p> : null;
 }
 
 function Fact({ label, value }: { readonly label: string; readonly value: string | number | undefined }) {
@@ -237,19 +266,23 @@ function TimeLine(props: {
 }
 
 function Events(props: {
+  readonly earlier: EarlierElections | undefined;
   readonly history: RaftHistory;
   readonly momentMs: number;
   readonly choose: ((ms: number) => void) | undefined;
 }) {
   const { history, momentMs, choose } = props;
   const shown = history.events.toReversed();
+  const { elections = [], error = '' } = props.earlier ?? {};
+  const before = elections.filter(({ atMs }) => atMs < (history.span()?.fromMs ?? 0));
   return (
     <section class="card raft-events" aria-label="What happened">
       <div class="card-head">
         <h2>Elections and outages</h2>
       </div>
-      {shown.length === 0 ? (
-        <p class="card-body muted">There was none since you opened the page. Kill the leader to see one.</p>
+      {error === '' ? null : <p class="card-body muted">Earlier elections could not be loaded: {error}</p>}
+      {shown.length + before.length === 0 ? (
+        <p class="card-body muted">None so far. Kill the leader to start an election.</p>
       ) : (
         <ul>
           {shown.map(({ atMs, member, text, tone }) => (
@@ -257,11 +290,25 @@ function Events(props: {
               <button type="button" disabled={choose === undefined} onClick={() => choose?.(atMs)}>
                 <span class="number muted">{clockText(atMs)}</span>
                 <span class={`dot raft-event-${tone}`} aria-hidden="true" />
-                <strong>{shortName(member)}</strong> {text}
+                <span>
+                  <strong>{shortName(member)}</strong> {text}
+                </span>
                 <span class="muted number raft-ago">
-                  {atMs > momentMs ? '' : `${durationText(momentMs - atMs)} before`}
+                  {atMs > momentMs ? '' : `${durationText(momentMs - atMs)} ago`}
                 </span>
               </button>
+            </li>
+          ))}
+          {before.map(({ atMs, member, term, incident }) => (
+            <li key={`${incident} ${term}`}>
+              <a href={link('/incidents', String(incident))}>
+                <span class="number muted">{clockText(atMs)}</span>
+                <span class="dot raft-event-leader" aria-hidden="true" />
+                <span>
+                  <strong>{shortName(member)}</strong> was elected in term {term}
+                </span>
+                <span class="raft-ago">Incident {incident}</span>
+              </a>
             </li>
           ))}
         </ul>

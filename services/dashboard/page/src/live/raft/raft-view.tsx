@@ -1,14 +1,16 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import './raft.css';
-import { clusterNowMs } from '../../cluster-clock.js';
-import { raftChanges, raftHistory } from './history.js';
+
+import { useEarlierElections } from './earlier-elections.js';
+import { raftChanges, raftHistory, raftNowMs } from './history.js';
 import { RaftPanel } from './raft-panel.js';
 
 const redrawMs = 1_000;
 
 /** Shows the store's members now, or at any time since the page was opened. */
 export default function RaftView() {
+  const earlier = useEarlierElections();
   const redraws = useSignal(0);
   useEffect(() => {
     const timer = setInterval(() => {
@@ -18,5 +20,5 @@ export default function RaftView() {
   }, []);
   // Reading the signals redraws the view after each change.
   void [raftChanges.value, redraws.value];
-  return <RaftPanel history={raftHistory} nowMs={clusterNowMs()} title="Raft" />;
+  return <RaftPanel history={raftHistory} nowMs={raftNowMs()} title="Raft" earlier={earlier} />;
 }

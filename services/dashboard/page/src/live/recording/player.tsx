@@ -230,7 +230,7 @@ function Faults({ playback, t }: { readonly playback: Playback; readonly t: numb
   const faults = playback.faults(t);
   return (
     <section class="card" aria-label="Faults">
-      {faults.length === 0 ? <p class="card-body muted">There was no fault up to this moment.</p> : null}
+      {faults.length === 0 ? <p class="card-body muted">No faults so far.</p> : null}
       <ul class="faults">
         {faults.map(({ id, text, state, injectedAtMs, error }) => (
           <li class="fault" key={id}>

@@ -108,7 +108,7 @@ function Facts({ name, playback }: { readonly name: string; readonly playback: P
         {header.source === 'simulation' ? `simulation, seed ${header.seed ?? '?'}` : 'cluster'}
       </span>
       <span class="badge number">{entries.length.toLocaleString('en')} entries</span>
-      {truncated ? <span class="badge badge-warn">cut off at the end</span> : null}
+      {truncated ? <span class="badge badge-warn">truncated</span> : null}
     </>
   );
 }

@@ -84,7 +84,7 @@ export function Bands(props: {
           aria-pressed={selected === 'connections'}
           onClick={() => select('connections')}
         >
-          <span class="node-name">visitors</span>
+          <span class="node-name">external clients</span>
           <span class="node-role">curl, browsers</span>
         </button>
       )}

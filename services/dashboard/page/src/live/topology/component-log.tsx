@@ -50,8 +50,10 @@ export function ComponentLog({ name }: { readonly name: string }) {
           <a href={`#/logs?${query}`}>All logs</a> · <a href={`#/usage?${query}`}>Usage</a>
         </span>
       </div>
-      {problem.value === '' ? null : <p class="side-text muted">The log cannot be read: {problem.value}</p>}
-      {lines.value?.length === 0 ? <p class="side-text muted">There are no lines.</p> : null}
+      {problem.value === '' ? null : (
+        <p class="side-text muted">The log could not be loaded: {problem.value}</p>
+      )}
+      {lines.value?.length === 0 ? <p class="side-text muted">No log lines.</p> : null}
       <ol class="component-log">
         {lines.value?.map(({ timeMs, text }) => (
           <li key={`${timeMs} ${text}`} title={text}>

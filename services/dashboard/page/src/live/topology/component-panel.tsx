@@ -14,10 +14,10 @@ const actions: readonly {
   readonly title: string;
   readonly hint: string;
 }[] = [
-  { kind: 'kill', title: 'Kill', hint: 'kill -9; the component is started again' },
-  { kind: 'pause', title: 'Pause', hint: 'the process stays, but does not answer' },
+  { kind: 'kill', title: 'Kill', hint: 'kill -9; the component is then restarted' },
+  { kind: 'pause', title: 'Pause', hint: 'the process is frozen and stops responding' },
   { kind: 'stop', title: 'Stop', hint: 'the component is down until you heal the fault' },
-  { kind: 'restart', title: 'Restart', hint: 'the component ends in order and starts again' },
+  { kind: 'restart', title: 'Restart', hint: 'the component shuts down gracefully and restarts' },
 ];
 
 export function ComponentPanel(props: {
@@ -38,7 +38,7 @@ export function ComponentPanel(props: {
       {state === undefined ? (
         <p class="side-text muted">
           {name === clientName
-            ? 'Programs that use the API and are not components: kubectl, your own controllers, this page.'
+            ? 'API clients that are not cluster components, such as kubectl, your own controllers and this dashboard.'
             : 'The cluster has no such component.'}
         </p>
       ) : (
@@ -51,7 +51,7 @@ export function ComponentPanel(props: {
             </dd>
             <dt>Memory</dt>
             <dd class="number">{state.memoryBytes === null ? '–' : bytesText(state.memoryBytes)}</dd>
-            <dt>Up for</dt>
+            <dt>Uptime</dt>
             <dd class="number">
               {state.pid === null || state.uptimeMs === null ? '–' : durationText(state.uptimeMs)}
             </dd>

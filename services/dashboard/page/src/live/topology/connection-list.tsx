@@ -44,8 +44,8 @@ export function ConnectionList(props: {
   if (own.length === 0)
     return (
       <p class="side-text muted">
-        No connection has passed a proxy yet. This list omits connections to a pod's own address, and those
-        that the kernel refuses or forwards with nftables.
+        No connection has gone through a proxy yet. This list omits connections to a pod's own address, and
+        those that the kernel refuses or forwards with nftables.
       </p>
     );
   return (

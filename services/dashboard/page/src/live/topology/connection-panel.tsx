@@ -16,7 +16,11 @@ export function ConnectionPanel(props: {
 }) {
   const connection = connectionOf(props.selected);
   if (connection === undefined)
-    return <p class="side-text muted">This connection is not among the latest ones, which the page keeps.</p>;
+    return (
+      <p class="side-text muted">
+        This connection is no longer available. The dashboard keeps only recent connections.
+      </p>
+    );
   const { service, startMs, durationMs, sentBytes, receivedBytes } = connection;
   const { protocol, status } = lastHop(connection);
   const remark = remarkOn(connection);
@@ -37,12 +41,12 @@ export function ConnectionPanel(props: {
       )}
       {absent === undefined ? null : (
         <p class="side-text">
-          The kubelet of {absent.name} did not answer either. Its pods stay endpoints until the node is marked
-          NotReady.
+          The kubelet of {absent.name} did not respond either. Its pods remain endpoints until the node is
+          marked NotReady.
         </p>
       )}
       {resultOf(connection) === 'rerouted' ? (
-        <p class="side-text">A further attempt succeeded, so the client got no error.</p>
+        <p class="side-text">A retry succeeded, so the client saw no error.</p>
       ) : null}
       <ol class="connection-steps">
         {stepsOf(connection).map(({ afterMs, actor, text, isFailed }, at) => (

@@ -2,11 +2,12 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
+import { eventLines } from '../../model/folding.js';
 import { clockText } from '../../model/format.js';
-import { type Happening, happeningOf, incidentOf } from '../../model/happenings.js';
+import { type Happening, incidentOf } from '../../model/happenings.js';
 import { usePods } from '../../objects/cluster-feeds.js';
 import { link, setQuery } from '../../router.js';
-import { session } from '../../session.js';
+
 import { chaosError, chaosMessage, inject } from '../chaos/chaos.js';
 import { happenings, updateHappenings } from '../happenings.js';
 import { lacks } from '../live.js';
@@ -43,7 +44,7 @@ export function HappeningsStrip() {
           <ol aria-live="polite">
             {lines.map((happening) => (
               <Line
-                key={`${happening.atMs} ${happening.name} ${happening.text}`}
+                key={`${happening.name} ${happening.text}`}
                 happening={happening}
                 incident={incidentOf(happening, recent.incidents)}
               />
@@ -57,19 +58,18 @@ export function HappeningsStrip() {
   );
 }
 
-/** Joins the events that the page has seen with the changes of users. Latest first. */
+/** Returns the events that the dashboard has seen, and the changes that users have made. */
 function useLines(): Happening[] {
   const pods = usePods('');
   useEffect(() => {
     const cells = pods?.items.items() ?? [];
     if (cells.length > 0) updateHappenings((seen) => seen.pods(cells, clusterNowMs()));
   }, [pods?.version.value]);
-  const changes = useUserChanges().map((change) => happeningOf(change, session.value?.user));
-  return [...happenings.value, ...changes].sort((a, b) => b.atMs - a.atMs);
+  return eventLines({ events: happenings.value, changes: useUserChanges() }, clusterNowMs());
 }
 
 function Line(props: { readonly happening: Happening; readonly incident: IncidentSummary | undefined }) {
-  const { atMs, name, text, tone, scheduler } = props.happening;
+  const { atMs, name, text, tone, scheduler, count } = props.happening;
   const incident = props.happening.target === undefined ? props.incident : undefined;
   const target = incident === undefined ? props.happening.target : storyLink(incident);
   const sentence = (
@@ -84,12 +84,19 @@ function Line(props: { readonly happening: Happening; readonly incident: Inciden
       </time>
       <span class={`dot dot-${tone}`} aria-hidden="true" />
       {target === undefined ? (
-        <span>{sentence}</span>
+        <span class="happening-text" title={`${name} ${text}`}>
+          {sentence}
+        </span>
       ) : (
-        <a href={target} title={incident && `The story: ${incident.title}`}>
+        <a
+          class="happening-text"
+          href={target}
+          title={incident ? `Incident report: ${incident.title}` : `${name} ${text}`}
+        >
           {sentence}
         </a>
       )}
+      {count === undefined ? null : <span class="badge number">{count} times</span>}
       {scheduler === undefined ? null : (
         <button
           type="button"
@@ -107,7 +114,7 @@ function Stories({ incidents, error }: RecentIncidents) {
   if (error !== '')
     return (
       <p class="stories muted" title={error}>
-        Incidents cannot be read: {error}
+        Incidents could not be loaded: {error}
       </p>
     );
   return (
@@ -127,7 +134,7 @@ function Stories({ incidents, error }: RecentIncidents) {
 }
 
 function KillButton() {
-  const problem = lacks('chaos') ? 'needs chaos-0' : 'chaos-0 does not answer';
+  const problem = lacks('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
   const busy = useSignal(false);
   const kill = async () => {
     busy.value = true;

@@ -35,6 +35,9 @@ interface PlaneProps {
   readonly select: (what: string) => void;
 }
 
+/** Below this scale, the smallest labels get a larger font. */
+const smallScale = 0.8;
+
 const liveClock: SparkClock = { nowMs: animationNowMs, isPaused: () => clockSpeed.peek() === 0 };
 const recordingClock: SparkClock = { nowMs: () => performance.now(), isPaused: () => false };
 
@@ -112,9 +115,9 @@ export function Plane(props: PlaneProps) {
   const card = (name: string) => cardOf(name, stateOf.get(name), members);
   const scaled = { transform: `scale(${scale})` };
   return (
-    <div class="plane card" ref={frame}>
+    <div class={`plane card ${scale < smallScale ? 'plane-small' : ''}`} ref={frame}>
       {layout?.places.size === 0 && layout.machines.length === 0 ? (
-        <p class="plane-empty">No pod yet</p>
+        <p class="plane-empty">No pods yet</p>
       ) : null}
       <div
         class="plane-inner"

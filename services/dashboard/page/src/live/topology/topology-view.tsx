@@ -32,6 +32,7 @@ const allLinks = 'links';
 const filterRowsMin = 8;
 const applicationParts = ['pods', 'services', 'ingresses', 'kubelet', 'kube-proxy', 'load-balancer'];
 const Details = onDemand(async () => (await import('./details.js')).Details);
+const ElectionDiagram = onDemand(async () => (await import('../raft/election-diagram.js')).ElectionDiagram);
 const ConnectionsStrip = onDemand(async () => (await import('./connections-strip.js')).ConnectionsStrip);
 /** Kept while the page is open, so that the links are still known after a visit to another view. */
 let rates = new Rates();
@@ -94,6 +95,8 @@ export default function TopologyView() {
             <div class="plane card">
               <div class="loading" aria-busy="true" />
             </div>
+          ) : guided?.join() === 'etcd-raft' ? (
+            <ElectionDiagram selected={selected} select={select} showsMessages={!hidden.value.has('raft')} />
           ) : (
             <Plane
               names={names}
@@ -179,7 +182,7 @@ function PartsChoice({ placement: { show, rows, isCut } }: { readonly placement:
   const filter = route.value.query.get('filter') ?? '';
   return (
     <>
-      <fieldset class="topology-parts" aria-label="Parts that are drawn">
+      <fieldset class="topology-parts" aria-label="Parts to show">
         <button type="button" aria-pressed={!show} onClick={() => setQuery({ show: undefined })}>
           Cluster
         </button>
@@ -192,12 +195,12 @@ function PartsChoice({ placement: { show, rows, isCut } }: { readonly placement:
           class="input topology-filter"
           type="search"
           placeholder="Service or pod"
-          aria-label="Draw only Services and pods with this name"
+          aria-label="Filter Services and pods by name"
           value={filter}
           onInput={({ currentTarget }) => setQuery({ filter: currentTarget.value })}
         />
       )}
-      {isCut ? <span class="badge badge-warn">Too many to draw all</span> : null}
+      {isCut ? <span class="badge badge-warn">Too many to show all</span> : null}
     </>
   );
 }
@@ -244,7 +247,7 @@ function Legend(props: {
 }) {
   const isShown = (kind: string) => props.show?.some((part) => part.startsWith(kind)) ?? true;
   return (
-    <fieldset class="legend" aria-label="Kinds of messages that are drawn">
+    <fieldset class="legend" aria-label="Message types to show">
       {messageGroups
         .filter((group) => groupNeeds[group].every(isShown))
         .map((group) => (

@@ -1,33 +1,44 @@
-import type { Change, ChangeList, ChangeQuery } from '@kubelab/history/changes';
+import type { ChangeList, ChangeQuery } from '@kubelab/history/changes';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
+import { foldRepeats } from '../../model/folding.js';
+import { type Happening, happeningOf } from '../../model/happenings.js';
 import { poll } from '../../objects/clock.js';
 import { askHistory } from '../../past.js';
+import { session } from '../../session.js';
 
 const pollMs = 1_000;
 const recentMs = 3_600_000;
-const changesMax = 30;
+const changesPerPollMax = 200;
+const linesMax = 30;
 
-/** Follows the writes of users, beginning an hour ago. history-0 keeps them, so they survive a reload. */
-export function useUserChanges(): readonly Change[] {
-  const changes = useSignal<readonly Change[]>([]);
+/**
+ * Follows the writes of users since an hour ago, latest first, with repetitions folded. history-0 keeps them,
+ * so they survive a reload.
+ */
+export function useUserChanges(): readonly Happening[] {
+  const changes = useSignal<readonly Happening[]>([]);
   useEffect(() => {
+    let seenRevisions: readonly number[] = [];
     let query: ChangeQuery = {
       byPeople: true,
       without: ['events', 'leases.coordination.k8s.io'],
       sinceMs: Math.round(clusterNowMs() - recentMs),
-      limit: changesMax,
+      limit: changesPerPollMax,
     };
     return poll(async () => {
       try {
         const list = await askHistory<ChangeList>('changes', query);
         query = { ...query, after: list.position };
-        const fresh = list.changes.filter(
-          ({ revision }) => !changes.peek().some((known) => known.revision === revision),
+        const fresh = list.changes.filter(({ revision }) => !seenRevisions.includes(revision));
+        if (fresh.length === 0) return;
+        seenRevisions = [...seenRevisions, ...fresh.map(({ revision }) => revision)].slice(
+          -changesPerPollMax,
         );
-        if (fresh.length > 0) changes.value = [...changes.peek(), ...fresh].slice(-changesMax);
+        const lines = fresh.map((change) => happeningOf(change, session.peek()?.user)).reverse();
+        changes.value = foldRepeats([...lines, ...changes.peek()]).slice(0, linesMax);
       } catch (error) {
         // The incidents beside these lines report that history-0 cannot be read.
         if (!(error instanceof ApiError || error instanceof TypeError)) throw error;

@@ -1,17 +1,19 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 import { useSignal } from '@preact/signals';
 import { durationText } from '../../model/format.js';
+import { ticksOf } from '../../model/trace-axis.js';
 import { aboutOf, rowsOf, spanGroupOf, type TraceNode } from '../../model/trace-layout.js';
 
 const rowsMax = 1_500;
 /** Extends the time axis a little, so that the last bar has room for its label. */
-const labelRoom = 1.16;
+const labelRoom = 1.25;
 
 interface CausalTreeProps {
   readonly nodes: readonly TraceNode[];
   /** The indentation of each level. */
   readonly indent: number;
   readonly startMs: number;
+  /** The end of the axis. Spans that start later get no bar. */
   readonly endMs: number;
   readonly chosen: SpanRecord | undefined;
   readonly choose: (span: SpanRecord) => void;
@@ -58,16 +60,13 @@ export function CausalTree({ nodes, indent, startMs, endMs, chosen, choose }: Ca
             </span>
             <span class="tree-component">{span.instance}</span>
             <span class="tree-track">
-              <span
-                class={`tree-bar swatch-${spanGroupOf(span)} ${span.error === '' ? '' : 'tree-bad'}`}
-                style={{
-                  left: `${(100 * (span.startMs - startMs)) / length}%`,
-                  width: `${(100 * (span.endMs - span.startMs)) / length}%`,
-                }}
-              />
-              <span class="tree-took number" style={{ left: `${(100 * (span.endMs - startMs)) / length}%` }}>
-                {durationText(span.endMs - span.startMs)}
-              </span>
+              {span.startMs > endMs ? (
+                <span class="tree-took tree-later number">
+                  after {durationText(span.startMs - startMs)} →
+                </span>
+              ) : (
+                <Bar span={span} startMs={startMs} length={length} />
+              )}
             </span>
           </li>
         ))}
@@ -79,12 +78,35 @@ export function CausalTree({ nodes, indent, startMs, endMs, chosen, choose }: Ca
   );
 }
 
+function Bar({
+  span,
+  startMs,
+  length,
+}: {
+  readonly span: SpanRecord;
+  readonly startMs: number;
+  readonly length: number;
+}) {
+  const percent = (ms: number) => `${(100 * ms) / length}%`;
+  return (
+    <>
+      <span
+        class={`tree-bar swatch-${spanGroupOf(span)} ${span.error === '' ? '' : 'tree-bad'}`}
+        style={{ left: percent(span.startMs - startMs), width: percent(span.endMs - span.startMs) }}
+      />
+      <span class="tree-took number" style={{ left: percent(span.endMs - startMs) }}>
+        {durationText(span.endMs - span.startMs)}
+      </span>
+    </>
+  );
+}
+
 function Axis({ length }: { readonly length: number }) {
   return (
     <span class="tree-axis number">
-      {[0, 0.25, 0.5, 0.75].map((part) => (
-        <span key={part} style={{ left: `${100 * part}%` }}>
-          {durationText(part * length)}
+      {ticksOf(length / labelRoom).map(({ atMs, text }) => (
+        <span key={atMs} style={{ left: `${(100 * atMs) / length}%` }}>
+          {text}
         </span>
       ))}
     </span>

@@ -6,6 +6,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { json } from '../../api.js';
 import { durationText } from '../../model/format.js';
+import { endOfFirstBurst } from '../../model/trace-axis.js';
 import {
   aboutOf,
   essential,
@@ -84,7 +85,8 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const depth = depths.find(({ id }) => id === query.get('show')) ?? depths[0];
   const spans = answer.value?.spans ?? [];
   const startMs = Math.min(...spans.map((span) => span.startMs));
-  const endMs = Math.max(...spans.map((span) => span.endMs));
+  const endMs = endOfFirstBurst(spans);
+  const laterSpans = spans.filter((span) => span.startMs > endMs).length;
   const joined = [...(answer.value?.roots ?? []), ...(answer.value?.orphans ?? [])];
   const nodes = depth?.of(joined) ?? [];
   const choose = (span: SpanRecord) => (chosen.value = span);
@@ -95,7 +97,9 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
           <>
             <span class="badge number">{durationText(endMs - startMs)}</span>
             <span class="badge number">{new Set(spans.map(({ instance }) => instance)).size} components</span>
-            <span class="badge number">{spans.length} spans</span>
+            <span class="badge number">
+              {spans.length} spans{laterSpans === 0 ? '' : `, ${laterSpans} of them later`}
+            </span>
           </>
         )}
       </Head>
@@ -134,7 +138,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
       )}
       {answer.value === undefined && error.value === '' ? <div class="loading" aria-busy="true" /> : null}
       {answer.value !== undefined && spans.length === 0 ? (
-        <Notice title="This trace is not kept">
+        <Notice title="This trace is not available">
           It was not sampled, or it is older than the history. Its log lines may still be there.
         </Notice>
       ) : null}
@@ -162,7 +166,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
       ) : null}
       {answer.value !== undefined && answer.value.silent.length > 0 ? (
         <p class="muted trace-silent">
-          No answer from {answer.value.silent.join(', ')}, so their spans are missing.
+          No response from {answer.value.silent.join(', ')}, so their spans are missing.
         </p>
       ) : null}
     </>
@@ -178,7 +182,7 @@ function Head(props: {
   const user = first?.attributes['enduser.id'];
   return (
     <header class="trace-head">
-      <nav aria-label="Where this is">
+      <nav aria-label="Breadcrumb">
         <a href="#/traces">Traces</a> <span class="muted mono">{traceId}</span>
       </nav>
       <div class="view-head">
@@ -251,7 +255,7 @@ function SpanDetail(props: {
       </div>
       {path === undefined ? null : (
         <p class="side-text">
-          <a href={`#/?${messages}`}>Its messages</a>
+          <a href={`#/?${messages}`}>Related messages</a>
         </p>
       )}
       <dl class="facts span-facts">
@@ -271,7 +275,7 @@ function SpanDetail(props: {
         )}
         {span.links.length === 0 ? null : (
           <>
-            <dt>More causes</dt>
+            <dt>Linked spans</dt>
             <dd>{span.links.length}</dd>
           </>
         )}

@@ -1,8 +1,10 @@
 import type { TraceList as KeptTraces, TraceSummary } from '@kubelab/history/changes';
 import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
 import { ApiError, patch, sampledTraceparent } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { useAnswer } from '../../incidents/use-answer.js';
+import { foldTraces } from '../../model/folding.js';
 import { durationText } from '../../model/format.js';
 import { groupOf } from '../../model/kinds.js';
 import { objectOfPath } from '../../model/trace-layout.js';
@@ -75,8 +77,8 @@ export function TraceList() {
         error === undefined && <div class="loading" aria-busy="true" />
       ) : known.length === 0 ? (
         <Notice title={search === '' && !failed ? 'There are no traces yet' : 'No trace matches'}>
-          Changes by clients are always traced, other requests one time in a hundred. “Trace a Deployment”
-          creates a small Deployment and shows its trace, as does <code>kubelab trace apply</code>.
+          Writes by clients are always traced. Other requests are sampled at 1%. “Trace a Deployment” creates
+          a small Deployment and shows its trace, as does <code>kubelab trace apply</code>.
         </Notice>
       ) : (
         <TraceTable traces={known} />
@@ -116,8 +118,8 @@ function TraceTable({ traces }: { readonly traces: readonly TraceSummary[] }) {
           </tr>
         </thead>
         <tbody>
-          {traces.map((trace) => (
-            <TraceRow key={trace.traceId} trace={trace} />
+          {[...foldTraces(traces)].map(([key, group]) => (
+            <TraceGroup key={key} traces={group} />
           ))}
         </tbody>
       </table>
@@ -125,7 +127,36 @@ function TraceTable({ traces }: { readonly traces: readonly TraceSummary[] }) {
   );
 }
 
-function TraceRow({ trace }: { readonly trace: TraceSummary }) {
+/** Shows the latest of several equal requests, and the others on request. */
+function TraceGroup({ traces }: { readonly traces: readonly TraceSummary[] }) {
+  const isOpen = useSignal(false);
+  return (
+    <>
+      {traces.slice(0, isOpen.value ? undefined : 1).map((trace, index) => (
+        <TraceRow key={index === 0 ? 'latest' : trace.traceId} trace={trace}>
+          {index > 0 || traces.length === 1 ? null : (
+            <button
+              type="button"
+              class="badge number trace-repeats"
+              aria-expanded={isOpen.value}
+              onClick={() => (isOpen.value = !isOpen.value)}
+            >
+              {isOpen.value ? '▾' : '▸'} {traces.length} times
+            </button>
+          )}
+        </TraceRow>
+      ))}
+    </>
+  );
+}
+
+function TraceRow({
+  trace,
+  children,
+}: {
+  readonly trace: TraceSummary;
+  readonly children: ComponentChildren;
+}) {
   const { traceId, first, request, components } = trace;
   const [name, about] =
     request === undefined ? [first.name, objectOfPath(first.about)] : [request.action, request.object];
@@ -135,6 +166,7 @@ function TraceRow({ trace }: { readonly trace: TraceSummary }) {
     <tr>
       <td class="trace-time">{momentText(trace.startMs, clusterNowMs())}</td>
       <td class="trace-what">
+        {children}
         <a href={link('/traces', traceId)} title={`${name} ${about}`}>
           <span
             class={`swatch swatch-${request === undefined ? groupOf(name) : 'request'}`}

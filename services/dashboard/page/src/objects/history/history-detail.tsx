@@ -115,7 +115,9 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
       {error !== undefined ? <Trouble error={error} what={`Revision ${revision}`} /> : null}
       {error === undefined && pair === undefined ? <Spinner what="the object" /> : null}
       {change.changedKeys?.length ? (
-        <p class="o-note">These keys got new values, which are not kept: {change.changedKeys.join(', ')}</p>
+        <p class="o-note">
+          These keys changed, but their values are not stored: {change.changedKeys.join(', ')}
+        </p>
       ) : null}
       {pair === undefined ? null : <PairText pair={pair} whole={whole} />}
     </section>

@@ -128,7 +128,7 @@ export function ChangeTable(props: {
   return (
     <div class="card o-changes">
       <table class="table">
-        <caption class="visually-hidden">Changes, the latest first</caption>
+        <caption class="visually-hidden">Changes, newest first</caption>
         <thead>
           <tr>
             <th scope="col" class="number">
@@ -157,7 +157,9 @@ export function ChangeTable(props: {
                   class={`o-mark o-${change.type === 'deleted' ? 'removed' : change.type}`}
                   title={change.type}
                 />
-                <span class="muted">{change.kind}</span> {change.name}
+                <span class="muted">{change.kind}</span>{' '}
+                {change.namespace === '' ? '' : `${change.namespace}/`}
+                {change.name}
               </td>
               <td class="muted" title={change.user}>
                 {change.manager || change.user}
@@ -178,10 +180,7 @@ export function TraceLink({ change }: { readonly change: Change }) {
   if (traceId === undefined) return <span class="o-faint">No trace</span>;
   if (Number.parseInt(flags, 16) % 2 === 0)
     return (
-      <span
-        class="o-faint"
-        title="Changes by clients are always traced, other requests one time in a hundred"
-      >
+      <span class="o-faint" title="Writes by clients are always traced. Other requests are sampled at 1%">
         Not traced
       </span>
     );

@@ -98,7 +98,7 @@ function Travel({ scope }: { readonly scope: ChangeQuery }) {
     return (
       <>
         {reach}
-        <Notice title="No changes are kept">
+        <Notice title="No changes recorded">
           {isNow ? 'New changes appear here within two seconds.' : 'Choose a later time.'}
         </Notice>
       </>

@@ -27,7 +27,7 @@ export function endpointRows({ metadata, endpoints, ports }: EndpointSlice): End
 /** Returns sentences about the address, the ports and the selector of a Service. */
 export function serviceFacts({ spec = {} }: Service): string[] {
   const { type, clusterIP, externalName, ports = [], selector = {} } = spec;
-  if (type === 'ExternalName') return [`An alias in the DNS for ${externalName}.`];
+  if (type === 'ExternalName') return [`A DNS alias for ${externalName}.`];
   const labels = Object.entries(selector).map(([name, value]) => `${name}=${value}`);
   return [
     clusterIP === 'None' ? 'Headless: clients connect to the pods directly.' : `${type} at ${clusterIP}.`,

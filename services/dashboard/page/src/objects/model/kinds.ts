@@ -99,7 +99,26 @@ export function kindOfReference(
   return kinds.find((kind) => kind.kind === reference.kind && kind.group === group);
 }
 
-const common = ['pods', 'deployments.apps', 'services', 'configmaps', 'nodes', 'namespaces', 'events'];
+const common = [
+  'pods',
+  'deployments.apps',
+  'services',
+  'configmaps',
+  'nodes',
+  'namespaces',
+  'events',
+  'statefulsets.apps',
+  'daemonsets.apps',
+  'jobs.batch',
+  'ingresses.networking.k8s.io',
+  'secrets',
+  'persistentvolumeclaims',
+];
+
+/** Returns the most used kinds among those that the cluster serves. */
+export function commonKinds(kinds: readonly Kind[]): Kind[] {
+  return common.flatMap((key) => kinds.find((kind) => kindKey(kind) === key) ?? []);
+}
 
 /**
  * Finds kinds by a few letters. An exact name ranks first, then a match at the beginning of a name, then one

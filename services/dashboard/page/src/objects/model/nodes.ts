@@ -128,12 +128,15 @@ export function shareOf(requested: number, used: number | undefined, allocatable
   };
 }
 
-/** `True` is good in these conditions. All others report a problem, as in Kubernetes. */
-const goodIfTrue: readonly string[] = ['Ready', 'ResourceLimits', 'NetworkPolicies'];
+/** These conditions report an optional feature of a node. `False` is normal, for example in Docker. */
+export const missingFeatureNotes: ReadonlyMap<string, string> = new Map([
+  ['ResourceLimits', 'Limits not fully enforced'],
+  ['NetworkPolicies', 'NetworkPolicies not fully enforced'],
+]);
 
-/** Returns whether a condition needs attention: not Ready, pressure, or limits that do not hold. */
+/** Returns whether a condition needs attention. As in Kubernetes, only `Ready` is good when it is true. */
 export function isBad({ type, status }: NodeCondition): boolean {
-  return (status === 'True') !== goodIfTrue.includes(type);
+  return !missingFeatureNotes.has(type) && (status === 'True') !== (type === 'Ready');
 }
 
 export function taintText({ key, value, effect }: Taint): string {

@@ -23,7 +23,7 @@ const exitMeanings: Readonly<Record<number, string>> = {
   127: 'the command was not found',
   137: 'killed by SIGKILL',
   139: 'a segmentation fault',
-  143: 'ended by SIGTERM',
+  143: 'terminated by SIGTERM',
 };
 const probeEventsMax = 3;
 
@@ -76,7 +76,7 @@ function containerFindings({ name, state, lastState, restartCount, ready }: Cont
   const sentences = [
     end === undefined
       ? ''
-      : `Container ${name} ended with ${exitText(end)}: ${end.reason ?? 'no reason given'}.`,
+      : `Container ${name} exited with ${exitText(end)}: ${end.reason ?? 'no reason given'}.`,
     restartCount === 0 ? '' : `It was restarted ${restarts}.`,
   ];
   const lines = [sentences.join(' ').trim(), end?.message?.trim() ?? '', waiting?.message ?? ''];
@@ -103,9 +103,9 @@ function probeFindings(events: readonly PodEvent[], isReady: boolean): Finding[]
 function summaryOf(pod: Pod, events: readonly PodEvent[]): Finding {
   const node = pod.spec?.nodeName ?? '';
   if (pod.status?.phase === 'Succeeded')
-    return { tone: 'good', title: 'Completed', text: 'All containers ended with exit code 0.' };
+    return { tone: 'good', title: 'Completed', text: 'All containers exited with code 0.' };
   if (pod.metadata.deletionTimestamp !== undefined)
-    return { tone: 'warn', title: 'Terminating', text: 'The pod was deleted, and has not ended yet.' };
+    return { tone: 'warn', title: 'Terminating', text: 'The pod was deleted and is shutting down.' };
   if (node === '') return { tone: 'warn', title: 'Pending', text: 'No scheduler has chosen a node yet.' };
   const ready = conditionOf(pod, 'Ready');
   if (ready?.status === 'True') return { tone: 'good', title: 'Ready', text: `The pod runs on ${node}.` };

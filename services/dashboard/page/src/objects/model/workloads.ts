@@ -176,7 +176,7 @@ export function progressOf(workload: Workload): Progress {
   if (kind === 'Job') return jobProgress(workload, at);
   if (trouble !== '') return at('stalled', available, trouble);
   if (!observed) return at('progressing', 0, 'The controller has not seen the change yet');
-  if (paused) return at('paused', available, 'Paused: changes of the template wait until it is resumed');
+  if (paused) return at('paused', available, 'Paused: template changes are applied when the rollout resumes');
   if (workload.onDelete) {
     const text = 'Pods get the new template when they are deleted (OnDelete)';
     return at(available >= desired ? 'complete' : 'progressing', available, text);
@@ -192,7 +192,7 @@ export function progressOf(workload: Workload): Progress {
 }
 
 function oldText(count: number): string {
-  return count === 1 ? 'One old pod has to end' : `${count} old pods have to end`;
+  return count === 1 ? 'One old pod is pending termination' : `${count} old pods are pending termination`;
 }
 
 function jobProgress(

@@ -29,7 +29,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
   );
   const [service] = services.items;
   const error = services.error || slices.error;
-  if (error !== '') return <p role="alert">The endpoints cannot be read: {error}</p>;
+  if (error !== '') return <p role="alert">The endpoints could not be loaded: {error}</p>;
   if (services.isLoading || slices.isLoading) return <p aria-busy="true" />;
   if (service === undefined) return <p class="muted">There is no such Service.</p>;
   const rows = slices.items.flatMap((slice) => slice.rows);

@@ -66,7 +66,7 @@ export function EventsTab({ object }: { readonly object: JsonObject }) {
 export function EventsTable({ lines }: { readonly lines: readonly EventLine[] }) {
   return (
     <table class="table o-events">
-      <caption class="visually-hidden">Events, the latest first</caption>
+      <caption class="visually-hidden">Events, newest first</caption>
       <thead>
         <tr>
           <th scope="col">Last seen</th>

@@ -41,7 +41,7 @@ export function PodStatusTab({ object }: { readonly object: JsonObject }) {
       {logged === undefined || !hasRun(logged) ? null : (
         <section>
           <h3>
-            Last log lines of {logged.name} <a href={podLink(namespace, name, 'logs')}>Whole log</a>
+            Last log lines of {logged.name} <a href={podLink(namespace, name, 'logs')}>Full log</a>
           </h3>
           <LastLines path={`/api/v1/namespaces/${namespace}/pods/${name}/log`} container={logged} />
         </section>
@@ -50,7 +50,9 @@ export function PodStatusTab({ object }: { readonly object: JsonObject }) {
         <h3>
           Last Events <a href={podLink(namespace, name, 'events')}>All Events</a>
         </h3>
-        {state?.kind === 'broken' ? <p class="muted">Events cannot be read: {state.error.message}</p> : null}
+        {state?.kind === 'broken' ? (
+          <p class="muted">Events could not be loaded: {state.error.message}</p>
+        ) : null}
         {state?.kind === 'live' && events.length === 0 ? <p class="muted">None in the last hour.</p> : null}
         {events.length === 0 ? null : <EventsTable lines={events.slice(0, eventsShown)} />}
       </section>
@@ -67,7 +69,7 @@ function Containers({ containers }: { readonly containers: readonly ContainerSta
     <table class="table">
       <thead>
         <tr>
-          {['Container', 'State', 'Ready', 'Restarts', 'Last end', 'Image'].map((title) => (
+          {['Container', 'State', 'Ready', 'Restarts', 'Last exit', 'Image'].map((title) => (
             <th scope="col" key={title}>
               {title}
             </th>
@@ -108,7 +110,7 @@ function LastLines({ path, container }: { readonly path: string; readonly contai
       } catch (error) {
         if (gone.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
-        setLog((before) => ({ ...before, problem: `The log cannot be read: ${error.message}` }));
+        setLog((before) => ({ ...before, problem: `The log could not be loaded: ${error.message}` }));
       }
     };
     const stop = poll(refresh, logPollMs);

@@ -34,7 +34,7 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
       } catch (error) {
         if (gone.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
-        setShown({ chains: [], problem: `The volumes cannot be read: ${error.message}` });
+        setShown({ chains: [], problem: `The volumes could not be loaded: ${error.message}` });
       }
     };
     const stop = poll(refresh, pollMs);

@@ -66,13 +66,13 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
         )}
       </form>
       {isRunning ? null : (
-        <Notice title="The container does not run">
+        <Notice title="The container is not running">
           A command needs a running container: this pod is {String(status.phase)}.
         </Notice>
       )}
       {isRunning && run === undefined ? (
         <Notice title="Run a command in the container">
-          The default is a shell. Ctrl+D ends it. To leave the terminal with the keyboard, press Escape, then
+          The default is a shell. Ctrl+D exits it. To leave the terminal with the keyboard, press Escape, then
           Tab.
         </Notice>
       ) : null}

@@ -38,7 +38,7 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
         setOmissionNote(
           refused.length === 0
             ? ''
-            : `Missing in the tree, because you may not read them: ${refused.join(', ')}`,
+            : `Not shown, because you lack permission to read them: ${refused.join(', ')}`,
         );
         setError(undefined);
       } catch (failure) {

@@ -69,7 +69,7 @@ export function YamlTab(props: {
         </label>
         {applied === undefined ? null : (
           <p class="o-applied" role="status">
-            Applied. <a href={link('/traces', applied)}>See what followed</a>
+            Applied. <a href={link('/traces', applied)}>View the trace</a>
           </p>
         )}
       </div>

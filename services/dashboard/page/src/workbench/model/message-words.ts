@@ -2,24 +2,27 @@ import type { PendingMessage } from '../../tab/contract.js';
 
 /** Describes a message for a learner. The second sentence, if there is one, gives the rule behind it. */
 export function messageWords(message: PendingMessage): readonly [string, string?] {
-  return raftWords(message) ?? [otherWords(message)];
+  return voteWords(message) ?? logWords(message) ?? [otherWords(message)];
 }
 
-function raftWords({ from, to, kind, raft }: PendingMessage): readonly [string, string] | undefined {
+function voteWords({ from, to, kind, raft }: PendingMessage): readonly [string, string] | undefined {
   if (raft === undefined) return undefined;
-  const { term, rejected = false, entries = 0 } = raft;
+  const { term, rejected = false } = raft;
   switch (kind) {
     case 'PreVote':
       return [
         `${from} asks ${to}: would you vote for me in term ${term}?`,
-        'It misses the leader. This trial changes no term, so a member that is cut off disturbs nobody.',
+        'It has not heard from the leader. A pre-vote does not increase the term, so an isolated member cannot disrupt the cluster.',
       ];
     case 'PreVoteReply':
       return rejected
-        ? [`${from} would not vote for ${to}.`, 'It still trusts a leader, or it has a newer log or term.']
+        ? [
+            `${from} would not vote for ${to}.`,
+            'It has recently heard from a leader, or it has a newer log or term.',
+          ]
         : [
             `${from} would vote for ${to}.`,
-            'With a majority of such answers, its own included, a member starts the election.',
+            'A member starts the election once it has a majority of pre-votes, including its own.',
           ];
     case 'RequestVote':
       return [
@@ -29,13 +32,22 @@ function raftWords({ from, to, kind, raft }: PendingMessage): readonly [string, 
     case 'RequestVoteReply':
       return rejected
         ? [
-            `${from} refuses ${to} its vote.`,
+            `${from} refuses to vote for ${to}.`,
             'It has voted for another member in this term, or it has a newer log or term.',
           ]
         : [
             `${from} votes for ${to} in term ${term}.`,
             'Each member has one vote in a term. A majority makes the candidate the leader.',
           ];
+    default:
+      return undefined;
+  }
+}
+
+function logWords({ from, to, kind, raft }: PendingMessage): readonly [string, string] | undefined {
+  if (raft === undefined) return undefined;
+  const { term, rejected = false, entries = 0 } = raft;
+  switch (kind) {
     case 'AppendEntries':
       return entries === 0
         ? [
@@ -49,7 +61,7 @@ function raftWords({ from, to, kind, raft }: PendingMessage): readonly [string, 
     case 'AppendEntriesReply':
       return rejected
         ? [
-            `${from} rejects the entries of ${to}.`,
+            `${from} rejects the entries from ${to}.`,
             'It lacks the entry before them, or it knows a newer term.',
           ]
         : [
@@ -63,32 +75,38 @@ function raftWords({ from, to, kind, raft }: PendingMessage): readonly [string, 
       ];
     case 'Heartbeat':
       return [
-        `${from} tells ${to} that it still leads in term ${term}.`,
+        `${from} tells ${to} that it is still the leader in term ${term}.`,
         "This resets the follower's election timer.",
       ];
     case 'HeartbeatReply':
-      return [`${from} answers the heartbeat of ${to}.`, 'A leader that hears from no majority steps down.'];
+      return [
+        `${from} acknowledges the heartbeat from ${to}.`,
+        'A leader steps down if it does not hear from a majority.',
+      ];
     case 'ReadIndex':
       return [
         `${from} asks ${to} how far the log is committed.`,
-        'It has to answer a read, and must not return stale data.',
+        'It is serving a read, and must not return stale data.',
       ];
     case 'ReadIndexReply':
       return [
         `${from} tells ${to} which entry a read must wait for.`,
-        'A majority has confirmed that it still leads.',
+        'A majority has confirmed that it is still the leader.',
       ];
     case 'TimeoutNow':
-      return [`${from} asks ${to} to start an election at once.`, 'This is how a leader hands over.'];
+      return [
+        `${from} asks ${to} to start an election at once.`,
+        'This is how a leader transfers leadership.',
+      ];
     default:
       return undefined;
   }
 }
 
 const storeRequests = new Map([
-  ['store.txn', 'to write, unless somebody else was faster'],
+  ['store.txn', 'to write, unless the key has changed'],
   ['store.range', 'for stored objects'],
-  ['store.compact', 'to forget old revisions'],
+  ['store.compact', 'to compact old revisions'],
   ['store.status', 'for its state'],
 ]);
 const apiVerbs = new Map([
@@ -110,11 +128,10 @@ function otherWords({ from, to, kind }: PendingMessage): string {
   const event = watchEvents.get(third ?? '');
   if (method === 'watch' && event !== undefined)
     return `${from} tells ${to} that one of the ${second} ${event}.`;
-  if (method === 'store.watch' && from.startsWith('etcd'))
-    return `${from} reports the store's changes to ${to}.`;
+  if (method === 'store.watch' && from.startsWith('etcd')) return `${from} sends watch events to ${to}.`;
   const isOfApi = apiVerbs.has(method) && second !== undefined;
   const wish = isOfApi ? `to ${apiVerbs.get(method)} ${second}` : storeRequests.get(method);
   if (wish === undefined) return `${from} sends ${kind} to ${to}.`;
   const outcome = isOfApi ? third : second;
-  return outcome === undefined ? `${from} asks ${to} ${wish}.` : `${from} answers ${to}: ${outcome}.`;
+  return outcome === undefined ? `${from} asks ${to} ${wish}.` : `${from} responds to ${to}: ${outcome}.`;
 }

@@ -1,0 +1,57 @@
+import type { Incident, IncidentList } from '@kubelab/history/incidents';
+import { messageOf } from '@kubelab/world/helpers';
+import { useEffect, useState } from 'preact/hooks';
+import { askHistory } from '../../past.js';
+
+/** Each incident takes a request, so only the latest ones are searched. */
+const incidentsMax = 20;
+
+export interface EarlierElections {
+  /** Latest first. */
+  readonly elections: readonly {
+    readonly atMs: number;
+    readonly member: string;
+    readonly term: number;
+    readonly incident: number;
+  }[];
+  /** Why history-0 could not be read, or ''. */
+  readonly error: string;
+}
+
+/** Reads the elections in the incident reports, which include those before the dashboard was opened. */
+export function useEarlierElections(): EarlierElections {
+  const [found, setFound] = useState<EarlierElections>({ elections: [], error: '' });
+  useEffect(() => {
+    const closed = new AbortController();
+    readElections(closed.signal).then(
+      (elections) => setFound({ elections, error: '' }),
+      (error: unknown) => closed.signal.aborted || setFound({ elections: [], error: messageOf(error) }),
+    );
+    return () => closed.abort();
+  }, []);
+  return found;
+}
+
+async function readElections(signal: AbortSignal): Promise<EarlierElections['elections']> {
+  const { incidents } = await askHistory<IncidentList>('incidents', {}, signal);
+  const reports = await Promise.all(
+    incidents
+      .filter(({ subjects }) =>
+        subjects.some((subject) => /^(component\/etcd-raft|fault\/|term\/)/.test(subject)),
+      )
+      .slice(-incidentsMax)
+      .map(({ id }) => askHistory<Incident>('incident', { id }, signal)),
+  );
+  return reports
+    .flatMap(({ id, steps }) =>
+      steps
+        .filter(({ kind }) => kind === 'raft.elected')
+        .map(({ timeMs, instance, subject }) => ({
+          atMs: timeMs,
+          member: instance,
+          term: Number(subject.replace('term/', '')),
+          incident: id,
+        })),
+    )
+    .sort((a, b) => b.atMs - a.atMs);
+}

@@ -1,0 +1,142 @@
+import './election-diagram.css';
+import type { RefObject } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+
+import type { Box } from '../../model/boxes.js';
+import { cardOf } from '../../model/cards.js';
+import { electionLayout, lineBetween } from '../../model/election-layout.js';
+import { useSize } from '../../ui/use-size.js';
+import { activeFaults } from '../chaos/chaos.js';
+import { components, onFlow } from '../live.js';
+import { nextMessage } from '../next-message.js';
+import { brokenLinks } from '../topology/broken-links.js';
+import { ElectionMember } from './election-member.js';
+import { raftChanges, raftHistory, raftNowMs } from './history.js';
+
+const entriesShown = 7;
+const dotMs = 500;
+const dotsMax = 40;
+/** The label of a message moves above the cards if its line is shorter than this many times the font size. */
+const labelRoom = 12;
+
+type Boxes = ReadonlyMap<string, Box>;
+
+/** Replaces the topology when a guide shows only the etcd members. */
+export function ElectionDiagram(props: {
+  readonly selected: string;
+  readonly select: (what: string) => void;
+  readonly showsMessages: boolean;
+}) {
+  const frame = useRef<HTMLDivElement>(null);
+  const size = useSize(frame);
+  // Reading the signal redraws the diagram after each report of the members.
+  void raftChanges.value;
+  const states = components.value.filter(({ component }) => component === 'etcd-raft');
+  const names = states.map(({ name }) => name);
+  const moments = raftHistory.at(Number.POSITIVE_INFINITY);
+  const layout = electionLayout(names.length, size);
+  const boxes: Boxes = new Map(layout.boxes.map((box, index) => [names[index] ?? '', box]));
+  const dots = useDots(props.showsMessages ? boxes : new Map());
+  const lastIndex = Math.max(entriesShown, ...moments.map(({ status }) => status?.lastIndex ?? 0));
+  const indexes = Array.from({ length: entriesShown }, (_, offset) => lastIndex - entriesShown + 1 + offset);
+  return (
+    <section class="election card" aria-label="etcd members">
+      <div class="election-frame" ref={frame}>
+        {size.width === 0 ? null : (
+          <div
+            class="election-members"
+            style={{ height: `${layout.height}px`, fontSize: `${layout.fontPixels}px` }}
+          >
+            <Links boxes={boxes} select={props.select} />
+            <div ref={dots} aria-hidden="true" />
+            {[...boxes].map(([name, box], index) => (
+              <ElectionMember
+                key={name}
+                moment={{ name, status: moments.find((moment) => moment.name === name)?.status }}
+                momentMs={raftNowMs()}
+                card={cardOf(name, states[index], moments)}
+                box={box}
+                indexes={indexes}
+                isSelected={props.selected === name}
+                select={props.select}
+              />
+            ))}
+            <NextMessage boxes={boxes} fontPixels={layout.fontPixels} />
+          </div>
+        )}
+      </div>
+      <p class="election-legend muted">
+        The ring is the election timer. Each log entry shows its term, and is filled once it is committed.
+      </p>
+    </section>
+  );
+}
+
+function Links({ boxes, select }: { readonly boxes: Boxes; readonly select: (what: string) => void }) {
+  const broken = brokenLinks(
+    activeFaults.value,
+    components.value.map(({ name }) => name),
+  );
+  const lines = [...boxes].flatMap(([name, box]) =>
+    [...boxes]
+      .filter(([other]) => name < other)
+      .map(([other, otherBox]) => ({ key: `${name}|${other}`, ends: lineBetween(box, otherBox) })),
+  );
+  return (
+    <svg class="election-links" aria-hidden="true">
+      {lines.map(({ key, ends: [start, end] }) => (
+        // biome-ignore lint/a11y/noStaticElementInteractions: a member's panel offers its messages by keyboard.
+        <g key={key} class={broken.has(key) ? 'election-link-broken' : ''} onClick={() => select(key)}>
+          <line class="election-link-target" x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
+          <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
+        </g>
+      ))}
+    </svg>
+  );
+}
+
+/** Draws the next message of a paused cluster as an arrow from its sender to its receiver. */
+function NextMessage({ boxes, fontPixels }: { readonly boxes: Boxes; readonly fontPixels: number }) {
+  const message = nextMessage.value;
+  const from = boxes.get(message?.from ?? '');
+  const to = boxes.get(message?.to ?? '');
+  if (message === undefined || from === undefined || to === undefined) return null;
+  const [start, end] = lineBetween(from, to);
+  const degrees = (Math.atan2(end.y - start.y, end.x - start.x) * 180) / Math.PI;
+  const isShort = Math.hypot(end.x - start.x, end.y - start.y) < labelRoom * fontPixels;
+  const label = { x: (start.x + end.x) / 2, y: (start.y + end.y) / 2 };
+  if (from.y === to.y) label.y = (isShort ? from.y : label.y) - 1.2 * fontPixels;
+  else label.x += Math.sign(from.y < to.y ? to.x - from.x : from.x - to.x) * 5.5 * fontPixels;
+  return (
+    <div class="election-message" aria-hidden="true">
+      <svg aria-hidden="true">
+        <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
+        <path d="M-16-9 2 0-16 9z" transform={`translate(${end.x} ${end.y}) rotate(${degrees})`} />
+      </svg>
+      <span style={{ left: `${label.x}px`, top: `${label.y}px` }}>{message.kind}</span>
+    </div>
+  );
+}
+
+/** Returns the element in which a dot moves along a link whenever the members exchange messages. */
+function useDots(boxes: Boxes): RefObject<HTMLDivElement | null> {
+  const layer = useRef<HTMLDivElement>(null);
+  const latest = useRef(boxes);
+  latest.current = boxes;
+  useEffect(() => {
+    if (matchMedia('(prefers-reduced-motion: reduce)').matches) return undefined;
+    return onFlow((flows) => {
+      for (const flow of flows) {
+        const from = latest.current.get(flow.from);
+        const to = latest.current.get(flow.to);
+        if (from && to && layer.current && layer.current.childElementCount < dotsMax) {
+          const dot = layer.current.appendChild(document.createElement('span'));
+          dot.className = 'election-dot';
+          const keyframes = lineBetween(from, to).map(({ x, y }) => ({ translate: `${x}px ${y}px` }));
+          dot.animate(keyframes, dotMs).onfinish = () => dot.remove();
+        }
+      }
+    });
+  }, []);
+  return layer;
+}

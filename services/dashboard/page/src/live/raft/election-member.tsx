@@ -1,0 +1,113 @@
+import type { RaftElectionTimer, RaftMemberStatus } from '@kubelab/telemetry/recording';
+import type { Box } from '../../model/boxes.js';
+import type { Card } from '../../model/cards.js';
+import { type RaftMoment, roleText, termAt } from '../../model/raft-history.js';
+import { partsOfComponent } from '../../model/scene.js';
+import { boxStyle } from '../topology/box-style.js';
+import { highlightClass } from '../topology/scene.js';
+import { isLow, secondsText, useElectionTimer } from './election-timer.js';
+import { raftHistory } from './history.js';
+import { shortName } from './short-name.js';
+import { Votes } from './votes.js';
+
+/** A member in the election diagram: its term inside its timer, its role, its votes and the end of its log. */
+export function ElectionMember(props: {
+  readonly moment: RaftMoment;
+  readonly momentMs: number;
+  readonly card: Card;
+  readonly box: Box;
+  /** The log indexes that all members show. */
+  readonly indexes: readonly number[];
+  readonly isSelected: boolean;
+  readonly select: (name: string) => void;
+}) {
+  const { card, momentMs } = props;
+  const { name } = props.moment;
+  // The last report of a member that has stopped responding says nothing about its present state.
+  const status = card.look === 'down' || card.look === 'silent' ? undefined : props.moment.status;
+  const reported = useElectionTimer({ history: raftHistory, name, momentMs, isLive: true });
+  const timer = status && reported;
+  return (
+    <button
+      type="button"
+      class={`elector elector-${status?.role ?? card.look} ${highlightClass(partsOfComponent(name))}`}
+      style={boxStyle(props.box)}
+      data-component={name}
+      aria-pressed={props.isSelected}
+      onClick={() => props.select(name)}
+    >
+      <Dial term={status?.term} timer={timer} />
+      <span class="elector-facts">
+        <strong>{name}</strong>
+        <span class="elector-role">{status === undefined ? card.words : roleText(status.role)}</span>
+        {status === undefined ? null : <Vote status={status} momentMs={momentMs} />}
+        {timer === undefined ? null : (
+          <span class="elector-timer number">timer {secondsText(timer.leftMs)} s</span>
+        )}
+      </span>
+      {status === undefined ? null : <Log status={status} indexes={props.indexes} />}
+    </button>
+  );
+}
+
+function Dial({
+  term,
+  timer,
+}: {
+  readonly term: number | undefined;
+  readonly timer: RaftElectionTimer | undefined;
+}) {
+  return (
+    <span class="elector-dial">
+      <svg viewBox="0 0 40 40" aria-hidden="true">
+        <circle cx="20" cy="20" r="17.5" />
+        {timer === undefined ? null : (
+          <circle
+            class={`elector-arc ${isLow(timer) ? 'elector-arc-low' : ''}`}
+            cx="20"
+            cy="20"
+            r="17.5"
+            pathLength={timer.timeoutMs}
+            stroke-dasharray={`${timer.leftMs} ${timer.timeoutMs}`}
+          />
+        )}
+      </svg>
+      <small>term</small>
+      <strong class="number">{term ?? '?'}</strong>
+    </span>
+  );
+}
+
+function Vote({ status, momentMs }: { readonly status: RaftMemberStatus; readonly momentMs: number }) {
+  const ballots = raftHistory.ballotsFor(status, momentMs);
+  if (ballots.length > 0) return <Votes ballots={ballots} />;
+  const choice = status.vote === status.name ? 'itself' : shortName(status.vote);
+  return <span>{status.vote === '' ? 'has not voted' : `voted for ${choice}`}</span>;
+}
+
+function Log({
+  status,
+  indexes,
+}: {
+  readonly status: RaftMemberStatus;
+  readonly indexes: readonly number[];
+}) {
+  const stateOf = (index: number) => {
+    if (index > status.lastIndex) return 'missing';
+    return index <= status.commitIndex ? 'committed' : 'uncommitted';
+  };
+  return (
+    <span class="elector-log number">
+      Log
+      {indexes.map((index) => (
+        <span
+          key={index}
+          class={`elector-entry elector-entry-${stateOf(index)}`}
+          title={`Entry ${index}: ${stateOf(index)}`}
+        >
+          {termAt(status, index)}
+        </span>
+      ))}
+    </span>
+  );
+}

@@ -1,0 +1,32 @@
+import type { Ballot } from '../../model/raft-history.js';
+import './votes.css';
+
+const looks = {
+  granted: { sign: '✓', text: 'voted for this member' },
+  other: { sign: '✕', text: 'voted for another member' },
+  none: { sign: '', text: 'has not voted in this term' },
+  unknown: { sign: '?', text: 'has not reported its vote' },
+} as const;
+
+/** Shows how each voter has voted in the term of a candidate or leader. */
+export function Votes({ ballots }: { readonly ballots: readonly Ballot[] }) {
+  return (
+    <span class="votes">
+      Votes
+      {ballots.map(({ voter, vote }) => {
+        const description = `${voter} ${looks[vote].text}`;
+        return (
+          <span
+            key={voter}
+            class={`vote vote-${vote}`}
+            role="img"
+            title={description}
+            aria-label={description}
+          >
+            {looks[vote].sign}
+          </span>
+        );
+      })}
+    </span>
+  );
+}

@@ -1,0 +1,60 @@
+import type { Box, Size } from './boxes.js';
+import type { Point } from './routes.js';
+
+/** The size of a member's card and the least space around it, in units of the font size. */
+const card = { width: 14.4, height: 7 };
+const spacing = { edge: 0.5, between: 2.4 };
+const fontPixels = { min: 11, max: 22 };
+/** Up to the largest font, the cards take at most this share of the frame's width. */
+const widthShareMax = 0.7;
+
+export interface ElectionLayout {
+  readonly fontPixels: number;
+  /** More than the frame's height if the cards do not fit. */
+  readonly height: number;
+  readonly boxes: readonly Box[];
+}
+
+/** Places the members clockwise on an ellipse, so that three members form a triangle. */
+export function electionLayout(count: number, frame: Size): ElectionLayout {
+  const rows = Math.ceil(count / 2);
+  const heightUnits = rows * card.height + (rows - 1) * spacing.between + 2 * spacing.edge;
+  const fitting = Math.min(
+    (widthShareMax * frame.width) / (2 * card.width),
+    frame.height / (heightUnits + 4),
+  );
+  const font = Math.max(fontPixels.min, Math.min(fontPixels.max, Math.floor(fitting)));
+  const size = { width: card.width * font, height: card.height * font };
+  const height = Math.max(frame.height, heightUnits * font);
+  const spread = {
+    x: Math.min(frame.width - size.width - 2 * spacing.edge * font, 1.9 * size.width),
+    y: Math.min(height - size.height - 2 * spacing.edge * font, (rows - 1) * 2.2 * size.height),
+  };
+  const boxes = Array.from({ length: count }, (_, index) => {
+    // An odd number of members has one at the top, and an even number has two.
+    const isEven = count % 2 === 0;
+    const side = Math.sin((2 * Math.PI * (index + (isEven ? 0.5 : 0))) / count);
+    const row = Math.min(index, count - index - (isEven ? 1 : 0));
+    const narrowest = count <= 4 ? 1 : Math.min(1, (size.width + spacing.between * font) / spread.x);
+    const column = Math.sign(side) * Math.max(narrowest, Math.abs(side));
+    const y = rows === 1 ? 0 : row / (rows - 1) - 0.5;
+    return {
+      x: (frame.width + column * spread.x - size.width) / 2,
+      y: (height - size.height) / 2 + y * spread.y,
+      ...size,
+    };
+  });
+  return { fontPixels: font, height, boxes };
+}
+
+/** Returns the part of the line between the centres of two equally large boxes that is outside both. */
+export function lineBetween(from: Box, to: Box): readonly [Point, Point] {
+  const dx = to.x - from.x;
+  const dy = to.y - from.y;
+  const inside = Math.min(from.width / Math.abs(dx), from.height / Math.abs(dy)) / 2;
+  const pointAt = (share: number) => ({
+    x: from.x + from.width / 2 + share * dx,
+    y: from.y + from.height / 2 + share * dy,
+  });
+  return [pointAt(inside), pointAt(1 - inside)];
+}

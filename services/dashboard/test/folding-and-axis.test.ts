@@ -1,0 +1,27 @@
+import t from 'tap';
+import { eventLines, foldRepeats } from '../page/src/model/folding.js';
+import type { Happening } from '../page/src/model/happenings.js';
+import { endOfFirstBurst, ticksOf } from '../page/src/model/trace-axis.js';
+
+t.test('repeated changes fold, and stay below a recent failure', async (t) => {
+  const tick = (atMs: number): Happening => ({ atMs, name: 'You', text: 'changed tick', tone: 'accent' });
+  const changes = foldRepeats([tick(4_000), ...foldRepeats([tick(3_000), tick(2_000)])]);
+  t.same(changes, [{ ...tick(4_000), count: 3 }]);
+  const events: Happening[] = [{ atMs: 1_000, name: 'node-1', text: 'is down', tone: 'bad' }];
+  const namesAt = (nowMs: number) => eventLines({ events, changes }, nowMs).map(({ name }) => name);
+  t.same(namesAt(5_000), ['node-1', 'You']);
+  t.same(namesAt(90_000), ['You', 'node-1']);
+});
+
+t.test('the axis of a trace leaves out later work, and has round ticks', async (t) => {
+  const spans = [
+    { startMs: 0, endMs: 200 },
+    { startMs: 2_000, endMs: 45_000 },
+    { startMs: 420_000, endMs: 426_000 },
+  ];
+  t.equal(endOfFirstBurst(spans), 45_000);
+  t.same(
+    ticksOf(45_000).map(({ text }) => text),
+    ['0', '15 s', '30 s', '45 s'],
+  );
+});

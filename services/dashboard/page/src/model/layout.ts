@@ -71,6 +71,7 @@ const largeShareMin = 0.9;
 /** The drawing does not shrink further to fit a short frame. It scrolls instead. */
 const scaleMin = 0.6;
 const compact = { widthMax: 600, scaleMin: 0.35 };
+const phoneWidthMax = 440;
 const scaleStep = 0.02;
 /** A wide layout is preferred if it has this share of the narrow one's scale. */
 const wideShareMin = 0.85;
@@ -104,7 +105,7 @@ export function fittedLayout(contents: Contents, frame: Size): { layout: Layout;
     { ...parts, rows: parts.rows?.slice(0, firstRows.count) },
     frame,
     // On a phone, the width already makes the text small, so a tall diagram scrolls.
-    isCompact ? compact.scaleMin : frame.width < compact.widthMax ? 1 : scaleMin,
+    isCompact ? compact.scaleMin : frame.width < phoneWidthMax ? 1 : scaleMin,
   );
   const least = Math.min(first.scale, firstRows.scaleMin);
   const plain = fitted(parts, frame, least);
@@ -127,7 +128,7 @@ function fitted(parts: Parts, frame: Size, least: number) {
   const most =
     parts.hasControlPlane || !parts.cardsOf.has(noMachine) ? scaleMax.withComponents : scaleMax.onlyPods;
   // On a phone the machines are stacked, because side by side their text would be too small to read.
-  const sideBySide = frame.width < compact.widthMax && !parts.isCompact ? 1 : 2;
+  const sideBySide = frame.width < phoneWidthMax && !parts.isCompact ? 1 : 2;
   const inOneTier = frame.width / machinesWidth(parts, 3);
   const best = shrunk(
     Math.min(

@@ -85,7 +85,7 @@ function Links({ boxes, select }: { readonly boxes: Boxes; readonly select: (wha
   return (
     <svg class="election-links" aria-hidden="true">
       {lines.map(({ key, ends: [start, end] }) => (
-        // biome-ignore lint/a11y/noStaticElementInteractions: a member's panel offers its messages by keyboard.
+        // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users open a member's panel.
         <g key={key} class={broken.has(key) ? 'election-link-broken' : ''} onClick={() => select(key)}>
           <line class="election-link-target" x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
           <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />

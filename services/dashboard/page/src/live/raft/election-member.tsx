@@ -10,7 +10,7 @@ import { raftHistory } from './history.js';
 import { shortName } from './short-name.js';
 import { Votes } from './votes.js';
 
-/** A member in the election diagram: its term inside its timer, its role, its votes and the end of its log. */
+/** A member in the election diagram, with its term, timer, role, votes and latest log entries. */
 export function ElectionMember(props: {
   readonly moment: RaftMoment;
   readonly momentMs: number;

@@ -1,38 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { Simulation } from '@kubelab/world';
 import t from 'tap';
-import { SimulatedPods } from '../src/pods/index.js';
-import { commonPrograms } from '../src/pods/programs/index.js';
-import type { System } from '../src/pods/system/contract.js';
-import { Files } from '../src/pods/system/files.js';
-import { Pipe } from '../src/pods/system/pipe.js';
-import { runProgram } from '../src/pods/system/task.js';
-
-async function simulated(script: string) {
-  const simulation = new Simulation({ seed: 1 });
-  const world = simulation.world('test');
-  const system: System = {
-    world,
-    files: new Files(new Map()),
-    client: new SimulatedPods(simulation, { dnsIp: '10.96.0.10' }).outsideClient(world),
-    programs: new Map(Object.entries(commonPrograms)),
-    tasks: new Set(),
-    adviceIfMissing: '',
-  };
-  const printed = { stdout: '', stderr: '' };
-  const writer = (stream: keyof typeof printed) => (text: string) => {
-    printed[stream] += text;
-  };
-  const streams = { stdin: Pipe.of(''), stdout: writer('stdout'), stderr: writer('stderr') };
-  const running = runProgram({ system, env: new Map(), signal: new AbortController().signal, ...streams }, [
-    'sh',
-    '-c',
-    script,
-  ]);
-  await simulation.run({ untilMs: 60_000 });
-  return { status: await running, ...printed };
-}
+import { runSimulated as simulated } from './shell-subset/run-script.js';
 
 const scripts = [
   `echo 'a  b' "c  'd'" e\\ f "" x#y # comment`,
@@ -119,7 +88,7 @@ t.test('openssl makes passwords, and certificates that OpenSSL accepts', async (
 t.test('scripts beyond the limits end with a message', async (t) => {
   const cases = [
     [`echo ${'$('.repeat(100)}`, /nested at most 32 deep/],
-    ['a=x; while true; do a=$a$a; done', /at most 1048576 characters/],
+    ['a=x; while true; do a=$a$a; done', /limit of 1048576 characters/],
     ['echo "sh self" > self; sh self', /64 programs are running/],
     ['a=x; for i in $(seq 19); do a=$a$a; done; for i in $(seq 20); do echo $a > $i; done', /No space left/],
     ['seq 1000000000', /at most 10000 numbers/],
@@ -127,10 +96,30 @@ t.test('scripts beyond the limits end with a message', async (t) => {
     ['echo {1..200}{1..200}', /at most 10000 arguments/],
     ["awk 'BEGIN { while (1) {} }'", /at most 2000000 steps/],
     ["jq -n 'repeat(1)'", /more than 100000 results/],
-    ['ls -Z', /lacks -Z; it has -l/],
-    ['curl https://web', /neither HTTPS/],
+    ['ls -Z', /not supported in the browser: the option -Z \(supported: -l/],
+    ['curl https://web', /no HTTPS/],
   ] as const;
   for (const [script, stderr] of cases) t.match(await simulated(script), { stderr });
+});
+
+t.test('features outside of the subset are refused by name', async (t) => {
+  const cases = [
+    ['a=(1 2); echo never', 'arrays'],
+    ['declare -i a; echo never', 'the builtin declare'],
+    ['set -f; echo never', 'the shell option -f'],
+    ['echo a 3> f', 'file descriptors other than 0, 1 and 2'],
+    ['echo $((1 << 2))', "'<<' in arithmetic"],
+    ["echo abc | sed 's/.*/\\U&/'", 'the escape \\U'],
+    ['echo a | sed G', 'the command G'],
+    ["awk 'BEGIN { getline }'", 'the keyword getline'],
+    ["awk 'BEGIN { print 1 > 2 }'", 'output redirection'],
+    ['printf %q a', 'the conversion %q'],
+  ] as const;
+  for (const [script, feature] of cases) {
+    const { stderr, ...outcome } = await simulated(script);
+    t.strictSame(outcome, { status: 2, stdout: '' }, script);
+    t.equal(stderr.replace(/^\w+: /, ''), `not supported in the browser: ${feature}\n`);
+  }
 });
 
 t.test('an endless loop lets time pass, and can be killed', async (t) => {

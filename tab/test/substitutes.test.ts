@@ -57,5 +57,5 @@ t.test('RE2 accepts each pattern that is taken as valid without it', async (t) =
   const extend = (patterns: string[]) => patterns.flatMap((start) => parts.map((part) => start + part));
   const plain = extend(extend(parts)).filter(isPlainlyValid);
   t.ok(plain.length > 500);
-  t.doesNotThrow(() => plain.map(compilePattern));
+  t.doesNotThrow(() => plain.map((pattern) => compilePattern(pattern)));
 });

@@ -59,7 +59,7 @@ export class Run {
       this.cluster.processes.filter(({ isReady }) => !isReady).map((late) => late.status());
     while (unready().length > 0 && this.#nowUs < startUsMax) await this.advanceTo(this.#nowUs + readyCheckUs);
     const problems = unready().map(({ name, lastError }) => `${name}: ${lastError ?? 'not ready'}`);
-    if (problems.length > 0) throw new Error(`the cluster does not start. ${problems.join('; ')}`);
+    if (problems.length > 0) throw new Error(`the cluster failed to start. ${problems.join('; ')}`);
     this.#readyAtUs = this.#nowUs;
   }
 
@@ -83,12 +83,12 @@ export class Run {
     // A replay gets the input from JSON, so this run must get exactly the same.
     const json = JSON.stringify(given);
     const input: unknown = JSON.parse(json);
-    if (!isInput(input)) throw new TabError('A cluster in a browser tab does not take this request.');
+    if (!isInput(input)) throw new TabError('A cluster in a browser tab does not support this request.');
     const id = this.#inputs.length;
     const bytes = this.#inputBytes + Buffer.byteLength(json);
     if (id >= limits.inputsMax || bytes > limits.inputBytesMax)
       throw new TabError(
-        `A cluster in a tab takes at most ${limits.inputsMax} inputs with ${limits.inputBytesMax / 1024} KiB in all. Rewind it, or start over.`,
+        `A cluster in a tab accepts at most ${limits.inputsMax} inputs totalling ${limits.inputBytesMax / 1024} KiB. Rewind it, or start over.`,
       );
     this.#inputBytes = bytes;
     this.#inputs = [...this.#inputs, { atUs: this.#nowUs, input }];

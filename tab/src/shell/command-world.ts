@@ -61,7 +61,7 @@ function diskOver(base: Disk, files: Files): Disk {
       const names = files.list(path);
       if (names !== undefined) return names;
       throw files.exists(path)
-        ? new DiskError('notDirectory', path, `${path} is no directory`)
+        ? new DiskError('notDirectory', path, `${path} is not a directory`)
         : missing(path);
     },
     writeFileAtomic: async (path, data) =>

@@ -6,8 +6,8 @@ import { exampleUrls } from './documented-examples.js';
 
 const overview = `This terminal works with the cluster in this tab. Nothing leaves your browser.
 
-  kubectl, k       work with the cluster ('kubectl help')
-  kubelab          look at its components, and break them ('kubelab help')
+  kubectl, k       manage the cluster ('kubectl help')
+  kubelab          inspect components and inject faults ('kubelab help')
   curl, nslookup   reach Services and pods, by name or address
   ls, cat, edit    work with files; examples/ has manifests
 
@@ -19,22 +19,23 @@ Try:
   kubelab kill leader
   kubelab exercise list
 
-Tab completes a word, and Ctrl+C ends a command. More: 'help images', 'help shell', 'help urls'.`;
+Tab completes a word, and Ctrl+C interrupts a command. More: 'help images', 'help shell', 'help urls'.`;
 
-const images = `Pods run imitations of these images. Other names fail with ErrImagePull.
+const images = `Pods run emulated versions of these images. Other images fail with ErrImagePull.
 
 ${imageNames()
   .map((name) => `  ${name}`)
   .join('\n')}
 
-Each has the programs of 'help shell', for 'kubectl exec -it POD -- sh' and as a container's command.`;
+Each image has the programs that 'help shell' lists. Use them with 'kubectl exec' or as a container's command.`;
 
-const shell = `The shell has quotes, variables, $(...), $((...)), pipes, > >> < <<EOF, ; && || &, if, for, while and until.
-It also has wildcards, aliases, functions, case and jobs, but no arrays. Its programs know their common options:
+const shell = `The shell supports quotes, variables, $(...), $((...)), pipes, > >> < <<EOF, ; && || &, if, for, while and until.
+It also supports wildcards, aliases, functions, case and jobs. It reports an error for other features, such as arrays.
+These programs are available, with their common options:
 
 ${Object.keys(commonPrograms).sort().join(' ')}`;
 
-const urls = `Nothing is downloaded. 'kubectl apply -f URL' has imitations of these examples:
+const urls = `Nothing is downloaded. 'kubectl apply -f URL' emulates these examples:
 
 ${exampleUrls().join('\n')}`;
 

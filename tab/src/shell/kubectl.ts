@@ -1,4 +1,5 @@
 import { builtInKubectl, KubectlError, type ServerLink, userFiles, type Verb } from '@kubelab/kubectl';
+import type { Terminal } from '@kubelab/terminal';
 import { dialWire, type WireContext } from '@kubelab/wire';
 import { aborted } from '@kubelab/world';
 import type { ShellContext } from '../contract.js';
@@ -37,8 +38,23 @@ async function asJob({ jobs }: Session, task: Task, work: (task: Task) => Promis
   const forget = onAbort(task.signal, () => job.killer.abort());
   const code = await Promise.race([job.ended, aborted(listening.signal)]).finally(forget);
   if (typeof code === 'number') return code;
-  task.stderr(`This goes on in the background, for curl in this terminal. 'kill %${job.number}' ends it.\n`);
+  task.stderr(
+    `Running in the background, so you can use curl in this terminal. To stop it, run 'kill %${job.number}'.\n`,
+  );
   return 0;
+}
+
+/** Learners look for the control plane in kube-system, but kubelab's components are not pods. */
+function withComponentHint(terminal: Terminal): Terminal {
+  const progress = (line: string) => {
+    terminal.progress(line);
+    if (line === 'No resources found in kube-system namespace.') {
+      terminal.progress(
+        "The cluster's components do not run as pods here. To list them, run 'kubelab status'.",
+      );
+    }
+  };
+  return { ...terminal, progress };
 }
 
 /** Removes a flag that only a tab's kubectl has, and returns its value. */
@@ -90,7 +106,7 @@ async function invoke(
     command: undefined,
     namespace,
     readUrl: (url: string) => documentedExample(task, url),
-    terminal: terminalOf(task, task.signal),
+    terminal: withComponentHint(terminalOf(task, task.signal)),
     clock: world.clock,
     timers: world.timers,
     readFiles: userFiles(world.disk, (path) => pathOf(task, path)),

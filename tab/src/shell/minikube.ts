@@ -10,13 +10,13 @@ export const minikube: Program = (task, [verb, ...args]) => {
   if (verb === 'ip') return printLines(task, [ip]);
   if (verb === 'kubectl') return runProgram(task, ['kubectl', ...args.slice(args[0] === '--' ? 1 : 0)]);
   if (verb === 'start' || verb === 'status') {
-    task.stderr('This tab has its own cluster in place of minikube.\n');
+    task.stderr('This tab runs its own cluster instead of minikube.\n');
     return runProgram(task, ['kubectl', 'get', 'nodes']);
   }
   if (verb === 'addons' && args.join(' ') === 'enable metrics-server')
     return printLines(task, ['This cluster always serves metrics.']);
   if (verb !== 'service')
-    throw new ProgramError('this tab imitates only start, status, ip, service and kubectl');
+    throw new ProgramError('only start, status, ip, service and kubectl are supported in the browser');
   const options = new Options(args, 'url n|namespace=');
   const template = `{{range .spec.ports}}{{with .nodePort}}http://${ip}:{{.}}{{else}}port {{.port}} has no node port{{end}}\n{{end}}`;
   return runProgram(task, [

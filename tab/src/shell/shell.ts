@@ -7,7 +7,15 @@ import type { Program, Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';
 import { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';
-import { ifKilled, interruptedCode, killable, pathOf, printLines, runProgram } from '../pods/system/task.js';
+import {
+  ifKilled,
+  interruptedCode,
+  killable,
+  notFoundCode,
+  pathOf,
+  printLines,
+  runProgram,
+} from '../pods/system/task.js';
 import { complete } from './complete.js';
 import { help } from './help.js';
 import { firstKubeconfig } from './kubeconfig.js';
@@ -20,15 +28,27 @@ import type { Session, Surroundings } from './session.js';
 async function edit({ io }: Session, task: Task, [name, ...more]: readonly string[]): Promise<number> {
   const { files } = task.system;
   const path = pathOf(task, name ?? '');
-  if (more.length > 0 || files.list(path) !== undefined) throw new ProgramError('name one file', 2);
+  if (more.length > 0 || files.list(path) !== undefined)
+    throw new ProgramError('specify exactly one file', 2);
   const saved = await io.edit(path.slice(1), files.read(path) ?? '');
   if (saved !== undefined) files.write(path, saved);
   return 0;
 }
 
+const docker: Program = () => {
+  throw new ProgramError(
+    "this cluster is simulated and has no Docker. Use 'kubectl get pods' to list pods, and 'kubelab status' to list the cluster's components.",
+    notFoundCode,
+  );
+};
+
+/** The terminal cannot show colours. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: colour codes start with the escape character
+const withoutColours = (text: string): string => text.replace(/\x1b\[[\d;]*m/g, '');
+
 const sessionPrograms = { kubectl, k: kubectl, kubelab, edit, vi: edit, vim: edit, nano: edit };
 /** `npx kubelab` is in the docs. `complete` has nothing to do, because aliases of kubectl complete anyway. */
-const otherPrograms = { ...commonPrograms, help, minikube, npx: runProgram, complete: () => 0 };
+const otherPrograms = { ...commonPrograms, help, minikube, docker, npx: runProgram, complete: () => 0 };
 
 /** The shell of the user's machine. Variables, aliases, functions and jobs last from line to line. */
 export function startShell(context: Surroundings): Shell {
@@ -64,7 +84,13 @@ export function startShell(context: Surroundings): Shell {
     const system = { ...machine, programs, client: ports.before({ client, world }) };
     const shell = new Interpreter({ args: ['sh'], lastCode, ...lasting });
     lastCode = await killable(
-      { ...io, system, env, stdin: io.stdin ?? Pipe.of('') },
+      {
+        ...io,
+        system,
+        env,
+        stdout: (text) => io.stdout(withoutColours(text)),
+        stdin: io.stdin ?? Pipe.of(''),
+      },
       new AbortController(),
       interruptedCode,
       async (task) => shell.runScript(task, await continued(task, line)),

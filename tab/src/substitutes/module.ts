@@ -21,6 +21,6 @@ export function loadTexts(url: string): ReadonlyMap<string, string> {
   const request = new XMLHttpRequest();
   request.open('GET', url, false);
   request.send();
-  if (request.status !== 200) throw new Error(`the site answers ${request.status} for ${url}`);
+  if (request.status !== 200) throw new Error(`the site returned status ${request.status} for ${url}`);
   return new Map(JSON.parse(request.responseText));
 }

@@ -3,7 +3,7 @@ declare const location: { readonly href: string };
 declare function importScripts(url: string): void;
 declare const self: {
   readonly re2js?: {
-    readonly RE2JS: { compile(source: string): Compiled };
+    readonly RE2JS: { compile(source: string, flags: number): Compiled };
     readonly RE2JSSyntaxException: new () => Error;
   };
 };
@@ -23,10 +23,12 @@ export class RE2JSSyntaxException extends Error {}
  * start of a cluster does neither.
  */
 export const RE2JS = {
-  compile(source: string): Compiled {
-    let compiled = isPlainlyValid(source) ? undefined : compile(source);
+  /** The value of this flag in re2js. */
+  LONGEST_MATCH: 16,
+  compile(source: string, flags = 0): Compiled {
+    let compiled = isPlainlyValid(source) ? undefined : compile(source, flags);
     const needed = () => {
-      compiled ??= compile(source);
+      compiled ??= compile(source, flags);
       return compiled;
     };
     return { matcher: (text) => needed().matcher(text), re2: () => needed().re2() };
@@ -43,13 +45,13 @@ export function isPlainlyValid(source: string): boolean {
   }
 }
 
-function compile(source: string): Compiled {
+function compile(source: string, flags: number): Compiled {
   // The import is synchronous, so no virtual time passes.
   if (self.re2js === undefined) importScripts(location.href.replace(/worker(-\w+)\.js$/, 'patterns$1.js'));
   const { re2js } = self;
-  if (re2js === undefined) throw new Error('the site lacks the code for regular expressions');
+  if (re2js === undefined) throw new Error('the site is missing the regular expression library');
   try {
-    return re2js.RE2JS.compile(source);
+    return re2js.RE2JS.compile(source, flags);
   } catch (error) {
     throw error instanceof re2js.RE2JSSyntaxException ? new RE2JSSyntaxException(error.message) : error;
   }

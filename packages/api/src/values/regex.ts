@@ -19,16 +19,20 @@ const keptSizeMax = 400_000;
 const known = new Map<string, { readonly pattern: Pattern; readonly size: number }>();
 let keptSize = 0;
 
-/** Throws SyntaxError if the pattern is invalid or too expensive. */
-export function compilePattern(source: string): Pattern {
-  const found = known.get(source);
+/**
+ * Throws SyntaxError if the pattern is invalid or too expensive. With `prefersLongest`, `a|ab` matches all of
+ * `ab`, as in POSIX.
+ */
+export function compilePattern(source: string, { prefersLongest = false } = {}): Pattern {
+  const key = (prefersLongest ? 'L' : 'F') + source;
+  const found = known.get(key);
   if (found !== undefined) return found.pattern;
   const size = programSize(source);
   if (size > programSizeMax)
     throw new SyntaxError(
       `expression too large: repetitions make about ${size} instructions of it; ${programSizeMax} are allowed`,
     );
-  const pattern = parsed(source);
+  const pattern = parsed(source, prefersLongest ? RE2JS.LONGEST_MATCH : 0);
   const compiled: Pattern = {
     test: (text) => pattern.matcher(text).find(),
     all: (text, max) => {
@@ -50,7 +54,7 @@ export function compilePattern(source: string): Pattern {
       return result + text.slice(end);
     },
   };
-  known.set(source, { pattern: compiled, size });
+  known.set(key, { pattern: compiled, size });
   keptSize += size;
   for (const [oldest, { size: freed }] of known) {
     if (keptSize <= keptSizeMax) break;
@@ -104,9 +108,9 @@ export function programSize(source: string): number {
   return [...groups, group].reduce((sum, { before, last }) => sum + before + last, 0);
 }
 
-function parsed(source: string): RE2JS {
+function parsed(source: string, flags: number): RE2JS {
   try {
-    return RE2JS.compile(source);
+    return RE2JS.compile(source, flags);
   } catch (error) {
     if (error instanceof RE2JSSyntaxException) throw new SyntaxError(error.message);
     throw error;

@@ -63,7 +63,8 @@ const bootcampImage: Entry = {
   cmd: ['node', 'server.js'],
   programs: { node: nodeWith({ 'server.js': bootcamp }) },
   files: {
-    '/server.js': '// An imitation: it answers on port 8080 with the name of its pod and its version.\n',
+    '/server.js':
+      '// An emulated server: it responds on port 8080 with the name of its pod and its version.\n',
   },
   version: ['APP_VERSION', '1'],
   tags: /^v[12]$/,

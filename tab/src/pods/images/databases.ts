@@ -41,7 +41,7 @@ function redisReply(
         : 'ERR value is not an integer or out of range';
     }
     default:
-      return 'ERR the simulated server has PING, GET, SET, DEL, INCR, KEYS and CONFIG GET';
+      return 'ERR the simulated server supports only PING, GET, SET, DEL, INCR, KEYS and CONFIG GET';
   }
 }
 

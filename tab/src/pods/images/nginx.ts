@@ -2,10 +2,10 @@ import { ConnectError, type HttpRequest, type HttpResponse } from '../network/co
 import { fetchUrl } from '../programs/http-clients.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
-import { unescaped } from '../system/format.js';
+import { controlCharacters } from '../system/escapes.js';
 import { Options } from '../system/options.js';
+import { compileRe2 } from '../system/regex.js';
 import { containerOf, printLines, readFile } from '../system/task.js';
-import { regularExpression } from '../system/wildcards.js';
 import { type Directive, mainFile, named, readConfig } from './nginx-config.js';
 import { listen, requestedFile, untilTerminated, withoutQuery } from './serve.js';
 import { errorPage, logged } from './web-servers.js';
@@ -67,7 +67,7 @@ function locationOf(block: readonly Directive[], path: string): Directive | unde
   const matches = ({ args: [sign = '', source] }: Directive) =>
     sign.startsWith('~') &&
     longest?.args[0] !== '^~' &&
-    regularExpression(`${sign === '~*' ? '(?i)' : ''}${source}`).test(path);
+    compileRe2(`${sign === '~*' ? '(?i)' : ''}${source}`).test(path);
   return all.find(({ args }) => args.join('') === `=${path}`) ?? all.find(matches) ?? longest;
 }
 
@@ -94,7 +94,9 @@ async function answer(
   };
   const variables = new Map(Object.entries(facts));
   const expanded = (text: string) =>
-    unescaped(text).replace(/\$\{?(\w+)\}?/g, (all, key: string) => variables.get(key) ?? all);
+    text
+      .replace(/\\([nrt\\])/g, (_all, code: string) => controlCharacters.get(code) ?? code)
+      .replace(/\$\{?(\w+)\}?/g, (all, key: string) => variables.get(key) ?? all);
   // The innermost directive comes first.
   const scope = [...(location?.block ?? []), ...block, ...http].map((given) => ({
     ...given,

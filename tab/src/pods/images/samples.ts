@@ -76,7 +76,7 @@ export const agnhost: Program = (task, [mode = 'pause', ...args]) => {
   if (mode === 'serve-hostname') return serving(options.number('port', 9376), hostOf)(task, []);
   if (mode === 'liveness') return failingServer(task, []);
   if (mode === 'pause') return untilTerminated(task);
-  throw new ProgramError('the simulated program has netexec, serve-hostname, liveness and pause');
+  throw new ProgramError('the simulated program supports only netexec, serve-hostname, liveness and pause');
 };
 
 /** Only the usual example of a Job, which prints digits of pi. It uses Machin's formula. */

@@ -1,10 +1,10 @@
 import { calculate } from '../sh/arithmetic.js';
-import { assign } from '../sh/builtins.js';
+import { testHolds } from '../sh/conditions.js';
 import { interact } from '../sh/interactive.js';
 import { Interpreter } from '../sh/interpreter.js';
+import { assign, type ShellOption, takeOptions } from '../sh/state.js';
 import type { Program } from '../system/contract.js';
-import { ProgramError } from '../system/errors.js';
-import { formatted, unescaped } from '../system/format.js';
+import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { numberOf, Options } from '../system/options.js';
 import { wholeText } from '../system/pipe.js';
 import {
@@ -19,6 +19,7 @@ import {
 } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { recordData, reverseName } from './network-tools.js';
+import { echo, printf } from './printf.js';
 
 const sequenceMax = 10_000;
 const unitSeconds = new Map([
@@ -32,33 +33,43 @@ function durationMs(text = ''): number {
 }
 
 const sh: Program = async (task, args) => {
-  const words = [...args];
-  let flags = '';
-  while (words[0]?.startsWith('-')) flags += words.shift();
-  const inline = flags.includes('c') ? (words.shift() ?? '') : undefined;
-  if ((inline ?? words[0]) === undefined && task.stdin instanceof Tty) return interact(task, task.stdin);
-  const script = inline ?? (words[0] === undefined ? await wholeText(task.stdin) : readFile(task, words[0]));
+  const words = args.map((word, index) => (index === 0 && word === '--login' ? '-l' : word));
+  const options = new Set<ShellOption>();
+  const flags = takeOptions(words, options, 'cils');
+  const inline = flags.includes('c') ? words.shift() : undefined;
+  if (flags.includes('c') && inline === undefined) throw new ProgramError('-c requires an argument', 2);
+  const file = inline === undefined && !flags.includes('s') ? words[0] : undefined;
+  // A shell never inherits IFS.
+  task.env.delete('IFS');
+  if ((inline ?? file) === undefined && task.stdin instanceof Tty) return interact(task, task.stdin);
+  const script = inline ?? (file === undefined ? await wholeText(task.stdin) : readFile(task, file));
+  const hasName = (inline ?? file) !== undefined && words.length > 0;
+  const [firstTask] = task.system.tasks;
+  const isInit = task.system.container !== undefined && firstTask === task;
   const shell = new Interpreter({
-    args: words.length === 0 ? ['sh'] : words,
-    exitsOnError: flags.includes('e'),
+    args: hasName ? words : ['sh', ...words],
+    options,
+    ...(isInit && { pid: 1 }),
   });
   return shell.runScript(task, script);
 };
 
-const echo: Program = (task, args) => {
-  const flags = /^-[ne]+$/.exec(args[0] ?? '')?.[0] ?? '';
-  const text = args.slice(flags === '' ? 0 : 1).join(' ');
-  task.stdout(`${flags.includes('e') ? unescaped(text) : text}${flags.includes('n') ? '' : '\n'}`);
-  return 0;
+const test: Program = (task, args) => (testHolds(task, args) ? 0 : 1);
+
+const bracket: Program = (task, args) => {
+  if (args.at(-1) !== ']') throw new ProgramError('missing ]', 2);
+  return test(task, args.slice(0, -1));
 };
 
-const printf: Program = (task, [format = '', ...values]) => {
-  for (let left = Number.POSITIVE_INFINITY; values.length < left; ) {
-    left = values.length;
-    task.stdout(formatted(unescaped(format), values));
-    if (values.length === 0) break;
-  }
-  return 0;
+const expr: Program = (task, args) => {
+  const tokens = args.map((word) => {
+    if (/^-?\d{1,18}$/.test(word)) return String(BigInt(word));
+    if (!/^([-+*/%()=<>]|[<>!=]=)$/.test(word)) throw new UnsupportedError(`the argument '${word}'`);
+    return word === '=' ? '==' : word;
+  });
+  const value = calculate(tokens.join(' '), { get: () => '', set: () => {} });
+  printLines(task, [String(value)]);
+  return value === 0n ? 1 : 0;
 };
 
 const env: Program = (task, args) => {
@@ -109,7 +120,7 @@ const seq: Program = (task, args) => {
   const first = args.length > 1 ? numberOf(args[0]) : 1;
   const step = args.length > 2 ? numberOf(args[1]) : 1;
   const length = Math.floor((numberOf(args.at(-1)) - first) / step) + 1;
-  if (length > sequenceMax) throw new ProgramError(`at most ${sequenceMax} numbers are possible`);
+  if (length > sequenceMax) throw new ProgramError(`a sequence may have at most ${sequenceMax} numbers`);
   return printLines(
     task,
     Array.from({ length }, (_, at) => String(first + at * step)),
@@ -157,12 +168,8 @@ export const basicPrograms: Readonly<Record<string, Program>> = {
   sleep: (task, [time]) =>
     /^inf(inity)?$/.test(time ?? '') ? forever() : sleep(task, durationMs(time)).then(() => 0),
   hostname,
-  expr: (task, args) => {
-    const value = calculate(args.join(' ').replace(' = ', ' == '), {
-      variable: (name) => name,
-      set: () => {},
-    });
-    return printLines(task, [String(value)]) + Number(value === 0);
-  },
+  expr,
+  test,
+  '[': bracket,
   yes: (task, [text = 'y']) => sh(task, ['-c', 'while :; do echo "$0"; done', text]),
 };

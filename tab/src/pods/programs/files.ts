@@ -1,6 +1,6 @@
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
-import { numberOf, Options } from '../system/options.js';
+import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
 import { inputOf, pathOf, printLines, readFile } from '../system/task.js';
 import { matchesWildcards } from '../system/wildcards.js';
@@ -121,7 +121,7 @@ function copy(
   const options = new Options(args, 'f r|R|a p L');
   const sources = options.words;
   const target = pathOf(task, sources.pop() ?? '');
-  if (sources.length === 0) throw new ProgramError('name a file and its target');
+  if (sources.length === 0) throw new ProgramError('specify a source and a destination');
   for (const source of sources) {
     const path = files.list(target) === undefined ? target : pathOf(task, `${target}/${baseName(source)}`);
     const top = pathOf(task, source);
@@ -160,43 +160,6 @@ const tee: Program = async (task, args) => {
   return 0;
 };
 
-const comparisons = new Map<string, (a: string, b: string) => boolean>([
-  ['=', (a, b) => a === b],
-  ['==', (a, b) => a === b],
-  ['!=', (a, b) => a !== b],
-  ['-eq', (a, b) => numberOf(a) === numberOf(b)],
-  ['-ne', (a, b) => numberOf(a) !== numberOf(b)],
-  ['-lt', (a, b) => numberOf(a) < numberOf(b)],
-  ['-le', (a, b) => numberOf(a) <= numberOf(b)],
-  ['-gt', (a, b) => numberOf(a) > numberOf(b)],
-  ['-ge', (a, b) => numberOf(a) >= numberOf(b)],
-]);
-
-function holds(task: Task, args: readonly string[]): boolean {
-  const [first = '', second = '', third = ''] = args;
-  if (args.length < 2) return first !== '';
-  const { files } = task.system;
-  const path = pathOf(task, second);
-  const facts = new Map([
-    ['-z', second === ''],
-    ['-n', second !== ''],
-    ['-e', files.exists(path)],
-    ['-r', files.exists(path)],
-    ['-f', files.read(path) !== undefined],
-    ['-s', Boolean(files.read(path))],
-    ['-d', files.list(path) !== undefined],
-  ]);
-  const result = args.length === 2 ? facts.get(first) : comparisons.get(second)?.(first, third);
-  if (result === undefined || args.length > 3)
-    throw new ProgramError(`${args.join(' ')}: unknown operand`, 2);
-  return result;
-}
-
-const test: Program = (task, args) => {
-  const isNegated = args[0] === '!';
-  return holds(task, args.slice(isNegated ? 1 : 0)) === isNegated ? 1 : 0;
-};
-
 export const filePrograms: Readonly<Record<string, Program>> = {
   cat,
   ls,
@@ -218,9 +181,4 @@ export const filePrograms: Readonly<Record<string, Program>> = {
   mkdir,
   tee,
   pwd: (task) => printLines(task, [pathOf(task, '.')]),
-  test,
-  '[': (task, args) => {
-    if (args.at(-1) !== ']') throw new ProgramError('missing ]', 2);
-    return test(task, args.slice(0, -1));
-  },
 };

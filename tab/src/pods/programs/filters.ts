@@ -3,7 +3,7 @@ import { md5 } from '@noble/hashes/legacy.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { Program } from '../system/contract.js';
 import { limited, ProgramError } from '../system/errors.js';
-import { unescaped } from '../system/format.js';
+import { unescaped } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { wholeText } from '../system/pipe.js';
 import { inputOf, printLines } from '../system/task.js';
@@ -87,7 +87,7 @@ const paste: Program = async (task, args) => {
 const diff: Program = async (task, args) => {
   const options = new Options(args, 'u q');
   const [first, second] = options.words;
-  if (first === undefined || second === undefined) throw new ProgramError('name two files', 2);
+  if (first === undefined || second === undefined) throw new ProgramError('specify two files', 2);
   const read = (name: string) => wholeText(inputOf(task, [name]));
   const lines = unifiedHunks({ before: await read(first), after: await read(second) });
   if (lines.length === 0) return 0;

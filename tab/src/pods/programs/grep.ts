@@ -2,30 +2,34 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
+import { compilePosix, compileRe2, literalPattern, translateRegex } from '../system/regex.js';
 import { inputOf, pathOf, printLines } from '../system/task.js';
-import { extended, literalPattern, regularExpression } from '../system/wildcards.js';
 
 const contextLinesMax = 1_000;
 const known =
-  'i|ignore-case v|invert-match c|count q|quiet n o w x l h H r|R E|P F line-buffered e= m= A|after-context= B|before-context= C|context=';
+  'i|ignore-case v|invert-match c|count q|quiet n o w x l h H r|R E P F line-buffered e= m= A|after-context= B|before-context= C|context=';
 
 function patternOf(options: Options) {
   const given = options.has('e') ? options.all('e') : options.words.splice(0, 1);
-  if (given.length === 0) throw new ProgramError('name a pattern', 2);
+  if (given.length === 0) throw new ProgramError('specify a pattern', 2);
   const sources = given.map((text) => {
     if (options.has('F')) return literalPattern(text);
-    return options.has('E') ? text : extended(text);
+    if (options.has('P')) return text;
+    return translateRegex(text, { program: 'grep', isExtended: options.has('E') }).source;
   });
   const edge = options.has('w') ? '\\b' : '';
   const source = `${options.has('i') ? '(?i)' : ''}${edge}(?:${sources.join('|')})${edge}`;
-  return regularExpression(options.has('x') ? `^${source}$` : source);
+  const compile = options.has('P') ? compileRe2 : compilePosix;
+  return compile(options.has('x') ? `^${source}$` : source);
 }
 
 /** Returns a function that takes each line, and prints the matches with their context. */
 function printer(task: Task, options: Options, label: readonly string[]) {
   const context = (name: string) => Math.min(contextLinesMax, options.number(name, options.number('C', 0)));
   const before: string[] = [];
-  let [number, printed, leftAfter] = [0, 0, 0];
+  let number = 0;
+  let printed = 0;
+  let leftAfter = 0;
   return (texts: readonly string[], isMatch: boolean) => {
     number += 1;
     const shown = texts.map((text) =>

@@ -48,9 +48,9 @@ export function fetchUrl(
   { url = '', timeoutMs, agent, method = 'GET', headers = [], body }: Fetch,
 ): Promise<HttpResponse | ConnectError> {
   if (url.startsWith('https:'))
-    throw new ProgramError('the simulated network has neither HTTPS nor a way to the internet');
+    throw new ProgramError('the simulated network has no HTTPS and no internet access');
   const target = parseUrl(url);
-  if (target === undefined) throw new ProgramError(`a URL such as http://web:80/ is needed, not '${url}'`, 3);
+  if (target === undefined) throw new ProgramError(`expected a URL such as http://web:80/, got '${url}'`, 3);
   const { host, port, path } = target;
   const lines = [
     `host: ${port === 80 ? host : `${host}:${port}`}`,
@@ -96,7 +96,7 @@ function curlFailure(
 ): readonly [code: number, text: string] {
   const texts: Record<Failure, [number, string]> = {
     noName: [6, `Could not resolve host: ${host}`],
-    noDns: [6, `Could not resolve host: ${host} (no usable answer from the DNS servers)`],
+    noDns: [6, `Could not resolve host: ${host} (no usable response from the DNS servers)`],
     refused: [7, `Failed to connect to ${host} port ${port}: Connection refused`],
     unreachable: [7, `Failed to connect to ${host} port ${port}: No route to host`],
     timeout: [28, `Connection timed out after ${timeoutMs} milliseconds`],

@@ -9,7 +9,7 @@ import { machineFacts } from './machine-facts.js';
 import { networkTools } from './network-tools.js';
 import { openssl } from './openssl/openssl.js';
 import { runners } from './runners.js';
-import { sed } from './sed.js';
+import { sed } from './sed/sed.js';
 import { textPrograms } from './text.js';
 
 /** The programs of the user's machine and of every image with a shell. */

@@ -135,7 +135,7 @@ const ping: Program = async (task, args) => {
 const nc: Program = async (task, args) => {
   const options = new Options(args, 'z v n w=');
   const [host, port] = options.words;
-  if (host === undefined) throw new ProgramError('name a host and a port');
+  if (host === undefined) throw new ProgramError('specify a host and a port');
   if (!options.has('z')) task.stderr('The simulated network only tests the port, and sends no data.\n');
   const patience = { timeoutMs: options.number('w', 10) * 1000, signal: task.signal };
   const server = await task.system.client.connect({ host, port: numberOf(port) }, patience).catch(asFailure);

@@ -1,7 +1,7 @@
 // Programs that run other programs.
 import type { Program } from '../system/contract.js';
 import { limited, ProgramError } from '../system/errors.js';
-import { unescaped } from '../system/format.js';
+import { unescaped } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { Pipe, wholeText } from '../system/pipe.js';
 import { printLines, programNamed, runProgram, sleep } from '../system/task.js';

@@ -1,85 +1,169 @@
-import { ProgramError } from '../system/errors.js';
+import { ProgramError, UnsupportedError } from '../system/errors.js';
 
 const tokensMax = 200;
+const tokenPattern = /[\w#]+|\+\+|--|\*\*|<<=?|>>=?|[-+*/%<>=!]=|&&|\|\||\S/g;
+const supportedToken = /^(\w+|\+\+|--|[-+*/%<>=!]=?|&&|\|\||[()?:])$/;
+const variableName = /^[A-Za-z_]/;
 
-type Operators = ReadonlyMap<string, (a: number, b: number) => number>;
-
-/** Operators by precedence, lowest first. */
-const levels: readonly Operators[] = [
-  new Map([['||', (a, b) => Number(a !== 0 || b !== 0)]]),
-  new Map([['&&', (a, b) => Number(a !== 0 && b !== 0)]]),
-  new Map([
-    ['==', (a, b) => Number(a === b)],
-    ['!=', (a, b) => Number(a !== b)],
-    ['<', (a, b) => Number(a < b)],
-    ['<=', (a, b) => Number(a <= b)],
-    ['>', (a, b) => Number(a > b)],
-    ['>=', (a, b) => Number(a >= b)],
-  ]),
-  new Map([
-    ['+', (a, b) => a + b],
-    ['-', (a, b) => a - b],
-  ]),
-  new Map([
-    ['*', (a, b) => a * b],
-    ['/', (a, b) => Math.trunc(a / b)],
-    ['%', (a, b) => a % b],
-  ]),
-];
+/** An expression that is parsed, but not yet evaluated. `&&`, `||` and `?:` evaluate only some operands. */
+type Expression = () => bigint;
+type Operation = (left: bigint, right: bigint) => bigint | boolean;
 
 export interface Variables {
-  readonly variable: (name: string) => string;
+  /** Returns '' for a variable that is not set. */
+  readonly get: (name: string) => string;
   readonly set: (name: string, value: string) => void;
 }
 
-/** Evaluates the text of `$((...))`, which may be one assignment such as `i++` or `i += 2`. */
-export function calculate(expression: string, { variable, set }: Variables): number {
-  const text = expression
-    .trim()
-    .replace(/^(\+\+|--)(\w+)$/, (_all, sign: string, own: string) => `${own}${sign[0]}=1`);
-  const [, name, step, operator, right] = /^(\w+) *(?:([+-])\2$|([-+*/%]?)=(?!=)(.*))/s.exec(text) ?? [];
-  if (name === undefined) return evaluate(text, variable);
-  const before = Number(variable(name));
-  const value = evaluate(
-    operator === '' ? `${right}` : `${name} ${step ?? operator} (${right ?? 1})`,
-    variable,
-  );
-  set(name, String(value));
-  return step === undefined ? value : before;
+/** Binary operators by precedence, lowest first. */
+const precedence = [['||'], ['&&'], ['==', '!='], ['<', '<=', '>', '>='], ['+', '-'], ['*', '/', '%']];
+
+const operations = new Map(
+  Object.entries<Operation>({
+    '==': (left, right) => left === right,
+    '!=': (left, right) => left !== right,
+    '<': (left, right) => left < right,
+    '<=': (left, right) => left <= right,
+    '>': (left, right) => left > right,
+    '>=': (left, right) => left >= right,
+    '+': (left, right) => left + right,
+    '-': (left, right) => left - right,
+    '*': (left, right) => left * right,
+    '/': (left, right) => left / divisor(right),
+    '%': (left, right) => left % divisor(right),
+  }),
+);
+
+/** Evaluates the text of `$((...))` with 64-bit integers. */
+export function calculate(text: string, variables: Variables): bigint {
+  const tokens: string[] = text.match(tokenPattern) ?? [];
+  if (tokens.length > tokensMax) {
+    throw new ProgramError(`an arithmetic expression may have at most ${tokensMax} tokens`, 2);
+  }
+  const unknown = tokens.find((token) => !supportedToken.test(token));
+  if (unknown !== undefined) throw new UnsupportedError(`'${unknown}' in arithmetic`);
+  return tokens.length === 0 ? 0n : new Parser(tokens, variables).whole()();
 }
 
-function evaluate(expression: string, variable: Variables['variable']): number {
-  const tokens: string[] = expression.match(/\w+|[<>=!]=|&&|\|\||\S/g) ?? [];
-  const invalid = new ProgramError(
-    'arithmetic error: there are whole numbers, variables, comparisons, ( ) and + - * / %',
-    2,
-  );
-  if (tokens.length > tokensMax)
-    throw new ProgramError(`a calculation may have at most ${tokensMax} parts`, 2);
-  const operand = (): number => {
-    const token = tokens.shift() ?? '';
-    if (token === '-') return -operand();
-    if (/^\w/.test(token)) return Number(/^\d/.test(token) ? token : variable(token));
-    if (token !== '(') throw invalid;
-    const value = operation(0);
-    if (tokens.shift() !== ')') throw invalid;
-    return value;
-  };
-  const operation = (level: number): number => {
-    const operators = levels[level];
-    if (operators === undefined) return operand();
-    let value = operation(level + 1);
-    for (
-      let apply = operators.get(tokens[0] ?? '');
-      apply !== undefined;
-      apply = operators.get(tokens[0] ?? '')
-    ) {
-      tokens.shift();
-      value = apply(value, operation(level + 1));
+/** Parses a decimal, octal (`010`) or hexadecimal (`0x10`) integer with an optional sign. */
+export function parseInteger(text: string): bigint | undefined {
+  const [, sign, digits] = /^\s*([-+]?)(0[xX][\da-fA-F]{1,16}|0[0-7]{0,22}|[1-9]\d{0,19})$/.exec(text) ?? [];
+  if (digits === undefined) return undefined;
+  const magnitude = BigInt(digits.replace(/^0(?=\d)/, '0o'));
+  return sign === '-' ? -magnitude : magnitude;
+}
+
+function integerOperand(text: string): bigint {
+  const value = parseInteger(text.trim() || '0');
+  if (value === undefined) throw new UnsupportedError(`'${text}' in arithmetic, which is not an integer`);
+  return BigInt.asIntN(64, value);
+}
+
+function divisor(value: bigint): bigint {
+  if (value === 0n) throw new ProgramError('division by 0');
+  return value;
+}
+
+function apply(operator: string, left: bigint, right: bigint): bigint {
+  const operation = operations.get(operator);
+  if (operation === undefined) throw new Error(`expected a binary operator, got ${operator}`);
+  return BigInt.asIntN(64, BigInt(operation(left, right)));
+}
+
+function combine(operator: string, left: Expression, right: Expression): Expression {
+  if (operator === '&&') return () => BigInt(left() !== 0n && right() !== 0n);
+  if (operator === '||') return () => BigInt(left() !== 0n || right() !== 0n);
+  return () => apply(operator, left(), right());
+}
+
+class Parser {
+  readonly #tokens: string[];
+  readonly #variables: Variables;
+
+  constructor(tokens: string[], variables: Variables) {
+    this.#tokens = tokens;
+    this.#variables = variables;
+  }
+
+  whole(): Expression {
+    const expression = this.#assignment();
+    if (this.#tokens.length > 0) throw this.#unexpected();
+    return expression;
+  }
+
+  #assignment(): Expression {
+    const [name = '', operator = ''] = this.#tokens;
+    if (!variableName.test(name) || !/^[-+*/%]?=$/.test(operator)) return this.#conditional();
+    this.#tokens.splice(0, 2);
+    const right = this.#assignment();
+    const value = operator === '=' ? right : combine(operator.charAt(0), () => this.#read(name), right);
+    return () => this.#write(name, value());
+  }
+
+  #conditional(): Expression {
+    const condition = this.#binary(0);
+    if (this.#take(['?']) === undefined) return condition;
+    const ifTrue = this.#assignment();
+    this.#expect(':');
+    const ifFalse = this.#conditional();
+    return () => (condition() !== 0n ? ifTrue() : ifFalse());
+  }
+
+  #binary(level: number): Expression {
+    const operators = precedence[level];
+    if (operators === undefined) return this.#unary();
+    let left = this.#binary(level + 1);
+    for (let operator = this.#take(operators); operator !== undefined; operator = this.#take(operators)) {
+      left = combine(operator, left, this.#binary(level + 1));
     }
+    return left;
+  }
+
+  #unary(): Expression {
+    const operator = this.#take(['-', '+', '!']);
+    if (operator !== undefined) return combine(operator === '!' ? '==' : operator, () => 0n, this.#unary());
+    if (this.#take(['(']) !== undefined) {
+      const inner = this.#assignment();
+      this.#expect(')');
+      return inner;
+    }
+    const prefix = this.#take(['++', '--']);
+    const [token = ''] = this.#tokens;
+    if (!(prefix === undefined ? /^\w/ : variableName).test(token)) throw this.#unexpected();
+    this.#tokens.shift();
+    if (!variableName.test(token)) {
+      const value = integerOperand(token);
+      return () => value;
+    }
+    const step = prefix ?? this.#take(['++', '--']);
+    return () => {
+      const before = this.#read(token);
+      if (step === undefined) return before;
+      const after = this.#write(token, apply(step.charAt(0), before, 1n));
+      return prefix === undefined ? before : after;
+    };
+  }
+
+  #read(name: string): bigint {
+    return integerOperand(this.#variables.get(name));
+  }
+
+  #write(name: string, value: bigint): bigint {
+    this.#variables.set(name, String(value));
     return value;
-  };
-  const result = operation(0);
-  if (tokens.length > 0 || !Number.isSafeInteger(result)) throw invalid;
-  return result;
+  }
+
+  #take(choices: readonly string[]): string | undefined {
+    return choices.includes(this.#tokens[0] ?? '') ? this.#tokens.shift() : undefined;
+  }
+
+  #expect(token: string): void {
+    if (this.#take([token]) === undefined) throw this.#unexpected();
+  }
+
+  #unexpected(): ProgramError {
+    const [token] = this.#tokens;
+    if (token === undefined) return new UnsupportedError('an incomplete arithmetic expression');
+    return new UnsupportedError(`'${token}' at this position in arithmetic`);
+  }
 }

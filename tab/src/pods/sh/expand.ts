@@ -1,145 +1,196 @@
-import { limited, ProgramError } from '../system/errors.js';
-import { regularExpression, wildcardSource, withoutWildcards } from '../system/wildcards.js';
-import { calculate, type Variables } from './arithmetic.js';
-import type { Command, Part, Word } from './syntax.js';
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
+import { limited, ProgramError, UnsupportedError } from '../system/errors.js';
+import { compileRe2, replaceMatches } from '../system/regex.js';
+import { wildcardSource } from '../system/wildcards.js';
+import { calculate } from './arithmetic.js';
+import { checkArgumentCount, expandBraces } from './braces.js';
+import { defaultSeparators, joinPieces, type Piece, piecesToPattern, splitFields } from './fields.js';
+import type { Command, Modifier, Part, Word } from './syntax.js';
+import { expandTilde } from './tilde.js';
 
-const fieldsMax = 10_000;
-
-export interface Expansions extends Variables {
+/** What expansions need from the shell. */
+export interface Expansions {
   /** `$1`, `$2`, ... */
   readonly args: readonly string[];
-  readonly isSet: (name: string) => boolean;
+  /** `set -u` */
+  readonly requiresVariables: boolean;
+  /** Returns undefined if the variable is not set. */
+  readonly get: (name: string) => string | undefined;
+  readonly set: (name: string, value: string) => void;
   readonly paths: (pattern: string) => string[];
-  /** Returns the path of a temporary file with the text. */
-  readonly fileWith: (text: string) => string;
+  /** Runs `$(...)`, and returns its output. */
   readonly output: (command: Command) => Promise<string>;
+  /** Runs `<(...)`, and returns the path of a temporary file with its output. */
+  readonly outputFile: (command: Command) => Promise<string>;
 }
 
-/** Expands a word that is not split: a value, the name of a file, a here-document. */
-export async function textOf(word: Word, from: Expansions): Promise<string> {
-  let text = '';
-  for (const part of word) text = limited(text + (await partText(part, from)));
-  return text;
+type VariablePart = Extract<Part, { kind: 'variable' }>;
+type ModifierOf<Kind> = Extract<Modifier, { kind: Kind }>;
+
+/** Expands a word without splitting it, such as a here-document or the word of `case`. */
+export async function expandText(word: Word, shell: Expansions): Promise<string> {
+  return joinPieces(await expandPieces(word, shell));
 }
 
-/** Expands a word to a pattern, in which only unquoted wildcards count. */
-export async function patternOf(word: Word, from: Expansions): Promise<string> {
-  let pattern = '';
-  for (const part of word) pattern = limited(pattern + asPattern(part, await partText(part, from)));
-  return pattern;
+/** Expands `NAME=VALUE`. */
+export function expandAssignment(word: Word, shell: Expansions): Promise<string> {
+  return expandText(expandTilde(word, homeFolder(shell), { inValue: true }), shell);
 }
 
-const asPattern = ({ isQuoted }: Part, text: string) =>
-  isQuoted ? withoutWildcards(text) : text.replaceAll('\\', '\\\\');
-
-function requireFew(count: number): void {
-  if (count > fieldsMax) throw new ProgramError(`a command may have at most ${fieldsMax} arguments`, 2);
+export async function expandPattern(word: Word, shell: Expansions): Promise<string> {
+  return piecesToPattern(await expandPieces(word, shell));
 }
 
-/** Expands words, splits the results of unquoted expansions at white space, and resolves wildcards. */
-export async function fieldsOf(words: readonly Word[], from: Expansions): Promise<string[]> {
+export async function expandArithmetic(word: Word, shell: Expansions): Promise<bigint> {
+  return calculate(await expandText(word, shell), {
+    get: (name) => requiredValue(name, shell),
+    set: shell.set,
+  });
+}
+
+/** Expands braces and variables, splits the results of unquoted expansions, and resolves wildcards. */
+export async function expandFields(words: readonly Word[], shell: Expansions): Promise<string[]> {
   const fields: string[] = [];
-  const add = (pattern: string | undefined) => {
-    if (pattern === undefined) return;
-    const paths = from.paths(pattern);
-    requireFew(fields.push(...(paths.length > 0 ? paths : [pattern.replace(/\\(.)/gs, '$1')])));
-  };
   let line = '';
-  for (const word of withBraces(words).flatMap((given) => withArgs(given, from))) {
-    let field: string | undefined;
-    for (const part of word) {
-      const text = asPattern(part, await partText(part, from));
-      line = limited(line + text);
-      const [first = '', ...others] = part.isQuoted ? [text] : text.split(/\s+/);
-      if (first !== '' || part.isQuoted) field = (field ?? '') + first;
-      for (const next of others) {
-        add(field);
-        field = next === '' ? undefined : next;
+  for (const original of words) {
+    const variants = expandBraces(original);
+    for (const variant of variants) {
+      const word = expandTilde(variant, homeFolder(shell), { inValue: variant === original });
+      const pieces = await expandPieces(word, shell);
+      line = limited(line + joinPieces(pieces));
+      for (const field of splitFields(pieces, shell.get('IFS') ?? defaultSeparators)) {
+        const paths = shell.paths(piecesToPattern(field.pieces));
+        fields.push(...(paths.length > 0 ? paths : [joinPieces(field.pieces)]));
+        checkArgumentCount(fields.length);
       }
     }
-    add(field);
   }
   return fields;
 }
 
-const braces = /\{(?:(\d{1,9})\.\.(\d{1,9})|([\w.-]*,[\w.,-]*))\}/;
-
-/** `a{1..3}` and `a{1,2,3}` stand for three words. */
-function withBraces(words: readonly Word[]): Word[] {
-  const [open, done]: [Word[], Word[]] = [words.toReversed(), []];
-  for (let word = open.pop(); word !== undefined; word = open.pop()) {
-    const at = word.findIndex((given) => given.kind === 'text' && !given.isQuoted && braces.test(given.text));
-    const part = word[at];
-    if (part?.kind !== 'text') done.push(word);
-    else
-      for (const item of braceItems(part.text).reverse())
-        requireFew(
-          done.length + open.push(word.with(at, { ...part, text: part.text.replace(braces, item) })),
-        );
+export async function expandPieces(word: Word, shell: Expansions): Promise<Piece[]> {
+  const pieces: Piece[] = [];
+  let text = '';
+  for (const part of expandTilde(word, homeFolder(shell))) {
+    const added = await expandPart(part, shell);
+    text = limited(text + joinPieces(added));
+    pieces.push(...added);
   }
-  return done;
+  return pieces;
 }
 
-function braceItems(text: string): string[] {
-  const [, first, last, list] = braces.exec(text) ?? [];
-  if (list !== undefined) return list.split(',');
-  const distance = Number(last) - Number(first);
-  requireFew(Math.abs(distance));
-  return Array.from({ length: Math.abs(distance) + 1 }, (_, at) =>
-    String(Number(first) + at * Math.sign(distance)),
+const homeFolder = (shell: Expansions): string => shell.get('HOME') ?? '/';
+
+async function expandPart(part: Part, shell: Expansions): Promise<Piece[]> {
+  switch (part.kind) {
+    case 'text':
+      return [{ kind: part.isQuoted ? 'quoted' : 'literal', text: part.text }];
+    case 'variable':
+      return part.name === '@' || part.name === '*'
+        ? expandArguments(part, shell)
+        : expandVariable(part, shell);
+    case 'outputFile':
+      return result(part, await shell.outputFile(part.command));
+    case 'output':
+      return result(part, (await shell.output(part.command)).replaceAll('\0', '').replace(/(?<!\n)\n+$/, ''));
+    case 'arithmetic':
+      return result(part, String(await expandArithmetic(part.expression, shell)));
+  }
+}
+
+function result({ isQuoted }: Part, text: string): Piece[] {
+  return text === '' ? [] : [{ kind: isQuoted ? 'quoted' : 'expanded', text }];
+}
+
+function expandArguments(part: VariablePart, shell: Expansions): Piece[] {
+  const separators = shell.get('IFS') ?? defaultSeparators;
+  if (part.isQuoted && part.name === '*') return result(part, shell.args.join(separators.charAt(0)));
+  if (!part.isQuoted && separators !== defaultSeparators) {
+    throw new UnsupportedError(`an unquoted $${part.name} after changing IFS`);
+  }
+  const boundary: Piece = { kind: 'boundary', text: ' ' };
+  const kind = part.isQuoted ? 'quoted' : 'expanded';
+  return shell.args.flatMap((text): Piece[] => [boundary, { kind, text }]).slice(1);
+}
+
+function requiredValue(name: string, shell: Expansions): string {
+  const value = shell.get(name);
+  if (value === undefined && shell.requiresVariables) throw new ProgramError(`${name}: unbound variable`);
+  return value ?? '';
+}
+
+async function expandVariable(part: VariablePart, shell: Expansions): Promise<Piece[]> {
+  const { name, modifier } = part;
+  if (modifier?.kind === 'fallback') return expandFallback(part, modifier, shell);
+  const value = requiredValue(name, shell);
+  if (modifier === undefined) return result(part, value);
+  if (modifier.kind === 'length') return result(part, String([...value].length));
+  if (shell.get(name) === undefined) return [];
+  switch (modifier.kind) {
+    case 'trim':
+      return value === '' ? [] : result(part, await trim(value, modifier, shell));
+    case 'replace':
+      return result(part, await replace(value, modifier, shell));
+    case 'substring':
+      return result(part, await substring(value, modifier, shell));
+  }
+}
+
+async function expandFallback(
+  part: VariablePart,
+  { operator, word }: ModifierOf<'fallback'>,
+  shell: Expansions,
+): Promise<Piece[]> {
+  const { name } = part;
+  const value = shell.get(name);
+  const isPresent = value !== undefined && (value !== '' || !operator.startsWith(':'));
+  if (isPresent !== operator.endsWith('+')) return result(part, value ?? '');
+  if (word.some((inner) => inner.kind === 'variable' && /[@*]/.test(inner.name))) {
+    throw new UnsupportedError('$@ and $* inside ${NAME:-...}');
+  }
+  const pieces = await expandPieces(word, shell);
+  const text = joinPieces(pieces);
+  if (operator.endsWith('?')) throw new ProgramError(`${name}: ${text || 'parameter not set'}`);
+  if (!operator.endsWith('=')) {
+    return pieces.map((piece) => (piece.kind === 'literal' ? { ...piece, kind: 'expanded' } : piece));
+  }
+  if (/^\d/.test(name)) throw new ProgramError(`$${name}: cannot assign in this way`);
+  shell.set(name, text);
+  return result(part, text);
+}
+
+async function trim(value: string, { operator, pattern }: ModifierOf<'trim'>, shell: Expansions) {
+  const source = wildcardSource(await expandPattern(pattern, shell), operator === '#' ? '.*?' : '.*');
+  const kept = operator === '%%' ? '(.*?)' : '(.*)';
+  const whole = operator.startsWith('#') ? source + kept : kept + source;
+  return compileRe2(`(?s)^${whole}$`).replace(value, ([, rest = '']) => rest);
+}
+
+async function replace(value: string, modifier: ModifierOf<'replace'>, shell: Expansions): Promise<string> {
+  const pattern = await expandPattern(modifier.pattern, shell);
+  if (!modifier.isGlobal && /^[#%]/.test(pattern)) {
+    throw new UnsupportedError('anchored replacement, ${NAME/#...} and ${NAME/%...}');
+  }
+  const pieces = await expandPieces(modifier.replacement, shell);
+  // bash 5.2 inserts the match for `&`, and earlier versions do not.
+  if (pieces.some(({ kind, text }) => kind !== 'quoted' && /[&\\]/.test(text))) {
+    throw new UnsupportedError('an unquoted & or \\ in the replacement of ${NAME/.../...}');
+  }
+  if (pattern === '') return value;
+  const replacement = joinPieces(pieces);
+  return replaceMatches(compileRe2(`(?s)${wildcardSource(pattern)}`), value, ([match = ''], index) =>
+    index === 0 || modifier.isGlobal ? replacement : match,
   );
 }
 
-/** `"$@"` stands for one word for each argument. */
-function withArgs(word: Word, { args }: Expansions): Word[] {
-  const [part, ...more] = word.filter((given) => given.kind !== 'text' || given.text !== '');
-  const isAll = part?.kind === 'variable' && part.name === '@' && part.isQuoted && more.length === 0;
-  return isAll ? args.map((text) => [{ kind: 'text', text, isQuoted: true }]) : [word];
-}
-
-async function partText(part: Part, from: Expansions): Promise<string> {
-  switch (part.kind) {
-    case 'text':
-      return part.text;
-    case 'variable':
-      return variableText(part, from);
-    case 'outputFile':
-      return from.fileWith(await from.output(part.command));
-    case 'output':
-      return (await from.output(part.command)).replace(/(?<!\n)\n+$/, '');
-    case 'arithmetic':
-      return String(calculate(await textOf(part.expression, from), from));
-  }
-}
-
-async function variableText(
-  { name, operator = '', operand = [] }: Extract<Part, { kind: 'variable' }>,
-  from: Expansions,
-): Promise<string> {
-  const value = from.variable(name);
-  if (operator === '') return value;
-  if (!/[-+=?]/.test(operator)) return edited(value, operator, await textOf(operand, from));
-  const isSet = value !== '' || (!operator.startsWith(':') && from.isSet(name));
-  if (isSet !== operator.endsWith('+')) return value;
-  const text = await textOf(operand, from);
-  if (operator.endsWith('?')) throw new ProgramError(`${name}: ${text || 'parameter not set'}`, 2);
-  if (operator.endsWith('=')) from.set(name, text);
-  return text;
-}
-
-function edited(value: string, operator: string, operand: string): string {
-  if (operator === 'length') return String(value.length);
-  if (operator === ':') {
-    const [start, length] = operand.split(':').map(Number);
-    return value.slice(start).slice(0, length);
-  }
-  if (operator.startsWith('/')) {
-    const [pattern = '', ...replacement] = operand.split('/');
-    return regularExpression(wildcardSource(pattern)).replace(value, ([whole = ''], at) =>
-      at === 0 || operator === '//' ? replacement.join('/') : whole,
-    );
-  }
-  const source = wildcardSource(operand, operator === '#' ? '.*?' : '.*');
-  const whole = operator.startsWith('#') ? `${source}(.*)` : `(.*${operator === '%%' ? '?' : ''})${source}`;
-  return regularExpression(`(?s)^${whole}$`).replace(value, ([, kept = '']) => kept);
+async function substring(value: string, modifier: ModifierOf<'substring'>, shell: Expansions) {
+  const characters = [...value];
+  const offset = Number(await expandArithmetic(modifier.offset, shell));
+  const start = offset < 0 ? characters.length + offset : offset;
+  if (start < 0 || start > characters.length) return '';
+  if (modifier.length === undefined) return characters.slice(start).join('');
+  const length = Number(await expandArithmetic(modifier.length, shell));
+  const end = length < 0 ? characters.length + length : start + length;
+  if (end < start) throw new ProgramError(`${length}: substring expression < 0`);
+  return characters.slice(start, end).join('');
 }

@@ -9,7 +9,7 @@ import { isIncomplete } from './parse.js';
 
 /** Prompts for commands and runs them, until `exit` or Ctrl+D. */
 export async function interact(task: Task, tty: Tty): Promise<number> {
-  const shell = new Interpreter({ args: ['sh'], jobs: new Jobs(task.signal) });
+  const shell = new Interpreter({ jobs: new Jobs(task.signal) });
   const { state } = shell;
   const next = async (own: Task) => {
     if (!tty.hasUnread) task.stdout(promptOf(task));

@@ -1,15 +1,43 @@
 import type { Task } from '../system/contract.js';
-import { limited, ProgramError } from '../system/errors.js';
+import { limited, ProgramError, UnsupportedError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
 import { containerOf, fork, ifKilled, killable, runProgram, sleep } from '../system/task.js';
-import { matchesWildcards, matchingPaths, regularExpression } from '../system/wildcards.js';
-import { calculate } from './arithmetic.js';
-import { assign, builtins, define, Jump, type ShellState } from './builtins.js';
-import { type Expansions, fieldsOf, patternOf, textOf } from './expand.js';
-import { Jobs } from './jobs.js';
+import { matchesWildcards, matchingPaths } from '../system/wildcards.js';
+import { expandBraces } from './braces.js';
+import type { RunningShell } from './builtins/contract.js';
+import { builtins, unsupportedBuiltins } from './builtins/index.js';
+import { conditionHolds } from './conditions.js';
+import {
+  type Expansions,
+  expandArithmetic,
+  expandAssignment,
+  expandFields,
+  expandPattern,
+  expandText,
+} from './expand.js';
 import { parseScript } from './parse.js';
-import { redirected } from './redirect.js';
-import type { Branch, ChainLink, Command, Redirect, Word } from './syntax.js';
+import { expandTarget, redirected } from './redirect.js';
+import {
+  assign,
+  define,
+  initialState,
+  Jump,
+  readVariable,
+  restoreVariables,
+  type ShellState,
+  subshellState,
+} from './state.js';
+import {
+  type Branch,
+  type ChainLink,
+  type Command,
+  type CountingLoop,
+  isAssignment,
+  plainText,
+  type Redirect,
+  type SimpleCommand,
+  type Word,
+} from './syntax.js';
 
 /** A loop iteration takes at least this long, so that `while true` does not occupy the browser. */
 const iterationMinMs = 50;
@@ -18,81 +46,103 @@ const brokenPipeCode = 141;
 const callsMax = 64;
 /** The files of `<(...)` are reused in turn. */
 const outputFilesMax = 8;
-const randomLimit = 32_768;
+/** The commands whose failure `set -e` acts on. A compound command fails only through one of these. */
+const checkedKinds: readonly Command['kind'][] = ['simple', 'pipeline', 'subshell', 'test', 'calculation'];
 
 /** One shell. Its variables are the environment of the task that it is given. */
-export class Interpreter {
+export class Interpreter implements RunningShell {
   readonly state: ShellState;
-  /** The number of enclosing conditions. In them, a failure does not end the shell despite `set -e`. */
+  hasExited = false;
+  /** The number of enclosing conditions. Inside them, `set -e` does not apply. */
   #conditions = 0;
   #calls = 0;
+  #substitutions = 0;
   #outputFiles = 0;
-  /** The aliases that are being run, and so are not expanded again. */
-  readonly #expanding: Set<string>;
-  hasExited = false;
+  /** The aliases that are running, and so are not expanded again. */
+  #activeAliases = new Set<string>();
 
-  constructor(state: Pick<ShellState, 'args'> & Partial<ShellState>, expanding: Iterable<string> = []) {
-    const empty = { jobs: new Jobs(), aliases: new Map(), functions: new Map() };
-    this.state = { lastCode: 0, exitsOnError: false, failsWithPipe: false, ...empty, ...state };
-    this.#expanding = new Set(expanding);
+  constructor(state: Partial<ShellState>) {
+    this.state = { ...initialState(), ...state };
   }
 
   /** Returns the exit code. Rejects with the signal's reason when the task is killed. */
   runScript(task: Task, script: string): Promise<number> {
-    return reported(task, () => this.#run(task, parseScript(script))).catch((error: unknown) => {
+    return this.#runReporting(task, script).catch((error: unknown) => {
       this.hasExited ||= error instanceof Jump && error.kind === 'exit';
-      return codeOfJump(error);
+      return exitCodeAfter(error);
     });
   }
 
-  evaluate(task: Task, script: string): Promise<number> {
-    return this.#call(task, parseScript(script));
+  runTrap(task: Task, script: string): void {
+    void this.#runReporting(task, script)
+      .catch(ifKilled(task.signal, 0))
+      .catch((error: unknown) => containerOf(task).exit(exitCodeAfter(error)));
+  }
+
+  evaluate(task: Task, script: string, { canReturn } = { canReturn: false }): Promise<number> {
+    const command = parseScript(script);
+    return canReturn ? this.#callUntilReturn(task, command) : this.#call(task, command);
+  }
+
+  async #runReporting(task: Task, script: string): Promise<number> {
+    try {
+      return await this.#run(task, parseScript(script));
+    } catch (error) {
+      return report(task, error);
+    }
   }
 
   async #call(task: Task, body: Command): Promise<number> {
     if (this.#calls >= callsMax) throw new ProgramError(`calls may be nested at most ${callsMax} deep`, 2);
     await sleep(task, 1);
     this.#calls += 1;
-    try {
-      return await this.#run(task, body);
-    } catch (error) {
-      if (error instanceof Jump && error.kind === 'return') return error.exitCode;
-      throw error;
-    } finally {
+    return this.#run(task, body).finally(() => {
       this.#calls -= 1;
-    }
-  }
-
-  #function(task: Task, body: Command, given: readonly string[]): Promise<number> {
-    const { args, hidden } = this.state;
-    const own = new Map<string, string | undefined>();
-    Object.assign(this.state, { args: [...args.slice(0, 1), ...given], hidden: own });
-    return this.#call(task, body).finally(() => {
-      Object.assign(this.state, { args, hidden });
-      restore(task, own);
     });
   }
 
-  /** Runs the handler of SIGTERM. Its `exit` ends the container. */
-  runTrap(task: Task, script: string): void {
-    void reported(task, () => this.#run(task, parseScript(script)))
-      .catch(ifKilled(task.signal, 0))
-      .catch((error: unknown) => containerOf(task).exit(codeOfJump(error)));
+  async #callUntilReturn(task: Task, body: Command): Promise<number> {
+    const { canReturn } = this.state;
+    this.state.canReturn = true;
+    try {
+      return await this.#call(task, body);
+    } catch (error) {
+      if (error instanceof Jump && error.kind === 'return') return error.count;
+      throw error;
+    } finally {
+      this.state.canReturn = canReturn;
+    }
+  }
+
+  #callFunction(task: Task, body: Command, functionArgs: readonly string[]): Promise<number> {
+    const { args, hidden, loopDepth } = this.state;
+    const shadowed = new Map<string, string | undefined>();
+    Object.assign(this.state, {
+      args: [...args.slice(0, 1), ...functionArgs],
+      hidden: shadowed,
+      loopDepth: 0,
+    });
+    return this.#callUntilReturn(task, body).finally(() => {
+      Object.assign(this.state, { args, hidden, loopDepth });
+      restoreVariables(task, shadowed);
+    });
   }
 
   async #run(task: Task, command: Command): Promise<number> {
     task.signal.throwIfAborted();
     const code = await this.#dispatch(task, command);
     this.state.lastCode = code;
-    return ['simple', 'pipeline', 'subshell'].includes(command.kind) ? this.#exitIfFailed(code) : code;
+    return checkedKinds.includes(command.kind) ? this.#exitIfFailed(code) : code;
   }
 
   async #dispatch(task: Task, command: Command): Promise<number> {
     switch (command.kind) {
       case 'simple':
-        return this.#simple(task, command.words);
-      case 'redirected':
-        return this.#redirected(task, command.command, command.redirects);
+        return this.#simple(task, command);
+      case 'redirected': {
+        const inner = await this.#redirect(task, command.redirects);
+        return inner === undefined ? this.#exitIfFailed(1) : this.#run(inner, command.command);
+      }
       case 'list': {
         let code = 0;
         for (const next of command.commands) code = await this.#run(task, next);
@@ -108,39 +158,41 @@ export class Interpreter {
         return this.#subshell(task, command.command);
       case 'background':
         // A ProgramError arrives here if the job could not print it, for example to a full disk.
-        this.state.jobs.start(task, command.text, (own) =>
-          this.#subshell(own, command.command).catch(codeOfJump),
+        this.state.jobs.start(task, command.text, (job) =>
+          this.#subshell(job, command.command).catch(exitCodeAfter),
         );
         return 0;
       case 'function':
         define(this.state.functions, command.name, command.body);
         return 0;
       case 'case':
-        return this.#choose(task, command.word, command.branches);
+        return this.#case(task, command.word, command.branches);
       case 'test':
-        return this.#test(task, command.words);
-      case 'calculation': {
-        const expansions = this.#expansions(task);
-        return Number(calculate(await textOf(command.expression, expansions), expansions) === 0);
-      }
+        return (await conditionHolds(task, command.condition, this.#expansions(task))) ? 0 : 1;
+      case 'calculation':
+        return expandArithmetic(command.expression, this.#expansions(task)).then(
+          (value) => (value === 0n ? 1 : 0),
+          (error: unknown) => reportFailure(task, error),
+        );
       case 'if':
         return this.#run(
           task,
           (await this.#holds(task, command.condition)) ? command.body : command.otherwise,
         );
       case 'while':
-      case 'until': {
-        let turns = 0;
-        return this.#loop(task, command.body, async () => {
-          if (turns++ > 0 && command.step) await this.#run(task, command.step);
-          return (await this.#holds(task, command.condition)) === (command.kind === 'while');
-        });
-      }
+      case 'until':
+        return this.#loop(
+          task,
+          command.body,
+          async () => (await this.#holds(task, command.condition)) === (command.kind === 'while'),
+        );
+      case 'countingLoop':
+        return this.#countingLoop(task, command);
       case 'for': {
-        const values = await fieldsOf(command.words, this.#expansions(task));
+        const values = await expandFields(command.words, this.#expansions(task));
         return this.#loop(task, command.body, async () => {
           const value = values.shift();
-          if (value !== undefined) task.env.set(command.name, value);
+          if (value !== undefined) define(task.env, command.name, value);
           return value !== undefined;
         });
       }
@@ -156,75 +208,91 @@ export class Interpreter {
     }
   }
 
-  async #choose(task: Task, word: Word, branches: readonly Branch[]): Promise<number> {
+  async #case(task: Task, word: Word, branches: readonly Branch[]): Promise<number> {
     const expansions = this.#expansions(task);
-    const text = await textOf(word, expansions);
-    for (const { patterns, body } of branches)
-      for (const pattern of patterns)
-        if (matchesWildcards(await patternOf(pattern, expansions), text)) return this.#run(task, body);
+    const text = await expandText(word, expansions);
+    for (const { patterns, body } of branches) {
+      for (const pattern of patterns) {
+        if (matchesWildcards(await expandPattern(pattern, expansions), text)) return this.#run(task, body);
+      }
+    }
     return 0;
   }
 
-  async #test(task: Task, words: readonly Word[]): Promise<number> {
-    const texts: string[] = [];
-    const isComparison = () => /^[=!]?=$/.test(texts[1] ?? '');
-    for (const word of words)
-      texts.push(await (isComparison() ? patternOf : textOf)(word, this.#expansions(task)));
-    const [left = '', operator, right = ''] = texts;
-    if (operator === '=~') return Number(!regularExpression(right).test(left));
-    return isComparison()
-      ? Number(matchesWildcards(right, left) === (operator === '!='))
-      : runProgram(task, ['test', ...texts]);
+  /** Expands the words, then the assignments, and only then applies the redirections. */
+  async #simple(task: Task, { words, redirects }: SimpleCommand): Promise<number> {
+    const expansions = this.#expansions(task);
+    const substitutionsBefore = this.#substitutions;
+    const nameIndex = words.findIndex((word) => !isAssignment(word));
+    const assignments = nameIndex < 0 ? words : words.slice(0, nameIndex);
+    const commandWords = words.slice(assignments.length);
+    const [name, ...args] = await expandCommand(commandWords, expansions);
+    const shadowed = new Map<string, string | undefined>();
+    const traced: string[] = [];
+    // The targets of redirections do not see the assignments before a command.
+    const targets = name === undefined ? undefined : await this.#redirect(task, redirects);
+    if (name !== undefined && targets === undefined) return 1;
+    for (const word of assignments) {
+      const assignment = await expandAssignment(word, expansions);
+      const [variable = ''] = assignment.split('=');
+      if (!shadowed.has(variable)) shadowed.set(variable, task.env.get(variable));
+      assign(task, assignment);
+      traced.push(assignment);
+    }
+    if (this.state.options.has('xtrace'))
+      task.stderr(`+ ${[...traced, name ?? [], ...args].flat().join(' ')}\n`);
+    if (name === undefined || targets === undefined) {
+      if ((await this.#redirect(task, redirects)) === undefined) return 1;
+      return this.#substitutions > substitutionsBefore ? this.state.lastCode : 0;
+    }
+    const mayBeAlias = commandWords[0]?.length === 1 && plainText(commandWords[0][0]) === name;
+    const running =
+      (mayBeAlias ? this.#alias(targets, name, args) : undefined) ?? this.#named(targets, name, args);
+    return running.finally(() => restoreVariables(task, shadowed));
   }
 
-  async #simple(task: Task, words: readonly Word[]): Promise<number> {
-    const expansions = this.#expansions(task);
-    const nameAt = words.findIndex((word) => !isAssignment(word));
-    const assignments = nameAt < 0 ? words : words.slice(0, nameAt);
-    const [name, ...args] = await fieldsOf(withWholeValues(words.slice(assignments.length)), expansions);
-    const before = new Map<string, string | undefined>();
-    for (const word of assignments) {
-      const assignment = await textOf(word, expansions);
-      const [variable = ''] = assignment.split('=');
-      if (!before.has(variable)) before.set(variable, task.env.get(variable));
-      assign(task, assignment);
-    }
-    if (name !== undefined) return this.#named(task, name, args).finally(() => restore(task, before));
-    return words.flat().some(({ kind }) => kind === 'output') ? this.state.lastCode : 0;
+  /** Returns undefined if the name is not an alias. */
+  #alias(task: Task, name: string, args: readonly string[]): Promise<number> | undefined {
+    const alias = this.state.aliases.get(name);
+    if (alias === undefined || this.#activeAliases.has(name)) return undefined;
+    const quotedArgs = args.map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+    const command = parseScript([alias, ...quotedArgs].join(' '));
+    this.#activeAliases.add(name);
+    return this.#call(task, command).finally(() => this.#activeAliases.delete(name));
   }
 
   async #named(task: Task, name: string, args: readonly string[]): Promise<number> {
-    const [alias, body, builtin] = [
-      this.state.aliases.get(name),
-      this.state.functions.get(name),
-      builtins.get(name),
-    ];
-    if (alias !== undefined && !this.#expanding.has(name)) {
-      const command = parseScript(
-        [alias, ...args.map((word) => `'${word.replaceAll("'", "'\\''")}'`)].join(' '),
-      );
-      this.#expanding.add(name);
-      return this.#call(task, command).finally(() => this.#expanding.delete(name));
+    const body = this.state.functions.get(name);
+    if (body !== undefined) return this.#callFunction(task, body, args);
+    if (unsupportedBuiltins.has(name)) throw new UnsupportedError(`the builtin ${name}`);
+    const builtin = builtins.get(name);
+    if (builtin === undefined) return runProgram(task, [name, ...args]);
+    try {
+      return await builtin(task, args, this);
+    } catch (error) {
+      return reportFailure(task, error);
     }
-    if (body !== undefined) return this.#function(task, body, args);
-    return builtin === undefined
-      ? runProgram(task, [name, ...args])
-      : reported(task, async () => builtin(task, args, this));
   }
 
-  async #redirected(task: Task, command: Command, redirects: readonly Redirect[]): Promise<number> {
-    let own = task;
-    const code = await reported(task, async () => {
-      for (const { operator, target } of redirects)
-        own = redirected(own, operator, await textOf(target, this.#expansions(task)));
-      return 0;
-    });
-    return code === 0 ? this.#run(own, command) : this.#exitIfFailed(code);
+  /** Returns the task with the new streams, or undefined after reporting a file that cannot be opened. */
+  async #redirect(task: Task, redirects: readonly Redirect[]): Promise<Task | undefined> {
+    let current = task;
+    for (const redirect of redirects) {
+      const target = await expandTarget(redirect, this.#expansions(current));
+      try {
+        current = redirected(current, redirect.operator, target);
+      } catch (error) {
+        reportFailure(current, error);
+        return undefined;
+      }
+    }
+    return current;
   }
 
   /** Applies `set -e`. */
   #exitIfFailed(code: number): number {
-    if (code !== 0 && this.#conditions === 0 && this.state.exitsOnError) throw new Jump('exit', code);
+    if (code !== 0 && this.#conditions === 0 && this.state.options.has('errexit'))
+      throw new Jump('exit', code);
     return code;
   }
 
@@ -238,49 +306,67 @@ export class Interpreter {
     return this.state.lastCode;
   }
 
-  /** A command that writes after its reader has ended is killed, as by SIGPIPE. */
+  /** A command that writes after its reader has exited is killed, as by SIGPIPE. */
   async #pipeline(task: Task, commands: readonly Command[]): Promise<number> {
     const stages = commands.map((command) => ({
       command,
       output: new Pipe(),
       killer: new AbortController(),
     }));
-    const codes = stages.map(({ command, output, killer }, at) => {
-      const reader = stages[at + 1];
+    const running = stages.map(({ command, output, killer }, index) => {
+      const reader = stages[index + 1];
       const toReader = (text: string) =>
         reader?.killer.signal.aborted ? killer.abort() : output.write(text);
       const streams = {
-        stdin: stages[at - 1]?.output ?? task.stdin,
+        stdin: stages[index - 1]?.output ?? task.stdin,
         stdout: reader === undefined ? task.stdout : toReader,
       };
-      return killable({ ...task, ...streams }, killer, brokenPipeCode, (own) =>
-        this.#subshell(own, command),
+      return killable({ ...task, ...streams }, killer, brokenPipeCode, (stage) =>
+        this.#subshell(stage, command),
       ).finally(() => output.end());
     });
-    return (await Promise.all(codes)).findLast((code) => code !== 0 || !this.state.failsWithPipe) ?? 0;
+    const codes = await Promise.all(running);
+    return codes.findLast((code) => code !== 0 || !this.state.options.has('pipefail')) ?? 0;
   }
 
   #subshell(task: Task, command: Command): Promise<number> {
-    const { aliases, functions, jobs } = this.state;
-    const copies = {
-      aliases: new Map(aliases),
-      functions: new Map(functions),
-      hidden: undefined,
-      jobs: jobs.inherited(),
-    };
-    const shell = new Interpreter({ ...this.state, ...copies }, this.#expanding);
-    return fork(task, 'sh', (own) => shell.#run(own, command).catch(codeOfJump));
+    const shell = new Interpreter(subshellState(this.state));
+    shell.#conditions = this.#conditions;
+    shell.#activeAliases = new Set(this.#activeAliases);
+    return fork(task, 'sh', (child) =>
+      shell.#run(child, command).catch((error: unknown) => {
+        if (error instanceof Jump) return error.count;
+        throw error;
+      }),
+    );
   }
 
-  async #loop(task: Task, body: Command, goesOn: () => Promise<boolean>): Promise<number> {
+  async #countingLoop(task: Task, { start, condition, step, body }: CountingLoop): Promise<number> {
+    let update = start;
+    return this.#loop(task, body, async () => {
+      await expandArithmetic(update, this.#expansions(task));
+      update = step;
+      return (await expandArithmetic(condition, this.#expansions(task))) !== 0n;
+    });
+  }
+
+  async #loop(task: Task, body: Command, continues: () => Promise<boolean>): Promise<number> {
     const { world, container } = task.system;
     let code = 0;
-    for (let startedMs = world.clock.monotonicMs(); await goesOn(); startedMs = world.clock.monotonicMs()) {
+    for (;;) {
+      const startedMs = world.clock.monotonicMs();
+      this.state.loopDepth += 1;
       try {
+        if (!(await continues())) return code;
         code = await this.#run(task, body);
       } catch (error) {
         if (!(error instanceof Jump) || error.kind === 'exit' || error.kind === 'return') throw error;
+        if (error.count > 1) throw new Jump(error.kind, error.count - 1);
         if (error.kind === 'break') return 0;
+        code = 0;
+        this.state.lastCode = 0;
+      } finally {
+        this.state.loopDepth -= 1;
       }
       const restMs = startedMs + iterationMinMs - world.clock.monotonicMs();
       if (restMs <= 0) continue;
@@ -288,73 +374,70 @@ export class Interpreter {
       container?.work(restMs);
       await sleep(task, restMs);
     }
-    return code;
   }
 
   #expansions(task: Task): Expansions {
+    const { state } = this;
     return {
-      args: this.state.args.slice(1),
-      variable: (name) => this.#variable(task, name),
+      args: state.args.slice(1),
+      requiresVariables: state.options.has('nounset'),
+      get: (name) => readVariable(task, state, name),
       set: (name, value) => define(task.env, name, value),
-      isSet: (name) => task.env.has(name),
       paths: (pattern) => matchingPaths(task, pattern),
-      fileWith: (text) => {
+      output: async (command) => {
+        const { text, code } = await this.#capture(task, command);
+        this.#substitutions += 1;
+        state.lastCode = code;
+        return text;
+      },
+      outputFile: async (command) => {
+        const { text } = await this.#capture(task, command);
         const path = `/dev/fd/${63 - (this.#outputFiles++ % outputFilesMax)}`;
         task.system.files.write(path, text);
         return path;
       },
-      output: async (command) => {
-        let text = '';
-        const stdout = (piece: string) => {
-          text = limited(text + piece);
-        };
-        this.state.lastCode = await this.#subshell({ ...task, stdout }, command);
-        return text;
-      },
     };
   }
 
-  #variable({ env, system }: Task, name: string): string {
-    const { args, lastCode } = this.state;
-    if (/^\d+$/.test(name)) return args[Number(name)] ?? '';
-    if (name === '?') return String(lastCode);
-    if (name === '!') return String(this.state.jobs.lastPid);
-    if (name === '#') return String(args.length - 1);
-    if (name === '@' || name === '*') return args.slice(1).join(' ');
-    if (name === 'RANDOM') return String(Math.floor(system.world.random.next() * randomLimit));
-    return env.get(name) ?? '';
+  async #capture(task: Task, command: Command): Promise<{ text: string; code: number }> {
+    let text = '';
+    const stdout = (piece: string) => {
+      text = limited(text + piece);
+    };
+    const code = await this.#subshell({ ...task, stdout }, command);
+    return { text, code };
   }
-}
-
-function isAssignment([first]: Word): boolean {
-  return first?.kind === 'text' && !first.isQuoted && /^[A-Za-z_]\w*=/.test(first.text);
 }
 
 /** The values of `export A=$B` and `local A=$B` are not split. */
-function withWholeValues(words: readonly Word[]): readonly Word[] {
-  const first = words[0]?.[0];
-  if (first?.kind !== 'text' || !['export', 'local'].includes(first.text)) return words;
-  return words.map((word) => (isAssignment(word) ? word.map((part) => ({ ...part, isQuoted: true })) : word));
+async function expandCommand(words: readonly Word[], expansions: Expansions): Promise<string[]> {
+  const name = plainText(words[0]?.[0]);
+  if (name !== 'export' && name !== 'local') return expandFields(words, expansions);
+  const fields: string[] = [];
+  for (const word of words) {
+    const isWhole = isAssignment(word) && expandBraces(word).length === 1;
+    fields.push(
+      ...(isWhole ? [await expandAssignment(word, expansions)] : await expandFields([word], expansions)),
+    );
+  }
+  return fields;
 }
 
-function restore({ env }: Task, values: ReadonlyMap<string, string | undefined>): void {
-  for (const [name, value] of values)
-    if (value === undefined) env.delete(name);
-    else env.set(name, value);
-}
-
-function codeOfJump(error: unknown): number {
-  if (error instanceof Jump || error instanceof ProgramError) return error.exitCode;
+function exitCodeAfter(error: unknown): number {
+  if (error instanceof Jump) return error.count;
+  if (error instanceof ProgramError) return error.exitCode;
   throw error;
 }
 
-/** Prints a ProgramError as the shell's own, and returns its exit code. */
-async function reported(task: Task, work: () => Promise<number>): Promise<number> {
-  try {
-    return await work();
-  } catch (error) {
-    if (!(error instanceof ProgramError)) throw error;
-    task.stderr(`sh: ${error.message}\n`);
-    return error.exitCode;
-  }
+/** Prints a ProgramError as the shell's own, and returns its exit code. Rethrows any other error. */
+function report(task: Task, error: unknown): number {
+  if (!(error instanceof ProgramError)) throw error;
+  task.stderr(`sh: ${error.message}\n`);
+  return error.exitCode;
+}
+
+/** Reports the failure of one command. An unsupported feature stops the whole script instead. */
+function reportFailure(task: Task, error: unknown): number {
+  if (error instanceof UnsupportedError) throw error;
+  return report(task, error);
 }

@@ -18,7 +18,9 @@ export interface Job {
 export class Jobs {
   running: readonly Job[] = [];
   /** `$!` */
-  lastPid = firstPid;
+  lastPid: number | undefined;
+  /** The latest jobs, also those that have exited, so that `wait` can report their exit codes. */
+  #recent: readonly Job[] = [];
   readonly #life: AbortSignal | undefined;
 
   /** Jobs end with `life`, or else with the task that starts them. */
@@ -41,7 +43,7 @@ export class Jobs {
       .finally(() => {
         this.running = this.running.filter((other) => other !== job);
       });
-    this.lastPid += 1;
+    this.lastPid = (this.lastPid ?? firstPid) + 1;
     const job: Job = {
       number: (this.running.at(-1)?.number ?? 0) + 1,
       pid: this.lastPid,
@@ -50,7 +52,13 @@ export class Jobs {
       ended,
     };
     this.running = [...this.running, job];
+    this.#recent = [...this.#recent, job].slice(-jobsMax);
     return job;
+  }
+
+  /** Waits for a job. Returns undefined if it is unknown. */
+  async exitCode(word: string): Promise<number | undefined> {
+    return (this.find(word) ?? this.#recent.find(({ pid }) => String(pid) === word))?.ended;
   }
 
   /** Finds a job by `%NUMBER` or its process id. `%%` is the latest. */

@@ -1,18 +1,44 @@
-import { ProgramError } from '../system/errors.js';
-import { unescaped } from '../system/format.js';
-import type { Branch, ChainLink, Command, Part, Redirect, Word } from './syntax.js';
+import { ProgramError, UnsupportedError } from '../system/errors.js';
+import { parseCondition } from './parse-condition.js';
+import { endOfWord, WordParser } from './parse-word.js';
+import { EarlyEnd, type Refusal, Source } from './source.js';
+import {
+  type Branch,
+  type ChainLink,
+  type Command,
+  isAssignment,
+  quotedText,
+  type Redirect,
+  type Word,
+} from './syntax.js';
 
-const depthMax = 32;
-const endOfList = /$|\)|;;|(esac|then|elif|else|fi|do|done|\})(?![^\s;&|()<>])/y;
-const endOfWord = /$|[\s;&|()>]|<(?!\()/y;
-const keyword = (word: string) => new RegExp(`(${word})(?![^\\s;&|()<>])`, 'y');
+const keyword = (words: string) => new RegExp(`(${words})(?![^\\s;&|()<>])`, 'y');
+const endOfList = /$|\)|;[;&]|(esac|then|elif|else|fi|do|done|\})(?![^\s;&|()<>])/y;
+const compoundKeyword = keyword('if|while|until|for|case|\\{|\\[\\[');
+const allArguments: Word = [{ kind: 'variable', name: '@', isQuoted: true, hasBraces: false }];
+const emptyList: Command = { kind: 'list', commands: [] };
 
-/** Throws ProgramError for a syntax error. */
+const commandRefusals: readonly Refusal[] = [
+  [keyword('select'), 'select'],
+  [keyword('coproc'), 'coproc'],
+  [/time +([({]|(if|while|until|for|case) )/y, 'time before a compound command'],
+];
+const assignmentRefusals: readonly Refusal[] = [
+  [/[A-Za-z_]\w*\[/y, 'arrays'],
+  [/[A-Za-z_]\w*\+=(?!\()/y, 'appending with +='],
+];
+const argumentRefusals: readonly Refusal[] = [
+  [/[A-Za-z_]\w*\+?=\(/y, 'arrays'],
+  [/(\d{2,}|[3-9]|\{\w+\})[<>](?!\()|0>|[12]<(?!\()/y, 'file descriptors other than 0, 1 and 2'],
+  [/0?<&/y, 'the redirection <&'],
+  [/0?<>/y, 'the redirection <>'],
+  [/[12]?>\|/y, 'the redirection >|'],
+];
+
+/** Throws ProgramError for a syntax error, and UnsupportedError for syntax outside of the subset. */
 export function parseScript(text: string): Command {
-  return new Parser(text, 0).script();
+  return new Parser(new Source(text)).script();
 }
-
-class EarlyEnd extends ProgramError {}
 
 /** Whether further lines can complete the script. */
 export function isIncomplete(text: string): boolean {
@@ -26,327 +52,264 @@ export function isIncomplete(text: string): boolean {
 }
 
 class Parser {
-  readonly #text: string;
-  #at = 0;
-  #depth: number;
+  readonly #source: Source;
+  readonly #words: WordParser;
   /** Here-documents, whose texts begin after the current line. */
-  readonly #documents: Redirect[] = [];
+  #documents: Redirect[] = [];
 
-  constructor(text: string, depth: number) {
-    this.#text = text;
-    this.#depth = depth;
+  constructor(source: Source) {
+    this.#source = source;
+    this.#words = new WordParser(source, {
+      substitution: () => this.#substitution(),
+      script: (inner) => new Parser(inner).script(),
+      document: (inner) => new Parser(inner).#words.document(),
+    });
   }
 
   script(): Command {
     const command = this.#list();
-    if (this.#at < this.#text.length) throw this.#unexpected();
+    if (!this.#source.isAtEnd) throw this.#source.unexpected();
     this.#readDocuments();
     return command;
   }
 
-  #list(): Command {
+  #substitution(): Command {
+    const outerDocuments = this.#documents.splice(0);
+    const command = this.#list();
+    this.#source.expect(')');
+    this.#documents = [...outerDocuments, ...this.#documents];
+    if (command.commands.some((inner) => inner.kind === 'simple' && inner.words.length === 0)) {
+      throw new UnsupportedError('$(<FILE); use $(cat FILE)');
+    }
+    return command;
+  }
+
+  #list(): Command & { readonly commands: readonly Command[] } {
+    const source = this.#source;
     const commands: Command[] = [];
-    for (this.#skipLines(); this.#peek(endOfList) === undefined; this.#skipLines()) {
-      const start = this.#at;
-      const command = this.#chain(() => this.#pipeline());
-      const text = this.#text.slice(start, this.#at).trim();
-      commands.push(this.#token(/;(?!;)|&/y) === '&' ? { kind: 'background', command, text } : command);
+    for (this.#skipLines(); !source.sees(endOfList); this.#skipLines()) {
+      const start = source.position;
+      const command = this.#chain();
+      const text = source.text.slice(start, source.position).trim();
+      const separator = source.token(/;(?![;&])|&|(?=\n)/y);
+      commands.push(separator === '&' ? { kind: 'background', command, text } : command);
+      if (separator === undefined) break;
     }
     return { kind: 'list', commands };
   }
 
-  #chain(link: () => Command): Command {
-    const first = link();
+  #body(): Command {
+    const list = this.#list();
+    if (list.commands.length === 0) throw this.#source.unexpected();
+    return list;
+  }
+
+  #bodyUntil(closing: string): Command {
+    const body = this.#body();
+    if (!this.#source.sees(endOfList)) throw this.#source.unexpected(closing);
+    this.#source.expect(closing);
+    return body;
+  }
+
+  #chain(): Command {
+    const first = this.#pipeline();
     const rest: ChainLink[] = [];
     for (;;) {
-      const operator = this.#token(/&&|\|\|/y);
+      const operator = this.#source.token(/&&|\|\|/y);
       if (operator === undefined) return rest.length === 0 ? first : { kind: 'chain', first, rest };
-      rest.push({ operator, command: link() });
+      this.#skipLines();
+      rest.push({ operator, command: this.#pipeline() });
     }
   }
 
   #pipeline(): Command {
-    const isNegated = this.#token(keyword('!')) !== undefined;
+    const source = this.#source;
+    if (source.hasToken(keyword('!'))) return { kind: 'not', command: source.nested(() => this.#pipeline()) };
     const first = this.#command();
     const commands = [first];
-    while (this.#token(/\|(?!\|)/y) !== undefined) commands.push(this.#command());
-    const command: Command = commands.length === 1 ? first : { kind: 'pipeline', commands };
-    return isNegated ? { kind: 'not', command } : command;
+    while (source.hasToken(/\|(?!\|)/y)) {
+      source.refuse([[/&/y, 'the pipe |&; use 2>&1 |']]);
+      this.#skipLines();
+      commands.push(this.#command());
+    }
+    return commands.length === 1 ? first : { kind: 'pipeline', commands };
   }
 
   #command(): Command {
+    const source = this.#source;
+    source.skipBlanks();
+    source.refuse(commandRefusals);
+    if (source.sees(endOfList) || source.sees(keyword('in|!|\\]\\]'))) throw source.unexpected();
+    const head = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
+    if (head !== undefined) return this.#function(head.replace(/^function |[ ()]/g, ''));
+    return this.#redirectedCompound() ?? this.#simple();
+  }
+
+  #function(name: string): Command {
     this.#skipLines();
-    const compound = this.#nested(() => this.#compound());
+    const body = this.#redirectedCompound();
+    if (body === undefined) throw this.#source.unexpected('{');
+    return { kind: 'function', name, body };
+  }
+
+  #simple(): Command {
+    const source = this.#source;
     const words: Word[] = [];
-    const redirects: Redirect[] = [];
-    for (;;) {
-      const operator = this.#token(/<<[-<]?|<(?!\()|[12]?>&|[12&]?>>?/y);
-      if (operator !== undefined) redirects.push(this.#redirect(operator));
-      else if (compound === undefined && this.#peek(endOfWord) === undefined) words.push(this.#word());
-      else break;
+    const redirects = this.#redirects();
+    let hasName = false;
+    while (!source.sees(endOfWord)) {
+      if (!hasName) source.refuse(assignmentRefusals);
+      const word = this.#words.word();
+      hasName ||= !isAssignment(word);
+      words.push(word);
+      redirects.push(...this.#redirects());
     }
-    if (this.#peek(/\(/y) !== undefined || (compound === undefined && words.length + redirects.length === 0))
-      throw this.#unexpected();
-    const command = compound ?? { kind: 'simple', words };
+    source.refuse([[/(?<=[?*+@!])\(/y, 'extended patterns such as @(a|b)']]);
+    if (words.length + redirects.length === 0) throw source.unexpected();
+    return { kind: 'simple', words, redirects };
+  }
+
+  #redirectedCompound(): Command | undefined {
+    const command = this.#source.nested(() => this.#compound());
+    if (command === undefined) return undefined;
+    const redirects = this.#redirects();
     return redirects.length === 0 ? command : { kind: 'redirected', command, redirects };
   }
 
   #compound(): Command | undefined {
-    const head = this.#token(/function +[\w-]+( *\(\))?|[\w-]+ *\(\)/y);
-    if (head !== undefined)
-      return { kind: 'function', name: head.replace(/^function |[ ()]/g, ''), body: this.#command() };
-    const opening =
-      this.#token(/\(\((?=[^()]*\)\))|\(/y) ?? this.#token(keyword('if|while|until|for|case|\\{|\\[\\['));
+    const source = this.#source;
+    const opening = source.token(/\(\(?/y) ?? source.token(compoundKeyword);
     switch (opening) {
       case '((':
-        return this.#calculation(this.#expression());
-      case '[[': {
-        const tests = this.#chain(() => this.#test());
-        this.#expect(']]');
-        return tests;
-      }
+        return { kind: 'calculation', expression: this.#words.arithmetic(this.#words.arithmeticText()) };
+      case '[[':
+        return { kind: 'test', condition: parseCondition(source, this.#words) };
       case 'case':
-        return this.#choice();
+        return this.#case();
       case '(':
-        return { kind: 'subshell', command: this.#listUntil(')') };
+        return { kind: 'subshell', command: this.#bodyUntil(')') };
       case '{':
-        return this.#listUntil('}');
+        return this.#bodyUntil('}');
       case 'if':
-        return this.#conditional();
+        return this.#if();
       case 'while':
       case 'until':
-        return { kind: opening, condition: this.#listUntil('do'), body: this.#listUntil('done') };
+        return { kind: opening, condition: this.#bodyUntil('do'), body: this.#bodyUntil('done') };
       case 'for':
-        return this.#forLoop();
+        return source.hasToken(/\(\(/y) ? this.#countingLoop() : this.#forLoop();
       default:
         return undefined;
     }
   }
 
-  #calculation(text: string): Command {
-    return { kind: 'calculation', expression: this.#inner(text.trim() || '1').#quotedParts('') };
-  }
-
-  #test(): Command {
-    if (this.#token(keyword('!')) !== undefined)
-      return { kind: 'not', command: this.#nested(() => this.#test()) };
-    const words: Word[] = [];
-    while (this.#token(/(?=\]\]|&&|\|\|)/y) === undefined) words.push(this.#word());
-    return { kind: 'test', words };
-  }
-
-  #choice(): Command {
-    const word = this.#word();
-    if (this.#token(keyword('in')) === undefined) throw this.#unexpected('in');
+  #case(): Command {
+    const source = this.#source;
+    const word = this.#words.word();
+    this.#expectKeyword('in');
     const branches: Branch[] = [];
-    for (this.#skipLines(); this.#token(keyword('esac')) === undefined; this.#skipLines()) {
-      this.#token(/\(/y);
-      const patterns = [this.#word()];
-      while (this.#token(/\|/y) !== undefined) patterns.push(this.#word());
-      this.#expect(')');
+    for (this.#skipLines(); !source.hasToken(keyword('esac')); this.#skipLines()) {
+      source.accept(/\(/y);
+      const patterns = [this.#words.word()];
+      while (source.hasToken(/\|/y)) patterns.push(this.#words.word());
+      source.expect(')');
       branches.push({ patterns, body: this.#list() });
-      this.#token(/;;/y);
+      source.refuse([[/;;?&/y, ';& and ;;& in case']]);
+      if (!source.accept(/;;/y) && !source.sees(keyword('esac'))) throw source.unexpected(';;');
     }
     return { kind: 'case', word, branches };
   }
 
-  #conditional(): Command {
-    const condition = this.#listUntil('then');
-    const body = this.#list();
-    const isChained = this.#token(keyword('elif|else')) === 'elif';
-    const otherwise = isChained ? this.#nested(() => this.#conditional()) : this.#listUntil('fi');
+  #if(): Command {
+    const source = this.#source;
+    const condition = this.#bodyUntil('then');
+    const body = this.#body();
+    const next = source.token(keyword('elif|else|fi'));
+    if (next === undefined) throw source.unexpected('fi');
+    if (next === 'fi') return { kind: 'if', condition, body, otherwise: emptyList };
+    const otherwise = next === 'elif' ? source.nested(() => this.#if()) : this.#bodyUntil('fi');
     return { kind: 'if', condition, body, otherwise };
   }
 
-  #forLoop(): Command {
-    if (this.#token(/\(\(/y) !== undefined) {
-      const [first, condition, step] = this.#expression()
-        .split(';')
-        .map((text) => this.#calculation(text));
-      if (!first || !condition || !step) throw this.#unexpected('two semicolons');
-      this.#token(/;/y);
-      const loop: Command = { kind: 'while', condition, step, body: this.#loopBody() };
-      return { kind: 'list', commands: [first, loop] };
+  #countingLoop(): Command {
+    const [start, condition, step, ...more] = this.#words.arithmeticText().split(';');
+    if (start === undefined || condition === undefined || step === undefined || more.length > 0) {
+      throw new ProgramError('syntax error: for ((...)) needs three expressions', 2);
     }
-    const name = this.#token(/[A-Za-z_]\w*/y);
-    if (name === undefined || this.#token(keyword('in')) === undefined) throw this.#unexpected('NAME in');
+    return {
+      kind: 'countingLoop',
+      start: this.#words.arithmetic(start),
+      condition: this.#words.arithmetic(condition.trim() || '1'),
+      step: this.#words.arithmetic(step),
+      body: this.#loopBody(),
+    };
+  }
+
+  #forLoop(): Command {
+    const source = this.#source;
+    const name = source.token(/[A-Za-z_]\w*/y);
+    if (name === undefined) throw source.unexpected('a variable name');
+    this.#skipLines();
+    if (!source.hasToken(keyword('in')))
+      return { kind: 'for', name, words: [allArguments], body: this.#loopBody() };
     const words: Word[] = [];
-    while (this.#token(/;|(?=\n)/y) === undefined) words.push(this.#word());
+    while (!source.hasToken(/(?=[;\n])/y)) words.push(this.#words.word());
     return { kind: 'for', name, words, body: this.#loopBody() };
   }
 
   #loopBody(): Command {
+    this.#source.token(/;/y);
     this.#skipLines();
-    this.#expect('do');
-    return this.#listUntil('done');
+    this.#source.refuse([[keyword('\\{'), 'a loop body in braces']]);
+    this.#expectKeyword('do');
+    return this.#bodyUntil('done');
   }
 
-  #listUntil(closing: string): Command {
-    const command = this.#list();
-    this.#expect(closing);
-    return command;
+  #expectKeyword(word: string): void {
+    this.#skipLines();
+    if (!this.#source.hasToken(keyword(word))) throw this.#source.unexpected(word);
   }
 
-  #redirect(operator: string): Redirect {
-    const redirect = { operator, target: this.#word() };
-    if (/^<<-?$/.test(operator)) this.#documents.push(redirect);
-    return redirect;
+  #redirects(): Redirect[] {
+    const source = this.#source;
+    const redirects: Redirect[] = [];
+    for (;;) {
+      source.skipBlanks();
+      source.refuse(argumentRefusals);
+      const operator = source.take(/0?(<<[-<]?|<(?!\())|[12]?>&|[12&]?>>?(?!\()/y)?.replace('0', '');
+      if (operator === undefined) return redirects;
+      const redirect = { operator, target: this.#words.word() };
+      if (/^<<-?$/.test(operator)) this.#documents.push(redirect);
+      redirects.push(redirect);
+    }
   }
 
   /** Replaces the delimiter of each here-document with its text. */
   #readDocuments(): void {
+    const source = this.#source;
     for (const document of this.#documents.splice(0)) {
-      const delimiter = document.target.map((part) => (part.kind === 'text' ? part.text : '')).join('');
+      const delimiter = delimiterText(document.target);
+      const isLiteral = document.target.some(({ isQuoted }) => isQuoted);
       let text = '';
       for (;;) {
-        if (this.#at >= this.#text.length) throw this.#unexpected(delimiter);
-        if (document.operator === '<<-') this.#take(/\t*/y);
-        const line = this.#take(/[^\n]*\n?/y) ?? '';
-        if (line.trimEnd() === delimiter) break;
+        if (source.isAtEnd) throw source.unexpected(delimiter);
+        if (document.operator === '<<-') source.accept(/\t*/y);
+        const line = source.take(isLiteral ? /[^\n]*\n?/y : /([^\n\\]+|\\.?)*\n?/sy) ?? '';
+        if (line.replace(/\r?\n$/, '') === delimiter) break;
         text += line;
       }
-      const isLiteral = document.target.some(({ isQuoted }) => isQuoted);
-      document.target = isLiteral ? [quoted(text)] : this.#inner(text).#quotedParts('');
+      document.target = isLiteral ? [quotedText(text)] : new Parser(source.inner(text)).#words.document();
     }
-  }
-
-  #word(): Word {
-    this.#skipBlanks();
-    const parts: Part[][] = [];
-    while (this.#peek(endOfWord) === undefined) parts.push(this.#unquotedParts());
-    if (parts.length === 0) throw this.#unexpected();
-    return parts.flat();
-  }
-
-  #unquotedParts(): Part[] {
-    if (this.#take(/\$'/y) !== undefined) return [quoted(unescaped(this.#textUntil("'")))];
-    if (this.#take(/(?<![^\s=])~(?![^\s/;])/y) !== undefined)
-      return [{ kind: 'variable', name: 'HOME', isQuoted: true }];
-    if (this.#take(/<\(/y) !== undefined)
-      return [{ kind: 'outputFile', isQuoted: true, command: this.#nested(() => this.#listUntil(')')) }];
-    if (this.#take(/"/y) !== undefined) return this.#quotedParts('"');
-    if (this.#take(/'/y) !== undefined) return [quoted(this.#textUntil("'"))];
-    const escaped = this.#take(/\\./sy);
-    if (escaped !== undefined) return escaped === '\\\n' ? [] : [quoted(escaped.slice(1))];
-    return [
-      this.#expansion(false) ?? {
-        kind: 'text',
-        text: this.#take(/.[^\s;&|()<>"'`$\\]*/sy) ?? '',
-        isQuoted: false,
-      },
-    ];
-  }
-
-  /** Reads as within double quotes. Without `closing`, it reads to the end. */
-  #quotedParts(closing: '"' | '}' | ''): Part[] {
-    const parts = [quoted('')];
-    while (this.#at < this.#text.length && this.#text[this.#at] !== closing) {
-      if (closing === '}' && this.#take(/"/y) !== undefined) continue;
-      const escaped = this.#take(closing === '"' ? /\\[$`\\\n"]/y : /\\[$`\\\n]/y);
-      if (escaped !== undefined) parts.push(quoted(escaped.slice(1).replace('\n', '')));
-      else parts.push(this.#expansion(true) ?? quoted(this.#take(/.[^"}`$\\]*/sy) ?? ''));
-    }
-    this.#expect(closing);
-    return parts;
-  }
-
-  #expansion(isQuoted: boolean): Part | undefined {
-    const opening = this.#take(/`|\$(\(\(?|\{|[A-Za-z_]\w*|[\d?#@*$!])/y);
-    switch (opening) {
-      case undefined:
-        return undefined;
-      case '`':
-        return { kind: 'output', isQuoted, command: this.#inner(this.#textUntil('`')).script() };
-      case '$(':
-        return { kind: 'output', isQuoted, command: this.#nested(() => this.#listUntil(')')) };
-      case '$((':
-        return { kind: 'arithmetic', isQuoted, expression: this.#inner(this.#expression()).#quotedParts('') };
-      case '${': {
-        const isLength = this.#take(/#(?=\w)/y) !== undefined;
-        const name = this.#take(/\w+|[?#@*!]/y);
-        const operator = isLength ? 'length' : this.#take(/:?[-+=?]|##?|%%?|\/\/?|:|(?=\})/y);
-        if (name === undefined || operator === undefined) throw this.#unexpected('}');
-        return {
-          kind: 'variable',
-          isQuoted,
-          name,
-          operator,
-          operand: this.#nested(() => this.#quotedParts('}')),
-        };
-      }
-      default:
-        return { kind: 'variable', isQuoted, name: opening.slice(1) };
-    }
-  }
-
-  /** Reads up to the `))` that closes an arithmetic expansion. */
-  #expression(): string {
-    const start = this.#at;
-    for (let open = 2; open > 0; ) {
-      const piece = this.#take(/[^()]*[()]/y);
-      if (piece === undefined) throw this.#unexpected('))');
-      open += piece.endsWith('(') ? 1 : -1;
-    }
-    return this.#text.slice(start, this.#at - 2);
-  }
-
-  #textUntil(closing: string): string {
-    const end = this.#text.indexOf(closing, this.#at);
-    if (end < 0) throw new EarlyEnd('syntax error: unterminated quoted string', 2);
-    const text = this.#text.slice(this.#at, end);
-    this.#at = end + 1;
-    return text;
-  }
-
-  #inner(text: string): Parser {
-    return this.#nested(() => new Parser(text, this.#depth));
-  }
-
-  #nested<T>(parse: () => T): T {
-    this.#depth += 1;
-    if (this.#depth > depthMax) throw new ProgramError(`commands may be nested at most ${depthMax} deep`, 2);
-    const parsed = parse();
-    this.#depth -= 1;
-    return parsed;
-  }
-
-  #skipBlanks(): void {
-    this.#take(/([^\S\n]|\\\n)*(#[^\n]*)?/y);
   }
 
   #skipLines(): void {
-    while (this.#token(/\n/y) !== undefined) this.#readDocuments();
-  }
-
-  #token(pattern: RegExp): string | undefined {
-    this.#skipBlanks();
-    return this.#take(pattern);
-  }
-
-  #peek(pattern: RegExp): string | undefined {
-    pattern.lastIndex = this.#at;
-    return pattern.exec(this.#text)?.[0];
-  }
-
-  #take(pattern: RegExp): string | undefined {
-    const found = this.#peek(pattern);
-    this.#at += found?.length ?? 0;
-    return found;
-  }
-
-  #expect(text: string): void {
-    if (!this.#text.startsWith(text, this.#at)) throw this.#unexpected(text);
-    this.#at += text.length;
-  }
-
-  #unexpected(expected?: string): ProgramError {
-    const found = this.#peek(/\w{1,20}|./sy);
-    const hint = expected === undefined ? '' : ` (expecting ${expected})`;
-    return new (found === undefined ? EarlyEnd : ProgramError)(
-      `syntax error: unexpected ${found === undefined ? 'end of file' : JSON.stringify(found)}${hint}`,
-      2,
-    );
+    while (this.#source.hasToken(/\n/y)) this.#readDocuments();
   }
 }
 
-const quoted = (text: string): Part => ({ kind: 'text', text, isQuoted: true });
+function delimiterText(word: Word): string {
+  const texts = word.map((part) => {
+    if (part.kind !== 'text') throw new UnsupportedError('an expansion in the delimiter of a here-document');
+    return part.text;
+  });
+  return texts.join('');
+}

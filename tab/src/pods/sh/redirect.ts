@@ -1,23 +1,33 @@
 import type { Task } from '../system/contract.js';
-import { ProgramError } from '../system/errors.js';
+import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
 import { pathOf, readFile } from '../system/task.js';
+import { type Expansions, expandFields, expandText } from './expand.js';
+import type { Redirect } from './syntax.js';
+
+/** Returns the words that the target of a redirection expands to. */
+export async function expandTarget({ operator, target }: Redirect, shell: Expansions): Promise<string[]> {
+  return operator.startsWith('<<') ? [await expandText(target, shell)] : expandFields([target], shell);
+}
 
 /** Returns the task with one of its streams replaced. Throws ProgramError if the file cannot be opened. */
-export function redirected(task: Task, operator: string, target: string): Task {
+export function redirected(task: Task, operator: string, [target, ...more]: readonly string[]): Task {
+  if (target === undefined || more.length > 0) throw new ProgramError('ambiguous redirect');
   if (operator === '<<<') return { ...task, stdin: Pipe.of(`${target}\n`) };
-  if (operator.startsWith('<'))
-    return { ...task, stdin: Pipe.of(operator === '<' ? readFile(task, target) : target) };
-  const write = writerOf(task, operator, target);
+  if (operator.startsWith('<<')) return { ...task, stdin: Pipe.of(target) };
+  if (/^\/dev\/(tcp|udp)\//.test(target)) throw new UnsupportedError('/dev/tcp and /dev/udp; use nc');
+  if (operator === '<')
+    return target === '/dev/stdin' ? task : { ...task, stdin: Pipe.of(readFile(task, target)) };
+  const write = openWriter(task, operator, target);
   if (operator.startsWith('&')) return { ...task, stdout: write, stderr: write };
   return operator.startsWith('2') ? { ...task, stderr: write } : { ...task, stdout: write };
 }
 
-function writerOf(task: Task, operator: string, target: string): (text: string) => void {
+function openWriter(task: Task, operator: string, target: string): (text: string) => void {
   const isDescriptor = operator.endsWith('&');
   if (target === (isDescriptor ? '1' : '/dev/stdout')) return task.stdout;
   if (target === (isDescriptor ? '2' : '/dev/stderr')) return task.stderr;
-  if (isDescriptor) throw new ProgramError(`${target}: Bad file descriptor`);
+  if (isDescriptor) throw new UnsupportedError(`the redirection ${operator}${target}`);
   const { files } = task.system;
   const path = pathOf(task, target);
   const append = (text: string) => files.write(path, (files.read(path) ?? '') + text);

@@ -1,6 +1,6 @@
-/** The part of the POSIX shell's language that manifests and tutorials use. */
+/** The syntax tree of the subset of bash that docs/browser-shell.md describes. */
 export type Command =
-  | { readonly kind: 'simple'; readonly words: readonly Word[] }
+  | SimpleCommand
   | { readonly kind: 'redirected'; readonly command: Command; readonly redirects: readonly Redirect[] }
   | { readonly kind: 'list' | 'pipeline'; readonly commands: readonly Command[] }
   | { readonly kind: 'chain'; readonly first: Command; readonly rest: readonly ChainLink[] }
@@ -8,18 +8,35 @@ export type Command =
   | { readonly kind: 'background'; readonly command: Command; readonly text: string }
   | { readonly kind: 'function'; readonly name: string; readonly body: Command }
   | { readonly kind: 'case'; readonly word: Word; readonly branches: readonly Branch[] }
-  /** `[[ ... ]]` without `&&` and `||` */
-  | { readonly kind: 'test'; readonly words: readonly Word[] }
+  /** `[[ ... ]]` */
+  | { readonly kind: 'test'; readonly condition: Condition }
   /** `((...))` */
   | { readonly kind: 'calculation'; readonly expression: Word }
   | { readonly kind: 'if'; readonly condition: Command; readonly body: Command; readonly otherwise: Command }
-  | {
-      readonly kind: 'while' | 'until';
-      readonly condition: Command;
-      readonly body: Command;
-      readonly step?: Command;
-    }
-  | { readonly kind: 'for'; readonly name: string; readonly words: readonly Word[]; readonly body: Command };
+  | { readonly kind: 'while' | 'until'; readonly condition: Command; readonly body: Command }
+  | { readonly kind: 'for'; readonly name: string; readonly words: readonly Word[]; readonly body: Command }
+  | CountingLoop;
+
+export interface SimpleCommand {
+  readonly kind: 'simple';
+  readonly words: readonly Word[];
+  readonly redirects: readonly Redirect[];
+}
+
+/** `for ((start; condition; step))` */
+export interface CountingLoop {
+  readonly kind: 'countingLoop';
+  readonly start: Word;
+  readonly condition: Word;
+  readonly step: Word;
+  readonly body: Command;
+}
+
+export type Condition =
+  | { readonly kind: '&&' | '||'; readonly operands: readonly Condition[] }
+  | { readonly kind: 'not'; readonly operand: Condition }
+  | { readonly kind: 'unary'; readonly operator: string; readonly word: Word }
+  | { readonly kind: 'binary'; readonly operator: string; readonly left: Word; readonly right: Word };
 
 export interface Branch {
   readonly patterns: readonly Word[];
@@ -43,9 +60,52 @@ export type Word = readonly Part[];
 
 export type Part = { readonly isQuoted: boolean } & (
   | { readonly kind: 'text'; readonly text: string }
-  /** The operator is `length`, or follows the name: `:-`, `%%`. */
-  | { readonly kind: 'variable'; readonly name: string; readonly operator?: string; readonly operand?: Word }
+  | {
+      readonly kind: 'variable';
+      readonly name: string;
+      readonly hasBraces: boolean;
+      readonly modifier?: Modifier;
+    }
   /** `$(...)` and `<(...)` */
   | { readonly kind: 'output' | 'outputFile'; readonly command: Command }
   | { readonly kind: 'arithmetic'; readonly expression: Word }
 );
+
+/** What `${...}` does with the value of its variable. */
+export type Modifier =
+  | { readonly kind: 'length' }
+  /** The operator is `-`, `+`, `=` or `?`, with or without a leading colon. */
+  | { readonly kind: 'fallback'; readonly operator: string; readonly word: Word }
+  /** The operator is `#`, `##`, `%` or `%%`. */
+  | { readonly kind: 'trim'; readonly operator: string; readonly pattern: Word }
+  | {
+      readonly kind: 'replace';
+      readonly isGlobal: boolean;
+      readonly pattern: Word;
+      readonly replacement: Word;
+    }
+  | { readonly kind: 'substring'; readonly offset: Word; readonly length: Word | undefined };
+
+export const quotedText = (text: string): Part => ({ kind: 'text', text, isQuoted: true });
+export const unquotedText = (text: string): Part => ({ kind: 'text', text, isQuoted: false });
+
+/** Returns the text of a part that is neither quoted nor an expansion. */
+export function plainText(part: Part | undefined): string | undefined {
+  return part?.kind === 'text' && !part.isQuoted ? part.text : undefined;
+}
+
+export function isAssignment([first]: Word): boolean {
+  return /^[A-Za-z_]\w*=/.test(plainText(first) ?? '');
+}
+
+/** Joins adjacent unquoted texts, so that a name or a `~/` is always within one part. */
+export function joinTexts(parts: readonly Part[]): Word {
+  const joined: Part[] = [];
+  for (const part of parts) {
+    const before = plainText(joined.at(-1));
+    const text = plainText(part);
+    if (before === undefined || text === undefined) joined.push(part);
+    else joined[joined.length - 1] = unquotedText(before + text);
+  }
+  return joined;
+}

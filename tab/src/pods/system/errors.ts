@@ -1,7 +1,7 @@
 /** The longest file, variable, command line, or text that waits in a pipe, in characters. */
 export const textLengthMax = 1_048_576;
 
-/** Ends a program. It is printed as `PROGRAM: MESSAGE`. */
+/** Makes a program exit. It is printed as `PROGRAM: MESSAGE`. */
 export class ProgramError extends Error {
   override readonly name = 'ProgramError';
   readonly exitCode: number;
@@ -12,8 +12,16 @@ export class ProgramError extends Error {
   }
 }
 
+/** Rejects input that is outside the subset in docs/browser-shell.md. */
+export class UnsupportedError extends ProgramError {
+  constructor(feature: string) {
+    super(`not supported in the browser: ${feature}`, 2);
+  }
+}
+
 export function limited(text: string): string {
-  if (text.length > textLengthMax)
-    throw new ProgramError(`a text may have at most ${textLengthMax} characters`);
+  if (text.length > textLengthMax) {
+    throw new ProgramError(`text exceeds the limit of ${textLengthMax} characters`);
+  }
   return text;
 }

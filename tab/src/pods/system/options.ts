@@ -1,4 +1,4 @@
-import { ProgramError } from './errors.js';
+import { ProgramError, UnsupportedError } from './errors.js';
 
 /** A command line, parsed like getopt does it. */
 export class Options {
@@ -25,14 +25,11 @@ export class Options {
         const option = options.find(({ names }) => names.includes(name));
         if (option === undefined) {
           const all = options.map(({ names: [first = ''] }) => dashed(first)).join(' ');
-          throw new ProgramError(
-            `the simulated program lacks ${dashed(name)}; it has ${all || 'no options'}`,
-            2,
-          );
+          throw new UnsupportedError(`the option ${dashed(name)} (supported: ${all || 'none'})`);
         }
         if (!option.hasValue && attached !== undefined) rest.unshift(`-${attached}`);
         const value = option.hasValue ? (attached ?? rest.shift()) : '';
-        if (value === undefined) throw new ProgramError(`${dashed(name)} needs a value`, 2);
+        if (value === undefined) throw new ProgramError(`${dashed(name)} requires an argument`, 2);
         const [key = ''] = option.names;
         this.#values.set(key, [...this.all(key), value]);
       }

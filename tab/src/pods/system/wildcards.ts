@@ -1,82 +1,67 @@
-import { compilePattern } from '@kubelab/api';
+import { translateBracket } from './brackets.js';
 import type { Task } from './contract.js';
-import { limited, ProgramError } from './errors.js';
+import { ProgramError, UnsupportedError } from './errors.js';
+import { compileRe2, literalPattern } from './regex.js';
+import { Scanner } from './scanner.js';
 import { pathOf } from './task.js';
 
 const pathsMax = 2_000;
 
-export const literalPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-export const withoutWildcards = (text: string): string => text.replace(/[\\*?[]/g, '\\$&');
+/** Escapes every character that has a meaning in a pattern, in a bracket expression or after `${NAME/`. */
+export const withoutWildcards = (text: string): string => text.replace(/[\\*?[\]!^#%:=.-]/g, '\\$&');
 
-/** Compiles a regular expression, whose matching takes linear time. Throws ProgramError. */
-export function regularExpression(source: string): ReturnType<typeof compilePattern> {
-  try {
-    return compilePattern(source);
-  } catch (error) {
-    throw error instanceof SyntaxError ? new ProgramError(error.message, 2) : error;
-  }
-}
+const withoutEscapes = (pattern: string): string => pattern.replace(/\\(.)/gs, '$1');
+const hasWildcards = (pattern: string): boolean => /[*?]|^[^[]*\[.*\]/s.test(pattern.replace(/\\./gs, '_'));
+const takeEscape = (scanner: Scanner): string | undefined => scanner.take(/\\./suy)?.slice(1);
 
-/**
- * Converts a basic regular expression to an extended one. In a basic one, `|`, `+`, `?`, parentheses and
- * braces are operators only after a backslash.
- */
-export function extended(basic: string): string {
-  return basic.replace(/\\.|[|+?(){}]|^\*/g, (token) =>
-    token.length === 1 ? `\\${token}` : token.replace(/\\(?=[|+?(){}])/, '').replace(/[<>]/, 'b'),
-  );
-}
-
-export interface Substitution {
-  readonly source: string;
-  /** With `&` and `\1`. */
-  readonly replacement: string;
-  readonly isGlobal: boolean;
-  /** The number of matches that stay before the first replaced one. */
-  readonly skipped?: number;
-}
-
-export function substituted(given: string, { source, replacement, isGlobal, skipped = 0 }: Substitution) {
-  let [count, added] = [0, ''];
-  const text = regularExpression(source).replace(given, (groups, at) => {
-    if (at < skipped || (at > skipped && !isGlobal)) return groups[0] ?? '';
-    const piece = replacement.replace(/&|\\(.)/gs, (_all, code = '0') =>
-      /\d/.test(code) ? (groups[Number(code)] ?? '') : code.replace('n', '\n').replace('t', '\t'),
-    );
-    count += 1;
-    added = limited(added + piece);
-    return piece;
-  });
-  return { text: limited(text), count };
-}
-
-/** Translates `*`, `?` and `[a-z]` to a regular expression. A backslash makes a character literal. */
+/** Translates `*`, `?` and `[a-z]` to RE2. A backslash makes a character literal. */
 export function wildcardSource(pattern: string, star = '.*'): string {
-  return pattern.replace(/\\(.)|\[[!^]?[\w.-]+\]|./gsu, (token, escaped: string | undefined) => {
-    if (token === '*') return star;
-    if (token === '?') return '.';
-    return /^\[./.test(token) ? token.replace('[!', '[^') : literalPattern(escaped ?? token);
-  });
+  const scanner = new Scanner(pattern);
+  let source = '';
+  while (!scanner.isAtEnd) {
+    if (scanner.accept(/\*+/y)) source += star;
+    else if (scanner.accept(/\?/y)) source += '.';
+    else if (scanner.accept(/\[/y)) source += bracketSource(scanner);
+    else if (scanner.sees(/\\$/y)) throw new UnsupportedError('a pattern that ends with a backslash');
+    else source += literalPattern(takeEscape(scanner) ?? scanner.next() ?? '');
+  }
+  return source;
+}
+
+function bracketSource(scanner: Scanner): string {
+  const source = translateBracket(scanner, { negation: /[!^]/y, takeEscape });
+  if (source === undefined) throw new UnsupportedError('an unmatched [ in a pattern');
+  return source;
 }
 
 export function matchesWildcards(pattern: string, text: string): boolean {
-  return regularExpression(`(?s)^${wildcardSource(pattern)}$`).test(text);
+  return compileRe2(`(?s)^${wildcardSource(pattern)}$`).test(text);
 }
 
-/** Returns the paths that match. Without wildcards in the pattern, there are none. */
+/** Returns the paths that match, in sorted order. A pattern without wildcards matches nothing. */
 export function matchingPaths(task: Task, pattern: string): string[] {
-  const isWild = (text: string) => /[*?]|\[[!^]?[\w.-]+\]/.test(text.replace(/\\./gs, ''));
-  // Flags and JSONPath often have brackets and stars, and name no files.
-  if (!isWild(pattern) || /[={]/.test(pattern)) return [];
+  if (!hasWildcards(pattern)) return [];
   const { files } = task.system;
   let folders = [''];
-  for (const part of pattern.split('/')) {
-    const fits = (name: string) =>
-      name.startsWith('.') === part.startsWith('.') && matchesWildcards(part, name);
-    const namesIn = (folder: string) =>
-      isWild(part) ? (files.list(pathOf(task, folder)) ?? []).filter(fits) : [part.replace(/\\(.)/gs, '$1')];
-    folders = folders.flatMap((folder) => namesIn(folder).map((name) => `${folder}${name}/`));
+  for (const segment of pattern.split('/')) {
+    folders = folders.flatMap((folder) =>
+      matchingNames(task, folder, segment).map((name) => `${folder}${name}/`),
+    );
     if (folders.length > pathsMax) throw new ProgramError(`a pattern may match at most ${pathsMax} paths`, 2);
   }
-  return folders.map((folder) => folder.slice(0, -1)).filter((path) => files.exists(pathOf(task, path)));
+  const exists = (path: string) =>
+    path.endsWith('/') ? files.list(pathOf(task, path)) !== undefined : files.exists(pathOf(task, path));
+  return folders
+    .map((folder) => folder.slice(0, -1))
+    .filter(exists)
+    .sort();
+}
+
+function matchingNames(task: Task, folder: string, segment: string): string[] {
+  if (!hasWildcards(segment)) return [withoutEscapes(segment)];
+  // Flags and JSONPath often contain brackets and stars. Their prefix rules out all files without compiling.
+  const prefix = withoutEscapes(/^(?:\\.|[^*?[\\])*/s.exec(segment)?.[0] ?? '');
+  return (task.system.files.list(pathOf(task, folder)) ?? [])
+    .filter((name) => name.startsWith(prefix) && (prefix !== '' || !name.startsWith('.')))
+    .filter((name) => matchesWildcards(segment, name));
 }

@@ -149,7 +149,10 @@ async function toApi({ link }: KubectlSession, request: HttpRequest): Promise<Ht
   const query = Object.fromEntries(new URLSearchParams(search));
   const method = methods.find((known) => known === request.method.replace('HEAD', 'GET'));
   if (method === undefined || /^(true|1)$/.test(query.watch ?? query.follow ?? ''))
-    return { status: 400, body: `The simulated proxy has ${methods.join(', ')}, and no watches.\n` };
+    return {
+      status: 400,
+      body: `The simulated proxy supports only ${methods.join(', ')}, without watches.\n`,
+    };
   const stream = await link.transport.stream({
     method,
     path,

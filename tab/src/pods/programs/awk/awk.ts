@@ -1,58 +1,79 @@
 import type { Task } from '../../system/contract.js';
-import { ProgramError } from '../../system/errors.js';
-import { unescaped } from '../../system/format.js';
+import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { linesOf } from '../../system/pipe.js';
-import { inputOf, readFile } from '../../system/task.js';
-import { Machine } from './machine.js';
-import { node, parseAwk, type Rule } from './parse.js';
+import { inputOf, pathOf, readFile } from '../../system/task.js';
+import { type Jump, Machine } from './machine.js';
+import { parseAwk } from './parse.js';
+import { checkName } from './source.js';
+import type { Rule } from './syntax.js';
+import { inputValue, unescapeString } from './values.js';
+
+const assignmentSyntax = /^([A-Za-z_]\w*)=(.*)$/s;
 
 export async function awk(task: Task, args: readonly string[]): Promise<number> {
-  const options = new Options(args, 'F= v= f=');
-  const file = options.text('f');
-  const program = file === undefined ? options.words.shift() : readFile(task, file);
-  if (program === undefined)
+  const options = new Options(args, 'F= v= f=', { endAtWord: true });
+  const programFiles = options.all('f').map((name) => readFile(task, name));
+  const text = programFiles.length > 0 ? programFiles.join('\n') : options.words.shift();
+  if (text === undefined)
     throw new ProgramError("usage: awk [-F SEPARATOR] [-v NAME=VALUE] 'PROGRAM' [FILE...]", 2);
-  const rules = parseAwk(program);
-  const machine = new Machine(task.stdout);
-  for (const assignment of [`FS=${options.text('F') ?? ' '}`, ...options.all('v')]) {
-    const [name, ...value] = unescaped(assignment).split('=');
-    machine.run(node('assign', [node('variable', [], name), node('text', [], value.join('='))]));
+  if (options.words.some((word) => assignmentSyntax.test(word))) {
+    throw new UnsupportedError('assignments after the program; use -v');
   }
-  const at = (time: string) =>
-    rules.filter(({ patterns: [first] }) => first?.kind === 'variable' && first.text === time);
-  const [begin, end] = [at('BEGIN'), at('END')];
-  for (const { action } of begin) machine.run(action);
-  // BEGIN and END are variables without a value, so their rules match no line.
-  if (machine.jump === undefined && rules.length > begin.length)
-    await readInput(task, options.words, machine, rules);
-  machine.jump = undefined;
-  for (const { action } of end) machine.run(action);
+  const { begin, rules, end } = parseAwk(text);
+  const machine = new Machine(task.stdout);
+  applyOptions(machine, options);
+  const hasExited = machine.runAll(begin) === 'exit';
+  if (!hasExited && rules.length + end.length > 0) await readInput(task, options.words, machine, rules);
+  machine.runAll(end);
   return machine.exitCode;
 }
 
-async function readInput(task: Task, names: readonly string[], machine: Machine, rules: readonly Rule[]) {
-  const inRange = new Set<Rule>();
-  const apply = (rule: Rule) => {
-    const [first, last] = rule.patterns;
-    if (machine.jump !== undefined || (first && !inRange.has(rule) && !machine.holds(first))) return;
-    if (last && !machine.holds(last)) inRange.add(rule);
-    else inRange.delete(rule);
-    machine.run(rule.action);
-  };
-  let lines = 0;
+function applyOptions({ memory }: Machine, options: Options): void {
+  const separator = options.text('F');
+  if (separator !== undefined) {
+    // `-F'\|'` is a common way to write a literal separator.
+    memory
+      .variable('FS')
+      .set(/^\\[.|*+?^$()[\]]$/.test(separator) ? separator.slice(1) : unescapeString(separator));
+  }
+  for (const assignment of options.all('v')) {
+    const [, name, value = ''] = assignmentSyntax.exec(assignment) ?? [];
+    if (name === undefined) throw new ProgramError(`-v requires NAME=VALUE, not '${assignment}'`, 2);
+    checkName(name);
+    memory.variable(name).set(inputValue(unescapeString(value)));
+  }
+}
+
+async function readInput(
+  task: Task,
+  names: readonly string[],
+  machine: Machine,
+  rules: readonly Rule[],
+): Promise<void> {
+  const { memory } = machine;
+  const openRanges = new Set<Rule>();
   for (const name of names.length > 0 ? names : ['-']) {
-    const before = lines;
+    if (name !== '-' && !task.system.files.exists(pathOf(task, name))) {
+      throw new ProgramError(`can't open '${name}': No such file or directory`, 2);
+    }
+    memory.variable('FILENAME').set(name);
+    memory.variable('FNR').set(0);
     for await (const line of linesOf(inputOf(task, [name]))) {
-      lines += 1;
-      machine.variables
-        .set('NR', lines)
-        .set('FNR', lines - before)
-        .set('FILENAME', name);
-      machine.setLine(line);
-      rules.forEach(apply);
-      if (machine.jump === 'exit') return;
-      machine.jump = undefined;
+      memory.readRecord(line);
+      if (applyRules(machine, rules, openRanges) === 'exit') return;
     }
   }
+}
+
+function applyRules(machine: Machine, rules: readonly Rule[], openRanges: Set<Rule>): Jump {
+  for (const rule of rules) {
+    const { pattern, endPattern, action } = rule;
+    if (pattern !== undefined && !openRanges.has(rule) && !machine.holds(pattern)) continue;
+    if (endPattern === undefined || machine.holds(endPattern)) openRanges.delete(rule);
+    else openRanges.add(rule);
+    const jump = machine.run(action);
+    if (jump !== undefined) return jump;
+  }
+  return undefined;
 }

@@ -1,180 +1,164 @@
-import { ProgramError } from '../../system/errors.js';
-import { unescaped } from '../../system/format.js';
-
-/** An operator, a call or a statement. `text` is a literal, a name, or the operator of an assignment. */
-export interface Node {
-  readonly kind: string;
-  readonly text: string;
-  readonly parts: readonly Node[];
-}
-
-export interface Rule {
-  /** None, one, or the two of a range. BEGIN and END are variables here. */
-  readonly patterns: readonly Node[];
-  readonly action: Node;
-}
+import { ProgramError, UnsupportedError } from '../../system/errors.js';
+import { ExpressionParser } from './parse-expression.js';
+import { Source } from './source.js';
+import { type AwkProgram, type Expression, type Rule, type Statement, wholeRecord } from './syntax.js';
 
 const lengthMax = 4_096;
-const depthMax = 64;
-export const node = (kind: string, parts: readonly Node[] = [], text = ''): Node => ({ kind, parts, text });
-export const wholeLine = node('$', [node('number', [], '0')]);
-const comparison = /[<>=!]=|[<>]/y;
-/** Binary operators by precedence, lowest first. The empty one joins texts. */
-const levels = [
-  /\|\|/y,
-  /&&/y,
-  /in\b/y,
-  /!?~/y,
-  comparison,
-  /(?!(in|else)\b)(?=[\w"$(])/y,
-  /[-+](?!=)/y,
-  /[*/%](?!=)/y,
-];
+const emptyStatement: Statement = { kind: 'block', statements: [] };
+const printRecord: Statement = { kind: 'print', args: [wholeRecord] };
+const endOfStatement = /(?=$|[;}\n])/y;
 
-/** Parses awk without own functions, `getline` and redirections. Throws ProgramError. */
-export function parseAwk(text: string): Rule[] {
+/** Throws ProgramError for a syntax error, and UnsupportedError for syntax outside of the subset. */
+export function parseAwk(text: string): AwkProgram {
   if (text.length > lengthMax)
     throw new ProgramError(`a program may have at most ${lengthMax} characters`, 2);
-  return new Parser(text).rules();
+  return new Parser(text).program();
 }
 
 class Parser {
-  #rest: string;
-  #depth = 0;
-  /** After `print`, a `>` outside of parentheses would be a redirection. */
-  #isPrinting = false;
+  readonly #source: Source;
+  readonly #expressions: ExpressionParser;
+  #loopDepth = 0;
+  #isInRule = false;
 
   constructor(text: string) {
-    this.#rest = text;
+    this.#source = new Source(text);
+    this.#expressions = new ExpressionParser(this.#source);
   }
 
-  rules(): Rule[] {
+  program(): AwkProgram {
+    const source = this.#source;
+    const begin: Statement[] = [];
     const rules: Rule[] = [];
-    for (this.#skipEnds(); this.#rest !== ''; this.#skipEnds()) {
-      const patterns = this.#has(/(?=\{)/y) ? [] : this.#list();
-      rules.push({ patterns, action: this.#has(/(?=\{)/y) ? this.#statement() : node('print') });
+    const end: Statement[] = [];
+    for (source.skipNewlines(); !source.isAtEnd; source.skipNewlines()) {
+      const phase = source.token(/(BEGIN|END)\b/y);
+      this.#isInRule = phase === undefined;
+      if (phase === undefined) rules.push(this.#rule());
+      else (phase === 'BEGIN' ? begin : end).push(this.#block());
+      source.token(/;/y);
     }
-    return rules;
+    return { begin, rules, end };
   }
 
-  #statement(): Node {
-    this.#take(/\s*/y);
-    const word = this.#take(/\{|(if|while|for|printf?|next|exit|break|continue|delete)\b/y);
-    if (word === undefined) return this.#expression();
-    if (word === '{') {
-      const parts: Node[] = [];
-      for (this.#skipEnds(); !this.#has(/\}/y); this.#skipEnds()) parts.push(this.#statement());
-      return node('block', parts);
-    }
-    if (word === 'for') return this.#forLoop();
-    if (word === 'while') return node('while', [this.#primary(), this.#statement()]);
-    if (word === 'if') {
-      const parts = [this.#primary(), this.#statement()];
-      return node('if', this.#has(/[\s;]*else\b/y) ? [...parts, this.#statement()] : parts);
-    }
-    this.#isPrinting = true;
-    const parts = this.#has(/(?=[;}\n])/y) ? [] : this.#list();
-    this.#isPrinting = false;
-    return node(word, parts.length === 1 && parts[0]?.kind === 'group' ? parts[0].parts : parts);
+  #rule(): Rule {
+    const source = this.#source;
+    const pattern = source.has(/(?=\{)/y) ? undefined : this.#expressions.expression();
+    const endPattern = source.has(/,\s*/y) ? this.#expressions.expression() : undefined;
+    if (source.has(/(?=\{)/y)) return { pattern, endPattern, action: this.#block() };
+    source.expect(/(?=$|[;\n])/y);
+    return { pattern, endPattern, action: printRecord };
   }
 
-  #forLoop(): Node {
-    if (this.#has(/(?=\( *\w+ +in )/y)) {
-      const names = this.#primary().parts[0]?.parts ?? [];
-      return node('each', [...names, this.#statement()]);
+  #block(): Statement {
+    const source = this.#source;
+    const statements: Statement[] = [];
+    source.expect(/\{/y);
+    for (source.skipNewlines(); !source.has(/\}/y); source.skipNewlines()) statements.push(this.#statement());
+    return { kind: 'block', statements };
+  }
+
+  /** Consumes the semicolon after a simple statement too. */
+  #statement(): Statement {
+    const source = this.#source;
+    return source.nested(() => {
+      source.skipNewlines();
+      if (source.has(/;/y)) return emptyStatement;
+      if (source.has(/(?=\{)/y)) return this.#block();
+      if (source.has(/if\b/y)) return this.#if();
+      if (source.has(/for\b/y)) return this.#for();
+      if (source.has(/while\b/y)) {
+        return { kind: 'while', condition: this.#condition(), body: this.#loopBody(), step: emptyStatement };
+      }
+      const statement = this.#simpleStatement();
+      source.expect(/;|(?=[}\n])/y);
+      return statement;
+    });
+  }
+
+  #simpleStatement(): Statement {
+    const source = this.#source;
+    const keyword = source.token(/(printf?|next|exit|break|continue|delete)\b/y);
+    switch (keyword) {
+      case 'print':
+      case 'printf': {
+        const args = source.has(/(?=$|[;}\n>|])/y) ? [] : this.#expressions.printArguments();
+        if (source.has(/>/y)) throw new UnsupportedError('output redirection');
+        if (args.length > 0) return { kind: keyword, args };
+        if (keyword === 'printf') throw source.unexpected();
+        return printRecord;
+      }
+      case 'exit':
+        return {
+          kind: 'exit',
+          code: source.has(endOfStatement) ? undefined : this.#expressions.expression(),
+        };
+      case 'delete': {
+        const array = source.name();
+        return {
+          kind: 'delete',
+          array,
+          subscripts: source.has(/\[/y) ? this.#expressions.enclosed(/\]/y) : [],
+        };
+      }
+      case 'next':
+        if (!this.#isInRule) throw new ProgramError('next cannot be used in BEGIN or END', 2);
+        return { kind: keyword };
+      case 'break':
+      case 'continue':
+        if (this.#loopDepth === 0) throw new ProgramError(`${keyword} cannot be used outside of a loop`, 2);
+        return { kind: keyword };
+      default:
+        return { kind: 'expression', expression: this.#expressions.expression() };
     }
-    const clause = (before: RegExp) => {
-      this.#expect(before);
-      return this.#has(/(?=[;)])/y) ? node('number', [], '1') : this.#expression();
+  }
+
+  #condition(): Expression {
+    this.#source.expect(/\(/y);
+    const condition = this.#expressions.expression();
+    this.#source.expect(/\)/y);
+    return condition;
+  }
+
+  #if(): Statement {
+    const source = this.#source;
+    const condition = this.#condition();
+    const body = this.#statement();
+    source.skipNewlines();
+    return {
+      kind: 'if',
+      condition,
+      body,
+      otherwise: source.has(/else\b/y) ? this.#statement() : emptyStatement,
     };
-    const [first, condition, step] = [clause(/\(/y), clause(/;/y), clause(/;/y)];
-    this.#expect(/\)/y);
-    return node('block', [first, node('while', [condition, this.#statement(), step])]);
   }
 
-  #list(): Node[] {
-    const parts = [this.#expression()];
-    while (this.#has(/,\s*/y)) parts.push(this.#expression());
-    return parts;
+  #for(): Statement {
+    const source = this.#source;
+    source.expect(/\(/y);
+    if (source.has(/(?=\w+ +in +\w+ *\))/y)) {
+      const variable = source.name();
+      source.expect(/in/y);
+      const array = source.name();
+      source.expect(/\)/y);
+      return { kind: 'forIn', variable, array, body: this.#loopBody() };
+    }
+    const clause = (closing: RegExp): Expression => {
+      if (source.has(closing)) return { kind: 'constant', value: 1 };
+      const expression = this.#expressions.expression();
+      source.expect(closing);
+      return expression;
+    };
+    const start: Statement = { kind: 'expression', expression: clause(/;/y) };
+    const condition = clause(/;/y);
+    const step: Statement = { kind: 'expression', expression: clause(/\)/y) };
+    return { kind: 'block', statements: [start, { kind: 'while', condition, body: this.#loopBody(), step }] };
   }
 
-  #enclosed(closing: RegExp): Node[] {
-    if (++this.#depth > depthMax)
-      throw new ProgramError(`expressions may be nested at most ${depthMax} deep`, 2);
-    const wasPrinting = this.#isPrinting;
-    this.#isPrinting = false;
-    const parts = this.#has(/(?=\))/y) ? [] : this.#list();
-    this.#expect(closing);
-    this.#isPrinting = wasPrinting;
-    this.#depth -= 1;
-    return parts;
-  }
-
-  #expression(): Node {
-    const left = this.#binary(0);
-    if (this.#has(/\?/y)) return node('if', [left, node('group', this.#enclosed(/:/y)), this.#expression()]);
-    const operator = this.#take(/[-+*/%]?=/y);
-    return operator === undefined ? left : node('assign', [left, this.#expression()], operator.slice(0, -1));
-  }
-
-  #binary(level: number): Node {
-    const operators = this.#isPrinting && levels[level] === comparison ? /[<>=!]=|</y : levels[level];
-    if (operators === undefined) return this.#unary();
-    let left = this.#binary(level + 1);
-    for (let operator = this.#take(operators); operator !== undefined; operator = this.#take(operators))
-      left = node(operator, [left, this.#binary(level + 1)]);
-    return left;
-  }
-
-  #unary(): Node {
-    const unit = node('number', [], '1');
-    const before = this.#take(/\+\+|--|[-+!]/y);
-    if (before === '!') return node('!', [this.#unary()]);
-    if (before?.length === 1) return node(before, [node('number'), this.#unary()]);
-    const operand = this.#primary();
-    if (before !== undefined) return node('assign', [operand, unit], before.charAt(0));
-    const after = this.#take(/\+\+|--|\^/y);
-    if (after === undefined) return operand;
-    if (after === '^') return node('^', [operand, this.#unary()]);
-    return node(after === '++' ? '-' : '+', [node('assign', [operand, unit], after.charAt(0)), unit]);
-  }
-
-  #primary(): Node {
-    const token = this.#expect(
-      /[$(]|\d*\.?\d+|"(\\.|[^"\\])*"|\/(\\.|[^/\\])*\/|(?!(function|getline|do)\b)\w+[[(]?/y,
-    );
-    if (token === '$') return node('$', [this.#primary()]);
-    if (token === '(') return node('group', this.#enclosed(/\)/y));
-    if (token.startsWith('"')) return node('text', [], unescaped(token.slice(1, -1).replaceAll('\\"', '"')));
-    if (token.startsWith('/')) return node('pattern', [], token.slice(1, -1));
-    if (token.endsWith('(')) return node('call', this.#enclosed(/\)/y), token.slice(0, -1));
-    if (token.endsWith('[')) return node('item', [node('group', this.#enclosed(/\]/y))], token.slice(0, -1));
-    if (token === 'length') return node('call', [], token);
-    return node(/^[\d.]/.test(token) ? 'number' : 'variable', [], token);
-  }
-
-  #skipEnds(): void {
-    this.#take(/([\s;]|#.*)*/y);
-  }
-
-  #has(pattern: RegExp): boolean {
-    return this.#take(pattern) !== undefined;
-  }
-
-  #take(pattern: RegExp): string | undefined {
-    this.#rest = this.#rest.replace(/^([ \t]|\\\n)*(#.*)?/, '');
-    pattern.lastIndex = 0;
-    const found = pattern.exec(this.#rest)?.[0];
-    this.#rest = this.#rest.slice(found?.length ?? 0);
-    return found;
-  }
-
-  #expect(pattern: RegExp): string {
-    const found = this.#take(pattern);
-    if (found !== undefined) return found;
-    throw new ProgramError(
-      `syntax error at '${this.#rest.slice(0, 20)}'; the simulated awk has no own functions, getline or redirections`,
-      2,
-    );
+  #loopBody(): Statement {
+    this.#loopDepth += 1;
+    const body = this.#statement();
+    this.#loopDepth -= 1;
+    return body;
   }
 }

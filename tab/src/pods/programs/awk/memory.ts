@@ -1,0 +1,112 @@
+import { limited, ProgramError, textLengthMax, UnsupportedError } from '../../system/errors.js';
+import { inputValue, splitText, toNumber, toText, type Value } from './values.js';
+
+const fieldsMax = 10_000;
+const storedLengthMax = 16 * textLengthMax;
+
+/** A variable, an element or a field, whose subscripts have been evaluated. */
+export interface Reference {
+  get(): Value;
+  set(value: Value): void;
+}
+
+/** The variables, arrays and current record of one run of awk. */
+export class Memory {
+  readonly #variables = new Map<string, Value>(
+    Object.entries({ FS: ' ', OFS: ' ', ORS: '\n', SUBSEP: '\x1c', NR: 0, FNR: 0, FILENAME: '' }),
+  );
+  readonly #arrays = new Map<string, Map<string, Value>>();
+  #record: Value = '';
+  /** `$1`, `$2`, ... */
+  #fields: Value[] = [];
+  #storedLength = 0;
+
+  variable(name: string): Reference {
+    if (name === 'NF') {
+      return { get: () => this.#fields.length, set: (value) => this.#resize(fieldCount(value)) };
+    }
+    if (this.isArray(name)) throw new ProgramError(`${name} is an array`, 2);
+    return {
+      get: () => this.#variables.get(name),
+      set: (value) => this.#variables.set(name, this.count(value)),
+    };
+  }
+
+  /** Reading an element creates it, as in every awk. */
+  element(name: string, key: string): Reference {
+    const array = this.array(name);
+    if (!array.has(key)) array.set(this.count(key), undefined);
+    return { get: () => array.get(key), set: (value) => array.set(key, this.count(value)) };
+  }
+
+  field(position: Value): Reference {
+    const index = fieldIndex(position);
+    if (index === 0) return { get: () => this.#record, set: (value) => this.setRecord(this.count(value)) };
+    return {
+      get: () => (index > this.#fields.length ? '' : this.#fields[index - 1]),
+      set: (value) => {
+        if (index > this.#fields.length) this.#resize(index);
+        this.#fields[index - 1] = value;
+        this.#resize(this.#fields.length);
+      },
+    };
+  }
+
+  isArray(name: string): boolean {
+    return this.#arrays.has(name);
+  }
+
+  array(name: string): Map<string, Value> {
+    if (this.#variables.has(name) || name === 'NF') throw new ProgramError(`${name} is not an array`, 2);
+    const array = this.#arrays.get(name) ?? new Map<string, Value>();
+    this.#arrays.set(name, array);
+    return array;
+  }
+
+  /** Returns a variable such as FS as text. */
+  setting(name: string): string {
+    return toText(this.#variables.get(name));
+  }
+
+  setRecord(record: Value): void {
+    this.#record = record;
+    this.#fields = splitText(toText(record), this.setting('FS')).map(inputValue);
+  }
+
+  /** Starts the next record of the input. The input does not count towards the limit on stored text. */
+  readRecord(line: string): void {
+    for (const name of ['NR', 'FNR']) this.#variables.set(name, toNumber(this.#variables.get(name)) + 1);
+    this.setRecord(inputValue(line));
+  }
+
+  /** Counts a value towards the limit on all text that a run stores and prints. */
+  count<T extends Value>(value: T): T {
+    this.#storedLength += typeof value === 'number' ? 1 : toText(value).length;
+    if (this.#storedLength <= storedLengthMax) return value;
+    throw new ProgramError(`a program may store and print at most ${storedLengthMax} characters`, 2);
+  }
+
+  /** Sets the number of fields, and rebuilds the record from them. */
+  #resize(length: number): void {
+    if (length > fieldsMax) throw new ProgramError(`a record may have at most ${fieldsMax} fields`, 2);
+    this.#fields = Array.from({ length }, (_, index) =>
+      index < this.#fields.length ? this.#fields[index] : '',
+    );
+    const separator = this.setting('OFS');
+    const [first = '', ...others] = this.#fields.map(toText);
+    this.#record = inputValue(
+      this.count(others.reduce((all, text) => limited(all + separator + text), first)),
+    );
+  }
+}
+
+function fieldCount(value: Value): number {
+  if (!/^(0|[1-9]\d*)$/.test(toText(value))) throw new UnsupportedError(`setting NF to '${toText(value)}'`);
+  return toNumber(value);
+}
+
+function fieldIndex(value: Value): number {
+  const index = toNumber(value);
+  if (index < 0) throw new UnsupportedError('a negative field number');
+  return Math.trunc(index);
+}

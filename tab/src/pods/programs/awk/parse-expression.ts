@@ -1,0 +1,172 @@
+import { ProgramError, UnsupportedError } from '../../system/errors.js';
+import type { Source } from './source.js';
+import {
+  argumentCounts,
+  type Expression,
+  type FunctionName,
+  isFunctionName,
+  isTarget,
+  type Target,
+} from './syntax.js';
+import { compileRegex, unescapeString } from './values.js';
+
+const regexLiteral = /\/(\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]\\\n])*\]|[^/\\\n[])*\//y;
+
+/** Each method parses one level of precedence, from the lowest to the highest. */
+export class ExpressionParser {
+  readonly #source: Source;
+  /** After `print`, a `>` outside of parentheses is a redirection. */
+  #isPrinting = false;
+
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
+  printArguments(): readonly Expression[] {
+    const args = this.#list({ isPrinting: true });
+    const [first] = args;
+    return args.length === 1 && first?.kind === 'group' ? first.items : args;
+  }
+
+  /** Reads a list up to and including its closing bracket. */
+  enclosed(closing: RegExp): Expression[] {
+    const items = this.#list({ isPrinting: false });
+    this.#source.expect(closing);
+    return items;
+  }
+
+  #list({ isPrinting }: { readonly isPrinting: boolean }): Expression[] {
+    const wasPrinting = this.#isPrinting;
+    this.#isPrinting = isPrinting;
+    const items = [this.expression()];
+    while (this.#source.has(/,/y)) {
+      this.#source.skipNewlines();
+      items.push(this.expression());
+    }
+    this.#isPrinting = wasPrinting;
+    return items;
+  }
+
+  expression(): Expression {
+    return this.#source.nested(() => {
+      const condition = this.#logical(/\|\|/y, () => this.#logical(/&&/y, () => this.#membership()));
+      if (!this.#source.has(/\?/y)) return condition;
+      const ifTrue = this.expression();
+      this.#source.expect(/:/y);
+      return { kind: 'conditional', condition, ifTrue, ifFalse: this.expression() };
+    });
+  }
+
+  #logical(operators: RegExp, operand: () => Expression): Expression {
+    return this.#leftAssociative(operators, () => {
+      if (this.#source.sees(/(?<=&&|\|\|)/y)) this.#source.skipNewlines();
+      return operand();
+    });
+  }
+
+  #membership(): Expression {
+    const left = this.#leftAssociative(/!?~/y, () => this.#comparison());
+    if (left.kind === 'binary' && left.operator.endsWith('~') && left.right.kind === 'constant') {
+      // Reports an unsupported expression before the program runs.
+      compileRegex(String(left.right.value));
+    }
+    if (!this.#source.has(/in\b/y)) return left;
+    return {
+      kind: 'in',
+      subscripts: left.kind === 'group' ? left.items : [left],
+      array: this.#source.name(),
+    };
+  }
+
+  #comparison(): Expression {
+    const left = this.#concatenation();
+    const operator = this.#source.token(this.#isPrinting ? /[<>=!]=|</y : /[<>=!]=|[<>]/y);
+    return operator === undefined ? left : { kind: 'binary', operator, left, right: this.#concatenation() };
+  }
+
+  #concatenation(): Expression {
+    const product = () => this.#leftAssociative(/[*/%](?![=*])/y, () => this.#unary());
+    const sum = () => this.#leftAssociative(/\+(?![=+])|-(?![=-])/y, product);
+    return this.#leftAssociative(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y, sum);
+  }
+
+  #leftAssociative(operators: RegExp, operand: () => Expression): Expression {
+    let left = operand();
+    for (;;) {
+      const operator = this.#source.token(operators);
+      if (operator === undefined) return left;
+      left = { kind: 'binary', operator, left, right: operand() };
+    }
+  }
+
+  #unary(): Expression {
+    const source = this.#source;
+    const operator = source.token(/!|\+(?!\+)|-(?!-)/y);
+    if (operator !== undefined)
+      return { kind: 'unary', operator, operand: source.nested(() => this.#unary()) };
+    const left = this.#update();
+    if (source.has(/\*\*/y)) throw new UnsupportedError('the operator **; use ^');
+    if (!source.has(/\^/y)) return left;
+    return { kind: 'binary', operator: '^', left, right: source.nested(() => this.#unary()) };
+  }
+
+  /** An assignment binds to the target directly before it, so `a && b = 1` assigns to `b`. */
+  #update(): Expression {
+    const source = this.#source;
+    const prefix = source.token(/\+\+|--/y);
+    const target = this.#primary();
+    if (!isTarget(target)) {
+      if (prefix !== undefined) throw source.unexpected();
+      return target;
+    }
+    const increment = prefix ?? source.token(/\+\+|--/y);
+    if (increment !== undefined) {
+      return { kind: 'increment', target, step: increment === '++' ? 1 : -1, isPrefix: prefix !== undefined };
+    }
+    const operator = source.token(/[-+*/%^]?=(?!=)/y)?.slice(0, -1);
+    return operator === undefined
+      ? target
+      : { kind: 'assignment', operator, target, value: this.expression() };
+  }
+
+  #primary(): Expression {
+    const source = this.#source;
+    if (source.has(/\$/y)) return source.nested(() => this.#field());
+    if (source.has(/\(/y)) return { kind: 'group', items: this.enclosed(/\)/y) };
+    if (source.sees(/0[xX\d]/y)) throw new UnsupportedError('octal and hexadecimal constants');
+    const number = source.token(/(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?(?![\w.])/iy);
+    if (number !== undefined) return { kind: 'constant', value: Number(number) };
+    const string = source.token(/"(\\.|[^"\\\n])*"/y);
+    if (string !== undefined) return { kind: 'constant', value: unescapeString(string.slice(1, -1)) };
+    const text = source.token(regexLiteral)?.slice(1, -1);
+    if (text !== undefined) {
+      // Reports an unsupported expression before the program runs.
+      compileRegex(text);
+      return { kind: 'regex', text };
+    }
+    const word = source.peek(/\w+/y) ?? '';
+    if (isFunctionName(word)) return this.#call(word);
+    const name = source.name();
+    if (source.sees(/\(/y)) throw new UnsupportedError(`the function ${name}`);
+    if (!source.has(/\[/y)) return { kind: 'variable', name };
+    return { kind: 'element', array: name, subscripts: this.enclosed(/\]/y) };
+  }
+
+  #field(): Target {
+    return { kind: 'field', index: this.#source.has(/(?=\+\+|--)/y) ? this.#update() : this.#primary() };
+  }
+
+  #call(name: FunctionName): Expression {
+    const source = this.#source;
+    source.position += name.length;
+    const args = source.has(/\( *\)/y) || !source.has(/\(/y) ? [] : this.enclosed(/\)/y);
+    const [least, greatest] = argumentCounts[name];
+    if (args.length < least || args.length > greatest) {
+      throw new ProgramError(`wrong number of arguments for ${name}`, 2);
+    }
+    if (name === 'split' && args[1]?.kind !== 'variable') {
+      throw new ProgramError('the second argument of split() must be an array', 2);
+    }
+    return { kind: 'call', name, args };
+  }
+}

@@ -1,0 +1,55 @@
+import { parseInteger } from '../sh/arithmetic.js';
+import type { Program } from '../system/contract.js';
+import { ProgramError, UnsupportedError } from '../system/errors.js';
+import { unescaped } from '../system/escapes.js';
+import { type FormatArguments, formatted } from '../system/format.js';
+
+export const echo: Program = (task, args) => {
+  const words = [...args];
+  let flags = '';
+  while (/^-[neE]+$/.test(words[0] ?? '')) flags += words.shift();
+  const hasEscapes = flags.lastIndexOf('e') > flags.lastIndexOf('E');
+  const text = words.map((word) => (hasEscapes ? unescaped(word, 'echo') : word)).join(' ');
+  task.stdout(flags.includes('n') ? text : `${text}\n`);
+  return 0;
+};
+
+/** Repeats the format until it has used all arguments. */
+export const printf: Program = (task, args) => {
+  const [first = ''] = args;
+  if (/^-./s.test(first) && first !== '--') throw new UnsupportedError(`the option ${first.slice(0, 2)}`);
+  const [format, ...values] = args.slice(first === '--' ? 1 : 0);
+  if (format === undefined) throw new ProgramError('usage: printf FORMAT [ARGUMENT...]', 2);
+  for (;;) {
+    const countBefore = values.length;
+    task.stdout(formatted(format, formatArguments(values)));
+    if (values.length === 0 || values.length === countBefore) return 0;
+  }
+};
+
+/** Removes the values that it uses. A missing value counts as empty, or as 0. */
+function formatArguments(values: string[]): FormatArguments {
+  return {
+    literal: (text) => unescaped(text),
+    nextText: (letter) => {
+      const text = values.shift() ?? '';
+      if (letter === 'b') return unescaped(text, 'argument');
+      return letter === 'c' && text === '' ? '\0' : text;
+    },
+    nextInteger: (letter) => {
+      const text = values.shift() || '0';
+      const value = parseInteger(text);
+      if (value === undefined || value !== BigInt.asIntN(64, value)) {
+        throw new UnsupportedError(`'${text}' for %${letter}, which requires a 64-bit integer`);
+      }
+      return value;
+    },
+    nextFloat: () => {
+      const text = values.shift() || '0';
+      if (!/^\s*[-+]?(\d{1,99}(\.\d{0,99})?|\.\d{1,99})(e[-+]?\d{1,2})?$/i.test(text)) {
+        throw new UnsupportedError(`'${text}' for a conversion that requires a decimal number`);
+      }
+      return Number(text);
+    },
+  };
+}

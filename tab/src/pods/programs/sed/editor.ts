@@ -1,0 +1,210 @@
+import { limited, ProgramError, UnsupportedError } from '../../system/errors.js';
+import { replaceMatches } from '../../system/regex.js';
+import type { Address, Command, EndAddress, Pattern, Substitution } from './syntax.js';
+
+export interface Line {
+  readonly text: string;
+  /** False for the last line of a file that does not end with a newline. */
+  readonly hasNewline: boolean;
+}
+
+interface EditorOptions {
+  readonly commands: readonly Command[];
+  readonly lines: AsyncIterator<Line>;
+  readonly write: (text: string) => void;
+  /** `-n` */
+  readonly isQuiet: boolean;
+}
+
+/** How a command affects the rest of the script. `end` skips the rest, because the input has ended. */
+type Outcome = 'proceed' | 'delete' | 'quit' | 'end';
+
+/** Applies a script to one stream of lines. */
+export class Editor {
+  readonly #options: EditorOptions;
+  /** The line number at which each open range started. */
+  readonly #openRanges = new Map<Command, number>();
+  /** A range that starts at a line number opens only once. */
+  readonly #startedRanges = new Set<Command>();
+  readonly #appended: string[] = [];
+  #lookahead: IteratorResult<Line> | undefined;
+  #patternSpace: Line = { text: '', hasNewline: true };
+  #lineNumber = 0;
+  #lastPattern: Pattern | undefined;
+  /** The last output lacked its newline, which is added if more output follows. */
+  #owesNewline = false;
+
+  constructor(options: EditorOptions) {
+    this.#options = options;
+  }
+
+  /** Returns whether the script quit before the end of the input. */
+  async run(): Promise<boolean> {
+    for (let line = await this.#readLine(); line !== undefined; line = await this.#readLine()) {
+      this.#patternSpace = line;
+      const outcome = await this.#runCommands(this.#options.commands);
+      if (outcome !== 'delete') this.#autoprint();
+      if (outcome === 'quit') this.#finishLine();
+      this.#flushAppended();
+      if (outcome === 'quit') return true;
+    }
+    return false;
+  }
+
+  /** Reads ahead only on demand, so that the lines of a watch appear at once. */
+  async #isLastLine(): Promise<boolean> {
+    this.#lookahead ??= await this.#options.lines.next();
+    return this.#lookahead.done === true;
+  }
+
+  async #readLine(): Promise<Line | undefined> {
+    const next = this.#lookahead ?? (await this.#options.lines.next());
+    if (next.done) return undefined;
+    this.#lookahead = undefined;
+    this.#lineNumber += 1;
+    return next.value;
+  }
+
+  async #runCommands(commands: readonly Command[]): Promise<Outcome> {
+    for (const command of commands) {
+      if ((await this.#selects(command)) === command.isNegated) continue;
+      const outcome = await this.#perform(command);
+      if (outcome !== 'proceed') return outcome;
+    }
+    return 'proceed';
+  }
+
+  async #perform(command: Command): Promise<Outcome> {
+    const { action } = command;
+    switch (action.kind) {
+      case 'block':
+        return this.#runCommands(action.commands);
+      case 'n':
+      case 'N':
+        return this.#advance(action.kind);
+      case 'q':
+        return 'quit';
+      case 'd':
+        return 'delete';
+      case 'c':
+        // A range is replaced as a whole, at its last line.
+        if (!this.#openRanges.has(command)) this.#printText(action.text);
+        return 'delete';
+      case 's':
+        this.#substitute(action);
+        break;
+      case 'p':
+        this.#print(this.#patternSpace);
+        break;
+      case '=':
+        this.#printText(String(this.#lineNumber));
+        break;
+      case 'i':
+        this.#printText(action.text);
+        break;
+      case 'a':
+        this.#appended.push(action.text);
+        break;
+    }
+    return 'proceed';
+  }
+
+  async #advance(kind: 'n' | 'N'): Promise<Outcome> {
+    const line = (await this.#isLastLine()) ? undefined : await this.#readLine();
+    if (line === undefined) return 'end';
+    if (kind === 'n') this.#autoprint();
+    this.#flushAppended();
+    this.#patternSpace =
+      kind === 'n' ? line : { ...line, text: limited(`${this.#patternSpace.text}\n${line.text}`) };
+    return 'proceed';
+  }
+
+  #substitute({ pattern, replacement, occurrence, isGlobal, prints }: Substitution): void {
+    if (pattern === undefined && replacement.some((part) => typeof part === 'number' && part > 0)) {
+      throw new UnsupportedError('a reference to a group of an empty regular expression');
+    }
+    let hasReplaced = false;
+    const text = replaceMatches(this.#use(pattern).regex, this.#patternSpace.text, (groups, index) => {
+      const isChosen = isGlobal ? index + 1 >= occurrence : index + 1 === occurrence;
+      if (!isChosen) return groups[0] ?? '';
+      hasReplaced = true;
+      return replacement.reduce<string>(
+        (all, part) => limited(all + (typeof part === 'string' ? part : groups[part])),
+        '',
+      );
+    });
+    this.#patternSpace = { ...this.#patternSpace, text };
+    if (hasReplaced && prints) this.#print(this.#patternSpace);
+  }
+
+  #use(pattern: Pattern | undefined): Pattern {
+    this.#lastPattern = pattern ?? this.#lastPattern;
+    if (this.#lastPattern === undefined) throw new ProgramError('no previous regular expression');
+    return this.#lastPattern;
+  }
+
+  async #selects(command: Command): Promise<boolean> {
+    const { first, last } = command;
+    if (first === undefined) return true;
+    if (last === undefined) return this.#matches(first);
+    const start = this.#openRanges.get(command);
+    if (start !== undefined) return this.#continueRange(command, last, start);
+    if (first.kind === 'line') {
+      // `d` or `n` may have skipped the line itself.
+      if (this.#lineNumber < first.number || this.#startedRanges.has(command)) return false;
+      this.#startedRanges.add(command);
+    } else if (!(await this.#matches(first))) {
+      return false;
+    }
+    this.#openRanges.set(command, this.#lineNumber);
+    // A pattern ends a range on a later line, except in `0,/pattern/`.
+    const startsAtZero = first.kind === 'line' && first.number === 0;
+    if (last.kind === 'match' && !startsAtZero) return true;
+    const isInRange = await this.#continueRange(command, last, this.#lineNumber);
+    return isInRange || first.kind !== 'line' || first.number === this.#lineNumber;
+  }
+
+  /** Closes the range at its last line. Returns false if that line has already passed. */
+  async #continueRange(command: Command, last: EndAddress, start: number): Promise<boolean> {
+    let isLast: boolean;
+    if (last.kind === 'offset') isLast = this.#lineNumber >= start + last.count;
+    else if (last.kind === 'line') isLast = this.#lineNumber >= last.number;
+    else isLast = await this.#matches(last);
+    if (isLast) this.#openRanges.delete(command);
+    return last.kind !== 'line' || this.#lineNumber <= last.number;
+  }
+
+  async #matches(address: Address): Promise<boolean> {
+    switch (address.kind) {
+      case 'line':
+        return address.number === this.#lineNumber;
+      case 'lastLine':
+        return this.#isLastLine();
+      case 'match':
+        return this.#use(address.pattern).regex.test(this.#patternSpace.text);
+    }
+  }
+
+  #autoprint(): void {
+    if (!this.#options.isQuiet) this.#print(this.#patternSpace);
+  }
+
+  #flushAppended(): void {
+    for (const text of this.#appended.splice(0)) this.#printText(text);
+  }
+
+  #printText(text: string): void {
+    this.#print({ text, hasNewline: true });
+  }
+
+  #print({ text, hasNewline }: Line): void {
+    this.#finishLine();
+    this.#options.write(hasNewline ? `${text}\n` : text);
+    this.#owesNewline = !hasNewline;
+  }
+
+  #finishLine(): void {
+    if (this.#owesNewline) this.#options.write('\n');
+    this.#owesNewline = false;
+  }
+}

@@ -1,0 +1,59 @@
+import type { Task } from '../../system/contract.js';
+import { limited, ProgramError, UnsupportedError } from '../../system/errors.js';
+import { Options } from '../../system/options.js';
+import { inputOf, pathOf } from '../../system/task.js';
+import { Editor, type Line } from './editor.js';
+import { parseSed } from './parse.js';
+
+/** Everything after the `i` is the suffix of the backup file, so `-ie` is not `-i -e`. */
+const inPlaceWithSuffix = /^(-[nEr]*i|--in-place(?==))=?(.+)$/s;
+const missingFileCode = 2;
+
+export async function sed(task: Task, args: readonly string[]): Promise<number> {
+  const suffix = args.map((word) => inPlaceWithSuffix.exec(word)?.[2]).findLast(Boolean);
+  if (suffix !== undefined && /[*/]/.test(suffix)) throw new UnsupportedError('* and / in the suffix of -i');
+  const options = new Options(
+    args.map((word) => word.replace(inPlaceWithSuffix, '$1')),
+    'n|quiet|silent E|r|regexp-extended i|in-place e|expression=',
+  );
+  const scripts = options.has('e') ? options.all('e') : options.words.splice(0, 1);
+  if (scripts.length === 0 || (options.has('i') && options.words.length === 0)) {
+    throw new ProgramError("usage: sed [-nEi] 'SCRIPT' [FILE...]");
+  }
+  const commands = parseSed(scripts.join('\n'), { isExtended: options.has('E') });
+  const { files } = task.system;
+  const missing = options.words.filter(
+    (name) => name !== '-' && files.read(pathOf(task, name)) === undefined,
+  );
+  for (const name of missing) task.stderr(`sed: can't read ${name}: No such file or directory\n`);
+  const names = options.words.length === 0 ? ['-'] : options.words.filter((name) => !missing.includes(name));
+  const edit = (inputs: readonly string[], write: (text: string) => void) =>
+    new Editor({ commands, lines: readLines(task, inputs), write, isQuiet: options.has('n') }).run();
+  if (options.has('i')) {
+    for (const name of names) {
+      const path = pathOf(task, name);
+      let text = '';
+      const hasQuit = await edit([name], (piece) => {
+        text = limited(text + piece);
+      });
+      if (suffix !== undefined) files.write(path + suffix, files.read(path) ?? '');
+      files.write(path, text);
+      if (hasQuit) break;
+    }
+  } else {
+    await edit(names, task.stdout);
+  }
+  return missing.length > 0 ? missingFileCode : 0;
+}
+
+async function* readLines(task: Task, names: readonly string[]): AsyncGenerator<Line> {
+  for (const name of names) {
+    let rest = '';
+    for await (const piece of inputOf(task, [name])) {
+      const texts = limited(rest + piece).split('\n');
+      rest = texts.pop() ?? '';
+      for (const text of texts) yield { text, hasNewline: true };
+    }
+    if (rest !== '') yield { text: rest, hasNewline: false };
+  }
+}

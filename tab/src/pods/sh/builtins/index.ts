@@ -1,0 +1,151 @@
+import type { Task } from '../../system/contract.js';
+import { ProgramError, UnsupportedError } from '../../system/errors.js';
+import { Options } from '../../system/options.js';
+import { pathOf, printLines, programNamed, readFile, runProgram } from '../../system/task.js';
+import { define, Jump, type ShellState } from '../state.js';
+import type { Builtin } from './contract.js';
+import { jobControl } from './job-control.js';
+import { read } from './read.js';
+import { variableBuiltins } from './variables.js';
+
+/** The builtins of bash that are outside of the subset. */
+export const unsupportedBuiltins: ReadonlySet<string> = new Set([
+  'bg',
+  'bind',
+  'builtin',
+  'caller',
+  'compgen',
+  'compopt',
+  'declare',
+  'dirs',
+  'disown',
+  'enable',
+  'fc',
+  'getopts',
+  'hash',
+  'let',
+  'logout',
+  'mapfile',
+  'popd',
+  'pushd',
+  'readarray',
+  'readonly',
+  'shopt',
+  'suspend',
+  'times',
+  'typeset',
+  'ulimit',
+  'umask',
+]);
+
+/** Builtins of bash that are programs here, because they do not touch the shell. */
+const builtinPrograms = ['echo', 'printf', 'test', '[', 'true', 'false', 'pwd'];
+
+const source: Builtin = (task, [name, ...more], shell) => {
+  if (name === undefined) throw new ProgramError('source: specify a file', 2);
+  if (more.length > 0) throw new UnsupportedError('arguments for a sourced file');
+  return shell.evaluate(task, readFile(task, name), { canReturn: true });
+};
+
+const alias: Builtin = (task, args, { state: { aliases } }) => {
+  for (const word of args.length > 0 ? args : aliases.keys()) {
+    const [name = '', ...value] = word.split('=');
+    if (value.length > 0) define(aliases, name, value.join('='));
+    else if (aliases.has(name)) task.stdout(`alias ${name}='${aliases.get(name)}'\n`);
+    else throw new ProgramError(`alias: ${name}: not found`);
+  }
+  return 0;
+};
+
+const unalias: Builtin = (_task, args, { state }) => {
+  const removed = new Options(args, '').words.map((name) => state.aliases.delete(name));
+  return removed.includes(false) ? 1 : 0;
+};
+
+/** Returns what `type` and `command -v` print about a name. */
+function describe(task: Task, state: ShellState, name: string): { long: string; short: string } | undefined {
+  const aliased = state.aliases.get(name);
+  if (aliased !== undefined) return { long: `an alias for ${aliased}`, short: `alias ${name}='${aliased}'` };
+  if (state.functions.has(name)) return { long: 'a shell function', short: name };
+  if (builtins.has(name) || builtinPrograms.includes(name)) return { long: 'a shell builtin', short: name };
+  if (programNamed(task, name) === undefined) return undefined;
+  const path = name.includes('/') ? name : `/bin/${name}`;
+  return { long: path, short: path };
+}
+
+const type: Builtin = (task, args, { state }) => {
+  for (const name of new Options(args, '').words) {
+    const description = describe(task, state, name);
+    if (description === undefined) throw new ProgramError(`${name}: not found`);
+    task.stdout(`${name} is ${description.long}\n`);
+  }
+  return 0;
+};
+
+const command: Builtin = (task, args, shell) => {
+  const options = new Options(args, 'v', { endAtWord: true });
+  const [name, ...rest] = options.words;
+  if (name === undefined) return 0;
+  if (!options.has('v')) return builtins.get(name)?.(task, rest, shell) ?? runProgram(task, options.words);
+  const lines = options.words.flatMap((word) => describe(task, shell.state, word)?.short ?? []);
+  return lines.length > 0 ? printLines(task, lines) : 1;
+};
+
+const exec: Builtin = async (task, args) => {
+  const { words } = new Options(args, '', { endAtWord: true });
+  if (words.length === 0) throw new UnsupportedError('exec without a command');
+  throw new Jump('exit', await runProgram(task, words));
+};
+
+const cd: Builtin = (task, args) => {
+  const [folder = task.env.get('HOME') ?? '/', ...more] = new Options(args, '').words;
+  if (more.length > 0) throw new ProgramError('cd: too many arguments');
+  const target = folder === '-' ? task.env.get('OLDPWD') : folder;
+  if (target === undefined) throw new ProgramError('cd: OLDPWD not set');
+  const path = pathOf(task, target);
+  if (task.system.files.list(path) === undefined) {
+    throw new ProgramError(`can't cd to ${folder}: No such file or directory`, 2);
+  }
+  task.env.set('OLDPWD', pathOf(task, '.')).set('PWD', path);
+  return printLines(task, folder === '-' ? [path] : []);
+};
+
+function leave(kind: 'exit' | 'return'): Builtin {
+  return (_task, args, { state }) => {
+    if (kind === 'return' && !state.canReturn) throw new UnsupportedError('return outside of a function');
+    const code = args.length === 0 ? String(state.lastCode) : args.join(' ');
+    if (!/^[-+]?\d{1,9}$/.test(code)) throw new UnsupportedError(`${kind} ${code}`);
+    throw new Jump(kind, Number(code) & 0xff);
+  };
+}
+
+function leaveLoop(kind: 'break' | 'continue'): Builtin {
+  return (_task, args, { state }) => {
+    if (state.loopDepth === 0) throw new UnsupportedError(`${kind} outside of a loop`);
+    const count = args.length === 0 ? '1' : args.join(' ');
+    if (!/^[1-9]\d*$/.test(count)) throw new UnsupportedError(`${kind} ${count}`);
+    throw new Jump(kind, Math.min(Number(count), state.loopDepth));
+  };
+}
+
+export const builtins: ReadonlyMap<string, Builtin> = new Map(
+  Object.entries<Builtin>({
+    ...jobControl,
+    ...variableBuiltins,
+    ':': () => 0,
+    '.': source,
+    source,
+    alias,
+    unalias,
+    type,
+    read,
+    eval: (task, args, shell) => shell.evaluate(task, args.join(' ')),
+    command,
+    exec,
+    cd,
+    exit: leave('exit'),
+    return: leave('return'),
+    break: leaveLoop('break'),
+    continue: leaveLoop('continue'),
+  }),
+);

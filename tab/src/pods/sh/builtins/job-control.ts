@@ -1,0 +1,64 @@
+import { ProgramError, UnsupportedError } from '../../system/errors.js';
+import { Options } from '../../system/options.js';
+import { containerOf, fork, notFoundCode, onAbort, printLines, runProgram } from '../../system/task.js';
+import type { Builtin } from './contract.js';
+
+const jobs: Builtin = (task, args, { state }) => {
+  const showsPids = new Options(args, 'p').has('p');
+  const lines = state.jobs.running.map(({ number, pid, text }) =>
+    showsPids ? `${pid}` : `[${number}]  Running  ${text}`,
+  );
+  return printLines(task, lines);
+};
+
+const wait: Builtin = (task, args, { state }) => {
+  const { words } = new Options(args, '');
+  return fork(task, 'wait', async () => {
+    if (words.length === 0) return Promise.all(state.jobs.running.map(({ ended }) => ended)).then(() => 0);
+    const codes = await Promise.all(words.map((word) => state.jobs.exitCode(word)));
+    return codes.at(-1) ?? notFoundCode;
+  });
+};
+
+const fg: Builtin = (task, [word = '%%'], { state }) => {
+  const job = state.jobs.find(word);
+  if (job === undefined) throw new ProgramError('fg: no such job');
+  return job.ended.finally(onAbort(task.signal, () => job.killer.abort()));
+};
+
+const kill: Builtin = async (task, args, { state }) => {
+  if (args.at(-1) === '1' && task.system.container) return runProgram(task, ['kill', ...args]);
+  for (const word of args.filter((given) => !/^-(SIG)?(2|9|15|TERM|KILL|INT)$/.test(given))) {
+    if (word.startsWith('-')) throw new UnsupportedError(`kill ${word}`);
+    const job = state.jobs.find(word);
+    if (job === undefined) throw new ProgramError(`kill: ${word}: no such job`);
+    job.killer.abort();
+    await job.ended;
+  }
+  return 0;
+};
+
+const pkill: Builtin = async (task, args, { state }) => {
+  const [name] = new Options(args, 'f 9').words;
+  if (name === undefined) throw new ProgramError('pkill: specify a program name', 2);
+  const [first] = task.system.tasks;
+  if (task.system.container && first?.title?.startsWith(name)) return runProgram(task, ['kill', '1']);
+  const matching = state.jobs.running.filter(({ text }) => text.includes(name));
+  for (const { killer } of matching) killer.abort();
+  await Promise.all(matching.map(({ ended }) => ended));
+  return matching.length > 0 ? 0 : 1;
+};
+
+/** Other signals may be listed together with TERM, because nothing sends them to a simulated container. */
+const trap: Builtin = (task, [script = '', ...signals], shell) => {
+  const event = signals.find((name) => /^(0|EXIT|ERR|DEBUG|RETURN)$/i.test(name));
+  if (event !== undefined) throw new UnsupportedError(`trap on ${event}`);
+  if (script.startsWith('-')) throw new UnsupportedError(`trap ${script}`);
+  if (!signals.some((name) => /^((SIG)?TERM|15)$/.test(name)))
+    throw new UnsupportedError('trap without TERM');
+  if (task.system.container === undefined) throw new UnsupportedError('trap outside of a pod');
+  containerOf(task).onTerminate(() => shell.runTrap(task, script));
+  return 0;
+};
+
+export const jobControl: Readonly<Record<string, Builtin>> = { jobs, wait, fg, kill, pkill, trap };

@@ -1,0 +1,56 @@
+import type { Task } from '../../system/contract.js';
+import { limited, ProgramError } from '../../system/errors.js';
+import { Options } from '../../system/options.js';
+import { unlessKilled } from '../../system/task.js';
+import { defaultSeparators, joinPieces, type Piece, splitFields } from '../fields.js';
+import { define } from '../state.js';
+import type { Builtin } from './contract.js';
+
+export const read: Builtin = async (task, args) => {
+  const options = new Options(args, 'r p=', { endAtWord: true });
+  const names = options.words;
+  const invalid = names.find((name) => !/^[A-Za-z_]\w*$/.test(name));
+  if (invalid !== undefined) throw new ProgramError(`read: '${invalid}' is not a valid variable name`);
+  if (options.has('p')) task.stderr(options.text('p') ?? '');
+  const { pieces, isComplete } = await unlessKilled(task.signal, readLine(task, options.has('r')));
+  if (names.length === 0) define(task.env, 'REPLY', joinPieces(pieces));
+  const separators = task.env.get('IFS') ?? defaultSeparators;
+  const fields = splitFields(pieces, separators);
+  for (const [index, name] of names.entries()) {
+    const field = fields[index];
+    const takesRest = field !== undefined && index === names.length - 1 && fields.length > names.length;
+    const value = takesRest
+      ? trimEnd(joinPieces(pieces).slice(field.start), separators)
+      : joinPieces(field?.pieces ?? []);
+    define(task.env, name, value);
+  }
+  return isComplete ? 0 : 1;
+};
+
+/** Unless the line is raw, a backslash protects the next character or continues the line. */
+async function readLine(task: Task, isRaw: boolean): Promise<{ pieces: Piece[]; isComplete: boolean }> {
+  let line = '';
+  let isComplete = false;
+  for await (const text of task.stdin) {
+    line = limited(line + text);
+    isComplete = line.endsWith('\n') && (isRaw || !/(?<!\\)(\\\\)*\\\n$/.test(line));
+    if (isComplete) break;
+  }
+  if (isComplete) line = line.slice(0, -1);
+  if (isRaw) return { pieces: [{ kind: 'expanded', text: line }], isComplete };
+  const pieces = (line.match(/\\.?|[^\\]+/gs) ?? [])
+    .filter((text) => text !== '\\\n' && text !== '\\')
+    .map(
+      (text): Piece =>
+        text.startsWith('\\') ? { kind: 'quoted', text: text.slice(1) } : { kind: 'expanded', text },
+    );
+  return { pieces, isComplete };
+}
+
+/** Removes trailing white space that is in IFS. */
+function trimEnd(text: string, separators: string): string {
+  const blanks = [...defaultSeparators].filter((blank) => separators.includes(blank));
+  let end = text.length;
+  while (blanks.includes(text.charAt(end - 1))) end -= 1;
+  return text.slice(0, end);
+}

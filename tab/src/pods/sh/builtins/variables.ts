@@ -1,0 +1,71 @@
+import { ProgramError, UnsupportedError } from '../../system/errors.js';
+import { Options } from '../../system/options.js';
+import { assign, define, takeOptions } from '../state.js';
+import type { Builtin } from './contract.js';
+
+/** Returns the variable name in an argument of `export` or `local`. */
+function declaredName(builtin: string, argument: string): string {
+  const [name = ''] = argument.split('=');
+  if (/^[-+]|[+\]]$/.test(name)) throw new UnsupportedError(`${builtin} ${argument}`);
+  if (!/^[A-Za-z_]\w*$/.test(name))
+    throw new ProgramError(`${builtin}: '${name}' is not a valid variable name`);
+  return name;
+}
+
+const exportVariables: Builtin = (task, args) => {
+  if (args.length === 0) throw new UnsupportedError('export without arguments; use env');
+  for (const argument of args) {
+    declaredName('export', argument);
+    assign(task, argument);
+  }
+  return 0;
+};
+
+const local: Builtin = (task, args, { state: { hidden } }) => {
+  if (hidden === undefined) throw new ProgramError('local: can only be used in a function');
+  if (args.length === 0) throw new UnsupportedError('local without arguments');
+  for (const argument of args) {
+    const name = declaredName('local', argument);
+    if (!hidden.has(name)) {
+      define(hidden, name, task.env.get(name));
+      task.env.delete(name);
+    }
+    assign(task, argument);
+  }
+  return 0;
+};
+
+const unset: Builtin = ({ env }, args, { state }) => {
+  const options = new Options(args, 'f v');
+  for (const name of options.words) {
+    if (name.includes('[')) throw new UnsupportedError('arrays');
+    const wasVariable = !options.has('f') && env.delete(name);
+    if (!wasVariable && !options.has('v')) state.functions.delete(name);
+    if (name === 'IFS') state.hasDefaultIfs = false;
+  }
+  return 0;
+};
+
+const set: Builtin = (_task, args, { state }) => {
+  if (args.length === 0) throw new UnsupportedError('set without arguments; use env');
+  const words = [...args];
+  const hasDashes = takeOptions(words, state.options) === '-';
+  if (hasDashes || words.length > 0) state.args = [...state.args.slice(0, 1), ...words];
+  return 0;
+};
+
+const shift: Builtin = (_task, [count = '1', ...more], { state }) => {
+  if (!/^\d+$/.test(count) || more.length > 0)
+    throw new UnsupportedError(`shift ${[count, ...more].join(' ')}`);
+  if (Number(count) >= state.args.length) return 1;
+  state.args = state.args.toSpliced(1, Number(count));
+  return 0;
+};
+
+export const variableBuiltins: Readonly<Record<string, Builtin>> = {
+  export: exportVariables,
+  local,
+  unset,
+  set,
+  shift,
+};

@@ -1,0 +1,121 @@
+// The conditions of `test`, `[` and `[[ ]]`.
+import type { Task } from '../system/contract.js';
+import { ProgramError, UnsupportedError } from '../system/errors.js';
+import { compilePosix, literalPattern, translateRegex } from '../system/regex.js';
+import { pathOf } from '../system/task.js';
+import { matchesWildcards } from '../system/wildcards.js';
+import { type Expansions, expandArithmetic, expandPattern, expandPieces, expandText } from './expand.js';
+import type { Condition } from './syntax.js';
+
+const integerComparisons = new Map(
+  Object.entries<(left: bigint, right: bigint) => boolean>({
+    '-eq': (left, right) => left === right,
+    '-ne': (left, right) => left !== right,
+    '-lt': (left, right) => left < right,
+    '-le': (left, right) => left <= right,
+    '-gt': (left, right) => left > right,
+    '-ge': (left, right) => left >= right,
+  }),
+);
+const binaryOperator = /^([=!]?=|[<>]|-([ao]|eq|ne|l[te]|g[te]|[no]t|ef))$/;
+
+/** Evaluates the arguments of `test`. As in POSIX, their number decides which of them are operators. */
+export function testHolds(task: Task, args: readonly string[]): boolean {
+  const [first = '', second = '', third = ''] = args;
+  if (args.length < 2) return first !== '';
+  if (args.length === 3 && binaryOperator.test(second)) return binaryTestHolds(first, second, third);
+  if (first === '!' && args.length <= 4) return !testHolds(task, args.slice(1));
+  if (args.length === 2 && /^-[A-Za-z]$/.test(first)) return unaryHolds(task, first, second);
+  const combining = args.find((word) => ['-a', '-o', '(', '!'].includes(word));
+  if (combining !== undefined) throw new UnsupportedError(`combining tests with ${combining}; use && or ||`);
+  if (args.length > 3) throw new ProgramError('too many arguments', 2);
+  throw new ProgramError(
+    args.length === 2 ? `${first}: unary operator expected` : `${second}: binary operator expected`,
+    2,
+  );
+}
+
+function binaryTestHolds(left: string, operator: string, right: string): boolean {
+  if (operator.endsWith('=')) return (left === right) !== (operator === '!=');
+  return integerComparison(operator)(decimalInteger(left), decimalInteger(right));
+}
+
+function integerComparison(operator: string): (left: bigint, right: bigint) => boolean {
+  const comparison = integerComparisons.get(operator);
+  if (comparison === undefined) throw new UnsupportedError(`the test operator ${operator}`);
+  return comparison;
+}
+
+function decimalInteger(text: string): bigint {
+  const value = /^\s*[-+]?\d{1,30}[ \t]*$/.test(text) ? BigInt(text) : undefined;
+  if (value === undefined || value !== BigInt.asIntN(64, value)) {
+    throw new ProgramError(`${text}: integer expression expected`, 2);
+  }
+  return value;
+}
+
+function unaryHolds(task: Task, operator: string, operand: string): boolean {
+  if (operator === '-z' || operator === '-n') return (operand === '') === (operator === '-z');
+  const { files } = task.system;
+  const path = pathOf(task, operand);
+  const content = operand === '' || operand.endsWith('/') ? undefined : files.read(path);
+  const isFolder = operand !== '' && files.list(path) !== undefined;
+  switch (operator) {
+    case '-e':
+    case '-r':
+      return content !== undefined || isFolder;
+    case '-f':
+      return content !== undefined && path !== '/dev/null';
+    case '-s':
+      return Boolean(content) || isFolder;
+    case '-d':
+      return isFolder;
+    default:
+      throw new UnsupportedError(`the test operator ${operator}`);
+  }
+}
+
+/** Evaluates `[[ ... ]]`. */
+export async function conditionHolds(task: Task, condition: Condition, shell: Expansions): Promise<boolean> {
+  switch (condition.kind) {
+    case '&&':
+    case '||': {
+      const decisive = condition.kind === '||';
+      for (const operand of condition.operands) {
+        if ((await conditionHolds(task, operand, shell)) === decisive) return decisive;
+      }
+      return !decisive;
+    }
+    case 'not':
+      return !(await conditionHolds(task, condition.operand, shell));
+    case 'unary':
+      return unaryHolds(task, condition.operator, await expandText(condition.word, shell));
+    case 'binary':
+      return comparisonHolds(condition, shell);
+  }
+}
+
+async function comparisonHolds(
+  { left, operator, right }: Extract<Condition, { kind: 'binary' }>,
+  shell: Expansions,
+): Promise<boolean> {
+  if (operator.startsWith('-')) {
+    const compare = integerComparison(operator);
+    return compare(await expandArithmetic(left, shell), await expandArithmetic(right, shell));
+  }
+  const text = await expandText(left, shell);
+  if (operator !== '=~') {
+    const pattern = await expandPattern(right, shell);
+    if (/(?<!\\)[?*+@!]\(/.test(pattern)) throw new UnsupportedError('extended patterns such as @(a|b)');
+    return matchesWildcards(pattern, text) !== (operator === '!=');
+  }
+  let regex = '';
+  for (const piece of await expandPieces(right, shell)) {
+    const isQuoted = piece.kind === 'quoted' && literalPattern(piece.text) !== piece.text;
+    if (isQuoted && /(?<!\\)\[[^\]]*$/.test(regex)) {
+      throw new UnsupportedError('quoting inside a bracket expression after =~');
+    }
+    regex += isQuoted ? literalPattern(piece.text) : piece.text;
+  }
+  return compilePosix(translateRegex(regex, { program: 'grep', isExtended: true }).source).test(text);
+}

@@ -1,0 +1,77 @@
+// Field splitting (POSIX, Shell Command Language, 2.6.5).
+import { withoutWildcards } from '../system/wildcards.js';
+
+export const defaultSeparators = ' \t\n';
+
+/** A piece of a word after its expansions. */
+export interface Piece {
+  /**
+   * Wildcards work in `literal` and `expanded` text, and only `expanded` text is split. A `boundary`
+   * separates the arguments in `$@`.
+   */
+  readonly kind: 'quoted' | 'literal' | 'expanded' | 'boundary';
+  readonly text: string;
+}
+
+export interface Field {
+  readonly pieces: Piece[];
+  /** The position of the field in the text of all pieces. */
+  readonly start: number;
+}
+
+export const joinPieces = (pieces: readonly Piece[]): string => pieces.map(({ text }) => text).join('');
+
+/** Returns a pattern in which only unquoted wildcards count. */
+export function piecesToPattern(pieces: readonly Piece[]): string {
+  return pieces.map(({ kind, text }) => (kind === 'quoted' ? withoutWildcards(text) : text)).join('');
+}
+
+/**
+ * Splits at the characters of IFS. White space around another separator belongs to it: with `IFS=', '`, the
+ * text `a , b,,c` has the fields `a`, `b`, an empty one, and `c`.
+ */
+export function splitFields(pieces: readonly Piece[], separators: string): Field[] {
+  const fields: Field[] = [];
+  let current: Field | undefined;
+  let endedAtWhiteSpace = false;
+  let position = 0;
+  for (const piece of pieces) {
+    const { kind } = piece;
+    for (const text of kind === 'expanded' ? isolateSeparators(piece.text, separators) : [piece.text]) {
+      if (kind === 'boundary') {
+        current = undefined;
+        endedAtWhiteSpace = false;
+      } else if (kind !== 'expanded' || !separators.includes(text)) {
+        if (current === undefined) {
+          current = { pieces: [], start: position };
+          fields.push(current);
+        }
+        current.pieces.push({ kind, text });
+      } else if (defaultSeparators.includes(text)) {
+        endedAtWhiteSpace ||= current !== undefined;
+        current = undefined;
+      } else {
+        if (current === undefined && !endedAtWhiteSpace) fields.push({ pieces: [], start: position });
+        current = undefined;
+        endedAtWhiteSpace = false;
+      }
+      position += text.length;
+    }
+  }
+  return fields;
+}
+
+/** Yields each separator by itself, and the texts between them. */
+function* isolateSeparators(text: string, separators: string): Generator<string> {
+  let run = '';
+  for (const character of text) {
+    if (separators.includes(character)) {
+      if (run !== '') yield run;
+      yield character;
+      run = '';
+    } else {
+      run += character;
+    }
+  }
+  if (run !== '') yield run;
+}

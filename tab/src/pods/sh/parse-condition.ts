@@ -1,0 +1,52 @@
+import { UnsupportedError } from '../system/errors.js';
+import type { WordParser } from './parse-word.js';
+import type { Source } from './source.js';
+import { type Condition, type Part, unquotedText, type Word } from './syntax.js';
+
+/** Parses the inside of `[[ ... ]]`, including the closing brackets. */
+export function parseCondition(source: Source, words: WordParser): Condition {
+  const joined = (kind: '&&' | '||', operand: () => Condition): Condition => {
+    const operands = [operand()];
+    while (source.hasToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(operand());
+    return { kind, operands };
+  };
+  const alternatives = (): Condition => joined('||', () => joined('&&', primary));
+  const operand = (): Word => {
+    if (source.hasToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.unexpected();
+    return words.word();
+  };
+  const primary = (): Condition => {
+    if (source.hasToken(/!(?=\s)/y)) return { kind: 'not', operand: source.nested(primary) };
+    if (source.hasToken(/\(/y)) {
+      const inner = source.nested(alternatives);
+      source.expect(')');
+      return inner;
+    }
+    const unary = source.token(/-[A-Za-z](?=\s)/y);
+    if (unary !== undefined) return { kind: 'unary', operator: unary, word: operand() };
+    const left = operand();
+    const operator = source.token(/(=~|[=!]?=|-[a-z]{2})(?=\s)|[<>]/y);
+    if (operator === undefined) return { kind: 'unary', operator: '-n', word: left };
+    if (operator === '<' || operator === '>') throw new UnsupportedError(`the operator ${operator} in [[ ]]`);
+    const right = operator === '=~' ? regexWord(source, words) : operand();
+    if (source.sees(/\(/y)) throw new UnsupportedError('extended patterns such as @(a|b)');
+    return { kind: 'binary', operator, left, right };
+  };
+  const condition = alternatives();
+  source.expect(']]');
+  return condition;
+}
+
+/** After `=~`, a word may contain `|` and parentheses, and blanks between the parentheses. */
+function regexWord(source: Source, words: WordParser): Word {
+  const parts: Part[] = [];
+  let openGroups = 0;
+  source.skipBlanks();
+  for (;;) {
+    parts.push(...words.unquoted(openGroups > 0 ? /[()]/y : /[\s;&()<>]/y));
+    const parenthesis = source.take(openGroups > 0 ? /[()]/y : /\(/y);
+    if (parenthesis === undefined) return parts;
+    openGroups += parenthesis === '(' ? 1 : -1;
+    parts.push(unquotedText(parenthesis));
+  }
+}

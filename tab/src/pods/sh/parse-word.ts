@@ -1,0 +1,210 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
+import { UnsupportedError } from '../system/errors.js';
+import { unescaped } from '../system/escapes.js';
+import { EarlyEnd, type Refusal, type Source } from './source.js';
+import {
+  type Command,
+  joinTexts,
+  type Modifier,
+  type Part,
+  quotedText,
+  unquotedText,
+  type Word,
+} from './syntax.js';
+
+export const endOfWord = /$|[ \t\r\n;&|()]|[<>](?!\()/y;
+
+const wordRefusals: readonly Refusal[] = [
+  [/>\(/y, 'process substitution with >(...)'],
+  [/\\$/y, 'a backslash at the end of a script'],
+  [/\$"/y, 'translated strings, $"..."'],
+];
+const expansionRefusals: readonly Refusal[] = [
+  [/\$\[/y, 'arithmetic with $[...]'],
+  [/\$\\\n/y, 'a line continuation after $'],
+  [/\$\{[#!]?\w+\[/y, 'arrays'],
+  [/\$\{![^}]/y, 'indirect expansion, ${!NAME}'],
+  [/\$\{\w+[,^~]/y, 'case conversion, ${NAME^} and ${NAME,}'],
+  [/\$\{\w+@/y, 'transformations, ${NAME@OPERATOR}'],
+  [/\$\{(#[^}\w]|[@*?$!-][^}])/y, 'operators on special parameters such as $@'],
+];
+
+/** Parses the commands inside a word. */
+export interface CommandParsers {
+  /** Parses commands up to and including the closing parenthesis. */
+  readonly substitution: () => Command;
+  readonly script: (source: Source) => Command;
+  readonly document: (source: Source) => Word;
+}
+
+/** Parses quotes and expansions. */
+export class WordParser {
+  readonly #source: Source;
+  readonly #commands: CommandParsers;
+
+  constructor(source: Source, commands: CommandParsers) {
+    this.#source = source;
+    this.#commands = commands;
+  }
+
+  word(): Word {
+    this.#source.skipBlanks();
+    const word = this.unquoted(endOfWord);
+    if (word.length === 0) throw this.#source.unexpected();
+    return word;
+  }
+
+  /** Reads up to the first match of `end` that is outside of quotes and expansions. */
+  unquoted(end: RegExp): Word {
+    const parts: Part[][] = [];
+    while (!this.#source.isAtEnd && !this.#source.sees(end)) parts.push(this.#unquotedParts());
+    return joinTexts(parts.flat());
+  }
+
+  /** Reads the rest of the source like a here-document, in which quotes have no meaning. */
+  document(): Word {
+    return this.#quotedParts(/$/y, /\\[$`\\\n]/y);
+  }
+
+  /** Reads up to and including the `))` that closes an arithmetic expression, and returns its text. */
+  arithmeticText(): string {
+    const source = this.#source;
+    const start = source.position;
+    for (let open = 2; open > 1; ) {
+      const piece = source.take(/[^()]*[()]/y);
+      if (piece === undefined) throw new EarlyEnd('syntax error: unexpected end of file (expecting "))")', 2);
+      open += piece.endsWith('(') ? 1 : -1;
+    }
+    if (!source.accept(/\)/y))
+      throw new UnsupportedError('a subshell directly after "("; separate them with a space');
+    return source.text.slice(start, source.position - 2);
+  }
+
+  arithmetic(text: string): Word {
+    return this.#commands.document(this.#source.inner(text));
+  }
+
+  #unquotedParts(): Part[] {
+    const source = this.#source;
+    source.refuse(wordRefusals);
+    if (source.accept(/\$'/y)) {
+      const text = unescaped(this.#textUntil(/(\\.|[^'\\])*'/sy));
+      if (text.includes('\0')) throw new UnsupportedError("a null character in $'...'");
+      return [quotedText(text)];
+    }
+    if (source.accept(/<\(/y)) return [{ kind: 'outputFile', isQuoted: true, command: this.#substitution() }];
+    if (source.accept(/"/y)) return this.#doubleQuoted();
+    if (source.accept(/'/y)) return [quotedText(this.#textUntil(/[^']*'/y))];
+    if (source.accept(/\\\n/y)) return [];
+    const escaped = source.take(/\\./suy);
+    if (escaped !== undefined) return [quotedText(escaped.slice(1))];
+    return [this.#expansion(false) ?? unquotedText(source.take(/\w+|./suy) ?? '')];
+  }
+
+  #doubleQuoted(): Part[] {
+    const parts = this.#quotedParts(/"/y, /\\[$`\\\n"]/y);
+    this.#source.expect('"');
+    // Quotes make a field even if they are empty, except for "$@" without arguments.
+    const hasArguments = parts.some((part) => part.kind === 'variable' && part.name === '@');
+    return hasArguments ? parts : [quotedText(''), ...parts];
+  }
+
+  #quotedParts(end: RegExp, escapes: RegExp): Part[] {
+    const source = this.#source;
+    const parts: Part[] = [];
+    while (!source.isAtEnd && !source.sees(end)) {
+      const escaped = source.take(escapes)?.slice(1);
+      if (escaped === undefined)
+        parts.push(this.#expansion(true) ?? quotedText(source.take(/.[^"':}`$\\]*/sy) ?? ''));
+      else if (escaped !== '\n') parts.push(quotedText(escaped));
+    }
+    return parts;
+  }
+
+  #expansion(isQuoted: boolean): Part | undefined {
+    const source = this.#source;
+    if (!source.sees(/[`$]/y)) return undefined;
+    source.refuse(expansionRefusals);
+    const opening = source.take(/`|\$(\(\(?|\{|[A-Za-z_]\w*|[\d?#@*$!-])/y);
+    switch (opening) {
+      case undefined:
+        return undefined;
+      case '`': {
+        const escapes = isQuoted ? /\\([$`\\"])/g : /\\([$`\\])/g;
+        const script = this.#textUntil(/(\\.|[^`\\])*`/sy).replace(escapes, '$1');
+        return { kind: 'output', isQuoted, command: this.#commands.script(source.inner(script)) };
+      }
+      case '$(':
+        return { kind: 'output', isQuoted, command: this.#substitution() };
+      case '$((':
+        return { kind: 'arithmetic', isQuoted, expression: this.arithmetic(this.arithmeticText()) };
+      case '${':
+        return source.nested(() => this.#bracedVariable(isQuoted));
+      default:
+        return { kind: 'variable', isQuoted, name: opening.slice(1), hasBraces: false };
+    }
+  }
+
+  #substitution(): Command {
+    return this.#source.nested(this.#commands.substitution);
+  }
+
+  #bracedVariable(isQuoted: boolean): Part {
+    const source = this.#source;
+    const isLength = source.accept(/#(?=\w)/y);
+    const name = source.take(/[A-Za-z_]\w*|\d+|[?#@*$!-]/y);
+    if (name === undefined) throw this.#badSubstitution();
+    const modifier: Modifier | undefined = isLength ? { kind: 'length' } : this.#modifier(isQuoted);
+    if (!source.accept(/\}/y)) throw this.#badSubstitution();
+    return { kind: 'variable', isQuoted, name, hasBraces: true, ...(modifier && { modifier }) };
+  }
+
+  #badSubstitution(): Error {
+    const rest = this.#source.peek(/.{1,20}/sy);
+    return rest === undefined ? this.#source.unexpected('}') : new UnsupportedError(`'${rest}' in \${...}`);
+  }
+
+  #modifier(isQuoted: boolean): Modifier | undefined {
+    const source = this.#source;
+    const operator = source.take(/:?[-+=?]|##?|%%?|\/\/?|:(?!\})/y);
+    if (operator === undefined) return undefined;
+    if (operator === ':') {
+      const offset = this.#quotedParts(/[:}]/y, /\\\n/y);
+      return {
+        kind: 'substring',
+        offset,
+        length: source.accept(/:/y) ? this.#quotedParts(/\}/y, /\\\n/y) : undefined,
+      };
+    }
+    if (/^[#%]/.test(operator)) return { kind: 'trim', operator, pattern: this.unquoted(/\}/y) };
+    if (operator.startsWith('/')) {
+      // After `//`, a third slash belongs to the pattern.
+      const slash = source.accept(/\//y) ? [quotedText('/')] : [];
+      const pattern = [...slash, ...this.unquoted(/[/}]/y)];
+      const replacement = source.accept(/\//y) ? this.unquoted(/\}/y) : [];
+      return { kind: 'replace', isGlobal: operator === '//', pattern, replacement };
+    }
+    return { kind: 'fallback', operator, word: isQuoted ? this.#quotedFallback() : this.unquoted(/\}/y) };
+  }
+
+  /** Reads the word of `"${NAME:-word}"`. Shells disagree about single quotes and most backslashes there. */
+  #quotedFallback(): Word {
+    const source = this.#source;
+    const parts: Part[] = [];
+    let isInInnerQuotes = false;
+    for (;;) {
+      parts.push(...this.#quotedParts(isInInnerQuotes ? /\$?"|\\[^$`\\"]/y : /\$?["']|\}/y, /\\[$`\\\n"}]/y));
+      if (source.isAtEnd || source.sees(/\}/y)) return parts;
+      if (!source.accept(/"/y))
+        throw new UnsupportedError(`${source.peek(/\\.|\$?./sy)} inside "\${NAME:-...}"`);
+      isInInnerQuotes = !isInInnerQuotes;
+    }
+  }
+
+  /** Consumes a match that ends with the closing quote, and returns it without that quote. */
+  #textUntil(pattern: RegExp): string {
+    const text = this.#source.take(pattern);
+    if (text === undefined) throw new EarlyEnd('syntax error: unterminated quoted string', 2);
+    return text.slice(0, -1);
+  }
+}

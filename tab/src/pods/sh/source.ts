@@ -1,0 +1,64 @@
+import { ProgramError, UnsupportedError } from '../system/errors.js';
+import { Scanner } from '../system/scanner.js';
+
+const depthMax = 32;
+
+/** A syntax error that further lines could resolve. */
+export class EarlyEnd extends ProgramError {}
+
+/** A pattern, and the name of the unsupported syntax that it matches. */
+export type Refusal = readonly [pattern: RegExp, feature: string];
+
+/** The text of a shell script, with the position and nesting depth of its parser. */
+export class Source extends Scanner {
+  #depth: number;
+
+  constructor(text: string, depth = 0) {
+    super(text);
+    this.#depth = depth;
+  }
+
+  /** Returns the source of a text that is parsed separately, such as a here-document. */
+  inner(text: string): Source {
+    return this.nested(() => new Source(text, this.#depth));
+  }
+
+  nested<T>(parse: () => T): T {
+    this.#depth += 1;
+    if (this.#depth > depthMax) throw new ProgramError(`commands may be nested at most ${depthMax} deep`, 2);
+    const parsed = parse();
+    this.#depth -= 1;
+    return parsed;
+  }
+
+  /** Also skips a comment. */
+  skipBlanks(): void {
+    this.accept(/([ \t\r]|\\\n)*(#[^\n]*)?/y);
+  }
+
+  token(pattern: RegExp): string | undefined {
+    this.skipBlanks();
+    return this.take(pattern);
+  }
+
+  hasToken(pattern: RegExp): boolean {
+    return this.token(pattern) !== undefined;
+  }
+
+  expect(text: string): void {
+    if (!this.text.startsWith(text, this.position)) throw this.unexpected(text);
+    this.position += text.length;
+  }
+
+  refuse(refusals: readonly Refusal[]): void {
+    const refusal = refusals.find(([pattern]) => this.sees(pattern));
+    if (refusal !== undefined) throw new UnsupportedError(refusal[1]);
+  }
+
+  unexpected(expected?: string): ProgramError {
+    const token = this.peek(/\w{1,20}|./sy);
+    const hint = expected === undefined ? '' : ` (expecting ${expected})`;
+    if (token === undefined) return new EarlyEnd(`syntax error: unexpected end of file${hint}`, 2);
+    return new ProgramError(`syntax error: unexpected ${JSON.stringify(token)}${hint}`, 2);
+  }
+}

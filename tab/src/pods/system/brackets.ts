@@ -1,0 +1,47 @@
+import { UnsupportedError } from './errors.js';
+import type { Scanner } from './scanner.js';
+
+const characterClass = /^\[:(alnum|alpha|blank|cntrl|digit|graph|lower|print|punct|space|upper|xdigit):\]$/;
+
+export interface BracketSyntax {
+  /** Matches the character that negates the set. */
+  readonly negation: RegExp;
+  /** Consumes an escape sequence and returns its character. Returns undefined if there is none. */
+  readonly takeEscape: (scanner: Scanner) => string | undefined;
+}
+
+/**
+ * Translates a bracket expression such as `[^a-z[:digit:]]` to RE2. The scanner is after the `[`. Returns
+ * undefined, and consumes nothing, if the `]` is missing.
+ */
+export function translateBracket(scanner: Scanner, syntax: BracketSyntax): string | undefined {
+  const start = scanner.position;
+  const negation = scanner.accept(syntax.negation) ? '^' : '';
+  let members = '';
+  while (!scanner.isAtEnd) {
+    if (members !== '' && scanner.accept(/\]/y)) return `[${negation}${members}]`;
+    members += translateMember(scanner, syntax);
+  }
+  scanner.position = start;
+  return undefined;
+}
+
+function translateMember(scanner: Scanner, { takeEscape }: BracketSyntax): string {
+  const takeCodePoint = () => (takeEscape(scanner) ?? scanner.next())?.codePointAt(0) ?? 0;
+  const rangeDash = /-(?=[^\]])/y;
+  const name = scanner.take(/\[[:.=](\w*[:.=]\])?/y);
+  if (name !== undefined) {
+    if (characterClass.test(name) && !scanner.sees(rangeDash)) return name;
+    throw new UnsupportedError(`${name} in a bracket expression`);
+  }
+  const first = takeCodePoint();
+  if (!scanner.accept(rangeDash)) return hexEscape(first);
+  const endsWithClass = scanner.sees(/\[[:.=]/y);
+  const last = takeCodePoint();
+  if (last < first || endsWithClass || scanner.sees(rangeDash)) {
+    throw new UnsupportedError('a reversed or chained range in a bracket expression');
+  }
+  return `${hexEscape(first)}-${hexEscape(last)}`;
+}
+
+const hexEscape = (codePoint: number): string => `\\x{${codePoint.toString(16)}}`;

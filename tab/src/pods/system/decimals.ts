@@ -1,0 +1,46 @@
+// The %f, %e and %g conversions of C, for finite numbers that are not negative. C rounds an exact tie to the
+// even digit and toFixed() rounds it up, so these functions calculate with exact fractions instead.
+
+/** Returns `value * 10 ** power`, rounded to the nearest integer. */
+function scaled(value: number, power: number): bigint {
+  let doubled = value;
+  let denominator = 10n ** BigInt(Math.max(0, -power));
+  while (!Number.isInteger(doubled)) {
+    doubled *= 2;
+    denominator *= 2n;
+  }
+  const numerator = BigInt(doubled) * 10n ** BigInt(Math.max(0, power));
+  const quotient = numerator / denominator;
+  const excess = 2n * (numerator % denominator) - denominator;
+  const roundsUp = excess > 0n || (excess === 0n && quotient % 2n === 1n);
+  return roundsUp ? quotient + 1n : quotient;
+}
+
+function withPoint(integer: bigint, decimals: number): string {
+  const digits = String(integer).padStart(decimals + 1, '0');
+  return decimals === 0 ? digits : `${digits.slice(0, -decimals)}.${digits.slice(-decimals)}`;
+}
+
+/** Returns the power of ten of the first digit, after rounding to `decimals` further digits. */
+function decimalExponent(value: number, decimals: number): number {
+  // At a tie between 9.9 and 10.0, rounding up and rounding to even agree.
+  return Number(value.toExponential(decimals).split('e')[1]);
+}
+
+export function fixedNotation(value: number, decimals: number): string {
+  return withPoint(scaled(value, decimals), decimals);
+}
+
+export function exponentNotation(value: number, decimals: number): string {
+  const exponent = decimalExponent(value, decimals);
+  const mantissa = withPoint(scaled(value, decimals - exponent), decimals);
+  return `${mantissa}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`;
+}
+
+export function generalNotation(value: number, significantDigits: number): string {
+  const decimals = Math.max(significantDigits, 1) - 1;
+  const exponent = decimalExponent(value, decimals);
+  const isFixed = exponent >= -4 && exponent <= decimals;
+  const text = isFixed ? fixedNotation(value, decimals - exponent) : exponentNotation(value, decimals);
+  return text.replace(/(?:\.0*|(\.\d*[1-9])0*)(?=e|$)/, '$1');
+}

@@ -1,0 +1,195 @@
+// POSIX regular expressions. They are translated to RE2, whose matching takes linear time.
+import { compilePattern } from '@kubelab/api';
+import { translateBracket } from './brackets.js';
+import { limited, ProgramError, UnsupportedError } from './errors.js';
+import { controlCharacters } from './escapes.js';
+import { Scanner } from './scanner.js';
+
+export type Regex = ReturnType<typeof compilePattern>;
+
+export interface RegexSyntax {
+  /** Selects the escapes. bash's `=~` has those of grep. */
+  readonly program: 'grep' | 'sed' | 'awk';
+  readonly isExtended: boolean;
+}
+
+export interface TranslatedRegex {
+  /** In the syntax of RE2. */
+  readonly source: string;
+  readonly groupCount: number;
+  /** Whether implementations may disagree about which text a group captures. */
+  readonly hasAmbiguousGroups: boolean;
+}
+
+const gnuClasses = new Map(Object.entries({ w: '\\w', W: '\\W', s: '[[:space:]]', S: '[^[:space:]]' }));
+
+export const literalPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+
+/** Compiles an expression in the syntax of RE2. Throws ProgramError. */
+export function compileRe2(source: string, options: { readonly prefersLongest?: boolean } = {}): Regex {
+  try {
+    return compilePattern(source, options);
+  } catch (error) {
+    throw error instanceof SyntaxError ? new ProgramError(error.message, 2) : error;
+  }
+}
+
+/** Compiles a translated expression. Of the matches that start first, POSIX chooses the longest. */
+export function compilePosix(source: string, { ignoresCase = false } = {}): Regex {
+  return compileRe2(`(?s${ignoresCase ? 'i' : ''})${source}`, { prefersLongest: true });
+}
+
+export function translateRegex(text: string, syntax: RegexSyntax): TranslatedRegex {
+  return new Translator(text, syntax).translate();
+}
+
+/** Like Regex.replace(), but stops as soon as the replacements exceed the limit for texts. */
+export function replaceMatches(
+  regex: Regex,
+  text: string,
+  replacement: Parameters<Regex['replace']>[1],
+): string {
+  let inserted = '';
+  const result = regex.replace(text, (groups, index) => {
+    const piece = replacement(groups, index);
+    inserted = limited(inserted + piece);
+    return piece;
+  });
+  return limited(result);
+}
+
+class Translator {
+  readonly #scanner: Scanner;
+  readonly #syntax: RegexSyntax;
+  #source = '';
+  /** What the last token was. `start` is the start of the expression, a group or an alternative. */
+  #previous: 'start' | 'anchor' | 'character' | 'group' | 'repetition' = 'start';
+  #openGroups = 0;
+  #groupCount = 0;
+  #hasAmbiguousGroups = false;
+  #hasAnchorInGroup = false;
+
+  constructor(text: string, syntax: RegexSyntax) {
+    this.#scanner = new Scanner(text);
+    this.#syntax = syntax;
+  }
+
+  translate(): TranslatedRegex {
+    const scanner = this.#scanner;
+    while (!scanner.isAtEnd) {
+      const operator = scanner.take(this.#syntax.isExtended ? /[(){|+?]/y : /\\[(){|+?]/y)?.slice(-1);
+      this.#source += operator === undefined ? this.#token() : this.#operator(operator);
+    }
+    if (this.#openGroups > 0) throw new ProgramError('unmatched ( in a regular expression', 2);
+    if (this.#source !== '') this.#requireAlternative();
+    return {
+      source: this.#source,
+      groupCount: this.#groupCount,
+      hasAmbiguousGroups: this.#hasAmbiguousGroups,
+    };
+  }
+
+  #operator(operator: string): string {
+    if (operator === '(') {
+      this.#openGroups += 1;
+      this.#groupCount += 1;
+      this.#previous = 'start';
+    } else if (operator === ')') {
+      if (this.#openGroups === 0) throw refusal('an unmatched )');
+      this.#requireAlternative();
+      this.#openGroups -= 1;
+      this.#previous = 'group';
+    } else if (operator === '|') {
+      this.#requireAlternative();
+      this.#previous = 'start';
+    } else {
+      return this.#repetition(operator === '{' ? this.#interval() : operator);
+    }
+    return operator;
+  }
+
+  #requireAlternative(): void {
+    if (this.#previous === 'start') throw refusal('an empty group or alternative');
+  }
+
+  #interval(): string {
+    const bounds = this.#scanner.take(/(0|[1-9]\d*)(,(0|[1-9]\d*)?)?/y);
+    if (bounds === undefined || !this.#scanner.accept(this.#syntax.isExtended ? /\}/y : /\\\}/y)) {
+      throw refusal('a { that does not start {N}, {N,} or {N,M}');
+    }
+    return `{${bounds}}`;
+  }
+
+  #repetition(operator: string): string {
+    if (this.#previous !== 'character' && this.#previous !== 'group') {
+      throw refusal(`a ${operator} that does not follow a character or a group`);
+    }
+    if (this.#previous === 'group') {
+      if (this.#hasAnchorInGroup) throw refusal('repeating a group after an anchor inside a group');
+      this.#hasAmbiguousGroups ||= operator !== '?';
+    }
+    this.#previous = 'repetition';
+    return operator;
+  }
+
+  #token(): string {
+    const scanner = this.#scanner;
+    const { isExtended } = this.#syntax;
+    const character = scanner.next() ?? '';
+    const isAtStart = this.#previous === 'start';
+    if (character === '*' && (isExtended || !(isAtStart || this.#previous === 'anchor'))) {
+      return this.#repetition('*');
+    }
+    if (character === '^' || character === '$') {
+      const isAtEdge = character === '^' ? isAtStart : scanner.sees(isExtended ? /$|[|)]/y : /$|\\[|)]/y);
+      if (isAtEdge) return this.#anchor(character);
+      if (isExtended) throw refusal(`an unescaped ${character} in the middle`);
+    }
+    this.#previous = 'character';
+    if (character === '\\') return this.#escape();
+    if (character === '[') return this.#bracket();
+    return character === '.' ? '.' : literalPattern(character);
+  }
+
+  #anchor(source: string): string {
+    this.#previous = 'anchor';
+    this.#hasAnchorInGroup ||= this.#openGroups > 0;
+    return source;
+  }
+
+  #escape(): string {
+    const { program } = this.#syntax;
+    const followsWord = this.#scanner.sees(/(?<=(?<!\\)\w\\)/y);
+    const character = this.#scanner.next();
+    if (character === undefined) throw refusal('a trailing backslash');
+    if (/[1-9]/.test(character)) throw refusal(`the back-reference \\${character}`);
+    if (program !== 'grep' && 'nrt'.includes(character)) return `\\${character}`;
+    if (program !== 'awk') {
+      const gnuClass = gnuClasses.get(character);
+      if (gnuClass !== undefined) return gnuClass;
+      // RE2 has only \b, which means the same as \< before a word character and as \> after one.
+      const startsWord = character === '<' && this.#scanner.sees(/\w(?![*?{]|\\[?{])/y);
+      if (character === 'b' || startsWord || (character === '>' && followsWord)) return this.#anchor('\\b');
+    }
+    if (/[\dA-Za-z<>`']/.test(character)) throw refusal(`the escape \\${character}`);
+    return literalPattern(character);
+  }
+
+  #bracket(): string {
+    const { program } = this.#syntax;
+    if (this.#scanner.sees(/\^?:[^\]]*:\]/y)) throw refusal('[:class:] outside of a bracket expression');
+    const takeEscape = (scanner: Scanner) => {
+      if (program === 'grep') return undefined;
+      // In sed, a backslash before punctuation is a member of the set.
+      const character = scanner.take(program === 'sed' ? /\\[\\acdfnortvx]/y : /\\./sy)?.slice(1);
+      if (character === undefined || !/\w/.test(character)) return character;
+      if ('nrt'.includes(character)) return controlCharacters.get(character);
+      throw refusal(`the escape \\${character}`);
+    };
+    const source = translateBracket(this.#scanner, { negation: /\^/y, takeEscape });
+    if (source === undefined) throw new ProgramError('unmatched [ in a regular expression', 2);
+    return source;
+  }
+}
+
+const refusal = (feature: string) => new UnsupportedError(`${feature} in a regular expression`);

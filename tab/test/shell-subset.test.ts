@@ -1,0 +1,62 @@
+// Compares the simulated shell, sed, awk and printf with the real programs (docs/browser-shell.md).
+// KUBELAB_SHELL_SEEDS=100 runs more seeds.
+import t from 'tap';
+import { awkScript, mutatedAwkScript } from './shell-subset/awk-grammar.js';
+import { Chooser } from './shell-subset/chooser.js';
+import { mutatedPrintfScript, printfScript } from './shell-subset/printf-grammar.js';
+import { type ReferenceShell, runReal, runSimulated } from './shell-subset/run-script.js';
+import { mutatedSedScript, sedScript } from './shell-subset/sed-grammar.js';
+import { mutatedShellScript, shellScript } from './shell-subset/sh-grammar.js';
+import { inputFiles } from './shell-subset/text-grammar.js';
+
+interface Suite {
+  readonly name: string;
+  readonly generate: (choose: Chooser) => string;
+  readonly reference?: ReferenceShell;
+  /** Mutants may be outside of the subset, or invalid. */
+  readonly isMutated?: boolean;
+}
+
+const seedCount = Number(process.env.KUBELAB_SHELL_SEEDS ?? 1);
+const scriptsPerSeed = 100;
+const suites: readonly Suite[] = [
+  { name: 'sh', generate: shellScript },
+  { name: 'sed', generate: sedScript },
+  { name: 'awk', generate: awkScript },
+  { name: 'printf', generate: printfScript, reference: 'dash' },
+  { name: 'sh', generate: mutatedShellScript, isMutated: true },
+  { name: 'sed', generate: mutatedSedScript, isMutated: true },
+  { name: 'awk', generate: mutatedAwkScript, isMutated: true },
+  { name: 'printf', generate: mutatedPrintfScript, isMutated: true },
+];
+
+for (const { name, generate, reference = 'bash', isMutated = false } of suites) {
+  const claim = isMutated
+    ? 'mutated scripts give the real result or are refused'
+    : 'generated scripts give the real result';
+  t.test(`${name}: ${claim}`, async (t) => {
+    for (let seed = 1; seed <= seedCount; seed++) {
+      const choose = new Chooser(seed);
+      const files = inputFiles(choose);
+      const scripts = Array.from({ length: scriptsPerSeed }, () => generate(choose));
+      const expected = runReal(reference, scripts, t.testdir(files));
+      const differences: object[] = [];
+      let successes = 0;
+      for (const [index, script] of scripts.entries()) {
+        const real = expected[index];
+        const simulated = await runSimulated(script, files);
+        const isSame = simulated.stdout === real?.stdout && simulated.status === real.status;
+        const isRefused = /not supported in the browser|unsupported syntax/.test(simulated.stderr);
+        const isRejectedByBoth = simulated.stderr !== '' && simulated.status !== 0 && real?.status !== 0;
+        const isAccepted = isMutated ? isSame || isRefused || isRejectedByBoth : isSame && !isRefused;
+        if (!isAccepted) differences.push({ script, real, simulated });
+        if (isSame && simulated.status === 0) successes += 1;
+      }
+      t.strictSame(differences, [], `seed ${seed}`);
+      t.ok(
+        successes > scriptsPerSeed / 20,
+        `${successes} scripts succeeded, so not all were refused or invalid`,
+      );
+    }
+  });
+}

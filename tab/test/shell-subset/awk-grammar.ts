@@ -1,0 +1,165 @@
+import type { Chooser } from './chooser.js';
+import { quote } from './run-script.js';
+import { conversion, decimal, inputName, regex } from './text-grammar.js';
+
+/**
+ * Numbers stay below 2^31, from where versions of mawk print them differently. Expressions have no side
+ * effects, because awk does not define their order.
+ */
+class AwkGrammar {
+  readonly #choose: Chooser;
+
+  constructor(choose: Chooser) {
+    this.#choose = choose;
+  }
+
+  program({ hasLoops }: { readonly hasLoops: boolean }): string {
+    const choose = this.#choose;
+    const action = (jumps: string) =>
+      `{ ${choose.many(1, 3, () => this.#statement(hasLoops ? 2 : 0, jumps), choose.one('; ', '\n'))} }`;
+    const pattern = () =>
+      choose.one(
+        () => this.#condition(1),
+        () => `${this.#condition(0)}, ${this.#condition(0)}`,
+      );
+    const rule = () =>
+      choose.one(
+        pattern,
+        () => action('next'),
+        () => action('next'),
+        () => `${pattern()} ${action('next')}`,
+      );
+    const begin = choose.maybe(
+      `BEGIN { ${choose.one('FS = ":"', 'OFS = "-"', 'ORS = "|"', 'x = 2', 'FS = "[,:]+"')} }\n`,
+    );
+    return `${begin}${choose.many(1, 2, rule, '\n')}${choose.maybe(`\nEND ${action('exit')}`)}`;
+  }
+
+  #statement(depth: number, jumps: string): string {
+    const choose = this.#choose;
+    const value = () => this.#value(2);
+    const print = () => `print ${choose.many(0, 3, value, ', ')}`;
+    const target = () => choose.one('x', 'y', '$1', '$2', '$5', '$0', () => `list[${this.#key()}]`);
+    const simple = [
+      print,
+      print,
+      () =>
+        `printf "${conversion(choose, 's')}|${conversion(choose, 'di')}\\n", ${value()}, ${this.#number(1)}`,
+      () =>
+        `printf("${conversion(choose, 'feg')} ${conversion(choose, 'xXo')} %c\\n", ${decimal(choose)}, NR, 64 + NR)`,
+      () => `{ y = ${value()}; ${target()} = y; print }`,
+      () =>
+        `{ ${choose.word('x $2 list[$1]')}${choose.one('++', '--', ' += NF', ' -= 0.5', ' /= 4')}; print x, $0 }`,
+      () => `{ NF = ${choose.integer(0, 4)}; print; print NF }`,
+      () =>
+        `{ y = ${choose.word('sub gsub')}(${this.#regex()}, "${choose.one('', 'X', '<&>', '\\\\&')}"${choose.maybe(', $1')}); print y, $0, NF }`,
+      () =>
+        `{ y = split(${this.#field()}, parts${choose.one('', ', ":"', ', "."', ', /[,:]/', ', " "')}); print y, parts[1], (parts[2] < 5) }`,
+      () =>
+        `{ ${choose.one('delete list[$1]', 'delete list', 'list[NR, 1]', 'y = list[$2]')}; y = 0; for (key in list) y++; print y }`,
+      () => `if (${this.#condition(1)}) ${choose.one(jumps, jumps, 'exit 3')}`,
+    ];
+    if (depth === 0) return choose.one(...simple);
+    const body = (inner: string) => `{ ${choose.many(1, 2, () => this.#statement(depth - 1, inner), '; ')} }`;
+    const counter = `i${depth}`;
+    return choose.one(
+      ...simple,
+      () => `if (${this.#condition(1)}) ${body(jumps)}${choose.maybe(` else ${body(jumps)}`)}`,
+      () => `if (${this.#condition(1)}) print "yes"; else print "no"`,
+      () => `for (${counter} = 1; ${counter} <= 2; ${counter}++) ${body(choose.word('break continue'))}`,
+      () => `{ ${counter} = 2; while (${counter}-- > 0) ${body(choose.word('break continue'))} }`,
+    );
+  }
+
+  #field(): string {
+    return this.#choose.word('$0 $1 $1 $2 $2 $3 $NF $(NF+1)');
+  }
+
+  #key(): string {
+    return this.#choose.word('$1 NR "a" 1 NR,1');
+  }
+
+  #regex(): string {
+    // mawk mismatches some repeated groups that can be empty.
+    return `/${regex(this.#choose, 'awk', { repeatsGroups: false })}/`;
+  }
+
+  /** Only these are used in arithmetic, because a concatenation of numbers can be large. */
+  #number(depth: number): string {
+    const choose = this.#choose;
+    const leaf = () =>
+      choose.one(
+        () => choose.word('NR NF FNR 0 1 2 10 0.1 2.5 1e2 unset "3x" length($1)'),
+        () => `(${this.#field()} % 1000)`,
+      );
+    if (depth === 0) return leaf();
+    const inner = () => this.#number(depth - 1);
+    // Adding 0 avoids a negative zero, which versions of mawk print differently.
+    return choose.one(
+      () => `(${inner()} ${choose.word('+ - *')} ${leaf()} ${choose.word('+ - / %')} 3 + 0)`,
+      () => `(-${leaf()} ^ 2 + 0)`,
+      () => `(int(${inner()}) + 0)`,
+      () => `index(${this.#field()}, "${choose.word('a b ab :')}")`,
+      'sqrt(NR)',
+    );
+  }
+
+  #value(depth: number): string {
+    const choose = this.#choose;
+    const leaf = () =>
+      choose.one(
+        () => this.#field(),
+        () => choose.word('x y unset NR 1.10 "a" "" "10" "1.1" "a\\tb" list[1]'),
+      );
+    if (depth === 0) return leaf();
+    const inner = () => this.#value(depth - 1);
+    return choose.one(
+      leaf,
+      leaf,
+      () => this.#number(depth),
+      () => `(${inner()} "_" ${inner()})`,
+      () => `(${this.#condition(depth - 1)})`,
+      () => `(${this.#condition(depth - 1)} ? ${inner()} : ${inner()})`,
+      () => `${choose.word('toupper tolower length')}(${inner()})`,
+      () => `substr(${inner()}, ${choose.integer(1, 4)}${choose.one('', `, ${choose.integer(0, 3)}`)})`,
+    );
+  }
+
+  #condition(depth: number): string {
+    const choose = this.#choose;
+    const simple = [
+      () => `${this.#value(depth)} ${choose.word('== != < <= > >=')} ${this.#value(0)}`,
+      () => `${this.#field()} ${choose.word('~ !~')} ${choose.one(() => this.#regex(), '"^a"')}`,
+      () =>
+        `${choose.maybe('!')}${choose.one(
+          () => this.#field(),
+          () => this.#regex(),
+        )}`,
+      () => `(${this.#key()}) in list`,
+      () => `NR ${choose.word('== >')} ${choose.integer(1, 3)}`,
+    ];
+    if (depth === 0) return choose.one(...simple);
+    return choose.one(
+      ...simple,
+      () => `${this.#condition(0)} ${choose.word('&& ||')} ${this.#condition(depth - 1)}`,
+    );
+  }
+}
+
+function invocation(choose: Chooser, program: string): string {
+  const options = choose.one('', '', '-F: ', '-F, ', "-F'\\t' ", "-F'[ :]' ", '-v x=1.10 ', '-v OFS=, ');
+  return `awk ${options}${quote(program)} ${choose.many(1, 2, () => inputName(choose), ' ')}`;
+}
+
+export function awkScript(choose: Chooser): string {
+  return invocation(choose, new AwkGrammar(choose).program({ hasLoops: true }));
+}
+
+/** A mutant has no loop, and no `>` or `|` that could write a file or start a command. */
+export function mutatedAwkScript(choose: Chooser): string {
+  const tokens = String.raw`\ " / ( ) [ ] { } , ; ! - + ++ = < ~ ? : $ # % . x`;
+  for (;;) {
+    const mutant = choose.mutate(new AwkGrammar(choose).program({ hasLoops: false }), tokens);
+    if (!/[>|]/.test(mutant)) return invocation(choose, mutant);
+  }
+}

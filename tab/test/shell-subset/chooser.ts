@@ -1,0 +1,47 @@
+import { type Random, Simulation } from '@kubelab/world';
+
+/** The seeded choices of the grammars. */
+export class Chooser {
+  readonly #random: Random;
+
+  constructor(seed: number) {
+    this.#random = new Simulation({ seed }).world('grammar').random;
+  }
+
+  /** Both bounds are included. */
+  integer(least: number, greatest: number): number {
+    return least + this.#random.int(greatest - least + 1);
+  }
+
+  /** Returns one of the texts, or the result of one of the rules. */
+  one(...choices: readonly (string | (() => string))[]): string {
+    const choice = choices[this.#random.int(choices.length)];
+    if (choice === undefined) throw new Error('there is nothing to choose from');
+    return typeof choice === 'string' ? choice : choice();
+  }
+
+  /** Returns one of the space-separated words. */
+  word(words: string): string {
+    return this.one(...words.split(' '));
+  }
+
+  /** Returns the text in one of three cases, and otherwise ''. */
+  maybe(text: string): string {
+    return this.one(text, '', '');
+  }
+
+  many(least: number, greatest: number, rule: () => string, separator = ''): string {
+    return Array.from({ length: this.integer(least, greatest) }, rule).join(separator);
+  }
+
+  /** Inserts, replaces or deletes a token at one or two random positions. */
+  mutate(text: string, tokens: string): string {
+    let mutant = text;
+    for (let left = this.integer(1, 2); left > 0; left--) {
+      const position = this.integer(0, mutant.length);
+      const inserted = this.one('', ' ', ...tokens.split(' '));
+      mutant = mutant.slice(0, position) + inserted + mutant.slice(position + this.integer(0, 1));
+    }
+    return mutant;
+  }
+}

@@ -1,0 +1,40 @@
+import type { Chooser } from './chooser.js';
+import { quote } from './run-script.js';
+import { conversion, decimal } from './text-grammar.js';
+
+/** Returns a format and arguments for up to two uses of it. The last arguments may be missing. */
+function formatAndArguments(choose: Chooser, letters: string): string[] {
+  const conversions = Array.from({ length: choose.integer(1, 3) }, () => conversion(choose, letters));
+  const argument = (used: string): string => {
+    if (/[sbc]$/.test(used)) return choose.one('a', 'abc def', '-n', 'a\\tb', '\\0101\\101', '100%', '\\\\');
+    if (/[feEgG]$/.test(used)) return choose.maybe('-') + decimal(choose);
+    return choose.one(
+      () => String(choose.integer(-300, 70_000)),
+      '0',
+      '-42',
+      '010',
+      '0x1F',
+      '+7',
+      '',
+      '9007199254740993',
+    );
+  };
+  const values = [...conversions, ...conversions].map(argument);
+  const text = () => choose.one('', '|', ' ', '%%', '\\n', '\\t', '\\\\', '\\045', 'x');
+  return [
+    `[${conversions.map((used) => used + text()).join('')}]`,
+    ...values.slice(0, choose.integer(0, values.length)),
+  ];
+}
+
+/** Floating-point conversions are compared with dash, because bash uses the CPU's long double. */
+export function printfScript(choose: Chooser): string {
+  return `printf ${formatAndArguments(choose, 'sbcdiuoxXfffeEggG').map(quote).join(' ')}`;
+}
+
+export function mutatedPrintfScript(choose: Chooser): string {
+  const words = formatAndArguments(choose, 'sbcdiuoxX');
+  const mutated = choose.integer(0, words.length - 1);
+  const tokens = String.raw`% # * ' " . - 0 l h q \ \c \x4 \u41 \e \9 $ 1.5 z`;
+  return `printf ${words.map((word, index) => quote(index === mutated ? choose.mutate(word, tokens) : word)).join(' ')}`;
+}

@@ -1,0 +1,207 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are shell syntax
+import type { Chooser } from './chooser.js';
+import { quote } from './run-script.js';
+import { inputName, regex } from './text-grammar.js';
+
+/** `a` and `b` hold text, `n` and `m` hold integers, `e` is empty and `u` is not set. */
+function prelude(choose: Chooser): string {
+  const text = () =>
+    quote(
+      choose.one(
+        'a b',
+        ' a  b ',
+        'a,b,,c',
+        ',a , b,',
+        'ab.c.d',
+        'x:y',
+        '*.txt',
+        'a*',
+        'abcab',
+        'a\tb\nc',
+        '-n',
+      ),
+    );
+  const args = choose.many(0, 3, () => choose.one(text, "''", 'z'), ' ');
+  const variables = `a=${text()} b=${text()} n=${choose.integer(-3, 9)} m=${choose.integer(1, 3)} e=`;
+  return `p() { printf '<%s>' $# "$@"; echo; }; : > out; ${variables}; set -- ${args}; `;
+}
+
+function arithmetic(choose: Chooser, depth: number): string {
+  const leaf = () => choose.word('n m $m e u 0 1 2 7 010 0x1f 4611686018427387904');
+  if (depth === 0) return leaf();
+  const inner = () => arithmetic(choose, depth - 1);
+  const binary = () => `${inner()} ${choose.word('+ - * + - * < <= > >= == != && ||')} ${inner()}`;
+  return choose.one(
+    leaf,
+    binary,
+    binary,
+    () => `${inner()} ${choose.word('/ %')} ${choose.word('m 2 -3')}`,
+    () => `${choose.word('- ! +')}(${inner()})`,
+    () => `(${inner()} ? ${inner()} : ${inner()})`,
+    () => `(n ${choose.word('= += -= *=')} ${inner()})`,
+    () => `(${choose.word('n++ n-- ++n --n')})`,
+  );
+}
+
+function pattern(choose: Chooser): string {
+  return choose.many(1, 3, () =>
+    choose.word(`* * ? a b . , [ab] [!a] [a-c] [[:space:]] "*" \\? '.' "$b" $e`),
+  );
+}
+
+function parameter(choose: Chooser): string {
+  const name = () => choose.word('a a b e u 1 2');
+  const fallback = () => choose.one('', 'x', 'x y', '"x  y"', '$b', '"$b"', '*.txt');
+  return choose.one(
+    () => `\${${name()}}`,
+    () => `\${${name()}}`,
+    () => `\${#${name()}}`,
+    () => `\${${name()}${choose.word('- :- + :+')}${fallback()}}`,
+    () => `\${${choose.word('e u a')}${choose.word('= :=')}3}`,
+    () => `\${${name()}${choose.word('# ## % %%')}${pattern(choose)}}`,
+    () =>
+      `\${${name()}${choose.word('/ //')}${pattern(choose)}${choose.one('', '/', '/X', '/"x y"', '/$m')}}`,
+    () =>
+      `\${${name()}:${choose.one('0', '1', 'm', '$m', ' -2', 'm+1', '9')}${choose.maybe(`:${choose.word('0 2 m')}`)}}`,
+    () => `$((${arithmetic(choose, 2)}))`,
+    () => choose.one('$(echo "$a")', '$(printf "x y\\n\\n")', '`echo $b`', '$#'),
+  );
+}
+
+function word(choose: Chooser): string {
+  const quoted = () =>
+    `"${choose.many(0, 2, () => choose.one(() => parameter(choose), 'x', ' ', '\\$', '\\"', '\\x', "'", '*', '$*'))}"`;
+  const piece = () =>
+    choose.one(
+      () => parameter(choose),
+      () => parameter(choose),
+      quoted,
+      () => choose.one('x', 'a', '\\ ', "'a  $b'", "''", "$'a\\tb\\''", '*.txt', 'in[0-2]', '?', '=', '"$@"'),
+    );
+  const braces = () =>
+    choose.word(
+      '{a,b} x{,y}z {1..3} {03..1} {-1..01} {a,{b,c}}{1,2} {"$a",${b}} {a} {} {.items[*].a} ~ ~/x x=~/y',
+    );
+  return choose.one(piece, piece, () => choose.many(2, 3, piece), braces);
+}
+
+function condition(choose: Chooser): string {
+  const text = () => choose.word('"$a" "$b" "$e" a ! -n =');
+  const test = () =>
+    choose.one(
+      () => `${choose.word('-z -n')} ${text()}`,
+      () => `${choose.word('-e -f -d -s')} ${choose.word('a.txt ab.txt none . ""')}`,
+      () => `"$a" ${choose.word('= !=')} "$b"`,
+      () => `"$n" ${choose.word('-eq -ne -lt -le -gt -ge')} ${choose.word('0 3 010')}`,
+    );
+  const extended = () =>
+    choose.maybe('! ') +
+    choose.one(
+      test,
+      () => `$a ${choose.word('== !=')} ${pattern(choose)}`,
+      () => `$a =~ ${choose.word('^a (b|c)$ a.b "." [,:]+ a"*"')}`,
+    );
+  return choose.one(
+    'true',
+    'false',
+    () => `[ ${choose.maybe('! ')}${choose.one(test, text)} ]`,
+    () => `[[ ${extended()}${choose.many(0, 2, () => ` ${choose.word('&& ||')} ${extended()}`)} ]]`,
+    () => `((${arithmetic(choose, 2)}))`,
+  );
+}
+
+function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
+  const words = () => choose.many(1, 3, () => word(choose), ' ');
+  const print = () => `p ${words()}`;
+  const separators = () => choose.one(',', "', '", ':', "''", "$'\\n'");
+  const value = () =>
+    choose.one(
+      () => parameter(choose),
+      () => `"x${parameter(choose)}"`,
+      '~/x:~',
+      '{a,b}',
+    );
+  return choose.one(
+    print,
+    print,
+    print,
+    () => condition(choose),
+    () =>
+      choose.one(
+        'echo $?',
+        'p $@',
+        'p x$*y',
+        'shift',
+        'unset b',
+        '(exit 3)',
+        'b=$(exit 4)',
+        'set -e',
+        'set -o pipefail',
+        'set -- "$b" c',
+      ),
+    () => `${choose.one('', 'export ')}${choose.word('a b')}=${value()}`,
+    () => `b=${value()} eval ${quote('p "$b"')}`,
+    () => `{ old=$IFS; IFS=${separators()}; ${print()}; IFS=$old; }`,
+    () =>
+      `{ ${choose.maybe(`IFS=${separators()} `)}read ${choose.maybe('-r ')}${choose.one('', 'a', 'a b')} ${choose.one('<<< "$a"', '<<< "x\\\\ y $b"', `< ${inputName(choose)}`)}; p $? "$a" "$b" "$REPLY"; }`,
+    () =>
+      `echo ${choose.one('', '-n ', '-e ', '-n -e ', '-eE ')}${choose.one(words, "'a\\tb\\x41\\0101\\101\\q'")}`,
+    () => `{ ${print()} ${choose.word('> >> &>')} out; p "$(cat out)" > out; cat < out; }`,
+    () => `{ echo out; echo err >&2; } ${choose.one('2>&1', '2>&1 > out', '> out 2>&1', '2> out')}`,
+    () => `${condition(choose)} && ${choose.one('exit 5', ...jumps, ...jumps)}`,
+    () =>
+      `grep -c${choose.maybe('i')}E ${quote(regex(choose, 'extended').replaceAll('\\t', 'b'))} ${inputName(choose)}`,
+  );
+}
+
+/** `jumps` are the forms of `break`, `continue` and `return` that are valid at this place. */
+function command(choose: Chooser, depth: number, jumps: readonly string[]): string {
+  const simple = () => simpleCommand(choose, jumps);
+  if (depth === 0) return simple();
+  const list = (inner: readonly string[]) =>
+    choose.many(1, 2, () => command(choose, depth - 1, inner), choose.one('; ', '\n'));
+  const body = () => `do ${list([...jumps, 'break', 'continue', 'break 2', 'continue 2'])}; done`;
+  const otherBranches = () =>
+    choose.maybe(`elif ${condition(choose)}; then p elif; `) + choose.maybe(`else ${list(jumps)}; `);
+  const counter = `i${depth}`;
+  return choose.one(
+    simple,
+    simple,
+    () =>
+      `{ ${choose.maybe('! ')}${condition(choose)} ${choose.word('&& ||')} ${simple()} ${choose.word('&& ||')} ${simple()}; }`,
+    () => `if ${list(jumps)}; then ${list(jumps)}; ${otherBranches()}fi`,
+    () => `for b${choose.one('', ` in ${choose.word('$a "$@" x{1,2} $e')}`)}; ${body()}`,
+    () => `for ((${counter} = 0; ${counter} < 2; ${counter}++)); ${body()}`,
+    () =>
+      `${counter}=0; ${choose.one(`while ((${counter}++ < 2))`, `until [ $((${counter} += 1)) -gt 2 ]`)}; ${body()}`,
+    () => `case $a in ${pattern(choose)} | x) ${list(jumps)} ;; (${pattern(choose)}) ;; *) p other; esac`,
+    () => `( ${list([])} )`,
+    () => `p "$( ${list([])} )"`,
+    () => `{ ${list([])}; } | ${choose.one('cat', 'while read -r b; do p "$b"; done', '{ cat; false; }')}`,
+    () =>
+      `f${depth}() { ${choose.one('', 'local a; ', 'local b=$1; ')}${list(['return', 'return 6'])}; }; f${depth} ${word(choose)}`,
+  );
+}
+
+export function shellScript(choose: Chooser): string {
+  // bash 5.2 fails on some here-documents inside `$(...)`, so they occur only at the top level.
+  const document = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${parameter(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
+  return `${prelude(choose)}${choose.maybe(document)}${choose.many(1, 3, () => command(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
+}
+
+/**
+ * Mutates the words of one command. A mutant has no `/` at the start of a word, and no redirection or
+ * substitution, so the real shell cannot touch anything outside of its folder.
+ */
+export function mutatedShellScript(choose: Chooser): string {
+  const tokens = String.raw`\ " ' { } [ ] , .. : - + = # % ! ^ @ * ? ~ 0 1 a`;
+  for (;;) {
+    const line = choose.one(
+      () => `p ${word(choose)}`,
+      () => `p ${word(choose)}`,
+      () => `${condition(choose)}; p $?`,
+    );
+    const mutant = line.slice(0, 2) + choose.mutate(line.slice(2), tokens);
+    if (!/[<>`]|\$\((?!\()|[ "']\/|~\/|\$[$!0]|\$\{[$!0]/.test(mutant)) return prelude(choose) + mutant;
+  }
+}

@@ -69,7 +69,7 @@ const firstRows = { count: 3, scaleMin: 0.8 };
 /** Pods are large if that leaves this share of the scale. */
 const largeShareMin = 0.9;
 /** The drawing does not shrink further to fit a short frame. It scrolls instead. */
-const scaleMin = 0.6;
+const scaleMin = 0.62;
 const compact = { widthMax: 600, scaleMin: 0.35 };
 const phoneWidthMax = 440;
 const scaleStep = 0.02;

@@ -52,7 +52,7 @@ while [ $rounds -lt 20 ]; do
   if [ ! "$file" -nt "$mark" ]; then
     # If the component recovers, it writes the file again.
     rm -f "$file"
-    fail "gives no sign of life"
+    fail "has stopped responding"
   fi
   rounds=$((rounds + 1))
 done

@@ -182,7 +182,7 @@ async function main(): Promise<void> {
     const isUsersMistake = error instanceof UsageError || error instanceof UserFileError;
     if (!(isUsersMistake || error instanceof DiskError || error instanceof NetworkError)) throw error;
     const isMissing = error instanceof DiskError && error.code === 'notFound';
-    const message = isMissing ? `there is no ${error.path}` : error.message;
+    const message = isMissing ? `${error.path} does not exist` : error.message;
     process.stderr.write(`kubelab: ${terminalLine(message)}\n`);
     process.exit(error instanceof UsageError ? error.exitCode : 1);
   }

@@ -20,11 +20,11 @@ import type { CommandHost } from './host/command-host.js';
 export function createProgram(given: CommandHost, exit: (code: number) => void) {
   const program = withPlainHelp(new Command('kubelab'))
     .description(
-      'Starts a Kubernetes cluster on this machine, shows what its components do, and breaks them on request.',
+      'Runs a Kubernetes cluster on this machine, shows what its components do, and injects faults on demand.',
     )
     .version(given.version, '--version', 'print the version')
-    .option('--data <dir>', `folder of the cluster (default: ${given.dataDirectory})`)
-    .option('--name <name>', 'name of the cluster, if there are several')
+    .option('--data <dir>', `data directory of the cluster (default: ${given.dataDirectory})`)
+    .option('--name <name>', 'name of the cluster, if you run several')
     .helpCommand(false)
     .enablePositionalOptions()
     // Usage errors exit with 2, like every UsageError about arguments.
@@ -71,9 +71,9 @@ function chosenDirectory(host: CommandHost, { data, name }: ClusterChoice): stri
   if (name === undefined) return data === undefined ? host.dataDirectory : host.resolvePath(data);
   if (data === stateDirectory)
     throw new UsageError('in docker compose, COMPOSE_PROJECT_NAME selects the cluster instead of --name', 2);
-  if (data !== undefined) throw new UsageError('--data and --name exclude each other', 2);
+  if (data !== undefined) throw new UsageError('--data and --name cannot be used together', 2);
   if (!isClusterName(name))
-    throw new UsageError(`'${name}' cannot name a cluster: use lower-case letters, digits and '-'`, 2);
+    throw new UsageError(`'${name}' is not a valid cluster name: use lowercase letters, digits and '-'`, 2);
   return namedDataDirectory(host.dataDirectory, name);
 }
 

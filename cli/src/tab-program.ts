@@ -51,7 +51,7 @@ export async function kubelabInTab(host: TabHost, args: readonly string[]): Prom
   try {
     if (first !== 'help' && !first.startsWith('-') && !names.includes(first))
       throw new UsageError(
-        `there is no '${first}' in a browser tab. It has: ${names.join(', ')}.\nThe other commands need a real cluster.`,
+        `'${first}' is not available in a browser tab. Available commands: ${names.join(', ')}.\nThe other commands need a real cluster.`,
         2,
       );
     await program.parseAsync(first === 'help' ? [...rest, '--help'] : args, { from: 'user' });
@@ -78,7 +78,7 @@ export function wordsAfter(host: TabHost, words: readonly string[]): string[] {
 function programOf(given: TabHost, withCode: (work: Promise<number>) => Promise<void>): Command {
   const host = commandHost(given);
   const program = withPlainHelp(new Command('kubelab'))
-    .description('Shows what the components of this cluster do, and breaks them on request.')
+    .description("Shows what this cluster's components do, and injects faults on demand.")
     .version(host.version, '--version', 'print the version')
     .helpCommand(false)
     .enablePositionalOptions()

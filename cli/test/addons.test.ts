@@ -62,13 +62,13 @@ t.test('the state says why an add-on is not ready', async (t) => {
   t.same(stateWith({}), { state: 'ready', reasons: [] });
   t.match(stateOf({ wanted, present: wanted.slice(1), pods: [] }).reasons, [
     'Deployment kube-system/log-store is missing',
-    'DaemonSet kube-system/log-collector waits for the controller-manager',
+    'DaemonSet kube-system/log-collector is waiting for the controller-manager',
   ]);
   t.match(stateWith({ replicas: 2 }).reasons, ['0 of 1 pods ready'], 'only the old pod is ready');
   t.match(stateWith({}, { numberReady: 1 }, [pod('node-1', crashing)]).reasons, [
     '1 of 2 pods ready: a keeps crashing',
   ]);
-  t.match(stateWith({}, { numberReady: 0 }, [pod('', {})]).reasons, ['a waits for a scheduler']);
+  t.match(stateWith({}, { numberReady: 0 }, [pod('', {})]).reasons, ['a is waiting for a scheduler']);
 });
 
 t.test('if a cluster cannot run images, the error says what to do', async (t) => {
@@ -95,7 +95,7 @@ t.test('definitions that are unreachable, altered or incomplete are refused with
   await t.rejects(download(answer(404, 0)), /status 404/);
   await t.rejects(download(answer(200, 10)), /does not have the checksum/);
   await t.rejects(download(answer(200, 2 ** 20 + 1)), /larger than 1 MiB/);
-  t.throws(() => definitionsIn([], definitionNames), /lacks the definition gatewayclasses/);
+  t.throws(() => definitionsIn([], definitionNames), /does not contain the CRD gatewayclasses/);
 });
 
 t.test('waiting retries while the apiserver is down, until the timeout', async (t) => {

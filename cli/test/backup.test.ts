@@ -70,7 +70,7 @@ t.test('every changed or missing byte is noticed, as are foreign and newer files
   t.same(unnoticed, []);
   t.match(await refusal(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);
   t.match(await refusal(Buffer.alloc(0)), /is empty/);
-  t.match(await refusal(Buffer.from('kind: Pod\n')), /is not a backup/);
+  t.match(await refusal(Buffer.from('kind: Pod\n')), /is neither a kubelab backup/);
   const newer = Buffer.from(bytes.toString('latin1').replace('"format": 1', '"format": 2'), 'latin1');
   t.match(await refusal(newer), /written by a newer version/);
   const top = entry('volumes/a', 'directory');
@@ -97,7 +97,7 @@ t.test('the file is private, and an earlier one stays if the new one is not fini
   await writeWhole(path, Readable.from([Buffer.from('new')]));
   t.equal(statSync(path).mode & 0o777, 0o600);
   await t.rejects(writeWhole(folder, broken()), /is not a file/);
-  await t.rejects(writeWhole(`${folder}/no/lab.tar`, broken()), /no such file or folder/);
+  await t.rejects(writeWhole(`${folder}/no/lab.tar`, broken()), /no such file or directory/);
 });
 
 t.test('a gzipped file is read without leaving a copy, and other compressions are named', async (t) => {
@@ -150,7 +150,7 @@ t.test('a volume in any state is saved or named', async (t) => {
       saver.gaps.all().map((gap) => /(\w+):/.exec(gap)?.[1]),
       ['Bound', 'foreign', 'joined', 'disk', 'deleted'],
     );
-    t.match(saver.notes.all(), [/unused: it has no folder/, /spare: its data is outside/]);
+    t.match(saver.notes.all(), [/unused: it has no directory/, /spare: its data is outside/]);
   }
 });
 
@@ -201,7 +201,7 @@ t.test('members are fenced only after staging, and get their data only after all
     await callsOfRestore(t, 'stage v', /Nothing was restored/),
     `${staged}, unstage a, unstage b, unstage v`,
   );
-  t.equal(await callsOfRestore(t, 'fence b', /repeat it/), `${staged}, fence a, fence b`);
+  t.equal(await callsOfRestore(t, 'fence b', /run it again/), `${staged}, fence a, fence b`);
 });
 
 t.test('after a signal at any step, a restore is undone or finished', async (t) => {
@@ -341,7 +341,7 @@ t.test(
     t.throws(() => adapt(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);
     t.throws(
       () => requireOwnKeys(keysOf({ 'namespaces/default': {} }).keys, 'f'),
-      /not of a kubelab cluster/,
+      /not from a kubelab cluster/,
     );
     values.set('/kubelab/format', '{"format":3}');
     t.throws(() => requireOwnKeys(keys, 'f'), /newer version/);

@@ -56,7 +56,7 @@ t.test('the next step follows the last finished step; only required steps count 
   const known = facts({ ...base, 'controller-manager-0': up, 'node-1': up });
   t.match(progressOf(known).next, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
   t.same(problemsOf(known), [
-    "step 8 (The scheduler) was skipped, so pods get no node: 'kubelab by-hand start scheduler-0'",
+    "step 8 (The scheduler) was skipped, so pods are not scheduled: 'kubelab by-hand start scheduler-0'",
   ]);
 });
 
@@ -66,9 +66,9 @@ t.test('the check names a component that is down, silent or not ready, and a por
   t.equal(about(up), '');
   t.match(
     about({ ...down, lastError: 'no space' }),
-    /^apiserver-0 does not run \(no space\).*start apiserver-0'$/,
+    /^apiserver-0 is not running \(no space\).*start apiserver-0'$/,
   );
-  t.match(about({ ...up, answer: undefined }), /^apiserver-0 runs but does not answer/);
+  t.match(about({ ...up, answer: undefined }), /^apiserver-0 is running but not responding/);
   t.match(about({ ...up, answer: { ready: false, role: '' } }), /is not ready.*log apiserver-0'$/);
   t.match(about({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
   t.match(problemsOf(facts({ ...base, 'apiserver-0': { ...down, isStatic: true } })).join(), /start node-1'/);
@@ -81,7 +81,7 @@ t.test('a learner does not count for the quorum, and a promoted member does', as
   );
   const lost = facts({ ...base, 'etcd-raft-1': down });
   t.match(obstacle(lost, 'scheduler-0'), /no quorum: it needs 2 of 2 members and has 1.*start etcd-raft-1'/);
-  t.match(problemsOf(lost)[0], /^the store has no quorum/, 'the cause comes first');
+  t.match(problemsOf(lost)[0], /^etcd has no quorum/, 'the cause comes first');
   t.equal(obstacle(lost, 'etcd-raft-1'), undefined, 'the remedy is not refused');
 });
 
@@ -100,9 +100,9 @@ t.test('static pods need a kubelet, and may bring back a store that is down', as
     );
   t.match(refusal(facts(base), 'apiserver-0'), /need a kubelet/);
   const known = facts({ ...base, 'etcd-raft-0': down, 'node-1': up });
-  t.match(refusal(known, 'node-1'), /not of the control plane/);
+  t.match(refusal(known, 'node-1'), /not a control plane component/);
   t.match(refusal(known, 'scheduler-0'), /not part of the cluster yet/);
-  t.match(refusal(known, 'apiserver-0'), /needs the store/);
+  t.match(refusal(known, 'apiserver-0'), /needs etcd/);
   t.equal(refusal(known, 'etcd-raft-0', 'apiserver-0'), undefined);
 });
 

@@ -49,7 +49,7 @@ function setUp(of: KnownCluster) {
   };
 }
 
-const refusal = "the cluster is in use by 'kubelab backup'. Try again when that has ended";
+const refusal = "the cluster is in use by 'kubelab backup'. Try again when it has finished";
 
 for (const [name, known] of Object.entries({ processes, containers }))
   t.test(`with ${name}, a second command waits for its turn or is refused`, async (t) => {

@@ -34,12 +34,12 @@ t.test('a wrong command line gets an error with the expected usage and the help 
       /^kubelab: pause needs the name of a component, for example: kubelab pause apiserver-0\n$/,
     ],
     [['compose-file', '--node-ports', '80-90'], 2, /--node-ports must be FROM-TO within 30000-32767/],
-    [['check', '--duration', '5'], 2, /a time like 60s or 5m is needed/],
+    [['check', '--duration', '5'], 2, /expected a duration such as 60s or 5m/],
     [['explode'], 2, /unknown command 'explode'/],
     [['status', '--loud'], 2, /unknown option '--loud'/],
-    [['trace', 'web'], 2, /name an object as KIND\/NAME, for example deployment\/web; not 'web'/],
+    [['trace', 'web'], 2, /specify an object as KIND\/NAME, such as deployment\/web, not 'web'/],
     [['status'], 1, /there is no cluster in \/nowhere; start one with/],
-    [['trace', 'replay', '/nowhere/at-all'], 1, /^kubelab: there is no \/nowhere\/at-all\n$/],
+    [['trace', 'replay', '/nowhere/at-all'], 1, /^kubelab: \/nowhere\/at-all does not exist\n$/],
   ];
   for (const [args, code, stderr] of rows) {
     const answer = run(...args);

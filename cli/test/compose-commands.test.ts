@@ -160,7 +160,7 @@ t.test('if no container runs, the error says how to start the containers', async
   await writeCluster(world, { ...cluster, published, startedAtMs: 4 });
   await Promise.all(
     ['status', 'dashboard'].map((command) =>
-      t.rejects(kubelab(out, command), /do not run; 'docker compose up -d' starts them/, command),
+      t.rejects(kubelab(out, command), /are not running; start them with 'docker compose up -d'/, command),
     ),
   );
 });

@@ -46,7 +46,7 @@ t.test('compose-file leaves kinds out, and takes the components from a file', as
   t.notMatch(stdout, /dashboard-0|etcd-raft-1|node-2/);
   t.match(composeFile(`--config=${folder}/b.yaml`), {
     status: 1,
-    stderr: /line 2.*port is for a cluster of processes/,
+    stderr: /line 2.*port applies only to 'kubelab up'/,
   });
 });
 

@@ -151,7 +151,7 @@ t.test(
       });
     const startsOnlyAfter = async (release: () => Promise<void>) => {
       const child = admit();
-      t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 waits');
+      t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 is waiting');
       await Promise.all([once(child, 'exit'), release()]);
       t.same(readdirSync(data), ['.erased', 'started'], 'the member starts without data');
     };
@@ -311,12 +311,12 @@ t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is u
 t.test('a Swarm stack is refused', async (t) => {
   const host = { world, env: {}, terminal: (await tools(t)).terminal };
   const cluster = { ...usual, published: { ...published, folder: undefined } };
-  await t.rejects(dockerStepsFor(host, { cluster, tls }), /a Swarm stack has a fixed shape/);
+  await t.rejects(dockerStepsFor(host, { cluster, tls }), /a Swarm stack has a fixed set of components/);
 });
 
 for (const [variables, message] of [
   [{ KUBELAB_STEPS: undefined }, /run it with '.\/kubelab'/],
-  [{ KUBELAB_FILE_SHAPE: undefined }, /an earlier version wrote this compose file/],
+  [{ KUBELAB_FILE_SHAPE: undefined }, /this Compose file is from an earlier version/],
   [{ KUBELAB_FILE_SHAPE: '{' }, /is damaged/],
   [{ KUBELAB_FILE_SHAPE: shapeText({ nodes: 3, members: 3 }) }, /another COMPOSE_FILE/],
   [{ KUBELAB_PORT_PREFIX: '' }, /another KUBELAB_PORT_PREFIX/],

@@ -135,14 +135,14 @@ t.test('the supervisor records its start, which resolves the incident of its end
 
 t.test('the supervisor waits until all components are ready, and names the missing ones', async (t) => {
   const [report, stuck] = [startReport(), await client.status()];
-  t.same(report(stuck), ['kubelab is still starting, and waits for node-1, kube-proxy-1']);
+  t.same(report(stuck), ['kubelab is still starting; waiting for node-1, kube-proxy-1']);
   t.strictSame(report(stuck, 'overloaded'), [
     'kubelab is starting slowly: overloaded. Waiting for node-1, kube-proxy-1',
   ]);
   const lines = report(stuck);
   t.same(report(stuck), []);
   t.match(lines[0], /still waiting for: node-1 \(stopped\), kube-proxy-1 \(stopped\)$/);
-  t.equal(lines.at(-1), 'Read this first: docker compose logs node-1');
+  t.equal(lines.at(-1), 'Check the logs first: docker compose logs node-1');
   t.match(containerFindings({ runtime: 'namespace' }, await client.status()), [{ ok: false }, { ok: false }]);
   await Promise.all([supervisor.untilReady(), ...[...docker.values()].map((managed) => managed.start())]);
   const status = await client.status();
@@ -179,7 +179,7 @@ t.test('stop leaves the pods, and --whole-node ends them even after a stop', asy
 t.test('an expired certificate is shown, and renew replaces it', async (t) => {
   await act('expire', 'node-1');
   t.match(await statusOf('node-1'), { state: 'unresponsive', certificateExpired: /^\d{4}-\d\d-\d\dT/ });
-  await t.rejects(act('kill', 'node-1'), /'kubelab renew node-1' replaces it/);
+  await t.rejects(act('kill', 'node-1'), /run 'kubelab renew node-1'/);
   await act('renew', 'node-1');
   await supervisor.untilReady();
   t.same(reissued, ['node-1']);

@@ -77,7 +77,7 @@ t.test('writes during a kill are counted; one without a response is sent again',
   t.ok(writes.count > 20);
   t.match(
     writesLine(writes),
-    /^\d+ writes meanwhile: none failed, none was lost, the slowest took .* \(1 got no answer/,
+    /^\d+ writes during the recovery: none failed, none was lost, the slowest took .* \(1 got no response/,
   );
   t.match(writesLine({ ...writes, failed: 2, lost: true }), /: 2 failed, an acknowledged write is LOST/);
 });
@@ -103,5 +103,5 @@ t.test('a kill can be reported while the store has no majority', async (t) => {
   await simulation.run({ untilMs: 1_000 });
   const writes = await stopping;
   t.equal(writes.lost, undefined);
-  t.match(writesLine(writes), /the store does not answer now/);
+  t.match(writesLine(writes), /etcd is not responding now/);
 });

@@ -173,7 +173,7 @@ t.test('the command prefers an installed kubectl, and overwrites no other progra
   writeFileSync(join(bin, 'kubectl'), installed, { mode: 0o755 });
   const folder = envtest({ PATH: `${assets}:${bin}` }).stdout.trimEnd();
   t.equal(spawnSync(join(folder, 'kubectl'), ['a b'], { encoding: 'utf8' }).stdout, 'installed a b\n');
-  t.match(envtest({}, '--directory', bin), { status: 1, stderr: 'kubectl is another program' });
+  t.match(envtest({}, '--directory', bin), { status: 1, stderr: 'kubectl was not written by kubelab' });
   t.equal(readFileSync(join(bin, 'kubectl'), 'utf8'), installed);
   t.match(envtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), { status: 2, stderr: /'gc'.*garbage-collector/ });
 });

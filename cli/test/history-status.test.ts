@@ -20,7 +20,7 @@ t.test('each part has its size, its limit and its oldest record', async (t) => {
     'logs   1.5 MiB   512 MiB   2026-01-01T12:00:00Z',
     'gaps   0 B       16 KiB    -',
     '',
-    'The oldest records are removed when their part is full, or after 8 hours.',
+    'The oldest records are removed when their share of the disk is full, or after 8 hours.',
     'No records were dropped.',
   ]);
 });
@@ -37,9 +37,9 @@ t.test('dropped records are added up, and lost components and a full disk are na
     'node-1               spans     3         2026-01-01T12:00:01Z',
     'default/flood/main   logs      750       2026-01-01T12:00:02Z',
     '',
-    'Not reached at the moment: node-2, kube-proxy-2',
+    'Currently unreachable: node-2, kube-proxy-2',
     '',
-    'Nothing is stored at the moment: no space left',
+    'Nothing is being stored: no space left',
   ]);
 });
 

@@ -41,7 +41,7 @@ t.test('the images command needs a cluster whose pods are containers', async (t)
     text: /there is no cluster in\s\S+;\sstart one with 'npm start'/,
   });
   write('data/cluster.json', { port: 6443, nodes: 1 });
-  t.match(await kubelab('images'), { code: 1, text: /processes of the machine.*--runtime namespace/ });
+  t.match(await kubelab('images'), { code: 1, text: /host processes.*--runtime namespace/ });
 });
 
 t.test('load, list and remove an image', async (t) => {
@@ -96,13 +96,13 @@ t.test('pull with the credentials of docker login', async (t) => {
   write('.docker/config.json', { credsStore: 'absent' });
   t.match(await kubelab('image', 'pull', name), {
     code: 1,
-    text: /warning: docker-credential-absent, .* gave no credentials: .*ENOENT.*pull access denied/s,
+    text: /warning: docker-credential-absent, .* returned no credentials: .*ENOENT.*pull access denied/s,
   });
   t.match(await kubelab('image', 'pull', 'Web'), { code: 1, text: /must be lowercase/ });
   write('.docker/config.json', `{"auths": {"r.io": {"auth": ${auth}"}}}`);
   t.match(await kubelab('image', 'pull', name), {
     code: 1,
-    text: `kubelab: ${directory}/.docker/config.json is no valid JSON; 'docker login' needs it, too\n`,
+    text: `kubelab: ${directory}/.docker/config.json is not valid JSON; 'docker login' needs it, too\n`,
   });
 });
 
@@ -156,7 +156,7 @@ t.test('the images of a cluster in containers are managed by a kubelet', async (
   t.match((await command('images')).text, /^REPOSITORY .*\nweb +2 +\w+ +20\.0 MB +file\n$/);
   t.match(await command('image', 'load', `${folder}/layer.tar`), {
     code: 1,
-    text: /layer\.tar\sis\sno\simage/,
+    text: /layer\.tar\sis\snot\san\simage/,
   });
   rmSync(`${folder}/layer.tar`);
   t.match(await command('image', 'load', folder), { code: 1, text: /large\slacks\slayer\.tar/ });

@@ -129,7 +129,7 @@ t.test('Ctrl-C ends a followed verdict with code 0, and says that checks continu
   const outcome = await interrupted((host, engine) => verdict(host, '/none', { ...options, ...engine }));
   t.equal(outcome.code, 0);
   t.match(outcome.result, 'verdict: clean');
-  t.equal(outcome.progress, "the verdict continues in the background; 'kubelab verdict stop' ends it");
+  t.equal(outcome.progress, "the checks continue in the background; stop them with 'kubelab verdict stop'");
 });
 
 t.test('Ctrl-C ends a lab with code 130, and explains the clean-up', async (t) => {

@@ -38,7 +38,7 @@ t.test('--advertise-address takes an address for other machines, and later start
   ])
     t.throws(() => chooseAdvertiseAddress(wrong, undefined), /must be an IPv4 address/, wrong);
   const advertised = { ...cluster, advertiseAddress: '192.0.2.77' };
-  await t.rejects(requireAdvertisable({ uid: 1_000 }, advertised), /runs in a network of its own/);
+  await t.rejects(requireAdvertisable({ uid: 1_000 }, advertised), /runs in an isolated network/);
   await t.rejects(requireAdvertisable({ uid: 0 }, advertised), /does not have the address 192.0.2.77/);
 });
 

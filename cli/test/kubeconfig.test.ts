@@ -82,12 +82,12 @@ t.test('the kubeconfig is changed under the lock of kubectl, and keeps its mode 
   const before = readFileSync(real, 'utf8');
   await t.rejects(
     changeKubeconfig(world, link, { change: () => addContext('a: [', entry), backup: true }),
-    /left as it is: .*not valid YAML/,
+    /was not changed: .*not valid YAML/,
   );
   writeFileSync(`${link}.lock`, '');
   await t.rejects(
     changeKubeconfig(world, link, { change: () => 'x', backup: true }),
-    /another program changes this kubeconfig/,
+    /another program is changing this kubeconfig/,
   );
   t.equal(readFileSync(real, 'utf8'), before);
 });
@@ -137,14 +137,14 @@ t.test(
     ];
     t.equal(await first.merge(), 'kubelab');
     t.match(warnings, [
-      /^warning: other users can read .*config, which has the administrator's key now: chmod 600/,
+      /^warning: other users can read .*config, which now contains the administrator's key: chmod 600/,
     ]);
     chmodSync(path, 0o600);
     warnings.length = 0;
     t.equal(await first.merge(), 'kubelab', 'a killed cluster reuses its context');
     t.same(warnings, []);
     t.equal(await second.merge(), 'kubelab-2');
-    t.match(warnings, [/has a context kubelab of another cluster, so this one is called kubelab-2/]);
+    t.match(warnings, [/has a context kubelab for another cluster, so this one is named kubelab-2/]);
     t.same(contexts(), ['kubelab-2', 'kubelab', 'kubelab-2']);
     t.equal(await third.merge(), 'kubelab', 'a new cluster on the same port takes over the context');
     await first.unmerge();

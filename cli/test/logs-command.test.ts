@@ -112,7 +112,7 @@ t.test('--follow prints every line and gap once, also after history-0 was down',
   const work = async () => {
     const ended = t.rejects(start({}, { follow: true, tail: 1 }), /refused/);
     await world.timers.sleep(2_000);
-    history.failure = new NoHistoryError('history-0 does not answer');
+    history.failure = new NoHistoryError('history-0 is not responding');
     [...'cdefg'].forEach(add);
     gap(2);
     await world.timers.sleep(5_000);
@@ -125,11 +125,11 @@ t.test('--follow prints every line and gap once, also after history-0 was down',
   await Promise.all([work(), simulation.run({ untilMs: world.clock.nowMs() + 60_000 })]);
   t.same(printed, [
     'b',
-    '-- history-0 does not answer. Waiting for it.',
-    '-- history-0 answers again',
+    '-- history-0 is not responding. Waiting for it.',
+    '-- history-0 is responding again',
     '-- 2 lines of node-1 were lost',
     ...'cdefg',
-    '-- history-0 does not answer. Waiting for it.',
+    '-- history-0 is not responding. Waiting for it.',
   ]);
 });
 
@@ -149,7 +149,7 @@ t.test('--trace takes a prefix of a trace id', async (t) => {
   const traceId = '0af76519'.repeat(4);
   const { run } = command([{ text: traceId, traceId }, 'only mentions 0af76519']);
   t.same(await run({ traceId: '0af76519' }), [traceId]);
-  await t.rejects(run({ traceId: 'ffffffff' }), /no stored line belongs to a trace/);
+  await t.rejects(run({ traceId: 'ffffffff' }), /no stored log line has a trace ID/);
 });
 
 t.test('an empty result says what to try', async (t) => {
@@ -157,11 +157,11 @@ t.test('an empty result says what to try', async (t) => {
   const pod = { namespace: 'shop', pod: 'web-1' };
   t.match(await run({ ...pod, grep: 'b' }), [/^-- no line matches; .* the last line is from \d{4}-/]);
   t.match(await run({ grep: 'role=leader' }), [/Components write JSON/]);
-  t.same(await run({ component: 'dns-0' }), ['-- no lines of dns-0 are stored']);
+  t.same(await run({ component: 'dns-0' }), ['-- no logs from dns-0 are stored']);
   await t.rejects(run({ ...pod, namespace: 'default' }), /pod\/web-1 in namespace default .*try -n shop/);
   await t.rejects(run({ ...pod, container: 'side' }), /containers with lines: main/);
   await t.rejects(run({ ...pod, pod: 'web' }), /pods with recent lines: shop\/web-1/);
-  await t.rejects(run({ component: 'dns-7' }), /no component is called 'dns-7'; there are: dns-0/);
+  await t.rejects(run({ component: 'dns-7' }), /unknown component 'dns-7'; choose from: dns-0/);
 });
 
 t.test('the parts of a long line are joined or marked', async (t) => {

@@ -46,7 +46,7 @@ t.test('on those systems, up names an alternative at once, and writes nothing', 
   const directory = t.testdir();
   for (const [system, message] of [
     ['darwin', /^kubelab: .* has only 127\.0\.0\.1, .*docker compose up.* up --nodes 0 --hollow-nodes 2'\n$/],
-    ['win32', /^kubelab: .* do not run on Windows\. Run kubelab in WSL 2 .*\n$/],
+    ['win32', /^kubelab: .* does not work on Windows\. Run kubelab in WSL 2 .*\n$/],
   ] as const) {
     const { status, stderr } = on(
       system,

@@ -34,6 +34,7 @@ t.test('a cluster does not start with the pod addresses of another one', async (
   await requireOwnPodRange(machineWith([]), cluster);
   await requireOwnPodRange(machineWith([own, 'cni0']), cluster);
   await t.rejects(requireOwnPodRange(machineWith([own, 'kl-00000001']), cluster), {
-    message: /^another cluster .* \(10\.64\.0\.0\/16\)\. Another port avoids that, for example --port 7443$/,
+    message:
+      /^another cluster .* \(10\.64\.0\.0\/16\)\. To avoid this, choose another port, for example --port 7443$/,
   });
 });

@@ -86,7 +86,7 @@ t.test('for an invalid recording, the error has the line', async (t) => {
   const path = join(directory, 'wrong.ndjson');
   writeFileSync(path, `${readFileSync(await write('right.ndjson'), 'utf8')}{"t":1}\n`);
   await t.rejects(readRecordingFile(disk, path), {
-    message: /wrong\.ndjson is no recording: line 8: besides t/,
+    message: /wrong\.ndjson is not a recording: line 8: besides t/,
   });
   const text = join(directory, 'text.ndjson.gz');
   writeFileSync(text, 'hello');

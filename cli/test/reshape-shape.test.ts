@@ -77,11 +77,11 @@ t.test(
 );
 
 t.test('wrong additions are refused', async (t) => {
-  t.throws(() => addition('node', { memory: '512m' }), /--memory: '512m' is no amount of memory/);
-  t.throws(() => addition('node', { cpu: '-1' }), /--cpu: '-1' is no amount/);
+  t.throws(() => addition('node', { memory: '512m' }), /--memory: '512m' is not a valid memory quantity/);
+  t.throws(() => addition('node', { cpu: '-1' }), /--cpu: '-1' is not a valid CPU quantity/);
   t.throws(() => addition('node', { label: ['a=b,c'] }), /--label: 'a=b,c'/);
   t.throws(() => addition('node', { taint: ['a=b'] }), /--taint: 'a=b' is not KEY=VALUE:EFFECT/);
-  t.throws(() => addition('member', { zone: 'a' }), /--zone goes with 'add node'/);
+  t.throws(() => addition('member', { zone: 'a' }), /--zone applies only to 'add node'/);
   t.throws(() => addition('node', {}, ['node-7']), /lowest free number/);
   t.throws(() => begin(plain, addition('dns')), /started with '--without dns'/);
 });
@@ -103,7 +103,7 @@ t.test('a kind that was left out comes back', async (t) => {
   t.same([namesIn(cluster, 'kube-proxy'), namesIn(cluster, 'scheduler')], [[], []]);
   t.same(begin(cluster, addition('kube-proxy')).names, ['kube-proxy-1', 'kube-proxy-2']);
   t.same(begin(cluster, addition('scheduler')).names, ['scheduler-0']);
-  t.throws(() => withoutKinds(plain, ['apiserver']), /not without 'apiserver'/);
+  t.throws(() => withoutKinds(plain, ['apiserver']), /omitted, not 'apiserver'/);
 });
 
 t.test('cluster.json keeps the shape, and has format 1 if the shape is unchanged', async (t) => {
@@ -159,12 +159,12 @@ t.test('mistakes in the file are reported with their line', async (t) => {
     ['\nNodes: 3', /^line 2: the cluster has no field 'Nodes'/],
     ['members: 10', /^line 1: members must be a number from 1 to 9$/],
     ['nodes: []', /from 1 to 20, or a list/],
-    ['nodes:\n- {}\n- memory: 4', /^line 3: memory: '4' is no amount/],
+    ['nodes:\n- {}\n- memory: 4', /^line 3: memory: '4' is not a valid memory quantity/],
     ['nodes:\n- labels: {version: 1.10}', /^line 2: the value of the label version must be in quotes/],
     ['nodes:\n- zone: 01', /^line 2: zone must be in quotes/],
     ['schedulers:\n- {program: own, args: [--version, 1.10]}', /^line 2: an argument must be in quotes/],
     ['schedulers: 1\nwithout: [scheduler]', /^line 2: the file also asks for instances of scheduler/],
-    ['nodes: 1\n---\nnodes: 2', /^line 3: the file describes one cluster/],
+    ['nodes: 1\n---\nnodes: 2', /^line 3: the file must contain a single YAML document/],
   ];
   for (const [text, message] of mistakes) t.throws(() => configOf(text), { message });
 });

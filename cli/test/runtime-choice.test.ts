@@ -14,15 +14,15 @@ t.test('flags and the cluster determine the runtime, or leave it to the machine'
     [{}, remote, remote],
     [{ runtime: 'namespace' }, remote, remote],
     [{ containerRuntimeEndpoint: moved.containerRuntimeEndpoint }, remote, moved],
-    [{ runtime: 'process', containerRuntimeEndpoint }, undefined, /does not go together/],
+    [{ runtime: 'process', containerRuntimeEndpoint }, undefined, /cannot be used with/],
     [{ ociRuntime: 'runc' }, undefined, { runtime: 'namespace' }],
-    [{ ociRuntime: 'runc' }, {}, /made with --runtime process/],
-    [{ ociRuntime: 'runc', runtime: 'process' }, undefined, /does not go together with --runtime process/],
-    [{ ociRuntime: 'runc' }, remote, /does not go together with --container-runtime-endpoint/],
-    [{ runtime: 'namespace' }, {}, /made with --runtime process/],
-    [{ runtime: 'process' }, { runtime: 'namespace' }, /made with --runtime namespace/],
-    [{ containerRuntimeEndpoint }, { runtime: 'namespace' }, /made with --runtime namespace/],
-    [{ containerRuntimeEndpoint }, { runtime: 'process' }, /made with --runtime process/],
+    [{ ociRuntime: 'runc' }, {}, /created with --runtime process/],
+    [{ ociRuntime: 'runc', runtime: 'process' }, undefined, /cannot be used with --runtime process/],
+    [{ ociRuntime: 'runc' }, remote, /cannot be used with --container-runtime-endpoint/],
+    [{ runtime: 'namespace' }, {}, /created with --runtime process/],
+    [{ runtime: 'process' }, { runtime: 'namespace' }, /created with --runtime namespace/],
+    [{ containerRuntimeEndpoint }, { runtime: 'namespace' }, /created with --runtime namespace/],
+    [{ containerRuntimeEndpoint }, { runtime: 'process' }, /created with --runtime process/],
   ] as const;
   for (const [asked, before, expected] of rows) {
     const name = JSON.stringify([asked, before]);
@@ -32,7 +32,7 @@ t.test('flags and the cluster determine the runtime, or leave it to the machine'
 });
 
 t.test('new clusters have containers where the machine allows them', async (t) => {
-  const lines: string[] = [];
+  const unavailable: string[] = [];
   const found = { placement: 'namespaces', ociRuntime: 'runc' } as const;
   const choose = (
     asked: Parameters<typeof runtimeFor>[0],
@@ -44,16 +44,16 @@ t.test('new clusters have containers where the machine allows them', async (t) =
       { before: undefined, nodes: 2, ...cluster },
       {
         containers: async () => (missing.length === 0 ? found : { missing }),
-        printNote: (line) => lines.push(line),
+        onUnavailable: (feature) => unavailable.push(feature),
       },
     );
   t.same(await choose({}, {}), { runtime: 'namespace', ...found });
   t.same(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
   t.same(await choose({}, { before: {} }), { runtime: 'process' }, 'old clusters keep processes');
   t.same(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');
-  t.same(lines, []);
+  t.same(unavailable, []);
   t.same(await choose({}, {}, 'a setting', 'a program'), { runtime: 'process' });
-  t.same(lines, ['note: pods are processes of this machine, because containers need a setting; a program']);
+  t.same(unavailable, ['containers (pods run as host processes)']);
   for (const before of [undefined, { runtime: 'namespace' }] as const)
     await t.rejects(
       choose(before === undefined ? { runtime: 'namespace' } : {}, { before }, 'a setting'),

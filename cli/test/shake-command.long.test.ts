@@ -95,7 +95,7 @@ t.test(
     t.match(readFileSync(join(folder, 'out/shake.xml'), 'utf8'), 'tests="1" failures="1"');
     t.match(await run(findings[0]?.command ?? ''), {
       code: 1,
-      stdout: /! the operator is killed while it rests\n +the operator starts again\n +delete secrets/,
+      stdout: /! the operator is killed while idle\n +the operator restarts\n +delete secrets/,
     });
   },
 );
@@ -117,7 +117,7 @@ t.test(
 t.test('an operator that never settles is a finding without faults', { timeout }, async (t) => {
   t.match(await run(`${shake} shop.yaml -- ${node} dist/shop.js status-loop`), {
     code: 1,
-    stdout: /no faults\n.*\n.*does not come to rest: .*books changes in \.status\.checkedAt/,
+    stdout: /no faults\n.*\n.*does not settle: .*books changes in \.status\.checkedAt/,
   });
 });
 

@@ -94,7 +94,7 @@ t.test('errors name flags, not the options of the library', async (t) => {
   for (const [flag, value, stderr] of [
     ['--pod-rules', 'rules.yaml', /^kubelab: --pod-rules needs --simulated-nodes/],
     ['--ready-timeout', '1h30m', /^kubelab: --ready-timeout must be from 1s to 10m/],
-    ['--controllers', 'typo', /^kubelab: --controllers must be names out of deployment, /],
+    ['--controllers', 'typo', /^kubelab: --controllers must be names from deployment, /],
   ] as const)
     t.match(await run(t, [...light, flag, value, '--', 'true']).ended, { code: 2, stderr });
 });

@@ -59,7 +59,7 @@ t.test('for an unknown component, the error lists the existing ones', async (t) 
     t.doesNotThrow(() => requireKnown(known, components), known ?? 'none');
   const refused = {
     exitCode: 2,
-    message: /no component is called 'apisrver'. Known names: apiserver, node, client/,
+    message: /unknown component 'apisrver'. Choose from: apiserver, node, client/,
   };
   t.throws(() => requireKnown('apisrver', components), refused);
   t.throws(() => requireKnown('apiserver-7', components), { message: /'apiserver-7'/ });

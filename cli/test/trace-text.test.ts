@@ -70,7 +70,7 @@ t.test('the path to an effect lists each cause, slow steps, and the time per com
     '    460.0     10.0 ms              apiserver-0  PATCH pods/status',
     '    470.0     20.0 ms              apiserver-0  store txn default/web',
     '',
-    'The time went to node 88 %, the store 6 %, apiserver 4 %, watches 2 %',
+    'Time spent: node 88 %, etcd 6 %, apiserver 4 %, watches 2 %',
   ]);
 });
 
@@ -94,7 +94,7 @@ t.test('the tree shows a user request as a root, Raft details once, and conflict
   }));
   t.same(treeLines(terminal, { spans: all, silent: ['node-3'] }, false), [
     '     0.0 +    20.0 ms  apiserver-0  PATCH pods',
-    '    10.0 +    10.0 ms  apiserver-0  └ store txn (etcd-raft-0 leads, fsync on 2 members) default/web',
+    '    10.0 +    10.0 ms  apiserver-0  └ store txn (etcd-raft-0 is the leader, fsync on 2 members) default/web',
     '    20.0 +     1.0 ms  apiserver-0    └ watch pods default/web',
     '    30.0 +   470.0 ms  node-1           └ reconcile kubelet default/web',
     '    31.0 +     1.0 ms  node-1             ├ look at disk',
@@ -103,10 +103,10 @@ t.test('the tree shows a user request as a root, Raft details once, and conflict
     '   470.0 +    20.0 ms  apiserver-0          └ store txn default/web',
     '',
     'The cause of these steps is unknown, because a component was killed afterwards:',
-    '     5.0 +     4.0 ms  node-2       container start db conflict: tried again',
+    '     5.0 +     4.0 ms  node-2       container start db conflict: retried',
     '',
-    '14 spans of 6 components in 500.0 ms (--all prints each)',
-    'no answer from node-3',
+    '14 spans of 6 components in 500.0 ms (--all prints every span)',
+    'no response from node-3',
   ]);
 });
 
@@ -167,10 +167,10 @@ t.test('for an object, the latest revision with a known trace is explained', asy
     trace: `00-${traceId}-${spanId.padStart(16, '0')}-${flags}`,
   });
   const lines = (...states: readonly StoredState[]) => wayToRevision(terminal, states, spans).join('\n');
-  t.match(lines(state(7, '8', '01')), /^How revision 7 came to be(?!.*Later revisions)/s);
+  t.match(lines(state(7, '8', '01')), /^What led to revision 7(?!.*Later revisions)/s);
   t.match(
     lines(state(7, '8', '01'), state(8, 'ff', '00')),
-    /^How revision 7 came.*\nLater revisions were not traced/s,
+    /^What led to revision 7.*\nLater revisions were not traced/s,
   );
   t.match(lines(state(8, 'ff', '00')), /^Revision 8 was not traced/);
 });

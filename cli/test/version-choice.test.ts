@@ -22,12 +22,15 @@ t.test('a new cluster is the newest; an existing one stays, or goes up', async (
   t.same(choose('1.36', {}), { minor: 36, isStrict: false }, 'an upgrade keeps the leniency');
   t.same(choose('1.36', { kubernetesVersion }), kubernetesVersion);
   t.same(choose('1.36'), kubernetesVersion);
-  t.same(notes, ['note: this start upgrades Kubernetes 1.34 to 1.36']);
+  t.same(notes, [
+    'note: upgrading Kubernetes from 1.34 to 1.36',
+    'note: this cluster keeps lenient validation; only a new cluster can be strict',
+  ]);
   t.throws(
     () => choose('1.35', { kubernetesVersion }),
     /has Kubernetes 1.36 and cannot go back to 1.35.*Wipe it/,
   );
-  t.throws(() => choose('latest'), /X is 'latest', but a version from 1.34 to/);
+  t.throws(() => choose('latest'), /invalid X 'latest': expected a version from 1.34 to/);
 });
 
 t.test('cluster.json keeps the version, and earlier releases can read it only for 1.34', async (t) => {

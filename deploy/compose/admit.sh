@@ -11,7 +11,7 @@ data=${KUBELAB_DATA_DIRECTORY:-/data}
 is_admitted() { [ -e "$keys/$name.peers.json" ] && [ ! -e "$keys/held" ]; }
 
 if ! is_admitted; then
-  echo "$name waits, because it is being added, removed or replaced; './kubelab finish' completes that" >&2
+  echo "$name is waiting to be added, removed or replaced; run './kubelab finish' to complete the change" >&2
   trap 'exit 0' TERM INT
   until is_admitted; do sleep 0.25; done
 fi

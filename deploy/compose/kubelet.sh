@@ -22,7 +22,7 @@ if [ "$runtime" = namespace ]; then
 This node cannot run pods as containers. It lacks:
 $missing
 Check that the node has the capabilities of deploy/compose/rights.yml. If your engine cannot grant them, pods can run as
-processes, without images: add the line KUBELAB_RUNTIME=process to the file .env, and repeat 'docker compose up'.
+processes, without images: add the line KUBELAB_RUNTIME=process to .env, and run 'docker compose up' again.
 END
     exit 1
   fi
@@ -52,7 +52,7 @@ while :; do
   rm -f "${KUBELAB_HEALTH_DIRECTORY:-/run/kubelab}"/*.ready
   [ $(($(date +%s) - started)) -lt 10 ] || tenths=1
   delay=$((tenths / 10)).$((tenths % 10))
-  echo "the kubelet has ended with code $code; its pods go on, and it starts again in $delay s" >&2
+  echo "the kubelet exited with code $code; its pods keep running, and it restarts in $delay s" >&2
   sleep "$delay" &
   child=$!
   wait "$child"

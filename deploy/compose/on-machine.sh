@@ -11,7 +11,7 @@ machine=${lock##*/}
 shift
 
 if ! grep -q on-machine.sh /proc/1/cmdline; then
-  echo "on-machine.sh ends all processes that it sees, so it must be the entry point of a container" >&2
+  echo "on-machine.sh kills all processes that it can see, so it must be the entry point of a container" >&2
   exit 2
 fi
 
@@ -29,7 +29,7 @@ tries=0
 until said=$(deploy/close-ranges.sh 2>&1); do
   ! flock --shared --nonblock 9 || { wait_for_machine && exit 1; }
   tries=$((tries + 1))
-  [ $tries != 120 ] || echo "this component waits until the kubelet or the kube-proxy of $machine sets routes: $said" >&2
+  [ $tries != 120 ] || echo "waiting for the kubelet or kube-proxy of $machine to set routes: $said" >&2
   sleep 0.5
 done
 [ -z "$said" ] || echo "$said" >&2
@@ -45,7 +45,7 @@ if flock --shared --nonblock 9; then
   trap 'exit 0' TERM INT
   kill -KILL -1 2>/dev/null
   rm -f "${KUBELAB_HEALTH_DIRECTORY:-/run/kubelab}"/*
-  echo "$machine is down, and with it this component; 'docker compose start $machine' brings both back" >&2
+  echo "$machine is down, so this component is down too; run 'docker compose start $machine' to start both" >&2
   wait_for_machine
 fi
 exit "$code"

@@ -12,7 +12,7 @@ set -- "${@//OWN_IP/$ip}"
 
 keep_running() {
   while :; do
-    ./start "$@" || echo "$1 ended with code $?" >&2
+    ./start "$@" || echo "$1 exited with code $?" >&2
     sleep 1
   done
 }

@@ -5,13 +5,13 @@
 set -eu
 directory=${1:?the directory with ca.crt is missing}
 if [ ! -f "$directory/ca.crt" ]; then
-  echo "$directory has no ca.crt: name the folder pki that set-up-containers wrote (docs/swarm.md)" >&2
+  echo "$directory has no ca.crt: specify the pki directory that set-up-containers wrote (docs/swarm.md)" >&2
   exit 1
 fi
 existing=$(docker secret ls --format '{{.Name}}')
 # All containers use ca.crt. It comes first, so that nothing changes if a stack runs.
 if echo "$existing" | grep -qxF kubelab-ca.crt && ! docker secret rm kubelab-ca.crt >/dev/null; then
-  echo "remove the stack first, which keeps its volumes: docker stack rm kubelab" >&2
+  echo "remove the stack first (its volumes are kept): docker stack rm kubelab" >&2
   exit 1
 fi
 for file in "$directory"/*; do

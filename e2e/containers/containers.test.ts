@@ -123,7 +123,7 @@ t.test('status has a remedy for a node that is connected again without its addre
   await docker('network', 'disconnect', cluster.network, machine);
   await docker('network', 'connect', cluster.network, machine);
   const advice = async () =>
-    /another address.*: '(docker .*)'/.exec((await cluster.wrapper(['status'])).stdout)?.[1];
+    /unexpected IP address.*: '(docker .*)'/.exec((await cluster.wrapper(['status'])).stdout)?.[1];
   const remedy = await until('status names the cause', advice, { timeoutMs: patienceMs });
   await mustRun('sh', ['-c', remedy], onlyDocker);
   await t.resolves(cluster.untilReady());

@@ -50,7 +50,7 @@ const growsAndShrinks: Row = {
     await compose('kill', 'supervisor');
     const namesRemedy = async () => {
       const { stdout, stderr } = await cluster.wrapper(['status']);
-      if (stdout.includes("kubelab finish' completes")) return true;
+      if (stdout.includes('If that command was interrupted')) return true;
       throw new Error(`${stderr}${stdout}`);
     };
     await until('status names the remedy', namesRemedy, { timeoutMs: patienceMs });
@@ -138,7 +138,7 @@ export const replacesDamagedMember: Row = {
     t.match(await cluster.wrapper(['replace', 'etcd-raft-1']), {
       code: 0,
       stdout: 'etcd-raft-1 replaced\n',
-      stderr: /now needs: COMPOSE_FILE=.*:\.compose\/shape2\.yml/,
+      stderr: /update it for 'docker compose': COMPOSE_FILE=.*:\.compose\/shape2\.yml/,
     });
     await t.resolves(cluster.untilReady());
   },

@@ -21,7 +21,7 @@ t.test('from up to down', async (t) => {
   try {
     const notes = await session.up();
     t.comment(notes);
-    assert.doesNotMatch(notes, /pods are processes/);
+    assert.doesNotMatch(notes, /pods run as host processes/);
     await takeTour(t, session);
     if (system.hasApplications) await runApplications(t, session);
   } catch (error) {

@@ -72,8 +72,8 @@ t.test("enable and disable leave a user's object with the same name alone", asyn
   await kubectl('create', 'configmap', 'prometheus', '-n', 'kube-system');
   const { code, stderr } = await cluster.kubelabResult('addons', 'enable', 'prometheus');
   t.equal(code, 1);
-  t.match(stderr, 'ConfigMap kube-system/prometheus exists and is no part of the add-on');
-  t.match(await cluster.kubelab('addons', 'disable', 'prometheus'), 'disabled already');
+  t.match(stderr, 'ConfigMap kube-system/prometheus already exists and is not part of the add-on');
+  t.match(await cluster.kubelab('addons', 'disable', 'prometheus'), 'already disabled');
   await kubectl('delete', 'configmap', 'prometheus', '-n', 'kube-system');
 });
 
@@ -120,7 +120,7 @@ t.test('enable says why an add-on is not ready', async (t) => {
 t.test("disable removes the add-ons, and a user's routes only on request", async (t) => {
   const disable = (name: string) => cluster.kubelab('addons', 'disable', name);
   const [printed] = await Promise.all(['traefik', 'prometheus', 'grafana'].map(disable));
-  t.match(printed, 'definitions stay for HTTPRoute default/shop');
+  t.match(printed, 'CRDs were kept for HTTPRoute default/shop');
   t.equal(await names('httproutes,gateways,gatewayclasses', '-A'), `httproute.${group}/shop`);
   await cluster.kubelab('addons', 'disable', 'traefik', '--delete-routes');
   const types = 'all,configmaps,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,crds';

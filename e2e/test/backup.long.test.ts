@@ -96,7 +96,10 @@ t.test(
         stderr: /cut is damaged/,
       });
     }
-    t.match(await cluster.kubelabResult('restore', backup), { code: 1, stderr: /no terminal; add --yes/ });
+    t.match(await cluster.kubelabResult('restore', backup), {
+      code: 1,
+      stderr: /without a terminal; add --yes/,
+    });
     t.ok(await hasConfigMap('lost'));
   },
 );
@@ -163,7 +166,7 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
   t.match(await cluster.kubelabResult('backup', '--volumes', fileOf('second.tar')), {
     code: 1,
     stdout: /and 2 volumes/,
-    stderr: /the claim a\/b: its data is outside/,
+    stderr: /the PVC a\/b: its data is outside/,
   });
   t.match((await cluster.kubelabResult('remove', node)).stderr, volume);
   await cluster.kubelab('remove', node, '--force');

@@ -33,7 +33,7 @@ t.test('an unusable data directory is refused with one line', async (t) => {
     join(folder, 'file/inside'),
   );
   t.equal(code, 1);
-  t.match(stderr, /the data directory .* cannot be written/);
+  t.match(stderr, /the data directory .* is not writable/);
   t.equal(stderr.trim().split('\n').length, 1);
   rmSync(folder, { recursive: true });
 });
@@ -80,7 +80,7 @@ t.test('errors in a manifest are those of Kubernetes, and nothing is stored', as
   await kubectl('create', 'configmap', 'kept', '--from-literal=a=b');
   t.match(
     (await cluster.kubelabResult('kill', 'unicorn-0')).stderr,
-    /no component is called 'unicorn-0'; there are: etcd-raft-0/,
+    /unknown component 'unicorn-0'; choose from: etcd-raft-0/,
   );
 });
 
@@ -123,7 +123,7 @@ t.test('a second cluster in the folder of a running one is refused, and changes 
     t.equal(code, 1);
     t.match(
       stderr,
-      /is in use by the cluster at port 14443 \(process \d+ on .*For a second one, use --name NAME/,
+      /is in use by the cluster at port 14443 \(process \d+ on .*For a second cluster, use --name NAME/,
     );
   }
   t.same(filesOf(), before);
@@ -137,12 +137,12 @@ t.test('pods and data of a cluster that does not answer are kept', async (t) => 
   const { code, stderr } = await cluster.kubelabResult('down', '--wipe');
   process.kill(pid, 'SIGCONT');
   t.equal(code, 1);
-  t.match(stderr, /is in use by .*It does not answer/);
+  t.match(stderr, /is in use by .*It is not responding/);
   await cluster.untilReady();
 });
 
 t.test('after kill -9 the folder is free at once', async (t) => {
   process.kill(Number(readFileSync(join(cluster.dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
   t.match(await cluster.up(), /kubelab is ready/);
-  t.match(await cluster.kubelab('down', '--wipe'), /is removed/);
+  t.match(await cluster.kubelab('down', '--wipe'), /^removed /m);
 });

@@ -77,7 +77,7 @@ const detours = new Map<string, (t: Test) => Promise<void>>([
     async (t) => {
       // A by-hand cluster has no supervisor to claim its subnet, so the test claims it.
       await listen(subnetClaimAddress(subnetOf(port)));
-      await refuses(t, 'kubelab by-hand start apiserver-0', /needs the store.*by-hand start etcd-raft-0/);
+      await refuses(t, 'kubelab by-hand start apiserver-0', /needs etcd.*by-hand start etcd-raft-0/);
       await refuses(t, 'kubelab up', /built by hand/);
       const squatter = await listen({ host: '127.0.0.1', port: port + 21 });
       await refuses(t, 'kubelab by-hand start etcd-raft-0', /port 10464, which etcd-raft-0 needs, is in use/);
@@ -86,7 +86,7 @@ const detours = new Map<string, (t: Test) => Promise<void>>([
   ],
   [
     'kubelab by-hand static --all',
-    (t) => refuses(t, 'kubelab by-hand stop scheduler-0', /its kubelet would start it again/),
+    (t) => refuses(t, 'kubelab by-hand stop scheduler-0', /its kubelet would restart it/),
   ],
 ]);
 

@@ -82,5 +82,5 @@ t.test('without history-0, kill still reports, and incidents says what is wrong'
   await cluster.kubelab('stop', 'history-0');
   const { stderr } = await cluster.kubelabResult('kill', 'active', 'scheduler');
   t.match(stderr, /is active after at most .*\n.*is ready after at most .*\nhistory-0 could not report/);
-  t.match(await cluster.kubelabResult('incidents'), { code: 1, stderr: /history-0 does not answer/ });
+  t.match(await cluster.kubelabResult('incidents'), { code: 1, stderr: /history-0 is not responding/ });
 });

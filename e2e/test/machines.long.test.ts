@@ -67,7 +67,8 @@ test("without forwarding, root's cluster has a network of its own, and keeps it"
   const lab = await machine(t);
   const { data, inside, kubelab, stored } = lab;
   const first = await kubelab('up', ...flags);
-  t.match(first.stderr, /note: this cluster has a network of its own.*net\.ipv4\.ip_forward=1/);
+  t.match(first.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
+  t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
   t.match(stored(), { runtime: 'namespace', placement: 'namespaces' });
   t.match(await runExample(lab), 'echo-');
   t.equal(await inside('sysctl', '-n', 'net.ipv4.ip_forward'), '0\n');
@@ -95,7 +96,8 @@ test("without forwarding, root's cluster has a network of its own, and keeps it"
 test("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {
   const lab = await machine(t, 'setpriv', '--bounding-set', '-sys_admin');
   const { data, kubelab, stored } = lab;
-  t.match((await kubelab('up', ...flags)).stderr, /note: this cluster has a network of its own.*SYS_ADMIN/);
+  t.match((await kubelab('up', ...flags)).stderr, /^note: not available here: host access to pod IPs/m);
+  t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses [\s\S]*SYS_ADMIN/m);
   t.match(stored(), { runtime: 'namespace', placement: 'user-namespace' });
   t.match(await runExample(lab), 'echo-');
   await until('status says ready', async () => (await kubelab('status')).code === 0, { timeoutMs });
@@ -104,7 +106,7 @@ test("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => 
   t.notOk(existsSync(data));
 });
 
-test('a runtime that fails is skipped, and the reason is printed', async (t) => {
+test('a runtime that fails is skipped, and doctor prints the reason', async (t) => {
   const { directory, inside, kubelab, stored } = await machine(t);
   const bin = join(directory, 'bin');
   mkdirSync(bin);
@@ -114,10 +116,8 @@ test('a runtime that fails is skipped, and the reason is printed', async (t) => 
   t.match(named.stderr, /^kubelab: --runtime namespace needs .* crun failed \(.*this crun is broken.*\n$/);
   t.equal(named.code, 1);
   const started = await kubelab('up', ...flags);
-  t.match(
-    started.stderr,
-    /^note: containers run with (runc|built-in), because crun failed \(.*this crun is broken/m,
-  );
+  t.match(started.stderr, /^note: not available here: .*the crun runtime/m);
+  t.match((await kubelab('doctor')).stdout, /crun failed \(.*this crun is broken/);
   t.match(stored(), { ociRuntime: /^(runc|built-in)$/ });
 });
 
@@ -127,7 +127,7 @@ test('doctor answers where control groups are not mounted, and leaves no file', 
   const { code, stdout, stderr } = await kubelab('doctor');
   t.equal(code, 0, stderr);
   t.match(stdout, /^ok +containers +run with /);
-  t.match(stdout, /^no +limits .*\n +-> CPU is limited when \/sys\/fs\/cgroup is mounted/m);
+  t.match(stdout, /^no +limits .*\n +-> CPU limits take effect when \/sys\/fs\/cgroup is mounted/m);
   t.match(stdout, /^no +pod addresses .*\n +-> forwarding .*ip_forward=1/m);
   t.same(readdirSync(directory), []);
 });

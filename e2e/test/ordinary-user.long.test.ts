@@ -189,7 +189,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   const answer = await until('the NodePort answers', () => curl(`http://127.0.0.1:${nodePort}/`), {
     timeoutMs,
   });
-  const isSingle = started.stderr.includes('images that need several users cannot run');
+  const isSingle = started.stderr.includes('images that switch users');
   t.equal(answer.body, isSingle ? 'user 0' : 'user 33', 'the server answers as the expected user');
   const balancer = await kubectl('get', 'service/web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}');
   for (const [host, port] of [
@@ -230,7 +230,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   const again = await up();
   t.equal(again.code, 0, 'the cluster starts again with its data');
   if (isLimited) {
-    t.notMatch(again.stderr, 'CPU limits of containers have no effect');
+    t.notMatch(again.stderr, 'CPU limits');
     t.equal(await limits(), 'True', 'limits use the control group of the user');
   } else t.pass(t.name, { skip: 'needs root, to give the user a control group' });
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');

@@ -135,6 +135,6 @@ t.test('why names who bound a pod, and says when nothing runs', { timeout: 120_0
   await cluster.kubelab('stop', 'scheduler');
   t.match(await errorOf('why', 'by-hand'), /^kubelab: no scheduler runs/);
   await cluster.down();
-  t.match(await errorOf('why', 'by-hand'), /^kubelab: no cluster runs here/);
-  t.match(await errorOf('trace', '--limit', '5'), /^kubelab: no cluster runs here/);
+  t.match(await errorOf('why', 'by-hand'), /^kubelab: no cluster is running here/);
+  t.match(await errorOf('trace', '--limit', '5'), /^kubelab: no cluster is running here/);
 });

@@ -146,7 +146,7 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   );
   t.match(
     changes,
-    /How revision \d+ came to be: \d+ ms in \d+ steps\n.* container start /s,
+    /What led to revision \d+: \d+ ms in \d+ steps\n.* container start /s,
     'the steps that led to the revision are listed',
   );
   t.match(await cluster.kubelab('trace', 'deployment/calm', '--all'), /first proxied byte/);
@@ -257,7 +257,7 @@ t.test('a session can be recorded and replayed', { timeout: 240_000 }, async (t)
   await recording.interrupt();
   t.match(
     recording.output().stdout,
-    /recording\.ndjson\.gz: [1-9]\d* messages, [1-9]\d* spans, [1-9]\d* states of Raft/,
+    /recording\.ndjson\.gz: [1-9]\d* messages, [1-9]\d* spans, [1-9]\d* Raft states/,
   );
   const replayed = await cluster.kubelab('trace', 'replay', path, '--speed', 'max');
   t.match(replayed, /-- etcd-raft-\d is leader in term \d/);
@@ -286,7 +286,7 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
 
   await cluster.kubelab('stop', 'history-0');
   const stored = await cluster.kubelabResult('trace', 'deployment/recorded');
-  t.match(stored, { code: 0, stderr: /history-0 does not answer/, stdout: / created\n/ });
+  t.match(stored, { code: 0, stderr: /history-0 is not responding/, stdout: / created\n/ });
   await cluster.kubelab('start', 'history-0');
   await cluster.kubelab('stop', 'apiserver');
   const isBack = async () => (await cluster.kubelabResult('trace', 'pod/own')).code === 0;
@@ -301,6 +301,6 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
   await cluster.down();
   t.match(await cluster.kubelabResult('trace', 'pod/own'), {
     code: 1,
-    stderr: /^[^\n]*no cluster runs here[^\n]*\n$/,
+    stderr: /^[^\n]*no cluster is running here[^\n]*\n$/,
   });
 });

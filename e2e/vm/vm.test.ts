@@ -82,7 +82,7 @@ async function doctor(t: Test): Promise<void> {
     ip address add 192.0.2.2/24 dev uplink; ip route add default via 192.0.2.1`);
   const report = await asRoot('kubelab doctor');
   t.match(report, 'working: crun, runc, built-in');
-  t.match(report, 'the kernel limits CPU, memory and processes');
+  t.match(report, 'CPU, memory and process limits are enforced');
   t.match(report, /other networks +pods can connect/);
   t.match(report, /the kernel lacks nftables[\s\S]*use a kernel with/);
   t.notMatch(report, 'install nftables');

@@ -48,8 +48,7 @@ async function run(context: Program, raw: readonly string[], errors: KubectlErro
   if (verb === undefined || isUnknown) {
     const isGroup = verbs.some((other) => titleOf(other).startsWith(`${words.join(' ')} `));
     if (words.length === 0 || isGroup) return context.terminal.print(help(context, words.join(' ')));
-    if (words[0] === 'options')
-      return context.terminal.print(['Flags of all commands:', ...commonFlags].join('\n  '));
+    if (words[0] === 'options') return context.terminal.print(['Global flags:', ...commonFlags].join('\n  '));
     throw unknownCommand(context, words);
   }
   const advice = `'${ownName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
@@ -93,7 +92,7 @@ function unknownCommand(context: Program, [first, second]: readonly string[]): K
   const known = related.length > 0 ? related : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
   const given = related.length > 0 ? `${first} ${second}` : first;
   return new KubectlError(
-    `unknown command "${given}" for the built-in kubectl, which has: ${[...known].join(', ')}.\n${stockKubectlHint(context)}`,
+    `unknown command "${given}" for the built-in kubectl, which supports: ${[...known].join(', ')}.\n${stockKubectlHint(context)}`,
   );
 }
 
@@ -103,8 +102,8 @@ function help(context: Program, group: string): string {
     .map((verb) => [`  ${titleOf(verb)}`, verb.usage]);
   return [
     context.command === undefined
-      ? 'The commands of the built-in kubectl:\n'
-      : `No kubectl is on PATH, so '${context.command} kubectl' is the built-in one. Its commands:\n`,
+      ? 'The built-in kubectl supports these commands:\n'
+      : `kubectl is not on your PATH, so '${context.command} kubectl' runs the built-in kubectl. It supports these commands:\n`,
     ...columns(rows).map((line) => line.trimEnd()),
     `\n'${ownName(context)} COMMAND --help' lists the flags of a command.`,
     stockKubectlHint(context),

@@ -49,7 +49,9 @@ async function filesOf({ args, context }: Session, path: string): Promise<UserFi
   if (path === '-') return [{ path: 'STDIN', bytes: await context.readStdin() }];
   if (/^https?:\/\//.test(path)) {
     if (context.readUrl !== undefined) return [{ path, bytes: context.readUrl(path) }];
-    throw new KubectlError(`the built-in kubectl reads no URLs: pipe the download in, with -f -`);
+    throw new KubectlError(
+      'the built-in kubectl cannot read URLs: download the file and pipe it in with -f -',
+    );
   }
   const files =
     path === '' ? undefined : await context.readFiles(path, /\.(ya?ml|json)$/, args.has('recursive'));

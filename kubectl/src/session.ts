@@ -207,7 +207,7 @@ export class Session {
   async object(request: ApiRequest): Promise<KubeObject> {
     const answer = await this.send(request);
     if (isKubeObject(answer)) return answer;
-    throw new KubectlError('the server answered with something other than an object');
+    throw new KubectlError('the server responded with something other than an object');
   }
 
   /** Creates or replaces the object of a manifest, unless `--dry-run` is `client`. */

@@ -26,7 +26,7 @@ function compare(a: unknown, b: unknown, path: string): number {
   if (isNumber(a) && isNumber(b)) return sign(a, b);
   if (typeof a !== 'string' || typeof b !== 'string')
     throw new KubectlError(
-      `Field ${fullPath(path)} is an unsortable type: it must have only numbers, or only texts`,
+      `Field ${fullPath(path)} is an unsortable type: it must have only numbers, or only strings`,
     );
   const [left, right] = [parseQuantity(a), parseQuantity(b)];
   return left && right ? sign(left.nanos, right.nanos) : sign(a, b);

@@ -17,7 +17,7 @@ export const tableAccept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 export function asTable(value: unknown): Table {
   const isTable = (given: unknown): given is Table => isObject(given) && Array.isArray(given.rows);
   if (isTable(value)) return value;
-  throw new KubectlError('the server answered with something other than a table');
+  throw new KubectlError('the server responded with something other than a table');
 }
 
 /** Returns a function that formats tables of one kind. Its later calls continue the first table. */

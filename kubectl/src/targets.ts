@@ -121,7 +121,7 @@ function typesAndNames(words: readonly string[]): (readonly [type: string, name:
   const [types, ...names] = words;
   if (types === undefined)
     throw new KubectlError(
-      "you must specify the type of resource, for example pods; 'kubectl api-resources' lists all",
+      "you must specify the type of resource, for example pods; 'kubectl api-resources' lists all types",
     );
   if (!words.some((word) => word.includes('/')))
     return [...new Set(types.split(','))].flatMap((type) =>

@@ -66,7 +66,7 @@ export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): 
     status: 'Failure',
     code: 404,
     reason: 'NotFound',
-    message: `no matches for kind "${kind}" in version "${apiVersion}"; crds takes definitions`,
+    message: `no matches for kind "${kind}" in version "${apiVersion}"; pass its CRD in the crds option`,
   });
 }
 

@@ -250,7 +250,7 @@ async function prepare(
     await starting.faultObjects.untilHandled();
   }
   if (tools.makesServiceAccounts)
-    await tools.until('the first service account is there', () => hasServiceAccount(tools.client, 'default'));
+    await tools.until('the first service account exists', () => hasServiceAccount(tools.client, 'default'));
   await applyAll(tools, objects);
   await starting.faultObjects?.untilHandled();
 }

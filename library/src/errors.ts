@@ -26,7 +26,7 @@ export class PortInUseError extends Error {
   readonly port: number;
 
   constructor(port: number, options?: ErrorOptions) {
-    super(`port ${port} of 127.0.0.1 is in use; 0 takes any free one`, options);
+    super(`port ${port} of 127.0.0.1 is in use; use 0 for any free port`, options);
     this.port = port;
   }
 }

@@ -68,7 +68,7 @@ export class FaultInjector implements ClusterFaults {
     if (fault.kind !== 'api' && proxies.length === 0)
       throw new FaultError(
         'fault.kind',
-        `${fault.kind} needs the option nodes: only their pods have connections`,
+        `${fault.kind} needs the nodes option, because simulated pods have no connections`,
       );
     const parts: readonly Part[] =
       fault.kind === 'api'
@@ -101,6 +101,6 @@ function checkFault(given: unknown): ApiFault | PodNetworkFault {
   if (fault.kind === 'api' || fault.kind === 'podPartition' || fault.kind === 'podDelay') return fault;
   throw new FaultError(
     'fault.kind',
-    `must be api, podPartition or podDelay; ${fault.kind} needs a cluster of 'kubelab up'`,
+    `must be api, podPartition or podDelay; ${fault.kind} needs a cluster started with 'kubelab up'`,
   );
 }

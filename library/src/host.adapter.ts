@@ -30,10 +30,7 @@ export async function startAdaptedCluster(options: StartOptions, adaptation?: Ad
   const parent = resolve(checked.directory ?? tmpdir());
   const directory = await mkdtemp(join(parent, `${checked.name}-`)).catch((error: unknown) => {
     const why = messageOf(error);
-    throw new NamedOptionError(
-      'directory',
-      (name) => `${name} must be a folder that can be written to: ${why}`,
-    );
+    throw new NamedOptionError('directory', (name) => `${name} must be a writable directory: ${why}`);
   });
   const { timers, cancelAll } = createClusterTimers(real.timers);
   const starting = runCluster(

@@ -57,7 +57,7 @@ export class Credentials {
     readonly groups: readonly string[];
   }): Promise<Kubeconfig> {
     if (this.#written >= kubeconfigsMax)
-      throw new ClusterOptionError(`a cluster makes at most ${kubeconfigsMax} kubeconfigs`);
+      throw new ClusterOptionError(`a cluster can create at most ${kubeconfigsMax} kubeconfigs`);
     this.#written += 1;
     const { cluster, server, directory, user } = options;
     const file = this.#written === 1 ? 'kubeconfig' : `kubeconfig-${this.#written}`;

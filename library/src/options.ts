@@ -123,7 +123,7 @@ export function checkOptions(options: StartOptions, controllerNames: readonly st
   for (const key of Object.keys(options))
     if (!Object.hasOwn(known, key))
       throw new ClusterOptionError(
-        `there is no option '${key}'; there are: ${Object.keys(known).join(', ')}`,
+        `unknown option '${key}'; valid options: ${Object.keys(known).join(', ')}`,
       );
   const { name = 'kubelab', logLevel = 'silent', scheduler = true, faultObjects = false } = options;
   if (typeof name !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
@@ -159,16 +159,16 @@ export function checkUser(who: Parameters<Cluster['kubeconfigFor']>[0]): {
   if (typeof who !== 'object' || who === null) throw wrong('who', '{ user, groups }', who);
   const { user, groups = [] } = who;
   const isName = (text: unknown) => typeof text === 'string' && /^\P{Cc}{1,253}$/u.test(text);
-  if (!isName(user)) throw wrong('user', 'a text of 1 to 253 characters', user);
+  if (!isName(user)) throw wrong('user', 'a string of 1 to 253 characters', user);
   if (!Array.isArray(groups) || groups.length > 64 || !groups.every(isName))
-    throw wrong('groups', 'at most 64 texts of 1 to 253 characters', groups);
+    throw wrong('groups', 'at most 64 strings of 1 to 253 characters', groups);
   return { user, groups };
 }
 
 function checkControllers(given: boolean | readonly string[], names: readonly string[]): readonly string[] {
   if (given === true) return ['*'];
   if (given === false) return [];
-  const wanted = `names out of ${names.join(', ')}`;
+  const wanted = `names from ${names.join(', ')}`;
   if (!Array.isArray(given)) throw wrong('controllers', `true, false, or ${wanted}`, given);
   const unknown = given.find((name) => !names.includes(name));
   if (unknown !== undefined) throw wrong('controllers', wanted, unknown);
@@ -199,7 +199,7 @@ function objects(option: string, value: readonly (string | object)[]): readonly 
 function path(option: string, value: string | undefined): string | undefined {
   if (value === undefined || (typeof value === 'string' && value !== '' && !value.includes('\0')))
     return value;
-  throw wrong(option, 'the path of a folder', value);
+  throw wrong(option, 'the path of a directory', value);
 }
 
 function wrong(option: string, wanted: string, given: unknown): ClusterOptionError {

@@ -232,13 +232,13 @@ const refused: readonly (readonly [object, RegExp])[] = [
   [{ name: '' }, /^name must be/],
   [{ logLevel: 'loud' }, /^logLevel must be one of debug, info, warn, error, silent, not 'loud'$/],
   [{ scheduler: 'yes' }, /^scheduler must be true or false, not 'yes'$/],
-  [{ controllers: ['deployments'] }, /^controllers must be names out of deployment, .*, not 'deployments'$/],
+  [{ controllers: ['deployments'] }, /^controllers must be names from deployment, .*, not 'deployments'$/],
   [{ controllers: 'all' }, /^controllers must be/],
   [{ readyTimeoutMs: 1 }, /^readyTimeoutMs must be a whole number from 100 to 600000, not 1$/],
-  [{ directory: '' }, /^directory must be the path of a folder, not ''$/],
-  [{ directory: '/proc/none' }, /^directory must be a folder that can be written to: /],
+  [{ directory: '' }, /^directory must be the path of a directory, not ''$/],
+  [{ directory: '/proc/none' }, /^directory must be a writable directory: /],
   [{ kubernetesVersion: '1.33' }, /^kubernetesVersion must be a version from 1.34 to /],
-  [{ kubelets: 2 }, /^there is no option 'kubelets'; there are: name, nodes, /],
+  [{ kubelets: 2 }, /^unknown option 'kubelets'; valid options: name, nodes, /],
 ];
 
 for (const [options, message] of refused) {

@@ -94,7 +94,7 @@ t.test('a removal waits if a member fails after it was accepted', async (t) => {
   await store.run(store.reshaper.accept(remove(0)));
   store.kill('etcd-raft-1');
   await store.pass(10_000);
-  t.match(store.reshaper.progress('etcd-raft-0'), { done: false, waitsFor: /would lose its quorum/ });
+  t.match(store.reshaper.progress('etcd-raft-0'), { done: false, waitsFor: /would lose quorum/ });
   t.same(await store.members(), named(0, 1, 2));
   await store.run(store.reshaper.accept(replace(1)));
   await store.untilSettled();
@@ -106,7 +106,7 @@ t.test('without a quorum, nothing changes', async (t) => {
   for (const name of named(1, 2)) store.kill(name);
   await store.pass(5_000);
   for (const change of [add, remove(1), replace(1)])
-    await t.rejects(store.run(store.reshaper.accept(change)), /only change while the store has a quorum/);
+    await t.rejects(store.run(store.reshaper.accept(change)), /change only while there is a quorum/);
 });
 
 t.test('a member that cannot start stays a learner, blocks further joins, and can be removed', async (t) => {

@@ -142,6 +142,6 @@ t.test('status shows Services without endpoints, and whether the API serves', as
   );
   t.match(
     await sh('kubelab stop etcd-raft-0 etcd-raft-1; kubelab status'),
-    /no majority.*start etcd-raft-0 etcd-raft-1/,
+    /no quorum.*start etcd-raft-0 etcd-raft-1/,
   );
 });

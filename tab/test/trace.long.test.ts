@@ -39,9 +39,9 @@ t.test("the scheduler's binding shows its purpose, content, answer and differenc
   );
   t.match(
     output,
-    /POST {2}\S+\/binding.*\n {2}The scheduler binds.*kind: Binding.*Answer after \d+ ms\n +code: 201/s,
+    /POST {2}\S+\/binding.*\n {2}The scheduler binds.*kind: Binding.*Response after \d+ ms\n +code: 201/s,
   );
-  t.match(output, /Difference in Pod default\/web-\S+, revision \d+\n.*spec.nodeName = node-\d/s);
+  t.match(output, /Changes to Pod default\/web-\S+, revision \d+\n.*spec.nodeName = node-\d/s);
   await pass(run, 200);
   t.equal(run.cluster.telemetryOf('apiserver-0')?.messages.isCapturing(), false, 'the capture has ended');
   t.notMatch(

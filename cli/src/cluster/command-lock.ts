@@ -39,7 +39,7 @@ export async function withCommandLock<T>(
     const attempt = await tryLock(host, of, `'kubelab ${command}'`);
     if ('release' in attempt) return work(attempt).finally(() => attempt.release());
     if (clock.monotonicMs() >= untilMs)
-      throw new UsageError(`the cluster is in use by ${attempt.heldBy}. Try again when that has ended`);
+      throw new UsageError(`the cluster is in use by ${attempt.heldBy}. Try again when it has finished`);
     if (isFirst) host.terminal.progress(`waiting for ${attempt.heldBy}`);
     await timers.sleep(pollMs);
   }
@@ -59,7 +59,7 @@ async function lockFolder(
 ): Promise<LockAttempt> {
   const folder = `${dataDirectory}/commands`;
   try {
-    if (!(await disk.exists(dataDirectory))) throw new UsageError(`${dataDirectory} was removed meanwhile`);
+    if (!(await disk.exists(dataDirectory))) throw new UsageError(`${dataDirectory} has been removed`);
     await disk.makeDirectory(folder);
     const lock = await disk.lock(folder, { holder, waitMs: 0 });
     let released: Promise<void> | undefined;

@@ -28,18 +28,18 @@ export async function withHistory<T>(
   const { cluster, tls } = known;
   const spec = components(cluster).find(({ kind }) => kind === 'history');
   if (cluster.byHand && (spec === undefined || (await connectFailure(host.world, spec.listen, tls))))
-    throw new NoHistoryError("history-0 does not run; 'kubelab by-hand start history-0' starts it");
+    throw new NoHistoryError("history-0 is not running; start it with 'kubelab by-hand start history-0'");
   if (spec === undefined)
     throw new NoHistoryError(
       shapeOf(cluster).withoutHistory === true
-        ? "this cluster's compose file has no history-0; 'kubelab compose-file' writes it anew"
-        : "this cluster has no history-0; 'kubelab add history' adds it",
+        ? "this cluster's Compose file has no history-0; regenerate it with 'kubelab compose-file'"
+        : "this cluster has no history-0; add it with 'kubelab add history'",
     );
   const unavailable = async () =>
     new NoHistoryError(
       (await isRunning(host.world, known))
-        ? `${spec.name} does not answer; 'kubelab status' shows its state, and 'kubelab start ${spec.name}' starts it`
-        : "no cluster runs here; start one with 'npm start'",
+        ? `${spec.name} is not responding; check 'kubelab status', or start it with 'kubelab start ${spec.name}'`
+        : "no cluster is running here; start one with 'npm start'",
     );
   if ((await connectFailure(host.world, spec.listen, tls)) !== undefined) throw await unavailable();
   const client = dialWire(host.wireContext('kubelab'), { addresses: [spec.listen], tls, to: spec.name });

@@ -20,7 +20,7 @@ export interface NamedObject {
 export function parseObjectName(text: string): { readonly word: string; readonly name: string } {
   const [word = '', name = '', ...more] = text.split('/');
   if (name !== '' && more.length === 0) return { word, name };
-  throw new UsageError(`name an object as KIND/NAME, for example deployment/web; not '${text}'`, 2);
+  throw new UsageError(`specify an object as KIND/NAME, such as deployment/web, not '${text}'`, 2);
 }
 
 /** Resolves KIND/NAME. The kind can be built in, or defined by a CustomResourceDefinition of the cluster. */
@@ -49,9 +49,9 @@ async function kindOf(context: WireContext, cluster: KnownCluster, word: string)
   return withApiClient(context, cluster, async (client) => {
     const custom = await findCustomKind(client, (kind) => isCalled(kind, word));
     if (custom !== undefined) return custom;
-    throw new UsageError(`no kind is called '${word}'; 'kubectl api-resources' lists them`, 2);
+    throw new UsageError(`unknown kind '${word}'; 'kubectl api-resources' lists all kinds`, 2);
   }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
-    throw new UsageError(`no apiserver can say which kind is called '${word}': ${error.message}`);
+    throw new UsageError(`cannot look up the kind '${word}' on any apiserver: ${error.message}`);
   });
 }

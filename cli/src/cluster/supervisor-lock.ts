@@ -41,7 +41,7 @@ export async function lockAtSupervisor(
         if (!(error instanceof WireError)) throw error;
         if (error.code === 'unimplemented') return granted();
         if (error.code !== 'alreadyExists') continue;
-        lost.abort(new UsageError(`${error.message} has taken over while the supervisor did not answer`));
+        lost.abort(new UsageError(`${error.message} took over while the supervisor was not responding`));
         answer({ heldBy: error.message });
         return release();
       }

@@ -10,16 +10,16 @@ const kinds = [...new Set([...addableWords, ...scalableKinds.map(({ kind }) => k
 export const addAdd: AddCommand = (program, host, data, withCode) => {
   program
     .command('add')
-    .description('add a node, a member of the store or another component to the running cluster')
+    .description('add a node, an etcd member or another component to the running cluster')
     .addArgument(new Argument('<kind>', 'the kind of component').choices(kinds))
     .argument('[args...]', 'arguments for --program, after --')
-    .option('--cpu <amount>', "a node's CPU, such as 2 or 500m (default: that of the machine)")
-    .option('--memory <amount>', "a node's memory, such as 4Gi (default: that of the machine)")
-    .option('--zone <name>', "a node's zone")
-    .option('--label <key=value>', 'a label of a node; can be repeated', repeated)
-    .option('--taint <key=value:effect>', 'a taint of a node; can be repeated', repeated)
-    .option('--program <file>', "a program that runs as scheduler or controller-manager instead of kubelab's")
-    .option('--no-wait', 'return when the change has begun')
+    .option('--cpu <amount>', "CPU capacity of the node, such as 2 or 500m (default: this machine's)")
+    .option('--memory <amount>', "memory capacity of the node, such as 4Gi (default: this machine's)")
+    .option('--zone <name>', 'zone of the node')
+    .option('--label <key=value>', 'label to set on the node; can be repeated', repeated)
+    .option('--taint <key=value:effect>', 'taint to set on the node; can be repeated', repeated)
+    .option('--program <file>', "run this program instead of kubelab's scheduler or controller-manager")
+    .option('--no-wait', 'start the change without waiting for it to finish')
     .addHelpText(
       'after',
       examples(

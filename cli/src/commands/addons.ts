@@ -21,7 +21,7 @@ export const addAddons: AddCommand = (program, host, data) => {
     .description('run Prometheus, Grafana, a log collector or Traefik as pods in kube-system');
   addons
     .command('list')
-    .description('list the add-ons, their state, and whether they were ever run')
+    .description('list the add-ons, their state, and whether they have been tested')
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab addons list', 'kubelab addons list -o json'))
     .action(async ({ output }: { readonly output: 'table' | 'json' }) => {
@@ -30,10 +30,13 @@ export const addAddons: AddCommand = (program, host, data) => {
     });
   addons
     .command('enable')
-    .description('apply the objects of an add-on, wait until it is ready, and print how to reach it')
+    .description('install an add-on, wait until it is ready, and print its URL')
     .addArgument(nameArgument())
-    .option('--definitions <file>', "for traefik: the Gateway API's definitions, instead of a download")
-    .option('--no-wait', 'return as soon as the objects exist')
+    .option(
+      '--definitions <file>',
+      'for traefik: read the Gateway API CRDs from this file instead of downloading them',
+    )
+    .option('--no-wait', 'do not wait for the add-on to become ready')
     .addOption(timeoutOption())
     .addHelpText(
       'after',
@@ -48,13 +51,9 @@ export const addAddons: AddCommand = (program, host, data) => {
     });
   addons
     .command('disable')
-    .description('delete the objects of an add-on, with the metrics or logs that it has stored')
+    .description('uninstall an add-on and delete the metrics or logs that it stored')
     .addArgument(nameArgument())
-    .option(
-      '--delete-routes',
-      'for traefik: also delete your Gateways and routes, with their definitions',
-      false,
-    )
+    .option('--delete-routes', 'for traefik: also delete your Gateways, your routes and their CRDs', false)
     .addOption(timeoutOption())
     .addHelpText(
       'after',

@@ -3,19 +3,19 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 
 const backupNote = `
-The file is a tar archive that holds all Secrets, so only you can read it. Volumes are copied while
-their pods use them. If data is missing, or changes meanwhile, the command names it and exits with 1.
-More: docs/backup.md`;
+The backup is a tar archive that includes all Secrets, so only you can read it. Volumes are copied while
+their pods run. If data is missing or changes during the copy, the command reports it and exits with 1.
+See docs/backup.md`;
 
 export const addBackup: AddCommand = (program, host, data) => {
   program
     .command('backup')
-    .description('save all objects of the running cluster in a file')
-    .argument('<file>', 'the file to write; one that exists is replaced')
-    .option('--volumes', 'also save the data of claims', false)
+    .description('back up all objects of the running cluster to a file')
+    .argument('<file>', 'file to write; an existing file is overwritten')
+    .option('--volumes', 'also back up the data in persistent volumes', false)
     .option(
       '--member <name>',
-      'save the state of this member, also without a quorum; it may lack the last writes',
+      'back up from this etcd member, even without a quorum; the latest writes may be missing',
     )
     .addHelpText('after', backupNote)
     .addHelpText(

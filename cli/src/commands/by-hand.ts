@@ -15,10 +15,10 @@ export const addByHand: AddCommand = (program, host, data, withCode) => {
     .addHelpText('after', inGuide('certificates', 'start etcd-raft-0', 'check'));
   byHand
     .command('certificates')
-    .description('begin a cluster with its certificates; later, replace missing and wrong ones')
+    .description('create the certificates for a new cluster, or replace missing and invalid ones')
     .option(
       '--port <port>',
-      'the first of its ports (default: one that no other named cluster has)',
+      "first port of the cluster's port range (default: one that no other named cluster uses)",
       wholeNumber,
     )
     .addHelpText('after', inGuide('certificates --port 10443'))
@@ -27,26 +27,24 @@ export const addByHand: AddCommand = (program, host, data, withCode) => {
     });
   byHand
     .command('check')
-    .description(
-      'say what is wrong and what to do, or name the next step; exits with 1 if something is wrong',
-    )
+    .description('diagnose problems or show the next step; exits with 1 if something is wrong')
     .addHelpText('after', inGuide('check'))
     .action(async () => withCode((await import('../actions/by-hand/check.js')).check(host, data())));
   addProcesses(byHand, host, data);
   addStore(byHand, host, data);
   byHand
     .command('binding')
-    .description('print a Binding to node-1 for the first pod without a node')
+    .description('print a Binding that assigns the first unscheduled pod to node-1')
     .addHelpText('after', inGuide('binding | kubelab --name hand kubectl create -f -'))
     .action(async () => (await import('../actions/by-hand/binding.js')).binding(host, data()));
   byHand
     .command('static')
-    .description('let the kubelet of node-1 run components of the control plane as static pods')
+    .description('run control plane components as static pods on node-1')
     .argument('[name...]')
-    .option('--all', 'all members, apiservers, controller-managers and schedulers', false)
+    .option('--all', 'all etcd members, apiservers, controller-managers and schedulers', false)
     .addHelpText('after', inGuide('static scheduler-0', 'static --all'))
     .action(async (names: string[], { all }: { all: boolean }) => {
-      if (all === names.length > 0) throw new UsageError('name components, or give --all', 2);
+      if (all === names.length > 0) throw new UsageError('specify components, or use --all', 2);
       await (await import('../actions/by-hand/static-pods.js')).makeStatic(host, data(), all ? 'all' : names);
     });
 };
@@ -62,7 +60,7 @@ function addProcesses(byHand: Command, host: CommandHost, data: () => string): v
     );
   byHand
     .command('line')
-    .description('add a component to the cluster, and print the command line that you run instead of start')
+    .description('add a component and print its command line, so that you can start it yourself')
     .argument('<name>')
     .addHelpText('after', inGuide('line scheduler-1'))
     .action(async (name: string) =>
@@ -70,7 +68,7 @@ function addProcesses(byHand: Command, host: CommandHost, data: () => string): v
     );
   byHand
     .command('log')
-    .description("print the end of a component's log")
+    .description("print the last lines of a component's log")
     .argument('<name>')
     .option('--tail <lines>', 'number of lines', numberWithin({ min: 1, max: 100_000 }), 20)
     .addHelpText('after', inGuide('log etcd-raft-0 --tail 100'))
@@ -83,7 +81,7 @@ function addProcesses(byHand: Command, host: CommandHost, data: () => string): v
   ] as const)
     byHand
       .command(action)
-      .description(`end components with ${signal}, whoever started them`)
+      .description(`send ${signal} to components, no matter how they were started`)
       .argument('<name...>')
       .addHelpText('after', inGuide(`${action} scheduler-0`))
       .action(async (names: string[]) =>
@@ -94,7 +92,7 @@ function addProcesses(byHand: Command, host: CommandHost, data: () => string): v
 function addStore(byHand: Command, host: CommandHost, data: () => string): void {
   const store = byHand
     .command('store')
-    .description('read and write keys of the store, without etcdctl')
+    .description('read and write etcd keys without etcdctl')
     .addHelpText(
       'after',
       inGuide('store put greeting hello', 'store get greeting', 'store keys /registry/apps'),
@@ -121,7 +119,7 @@ function addStore(byHand: Command, host: CommandHost, data: () => string): void 
     );
   byHand
     .command('add-learner')
-    .description('tell the store of a new member, which copies the data and does not vote yet')
+    .description('add an etcd member as a learner, which replicates the data but does not vote')
     .argument('<member>', 'etcd-raft-1 or etcd-raft-2')
     .addHelpText('after', inGuide('add-learner etcd-raft-1'))
     .action(async (name: string) =>
@@ -129,7 +127,7 @@ function addStore(byHand: Command, host: CommandHost, data: () => string): void 
     );
   byHand
     .command('promote')
-    .description('give a learner that has caught up its vote')
+    .description('promote a learner to a voting member once it has caught up')
     .argument('<member>')
     .addHelpText('after', inGuide('promote etcd-raft-1'))
     .action(async (name: string) =>

@@ -12,11 +12,9 @@ type Output = { readonly output: 'table' | 'json' };
 type InjectOptions = FaultOptions & EngineOptions & Output & { readonly reason?: string };
 
 export const addChaos: AddCommand<ActionHost> = (program, host, data, withCode) => {
-  const command = program
-    .command('chaos')
-    .description('break parts of the running cluster, list what is broken, repair it');
+  const command = program.command('chaos').description('inject, list and heal faults in the running cluster');
   addInject(command, host, data);
-  withEngineOptions(command.command('list').description('list active and past faults, with their hits'))
+  withEngineOptions(command.command('list').description('list active and past faults, with their hit counts'))
     .addOption(outputOption('table'))
     .action(async (options: EngineOptions & Output) => {
       const { chaosList } = host.actions ?? (await import('../actions/faults/chaos.js'));
@@ -28,7 +26,7 @@ export const addChaos: AddCommand<ActionHost> = (program, host, data, withCode) 
       .description(
         'show the effects of a fault: time without a leader, lost writes, failed requests and more',
       )
-      .argument('[id]', 'f1, f2, ...; without it, the latest fault or kill'),
+      .argument('[id]', 'fault ID, such as f1 (default: the latest fault or kill)'),
   )
     .addOption(outputOption('text'))
     .addHelpText(
@@ -42,8 +40,8 @@ export const addChaos: AddCommand<ActionHost> = (program, host, data, withCode) 
   withEngineOptions(
     command
       .command('heal')
-      .description('repair a fault, or all; exits with 1 if something stays broken')
-      .argument('[id]', 'f1, f2, ...; without it, everything that is broken'),
+      .description('heal one fault or all faults; exits with 1 if a fault cannot be healed')
+      .argument('[id]', 'fault ID, such as f1 (default: all active faults)'),
   )
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab chaos heal', 'kubelab chaos heal f3'))
@@ -63,14 +61,14 @@ function addInject(command: Command, host: ActionHost, data: () => string): void
     .description(`${kinds.slice(0, -1).join(', ')} or ${kinds.at(-1)} (docs/chaos.md)`)
     .argument(
       '<what...>',
-      'kind and targets: an instance, a kind, leader, active scheduler, pod/db-0, role=primary, node-of/role=primary or zone=a. After api the effect: fail, lose-answer, delay, hold-watch, lag-watch or stale-list',
+      'the fault kind, then its targets: an instance, a component kind, leader, active scheduler, pod/db-0, role=primary, node-of/role=primary or zone=a. The api kind takes an effect instead: fail, lose-answer, delay, hold-watch, lag-watch or stale-list',
     )
-    .option('--duration <time>', 'repair it after this time: 500ms, 30s, 5m');
+    .option('--duration <time>', 'heal the fault after this time, such as 500ms, 30s or 5m');
   for (const [flags, help, value] of commands.flatMap(({ options = [] }) => options)) {
     if (value === undefined) inject.option(flags, help);
     else inject.option<unknown>(flags, help, value === 'list' ? words : wholeNumber);
   }
-  inject.option('--reason <text>', 'note that is stored with the fault');
+  inject.option('--reason <text>', 'note to store with the fault');
   withEngineOptions(inject)
     .addOption(outputOption('table'))
     .addHelpText('after', examples(...lines))

@@ -21,20 +21,24 @@ function faultList(text: string): FaultKind[] {
 export const addCheck: AddCommand = (program, host, data, withCode) => {
   program
     .command('check')
-    .description('inject faults into the store while clients use it, and check that it stayed linearizable')
+    .description('inject faults into etcd under load, and check that it stays linearizable')
     .addOption(
       new Option('--duration <time>', 'how long to test, for example 60s or 5m')
         .argParser(duration)
         .default(60_000, '60s'),
     )
     .addOption(
-      new Option('--faults <list>', `some of ${faultKinds.join(',')}; or none`)
+      new Option('--faults <list>', `faults to inject: any of ${faultKinds.join(',')}, or none`)
         .argParser(faultList)
         .default([...faultKinds], 'all'),
     )
-    .option('--clients <n>', 'number of clients that use all members', wholeNumber, 6)
-    .option('--seed <n>', 'seed for faults and operations; a random one is printed', wholeNumber)
-    .option('--picture <file>', 'file for the drawing of a counterexample', 'counterexample.html')
+    .option('--clients <n>', 'number of clients that use all etcd members', wholeNumber, 6)
+    .option(
+      '--seed <n>',
+      'random seed for faults and operations (default: a new seed, which is printed)',
+      wholeNumber,
+    )
+    .option('--picture <file>', 'file to write the counterexample diagram to', 'counterexample.html')
     .addOption(outputOption('text'))
     .addHelpText(
       'after',

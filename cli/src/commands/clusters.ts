@@ -4,7 +4,7 @@ import { outputOption } from '../flags/help.js';
 export const addClusters: AddCommand = (program, host, data) => {
   program
     .command('clusters')
-    .description('list the clusters of this installation, and which of them run')
+    .description("list this installation's clusters and show which are running")
     .addOption(outputOption('table'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {
       const { listClusters } = await import('../actions/lifecycle/clusters.js');

@@ -16,15 +16,15 @@ interface ComposeFileOptions extends ShapeChoices {
 export const addComposeFile: AddCommand = (program, host) => {
   program
     .command('compose-file')
-    .description('write a file for docker compose with other nodes, members and components')
-    .argument('[file]', 'a file beside docker-compose.yml (default: standard output)')
-    .option('--nodes <n>', `nodes, 1 to ${nodesMax} (default: ${defaultNodes})`, wholeNumber)
+    .description('generate a Compose file with a different set of nodes, etcd members and components')
+    .argument('[file]', 'file to write, next to docker-compose.yml (default: standard output)')
+    .option('--nodes <n>', `number of nodes, 1 to ${nodesMax} (default: ${defaultNodes})`, wholeNumber)
     .option(
       '--members <n>',
-      `members of the store, 1 to ${membersMax} (default: ${defaultMembers})`,
+      `number of etcd members, 1 to ${membersMax} (default: ${defaultMembers})`,
       wholeNumber,
     )
-    .option('--without <kind>', 'leave a kind of component out, such as scheduler; can be repeated', repeated)
+    .option('--without <kind>', 'omit a component, such as scheduler; can be repeated', repeated)
     .option('--config <file>', 'a YAML file that describes the components (docs/reshape.md)')
     .option('--node-ports <from-to>', 'NodePorts to publish on 127.0.0.1', rangeText(defaultNodePorts))
     .addHelpText(

@@ -5,10 +5,10 @@ import { wholeNumber } from '../host/option-values.js';
 export const addDashboard: AddCommand = (program, host, data) => {
   program
     .command('dashboard')
-    .description('print a link that signs you in to the web page; it works once')
-    .option('--open', 'open it in the browser', false)
-    .option('--kubeconfig <file>', 'of a cluster that runs elsewhere')
-    .option('--port <port>', 'the HTTPS port of its page; HTTP uses the next port', wholeNumber)
+    .description('print a one-time sign-in link for the dashboard')
+    .option('--open', 'open the link in your browser', false)
+    .option('--kubeconfig <file>', 'kubeconfig of a remote cluster')
+    .option('--port <port>', "HTTPS port of that cluster's dashboard; HTTP uses the next port", wholeNumber)
     .action(async (options: DashboardOptions) => {
       const { dashboard } = await import('../actions/access/dashboard.js');
       await dashboard(host, data(), options);

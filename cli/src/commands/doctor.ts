@@ -5,7 +5,7 @@ export const addDoctor: AddCommand = (program, host, data, withCode) => {
   program
     .command('doctor')
     .description(
-      'show what this machine allows, and what to install or set for the rest; exits with 1 without containers',
+      'check which features work on this machine and how to enable the rest; exits with 1 if containers do not work',
     )
     .addOption(outputOption('text'))
     .action(async ({ output }: { output: 'text' | 'json' }) => {

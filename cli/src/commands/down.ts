@@ -4,7 +4,7 @@ export const addDown: AddCommand = (program, host, data) => {
   program
     .command('down')
     .description('stop the cluster and keep its state')
-    .option('--wipe', 'delete its state, too', false)
+    .option('--wipe', "also delete the cluster's state", false)
     .action(async (options: { wipe: boolean }) => {
       const { down } = await import('../actions/lifecycle/down.js');
       await down(host, data(), options);

@@ -4,16 +4,21 @@ import { examples } from '../flags/help.js';
 import { versionOption } from '../flags/version-option.js';
 
 const variables = `
-Variables, which count when the suite runs:
+Environment variables, read when the test suite runs:
   KUBELAB_ENVTEST_CONTROLLERS  none (default), all, or names: garbage-collector,namespace
-  KUBELAB_ENVTEST_NODES        number of simulated nodes; makes all the default above
+  KUBELAB_ENVTEST_NODES        number of simulated nodes; if set, all controllers run by default
   KUBELAB_ENVTEST_FAULTS       true: tests can inject faults by creating Fault objects`;
 
 export const addEnvtest: AddCommand = (program, host) => {
   program
     .command('envtest')
-    .description("print a folder with etcd, kube-apiserver and kubectl for controller-runtime's envtest")
-    .option('--directory <dir>', 'write the programs there (default: in ~/.cache/kubelab/envtest)')
+    .description(
+      "print the path of a directory with etcd, kube-apiserver and kubectl for controller-runtime's envtest",
+    )
+    .option(
+      '--directory <dir>',
+      'write the executables to this directory (default: under ~/.cache/kubelab/envtest)',
+    )
     .addOption(versionOption())
     .addHelpText('after', variables)
     .addHelpText(

@@ -6,7 +6,7 @@ import { examples, outputOption } from '../flags/help.js';
 import { duration } from '../host/option-values.js';
 
 const startNote = `
-Any open exercise is cleaned up first. An exercise may stop components and change nodes, and its objects
+Any exercise in progress is ended first. An exercise may stop components and change nodes, and its objects
 are created with your permissions. To write your own, see docs/course/teachers.md`;
 
 /** Returns `kubelab exercise`. A cluster in a browser tab has no `backup`. */
@@ -17,7 +17,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       .description('practice troubleshooting: find and fix a problem in the cluster');
     exercise
       .command('list')
-      .description('list the exercises, and which of them you have solved')
+      .description('list the exercises and show which you have solved')
       .addOption(outputOption('text'))
       .action(async (options: OutputOptions) => {
         const { listExercises } = host.actions ?? (await import('../actions/exercise/exercise.js'));
@@ -25,7 +25,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       });
     exercise
       .command('start')
-      .description('set up an exercise, and print its symptom')
+      .description('set up an exercise and describe its symptom')
       .argument('<name-or-file>', "name of an exercise ('kubelab exercise list'), or a file")
       .addHelpText('after', startNote)
       .addHelpText(
@@ -38,8 +38,8 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       });
     exercise
       .command('check')
-      .description('check your fix; exits with code 1 if a goal is not met')
-      .option('--wait <time>', 'retry the check for up to this long, until it passes', duration)
+      .description('check your fix; exits with 1 if a goal is not met')
+      .option('--wait <time>', 'keep checking for up to this long, until the check passes', duration)
       .addOption(outputOption('text'))
       .addHelpText('after', examples('kubelab exercise check', 'kubelab exercise check --wait 30s'))
       .action(async (options: OutputOptions & { wait?: number }) => {
@@ -55,7 +55,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       });
     exercise
       .command('solve')
-      .description('print a solution and its explanation, without running it')
+      .description('print a solution and its explanation, without running the commands')
       .addOption(outputOption('text'))
       .action(async (options: OutputOptions) => {
         const { showSolution } = host.actions ?? (await import('../actions/exercise/exercise.js'));

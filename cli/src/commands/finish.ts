@@ -4,7 +4,7 @@ import { examples } from '../flags/help.js';
 export const addFinish: AddCommand = (program, host, data, withCode) => {
   program
     .command('finish')
-    .description('complete an add, remove or replace whose command has ended early')
+    .description('finish an add, remove or replace that was interrupted')
     .addHelpText('after', examples('kubelab finish'))
     .action(async () => {
       const { finishChanges } = await import('../actions/reshape/change.js');

@@ -5,7 +5,7 @@ import { examples, outputOption } from '../flags/help.js';
 export const addHistory: AddCommand<ActionHost> = (program, host, data) => {
   program
     .command('history')
-    .description('show what history-0 keeps, and what was dropped')
+    .description('show what history-0 has stored and what it dropped')
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab history', 'kubelab history -o json | jq .gaps'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {

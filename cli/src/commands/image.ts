@@ -6,9 +6,9 @@ export const addImage: AddCommand = (program, host, data) => {
   const image = program.command('image').description('load, pull and remove images');
   image
     .command('load')
-    .description("add images from what 'docker save' writes, or from an OCI image layout (file or folder)")
-    .argument('<file>', 'file or folder; - reads standard input')
-    .option('--name <name:tag>', 'name for an image that has none in the file')
+    .description("load images from a 'docker save' archive or an OCI image layout")
+    .argument('<file>', 'file or directory; - reads standard input')
+    .option('--name <name:tag>', 'name to give an unnamed image')
     .addHelpText(
       'after',
       examples('docker save web:1 | kubelab image load -', 'kubelab image load build/web.tar --name web:2'),
@@ -19,7 +19,7 @@ export const addImage: AddCommand = (program, host, data) => {
     });
   image
     .command('pull')
-    .description('fetch an image before pods need it')
+    .description('pull an image before pods need it')
     .argument('<name>', 'for example nginx:1.27 or ghcr.io/team/web@sha256:...')
     .action(async (name: string) => {
       const { pullImageByName } = await import('../actions/images/images.js');
@@ -33,5 +33,5 @@ export const addImage: AddCommand = (program, host, data) => {
       const { removeImages } = await import('../actions/images/images.js');
       await removeImages(host, data(), names);
     });
-  withImageList(image.command('ls').description('the same as kubelab images'), host, data);
+  withImageList(image.command('ls').description('alias for kubelab images'), host, data);
 };

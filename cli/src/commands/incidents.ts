@@ -7,15 +7,15 @@ import { examples, outputOption } from '../flags/help.js';
 export const addIncidents: AddCommand<ActionHost> = (program, host, data) => {
   program
     .command('incidents')
-    .description('list failures, or tell the story of one: who did what, when, and why')
-    .argument('[id]', "the number of an incident, or 'last'", incidentId)
-    .option('--all', 'also show the steps that are repeated for many pods', false)
+    .description("list incidents, or show one incident's timeline and cause")
+    .argument('[id]', "incident number, or 'last'", incidentId)
+    .option('--all', 'also show steps that repeat for many pods', false)
     .option(
       '-f, --follow',
-      'show new steps until the cluster has recovered; without an id, wait for a failure',
+      'print new steps until the cluster recovers; without an ID, wait for the next incident',
       false,
     )
-    .option('--save <file>', 'write the story as one HTML file, which opens without a cluster')
+    .option('--save <file>', 'save the incident report as a standalone HTML file')
     .addOption(outputOption('text'))
     .addHelpText(
       'after',
@@ -35,5 +35,5 @@ export const addIncidents: AddCommand<ActionHost> = (program, host, data) => {
 function incidentId(text: string): number | 'last' {
   if (text === 'last') return text;
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError("the number of an incident, or 'last', is needed.");
+  throw new InvalidArgumentError("expected an incident number or 'last'.");
 }

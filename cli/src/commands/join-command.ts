@@ -9,24 +9,24 @@ const hourMs = 60 * minuteMs;
 function lifetime(text: string): number {
   const [, count, unit] = /^([1-9]\d{0,3})([mh])$/.exec(text) ?? [];
   if (count === undefined)
-    throw new InvalidArgumentError('a time from 1m to 9999h is needed, like 30m or 24h.');
+    throw new InvalidArgumentError('expected a duration from 1m to 9999h, such as 30m or 24h.');
   return Number(count) * (unit === 'h' ? hourMs : minuteMs);
 }
 
 export const addJoinCommand: AddCommand = (program, host, data) => {
   program
     .command('join-command')
-    .description("let Kubernetes' own kubelet join: make a token, and print the line for `kubeadm join`")
+    .description('create a bootstrap token and print the `kubeadm join` command for a real Kubernetes node')
     .addOption(
       program
-        .createOption('--ttl <time>', 'time for which the token is valid')
+        .createOption('--ttl <time>', 'how long the token is valid')
         .argParser(lifetime)
         .default(24 * hourMs, '24h'),
     )
     .addOption(outputOption('text'))
     .addHelpText(
       'after',
-      "\nA cluster of processes needs 'kubelab up --advertise-address IP'. See docs/real-kubelet.md.",
+      "\nWithout Docker Compose, start the cluster with 'kubelab up --advertise-address IP'. See docs/real-kubelet.md.",
     )
     .addHelpText('after', examples('kubelab join-command', 'kubelab join-command --ttl 15m -o json'))
     .action(async (options: JoinOptions) => {

@@ -5,13 +5,13 @@ import { examples } from '../flags/help.js';
 import { targetsIn } from '../flags/targets.js';
 
 const descriptions = {
-  kill: 'kill -9 a component; the supervisor starts it again',
-  pause: 'suspend a component (SIGSTOP): its connections stay open, but it does not answer',
-  resume: 'continue a paused component',
+  kill: 'kill a component with SIGKILL; the supervisor restarts it',
+  pause: 'pause a component with SIGSTOP: its connections stay open, but it stops responding',
+  resume: 'resume a paused component',
   restart: 'stop a component and start it again',
   stop: 'stop a component until you start it',
   start: 'start a stopped component',
-  renew: 'give a component a new certificate, and restart it',
+  renew: "renew a component's certificate and restart the component",
 };
 
 export const addKill = controlCommand('kill');
@@ -32,7 +32,7 @@ function controlCommand(action: keyof typeof descriptions): AddCommand<ActionHos
       )
       .option(
         '--whole-node',
-        'the whole machine of node-N: kubelet, kube-proxy and pods; kill and stop leave it down',
+        'apply to the whole node: its kubelet, kube-proxy and pods; after kill or stop, the node stays down',
         false,
       )
       .addHelpText('after', examples(`kubelab ${action} leader`, `kubelab ${action} node-2 --whole-node`))
@@ -42,7 +42,7 @@ function controlCommand(action: keyof typeof descriptions): AddCommand<ActionHos
         await control(host, data(), { action, names: targetsIn(words), ...options });
       });
     if (action === 'kill')
-      command.option('--no-wait', 'return at once, without a report of how the cluster recovered');
+      command.option('--no-wait', 'return immediately, without reporting how the cluster recovered');
   };
 }
 

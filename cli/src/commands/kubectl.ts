@@ -3,7 +3,7 @@ import type { AddCommand } from '../flags/add-command.js';
 export const addKubectl: AddCommand = (program, host, data, withCode) => {
   program
     .command('kubectl')
-    .description('run the installed kubectl, or else the built-in one (`kubectl help` lists its commands)')
+    .description('run your installed kubectl, or the built-in one if there is none (see `kubectl help`)')
     .argument('[args...]')
     .helpOption(false)
     .passThroughOptions()

@@ -8,19 +8,25 @@ import { wholeNumber } from '../host/option-values.js';
 export const addLogs: AddCommand<ActionHost> = (program, host, data) => {
   program
     .command('logs')
-    .description('print or search the logs of pods and components, also of those that are gone')
+    .description('print or search pod and component logs, including those of deleted pods')
     .argument(
       '[target]',
-      'pod/NAME, a controller (deployment/NAME, job/NAME), node/NAME for its pods, or a component (scheduler-0, kubelet); without it, everything',
+      'pod/NAME, a workload (deployment/NAME, job/NAME), node/NAME for its pods, or a component (scheduler-0, kubelet); default: all logs',
     )
-    .option('-n, --namespace <name>', "only pods of this namespace; for a target, the default is kubectl's")
-    .addOption(new Option('-A, --all-namespaces', 'pods of all namespaces').conflicts('namespace'))
+    .option(
+      '-n, --namespace <name>',
+      "only pods in this namespace (default with a target: kubectl's current namespace)",
+    )
+    .addOption(new Option('-A, --all-namespaces', 'pods in all namespaces').conflicts('namespace'))
     .option('-c, --container <name>', 'only this container')
     .option('-l, --selector <labels>', 'only pods with these labels: app=web,tier!=cache')
-    .option('--since <time>', 'an age (90s, 5m, 2h), a time of day in UTC (14:30), or 2026-01-31T14:30:00Z')
-    .addOption(new Option('--until <time>', 'the end, in the same forms').conflicts('follow'))
+    .option(
+      '--since <time>',
+      'start time: a duration (90s, 5m, 2h), a UTC time of day (14:30), or 2026-01-31T14:30:00Z',
+    )
+    .addOption(new Option('--until <time>', 'end time, in the same formats as --since').conflicts('follow'))
     .option('--grep <pattern>', "only lines that match this regular expression; '(?i)error' ignores case")
-    .option('--trace <id>', 'only lines of this trace; the first 8 digits are enough')
+    .option('--trace <id>', 'only lines with this trace ID; the first 8 digits are enough')
     .option(
       '--tail <n>',
       'only the last n lines (default: all; 100 with --follow and without --since)',
@@ -28,7 +34,10 @@ export const addLogs: AddCommand<ActionHost> = (program, host, data) => {
     )
     .option('-f, --follow', 'print new lines until Ctrl-C')
     .addOption(
-      new Option('-o, --output <format>', 'with time and source, the bare lines, or an object for each line')
+      new Option(
+        '-o, --output <format>',
+        'output format: lines with time and source, raw lines, or one JSON object per line',
+      )
         .choices(['text', 'raw', 'json'])
         .default('text'),
     )

@@ -9,10 +9,10 @@ export const addRemove: AddCommand = (program, host, data, withCode) => {
     .argument('<component>', 'node-3, etcd-raft-3, apiserver-2, scheduler-1, controller-manager-1')
     .option(
       '--force',
-      'for a node: although pods are lost or a disruption budget objects; deletes its local volumes',
+      'remove a node even if that loses pods or violates a PodDisruptionBudget; deletes its local volumes',
       false,
     )
-    .option('--no-wait', 'return when the change has begun')
+    .option('--no-wait', 'start the change without waiting for it to finish')
     .addHelpText('after', examples('kubelab remove node-3', 'kubelab remove etcd-raft-0'))
     .action(async (name: string, flags: { force: boolean; wait: boolean }) => {
       const change: Change = { action: 'remove', name, force: flags.force };

@@ -5,9 +5,9 @@ import { examples } from '../flags/help.js';
 export const addReplace: AddCommand = (program, host, data, withCode) => {
   program
     .command('replace')
-    .description('give a member of the store an empty disk, and let it join again')
-    .argument('<member>', 'a member whose data is lost or damaged')
-    .option('--no-wait', 'return when the change has begun')
+    .description("wipe an etcd member's data and rejoin it to the cluster")
+    .argument('<member>', 'the etcd member whose data is lost or corrupt')
+    .option('--no-wait', 'start the change without waiting for it to finish')
     .addHelpText('after', examples('kubelab replace etcd-raft-1'))
     .action(async (name: string, flags: { wait: boolean }) => {
       const change: Change = { action: 'replace', name };

@@ -3,18 +3,18 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 
 const restoreNote = `
-Everything that was written after the backup is lost. This works without a quorum, in a stopped cluster,
-and in another cluster. In a folder without a cluster, the next 'kubelab up' starts from the backup.
-If a restore is interrupted, repeat it. More: docs/backup.md`;
+Everything written after the backup is lost. You can restore without a quorum, into a stopped cluster,
+or into a different cluster. If no cluster exists yet, the next 'kubelab up' starts from the backup.
+If a restore is interrupted, run it again. See docs/backup.md`;
 
 export const addRestore: AddCommand = (program, host, data) => {
   program
     .command('restore')
-    .description("replace the cluster's objects, and the data of claims, by those of a backup")
-    .argument('<file>', "a file of 'kubelab backup' or of 'etcdctl snapshot save', also gzipped")
-    .option('-y, --yes', 'do not ask', false)
-    .option('--volumes', 'refuse a backup that was made without --volumes')
-    .option('--no-volumes', 'leave the data of claims as it is')
+    .description("restore the cluster's objects and volume data from a backup")
+    .argument('<file>', "a file from 'kubelab backup' or 'etcdctl snapshot save', optionally gzipped")
+    .option('-y, --yes', 'do not ask for confirmation', false)
+    .option('--volumes', 'fail if the backup was made without --volumes')
+    .option('--no-volumes', 'do not restore volume data')
     .addHelpText('after', restoreNote)
     .addHelpText(
       'after',

@@ -4,10 +4,10 @@ import { examples } from '../flags/help.js';
 export const addRoles: AddCommand = (program, host) => {
   program
     .command('roles')
-    .description("print the roles that kubelab's scheduler and controllers need in another cluster")
+    .description("print the RBAC roles that kubelab's scheduler and controllers need in another cluster")
     .addHelpText(
       'after',
-      '\nThey are for the users system:kube-scheduler and system:kube-controller-manager (docs/own-components.md).',
+      '\nThe roles are for the users system:kube-scheduler and system:kube-controller-manager (docs/own-components.md).',
     )
     .addHelpText('after', examples('kubelab roles | kubectl --kubeconfig other.conf apply -f -'))
     .action(async () => {

@@ -12,11 +12,15 @@ export const scenarioCommands =
   (program, host, data, withCode) => {
     const scenario = program
       .command('scenario')
-      .description('run labs or your own scenarios: sequences of faults and checks');
+      .description('run a built-in lab or your own scenario: a sequence of faults and expectations');
     const run = withEngineOptions(scenario.command('run'))
-      .description('run a lab or a file; exits with code 1 if an expectation is not met')
-      .argument('<file-or-lab>', "file, or name of a lab ('kubelab scenario list')")
-      .option('--step', 'explain each part, ask what you expect, and continue when you press Enter', false)
+      .description('run a lab or a scenario file; exits with 1 if an expectation is not met')
+      .argument('<file-or-lab>', "scenario file, or name of a lab (see 'kubelab scenario list')")
+      .option(
+        '--step',
+        'run step by step: explain each part, ask for your prediction, and wait for Enter',
+        false,
+      )
       .addOption(outputOption('text'))
       .addHelpText(
         'after',

@@ -6,9 +6,9 @@ import { examples, outputOption } from '../flags/help.js';
 export const addServices: AddCommand = (program, host, data, withCode) => {
   program
     .command('services')
-    .description('list the URLs at which this machine reaches NodePorts, load balancers and Ingresses')
+    .description('list the URLs of NodePorts, load balancers and Ingresses on this machine')
     .argument('[name]', 'only this Service or Ingress; exits with 1 if it has no URL')
-    .option('-n, --namespace <namespace>', "namespace to list (default: that of kubectl's context)")
+    .option('-n, --namespace <namespace>', "namespace to list (default: kubectl's current namespace)")
     .option('-A, --all-namespaces', 'list all namespaces', false)
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab services', 'kubelab services web -o json', 'kubelab services -A'))

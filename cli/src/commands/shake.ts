@@ -15,37 +15,50 @@ export const addShake: AddCommand = (program, host, _data, withCode) => {
   const command = program
     .command('shake')
     .description(
-      "search for an operator's bugs under crashes, lost answers and stale data; exits with 1 if it finds one",
+      'test an operator against crashes, lost responses and stale data; exits with 1 if it finds a bug',
     )
     .usage('[options] <scenario> -- <command...>')
-    .argument('<scenario>', 'file with steps: apply, patch, delete, wait (docs/shake.md)')
+    .argument('<scenario>', 'scenario file with apply, patch, delete and wait steps (docs/shake.md)')
     .argument(
       '<command...>',
-      'runs the operator; it gets KUBECONFIG, and {kubeconfig}, {webhook-port} and {webhook-cert-dir} are replaced',
+      'command that runs the operator; KUBECONFIG is set, and {kubeconfig}, {webhook-port} and {webhook-cert-dir} are substituted',
     )
-    .option('--budget <time>', 'start no further plan after this time (default: 10m)', duration)
-    .option('--jobs <n>', 'plans that run at the same time', numberWithin({ min: 1, max: jobsMax }), 1)
-    .option('--kinds <list>', `run only some of ${planKinds.join(',')}`, kindList)
-    .option('--plan <plan>', 'run only this plan, as a report names it; may be repeated', planList)
+    .option('--budget <time>', 'do not start new fault plans after this time (default: 10m)', duration)
+    .option(
+      '--jobs <n>',
+      'number of fault plans to run in parallel',
+      numberWithin({ min: 1, max: jobsMax }),
+      1,
+    )
+    .option('--kinds <list>', `run only these kinds of fault plans: any of ${planKinds.join(',')}`, kindList)
+    .option('--plan <plan>', 'run only this fault plan, by its name in a report; can be repeated', planList)
     .option('--steps <list>', 'run only these steps, such as 1,3', (text: string) =>
       text.split(',').map(wholeNumber),
     )
-    .option('--no-shrink', 'do not try findings with fewer steps')
-    .option('--ignore <pattern>', 'RESOURCE[/NAME][:.PATH], with * for any text; may be repeated', repeated)
+    .option('--no-shrink', 'do not try to reproduce findings with fewer steps')
+    .option(
+      '--ignore <pattern>',
+      'ignore differences in RESOURCE[/NAME][:.PATH], where * is a wildcard; can be repeated',
+      repeated,
+    )
     .option(
       '--quiet-time <time>',
-      'silence that ends a step with the expected state (default: 200ms)',
+      'idle time after which a step ends if the state is as expected (default: 200ms)',
       shortTime,
     )
-    .option('--patience <time>', 'silence after which another state is a difference (default: 3s)', shortTime)
+    .option(
+      '--patience <time>',
+      'idle time after which an unexpected state is reported (default: 3s)',
+      shortTime,
+    )
     .option(
       '--timeout <time>',
-      'time limit for the first request, and for a step to settle (default: 60s)',
+      "timeout for the operator's first request, and for a step to settle (default: 60s)",
       shortTime,
     )
     .option(
       '--service-account <namespace/name>',
-      "the operator's identity (default: an administrator)",
+      'service account to run the operator as (default: an administrator)',
       accountName,
     )
     .option('--verbose', "print the operator's output", false)
@@ -80,7 +93,7 @@ function recordFlags(command: Command): readonly string[] {
 function kindList(text: string): PlanKind[] {
   return text.split(',').map((name) => {
     const kind = planKinds.find((known) => known === name);
-    if (kind === undefined) throw new InvalidArgumentError(`some of ${planKinds.join(',')} are needed.`);
+    if (kind === undefined) throw new InvalidArgumentError(`expected one or more of ${planKinds.join(',')}.`);
     return kind;
   });
 }
@@ -88,17 +101,19 @@ function kindList(text: string): PlanKind[] {
 function planList(text: string, earlier: readonly Plan[] = []): Plan[] {
   const plan = parsePlan(text);
   if (plan === undefined)
-    throw new InvalidArgumentError("a plan like 'step 1: kill after create secrets/default/key' is needed.");
+    throw new InvalidArgumentError(
+      "expected a plan such as 'step 1: kill after create secrets/default/key'.",
+    );
   return [...earlier, plan];
 }
 
 function shortTime(text: string): number {
   const ms = duration(text);
-  if (ms === 0) throw new InvalidArgumentError('a time above zero, like 500ms, is needed.');
+  if (ms === 0) throw new InvalidArgumentError('expected a positive duration, such as 500ms.');
   return ms;
 }
 
 function accountName(text: string): string {
-  if (!/^[a-z0-9-]+\/[a-z0-9.-]+$/.test(text)) throw new InvalidArgumentError('NAMESPACE/NAME is needed.');
+  if (!/^[a-z0-9-]+\/[a-z0-9.-]+$/.test(text)) throw new InvalidArgumentError('expected NAMESPACE/NAME.');
   return text;
 }

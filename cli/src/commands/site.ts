@@ -5,12 +5,12 @@ import { examples } from '../flags/help.js';
 export const addSite: AddCommand = (program, host) => {
   program
     .command('site')
-    .description('write static files that run a whole cluster in a browser tab')
-    .argument('<folder>', 'a new or empty folder, or one that this command wrote before')
+    .description('generate a static site that runs a whole cluster in a browser tab')
+    .argument('<folder>', 'output directory: new, empty, or written by this command before')
     .option('--exercises <folder>', 'add your own exercises: NAME.yaml')
     .option('--labs <folder>', 'add your own labs: NAME/lab.yaml')
     .option('--only-own', 'leave out the built-in course, labs and exercises')
-    .option('--no-play', 'publish your labs and exercises without testing them in a simulated cluster first')
+    .option('--no-play', 'skip testing your labs and exercises in a simulated cluster')
     .addHelpText('after', examples('kubelab site public', 'kubelab site public --exercises my-exercises'))
     .action(async (folder: string, own: OwnFolders & { play: boolean }) => {
       const { ensureWorker, writeSite } = await import('../actions/site/write-site.js');

@@ -5,7 +5,7 @@ import { outputOption } from '../flags/help.js';
 export const addStatus: AddCommand<ActionHost> = (program, host, data, withCode) => {
   program
     .command('status')
-    .description('list all components; exits with 1 while the cluster is not ready')
+    .description('show the status of all components; exits with 1 if the cluster is not ready')
     .addOption(outputOption('table'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {
       const { status } = host.actions ?? (await import('../actions/lifecycle/status.js'));

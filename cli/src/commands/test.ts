@@ -16,13 +16,13 @@ export const addTest: AddCommand = (program, host, _data, withCode) => {
   const test = program
     .command('test')
     .description(
-      "run a command with KUBECONFIG set to a new, light cluster; exits with the code of the command. With --scenario, test your application's failover",
+      "run a command against a temporary, lightweight cluster and return its exit code; with --scenario, test your application's failover",
     )
     .usage('[options] (-- <command...> | --scenario <file>)')
-    .argument('[command...]', 'a program and its arguments')
+    .argument('[command...]', 'the command and its arguments; KUBECONFIG is set for it')
     .option(
       '--scenario <file>',
-      'run a failover test in a new cluster with real containers; exits with 1 if it fails, and 3 if its setup does (docs/failover.md)',
+      'run a failover test in a new cluster with real containers; exits with 1 if the test fails, or 3 if setup fails (docs/failover.md)',
     )
     .addOption(
       new Option('--timings <name>', "with --scenario: use kubelab's or Kubernetes' timeouts").choices(
@@ -35,10 +35,10 @@ export const addTest: AddCommand = (program, host, _data, withCode) => {
       ),
     );
   addClusterFlags(addFailoverOptions(test))
-    .option('--no-fault-objects', 'do not serve the kind Fault, with which tests inject faults')
+    .option('--no-fault-objects', 'disable the Fault resource, which tests use to inject faults')
     .option(
       '--keep',
-      'if the command fails, keep the cluster until Ctrl-C and print a link to its web page',
+      'if the command fails, keep the cluster running until Ctrl-C and print a dashboard link',
       false,
     )
     .addHelpText(
@@ -53,7 +53,10 @@ export const addTest: AddCommand = (program, host, _data, withCode) => {
     .action(async (command: string[], flags: TestFlags & Partial<NewClusterFlags>) => {
       const { name, data } = program.opts<{ name?: string; data?: string }>();
       if (data !== undefined)
-        throw new UsageError('a test cluster has no use for --data; --directory chooses its place', 2);
+        throw new UsageError(
+          '--data does not apply to a test cluster; use --directory to choose its location',
+          2,
+        );
       const { scenario } = flags;
       requireFittingArguments(test, scenario !== undefined);
       if (scenario !== undefined) {
@@ -67,7 +70,7 @@ export const addTest: AddCommand = (program, host, _data, withCode) => {
 
 function requireFittingArguments(test: Command, hasScenario: boolean): void {
   if (!hasScenario && test.args.length === 0) test.error("error: missing required argument 'command'");
-  if (hasScenario && test.args.length > 0) throw new UsageError('give either --scenario or a command', 2);
+  if (hasScenario && test.args.length > 0) throw new UsageError('specify either --scenario or a command', 2);
   for (const option of test.options) {
     const name = option.attributeName();
     const fits = sharedFlags.includes(name) || scenarioFlags.includes(name) === hasScenario;

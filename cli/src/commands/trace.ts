@@ -30,12 +30,12 @@ interface ApplyOptions {
 export const addTrace: AddCommand<ActionHost> = (program, host, data, withCode) => {
   const command = program
     .command('trace')
-    .description('show messages between components; with KIND/NAME, the history of that object')
-    .argument('[object]', 'for example deployment/web: each change, its author and its cause')
+    .description('show messages between components, or the history of the object KIND/NAME')
+    .argument('[object]', 'an object, such as deployment/web: shows each change, who made it and why')
     .option('-f, --follow', 'show new messages until Ctrl-C', false)
     .option(
       '--bodies',
-      'like --follow, with the content, answer and effect of each message; no secrets',
+      'like --follow, but with the body, response and effect of each message; secrets are redacted',
       false,
     )
     .option(
@@ -44,12 +44,12 @@ export const addTrace: AddCommand<ActionHost> = (program, host, data, withCode) 
     )
     .option('--to <component>', 'only messages to this component')
     .option('--kind <text>', 'only messages whose kind contains the text: AppendEntries, store.txn, MODIFIED')
-    .option('--about <object>', 'only messages that name this object, as KIND/NAME')
-    .option('--limit <n>', 'show the latest n messages; with --follow, end after n', wholeNumber)
-    .option('-n, --namespace <name>', "namespace of the object (default: that of kubectl's context)")
+    .option('--about <object>', 'only messages about this object, given as KIND/NAME')
+    .option('--limit <n>', 'show the latest n messages; with --follow, exit after n', wholeNumber)
+    .option('-n, --namespace <name>', "namespace of the object (default: kubectl's current namespace)")
     .option(
       '--all',
-      "include routine messages (leases, heartbeats, health checks, kubelab's own questions); for an object, every span of its traces",
+      "include routine messages (leases, heartbeats, health checks, kubelab's own requests); for an object, show every span",
       false,
     )
     .addOption(outputOption('text'))
@@ -89,14 +89,14 @@ export const addTrace: AddCommand<ActionHost> = (program, host, data, withCode) 
 const addApply: AddCommand<ActionHost> = (command, host, data, withCode) => {
   command
     .command('apply')
-    .description('apply manifests, wait until they are ready, and show the work of each component')
-    .requiredOption('-f, --filename <file>', 'file with manifests; - reads standard input')
+    .description('apply manifests, wait until they are ready, and show what each component did')
+    .requiredOption('-f, --filename <file>', 'manifest file; - reads standard input')
     .option('--timeout <seconds>', 'how long to wait', wholeNumber, 60)
     .option(
       '-n, --namespace <name>',
-      "namespace for manifests without one (default: that of kubectl's context)",
+      "namespace for objects that specify none (default: kubectl's current namespace)",
     )
-    .option('--all', 'show every span: Raft, admission, Events, and work without effect', false)
+    .option('--all', 'show every span, including Raft, admission, Events and no-op work', false)
     .addOption(outputOption('text'))
     .addHelpText(
       'after',
@@ -126,9 +126,11 @@ interface ReplayCommandOptions {
 const addRecording: AddCommand = (command, host, data, withCode) => {
   command
     .command('record')
-    .description('record messages, states, spans and faults of the cluster in a file (.gz: compressed)')
-    .argument('<file>', 'at most 100 MiB of text')
-    .option('--duration <time>', 'time to record, for example 60s or 5m; without it, until Ctrl-C', duration)
+    .description(
+      "record the cluster's messages, states, spans and faults to a file (compressed if it ends in .gz)",
+    )
+    .argument('<file>', 'file to write; holds up to 100 MiB of text')
+    .option('--duration <time>', 'how long to record, such as 60s or 5m (default: until Ctrl-C)', duration)
     .addHelpText('after', examples('kubelab trace record /tmp/failover.ndjson.gz --duration 60s'))
     .action(async (file: string, { duration: durationMs }: { duration?: number }) => {
       requireFiles(host);
@@ -137,14 +139,14 @@ const addRecording: AddCommand = (command, host, data, withCode) => {
     });
   command
     .command('replay')
-    .description('print a recording; without a filter, changes of state are included')
-    .argument('<file>', "recording of 'trace record' or 'npm run sim -- --seed N --record FILE'")
+    .description('replay a recording; state changes are included unless you filter')
+    .argument('<file>', "a file from 'trace record' or 'npm run sim -- --seed N --record FILE'")
     .option('--speed <factor>', '2x is twice the original speed; max prints without pauses', speed, 1)
     .option('--from <component>', 'only messages from this component (a name or a kind)')
     .option('--to <component>', 'only messages to this component')
     .option('--kind <text>', 'only messages whose kind contains the text')
     .option('--all', 'include routine messages (leases, heartbeats, health checks)', false)
-    .option('--limit <n>', 'end after n messages', wholeNumber)
+    .option('--limit <n>', 'exit after n messages', wholeNumber)
     .addOption(outputOption('text'))
     .addHelpText(
       'after',
@@ -163,7 +165,7 @@ const addRecording: AddCommand = (command, host, data, withCode) => {
 function requireFiles({ simulatedCluster }: ActionHost): void {
   if (simulatedCluster !== undefined)
     throw new UsageError(
-      "a browser tab needs no recording: 'Rewind' and 'Copy a link' repeat its whole run",
+      "recording is not needed in a browser tab: 'Rewind' and 'Copy a link' replay the whole run",
       2,
     );
 }
@@ -171,6 +173,6 @@ function requireFiles({ simulatedCluster }: ActionHost): void {
 function speed(text: string): number {
   if (text === 'max') return Number.POSITIVE_INFINITY;
   const factor = Number(/^(\d+(?:\.\d+)?)x?$/.exec(text)?.[1] ?? 0);
-  if (factor <= 0) throw new InvalidArgumentError('a factor like 2x or 0.5x, or max, is needed.');
+  if (factor <= 0) throw new InvalidArgumentError('expected a factor such as 2x or 0.5x, or max.');
   return factor;
 }

@@ -19,9 +19,9 @@ import type { CommandHost } from '../host/command-host.js';
 import { wholeNumber } from '../host/option-values.js';
 
 const defaultsNote =
-  '\nThe defaults are those of a new cluster. Its later starts keep the settings of the last one.';
+  '\nThe defaults apply to a new cluster. An existing cluster keeps the settings from its last start.';
 
-const usualVersion = `1.${newestVersion.minor} for a new cluster; a higher one upgrades a cluster`;
+const usualVersion = `1.${newestVersion.minor} for a new cluster; specify a higher version to upgrade an existing one`;
 
 /** `exit` ends the process as soon as a cluster in the foreground has stopped. */
 export function addUp(
@@ -41,20 +41,20 @@ export function addUp(
     .option('--config <file>', 'a YAML file that describes the whole cluster (docs/reshape.md)')
     .option(
       '--without <kind>',
-      `leave a kind of component out, until 'kubelab add KIND'; can be repeated: ${optionalKinds.join(', ')}`,
+      `omit a component until you run 'kubelab add KIND'; can be repeated: ${optionalKinds.join(', ')}`,
       (text: string, before: readonly string[] = []) => [...before, ...text.split(',')],
     )
-    .option('--hollow-nodes <n>', 'number of further nodes whose pods start no processes', wholeNumber)
+    .option('--hollow-nodes <n>', 'number of extra simulated nodes, whose pods run no processes', wholeNumber)
     .addOption(
       new Option(
         '--runtime <name>',
-        'how pods run: `namespace`, as containers with images from registries (the default, if this machine allows it), or `process`, as processes of this machine',
+        'how pods run: `namespace` runs containers from images (the default, if this machine supports it); `process` runs host processes',
       ).choices(runtimeNames),
     )
     .addOption(
       new Option(
         '--oci-runtime <name>',
-        'the program that runs containers, for this start (default: the first of these that works here)',
+        'OCI runtime to use for this start (default: the first one that works)',
       ).choices(ociRuntimeNames),
     )
     .addOption(
@@ -70,22 +70,22 @@ export function addUp(
     .addOption(
       new Option(
         '--proxy-mode <mode>',
-        'how connections to Services get to pods: through kube-proxy (the default), or by rules of the kernel, which needs --runtime namespace',
+        'how Service traffic reaches pods: through the kube-proxy process (the default), or through nftables rules, which requires --runtime namespace',
       ).choices(proxyModes),
     )
-    .option('--port <port>', 'port of the API; the other ports follow from it', wholeNumber)
+    .option('--port <port>', 'API port; all other ports are derived from it', wholeNumber)
     .option(
       '--advertise-address <ip>',
-      "also serve the API and DNS at this address of this machine, for 'kubelab join-command' (default: none)",
+      "also serve the API and DNS on this host address, for 'kubelab join-command' (default: none)",
     )
     .option(
       '--audit-policy-file <file>',
-      'an audit Policy: each apiserver writes an audit log; none turns it off',
+      'audit Policy; enables an audit log on each apiserver (none disables it)',
     )
-    .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration for the schedulers')
+    .option('--scheduler-config <file>', 'KubeSchedulerConfiguration file for the schedulers')
     .option(
       '--dns-upstream <servers>',
-      "DNS servers for names outside of the cluster: ADDRESS[:PORT],... or none (default: this machine's)",
+      "upstream DNS servers for external names: ADDRESS[:PORT],... or none (default: this machine's)",
     );
   addTuningOptions(command.addOption(versionOption(usualVersion)));
   command
@@ -94,7 +94,7 @@ export function addUp(
       "add a context to your own kubeconfig and select it; 'kubelab down' removes it",
       false,
     )
-    .option('--until-exit-of <pid>', 'stop the cluster when this process ends', wholeNumber)
+    .option('--until-exit-of <pid>', 'stop the cluster when the process with this PID exits', wholeNumber)
     .option('--detach', 'return when the cluster is ready and leave it running in the background', false)
     .addOption(new Option('--prepared').hideHelp())
     .addOption(new Option('--placement <placement>').choices(placements).hideHelp())
@@ -116,7 +116,7 @@ export function addUp(
 async function start(host: CommandHost, dataDirectory: string, command: Command): Promise<boolean> {
   if (dataDirectory === stateDirectory)
     throw new UsageError(
-      "only Docker can start containers: 'docker compose up -d' starts this cluster. For other components, see 'kubelab add --help' and 'kubelab compose-file --help'",
+      "this cluster runs in Docker: start it with 'docker compose up -d'. To change its components, see 'kubelab add --help' and 'kubelab compose-file --help'",
     );
   const startedMs = host.world.clock.monotonicMs();
   const [{ clusterOf }, { up, upDetached }, { readConfigInto }] = await Promise.all([
@@ -126,8 +126,9 @@ async function start(host: CommandHost, dataDirectory: string, command: Command)
   ]);
   const { config } = command.opts<UpFlags>();
   const described = config === undefined ? undefined : await readConfigInto(host, command, config);
-  const options = { ...command.opts<UpFlags>(), described, startedMs };
-  const cluster = await clusterOf(host, dataDirectory, options);
+  const unavailable: string[] = [];
+  const options = { ...command.opts<UpFlags>(), described, startedMs, unavailable };
+  const cluster = await clusterOf(host, dataDirectory, options, (feature) => unavailable.push(feature));
   if (options.detach) await upDetached(host, cluster, options);
   else await (await up(host, cluster, options)).done;
   return !options.detach;

@@ -16,12 +16,12 @@ interface VerdictFlags extends EngineOptions {
 export const addVerdict: AddCommand<ActionHost> = (program, host, data, withCode) => {
   withEngineOptions(program.command('verdict'))
     .description(
-      'check the running cluster: store, watches, controllers; exits with 1 if a promise is broken, 2 if undecided',
+      'check the guarantees of etcd, watches and controllers in the running cluster; exits with 1 on a violation, or 2 if inconclusive',
     )
-    .argument('[action]', 'start or stop; without it, the result so far', action)
-    .option('-f, --follow', 'show new results until a promise is broken', false)
-    .option('--clients <n>', 'number of store clients, in addition to one for each member', wholeNumber)
-    .option('--picture <file>', 'file for the drawing of a counterexample', 'counterexample.html')
+    .argument('[action]', 'start or stop (default: print the results so far)', action)
+    .option('-f, --follow', 'print new results until a guarantee is violated', false)
+    .option('--clients <n>', 'number of etcd clients, in addition to one for each member', wholeNumber)
+    .option('--picture <file>', 'file to write the counterexample diagram to', 'counterexample.html')
     .addOption(outputOption('text'))
     .addHelpText(
       'after',
@@ -36,5 +36,5 @@ export const addVerdict: AddCommand<ActionHost> = (program, host, data, withCode
 
 function action(text: string): 'start' | 'stop' {
   if (text === 'start' || text === 'stop') return text;
-  throw new InvalidArgumentError('start or stop is needed.');
+  throw new InvalidArgumentError('expected start or stop.');
 }

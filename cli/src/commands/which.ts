@@ -6,7 +6,7 @@ import { targetsIn } from '../flags/targets.js';
 export const addWhich: AddCommand<ActionHost> = (program, host, data) => {
   program
     .command('which')
-    .description('print the name of the component that has a role')
+    .description('print the name of the component that currently has a role, such as leader')
     .argument('<target...>', 'leader, active scheduler, active controller-manager, or a kind')
     .addHelpText('after', examples('kubelab which leader', 'docker compose kill "$(kubelab which leader)"'))
     .action(async (words: string[]) => {

@@ -11,10 +11,10 @@ interface WhyCommandOptions extends Omit<WhyQuestion, 'object' | 'namespace'> {
 export const addWhy: AddCommand<ActionHost> = (program, host, data, withCode) => {
   program
     .command('why')
-    .description('explain why an object does not work, where a pod was placed, or whether it can connect')
+    .description('explain why an object is not working, where a pod was scheduled, or whether it can connect')
     .argument(
       '[object]',
-      "KIND/NAME of a Service, Ingress, workload, pod, claim or node; a pod's NAME or NAMESPACE/NAME adds the scheduler's decision",
+      'KIND/NAME of a Service, Ingress, workload, pod, PVC or node; for a pod, NAME or NAMESPACE/NAME also shows the scheduling decision',
     )
     .option('--to <target>', 'explain connections to pod/NAME:PORT, service/NAME:PORT or ADDRESS:PORT')
     .option('--to-namespace <namespace>', "namespace of the target (default: the pod's)")
@@ -22,8 +22,8 @@ export const addWhy: AddCommand<ActionHost> = (program, host, data, withCode) =>
       '-f, --file <manifest>',
       'explain a pod or workload that does not exist yet (- reads standard input)',
     )
-    .option('-n, --namespace <namespace>', "namespace of the object (default: that of kubectl's context)")
-    .option('--all', 'show all remembered decisions, not only the latest', false)
+    .option('-n, --namespace <namespace>', "namespace of the object (default: kubectl's current namespace)")
+    .option('--all', 'show all recorded scheduling decisions, not only the latest', false)
     .addOption(outputOption('text'))
     .addHelpText(
       'after',

@@ -7,21 +7,23 @@ import { versionOption } from './version-option.js';
 export function addClusterFlags(command: Command): Command {
   return command
     .addOption(versionOption())
-    .option('--crds <path>', 'file or folder with CustomResourceDefinitions; may be repeated', repeated)
-    .option('--manifests <path>', 'file or folder with objects to apply; may be repeated', repeated)
+    .option('--crds <path>', 'file or directory with CustomResourceDefinitions; can be repeated', repeated)
+    .option('--manifests <path>', 'file or directory with objects to apply; can be repeated', repeated)
     .option(
       '--simulated-nodes <n>',
-      'nodes whose pods become ready without images (default: 0)',
+      'number of simulated nodes, whose pods become ready without running anything (default: 0)',
       numberWithin({ min: 0, max: simulatedNodesMax }),
     )
-    .option('--pod-rules <file>', 'YAML file that decides how the pods of simulated nodes behave')
+    .option('--pod-rules <file>', 'YAML file that defines how pods on simulated nodes behave')
     .option(
       '--nodes <n>',
-      'nodes whose pods run as processes (default: 0)',
+      'number of nodes whose pods run as host processes (default: 0)',
       numberWithin({ min: 0, max: nodesMax }),
     )
-    .option('--controllers <names>', 'run only these, such as garbage-collector,namespace', (names: string) =>
-      names.split(','),
+    .option(
+      '--controllers <names>',
+      'run only these controllers, such as garbage-collector,namespace',
+      (names: string) => names.split(','),
     )
     .option('--no-controllers', 'run no controllers')
     .option('--no-scheduler', 'run no scheduler')
@@ -31,9 +33,9 @@ export function addClusterFlags(command: Command): Command {
       numberWithin({ min: 0, max: 65_535 }),
     )
     .addOption(
-      new Option('--log-level <level>', "print the cluster's log on standard error").choices(logLevels),
+      new Option('--log-level <level>', "print the cluster's log to standard error").choices(logLevels),
     )
-    .option('--directory <dir>', "parent of the cluster's temporary folder")
-    .option('--image-directory <dir>', 'images that the nodes of --nodes can run')
-    .option('--ready-timeout <time>', 'time limit for the start of the cluster (default: 30s)', duration);
+    .option('--directory <dir>', "where to create the cluster's temporary directory")
+    .option('--image-directory <dir>', 'images available to the nodes from --nodes')
+    .option('--ready-timeout <time>', 'timeout for the cluster to become ready (default: 30s)', duration);
 }

@@ -11,7 +11,7 @@ export async function readConfigInto(
   file: string,
 ): Promise<ClusterConfig> {
   const path = host.resolvePath(file);
-  if (!(await host.world.disk.exists(path))) throw new UsageError(`--config: there is no file ${path}`, 2);
+  if (!(await host.world.disk.exists(path))) throw new UsageError(`--config: file not found: ${path}`, 2);
   const { readClusterConfig } = await import('../features/reshape/config-file.js');
   const config = await readClusterConfig(host.world.disk, path);
   for (const { name, text, line } of config.options) {

@@ -2,12 +2,12 @@ import { type Command, InvalidArgumentError } from 'commander';
 
 export function withEngineOptions(command: Command): Command {
   return command
-    .option('--engine <address>', 'HOST:PORT of chaos-0, for a cluster that runs elsewhere', address)
-    .option('--kubeconfig <file>', 'kubeconfig of that cluster');
+    .option('--engine <address>', 'HOST:PORT of chaos-0, for a remote cluster', address)
+    .option('--kubeconfig <file>', 'kubeconfig of the remote cluster');
 }
 
 function address(text: string): { host: string; port: number } {
   const [, host, port] = /^([^:]+):(\d{1,5})$/.exec(text) ?? [];
-  if (host === undefined) throw new InvalidArgumentError('HOST:PORT is needed.');
+  if (host === undefined) throw new InvalidArgumentError('expected HOST:PORT.');
   return { host, port: Number(port) };
 }

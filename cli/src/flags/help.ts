@@ -7,9 +7,7 @@ export function examples(...lines: readonly string[]): string {
 
 /** Returns the option `-o`: text or a table for people, or JSON. */
 export function outputOption<T extends 'text' | 'table'>(forPeople: T): Option {
-  return new Option('-o, --output <format>', 'for people, or for programs')
-    .choices([forPeople, 'json'])
-    .default(forPeople);
+  return new Option('-o, --output <format>', 'output format').choices([forPeople, 'json']).default(forPeople);
 }
 
 /** Removes the default value `false` of switches from the help texts. */

@@ -16,7 +16,7 @@ export function refuseTestsInContainer(program: Command, host: CommandHost): voi
           2,
         );
       throw new UsageError(
-        `${command.name()} works with the programs of your machine, and this wrapper runs in a container. With Node.js 20.19+ or 22.12+, use npx kubelab ${command.name()} (docs/testing-operators.md)`,
+        `${command.name()} runs programs on your machine, but this wrapper runs in a container. Use npx kubelab ${command.name()} instead, with Node.js 20.19+ or 22.12+ (docs/testing-operators.md)`,
         2,
       );
     });

@@ -6,7 +6,7 @@ export function versionOption(usual = `1.${oldestVersion.minor}`): Option {
   return new Option('--kubernetes-version <version>', `${versionRange} (default: ${usual})`).argParser(
     (text) => {
       if (parseVersion(text) === undefined)
-        throw new InvalidArgumentError(`a version from ${versionRange} is needed.`);
+        throw new InvalidArgumentError(`expected a version from ${versionRange}.`);
       return text;
     },
   );

@@ -3,7 +3,7 @@ import { InvalidArgumentError } from 'commander';
 
 /** Parsers for option values. They throw commander's error, which names the option. */
 export function wholeNumber(text: string): number {
-  if (!/^\d+$/.test(text)) throw new InvalidArgumentError('a whole number is needed.');
+  if (!/^\d+$/.test(text)) throw new InvalidArgumentError('expected a whole number.');
   return Number(text);
 }
 
@@ -11,19 +11,19 @@ export function wholeNumber(text: string): number {
 export function numberWithin({ min, max }: { readonly min: number; readonly max: number }) {
   return (text: string): number => {
     if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
-    throw new InvalidArgumentError(`a whole number from ${min} to ${max} is needed.`);
+    throw new InvalidArgumentError(`expected a whole number from ${min} to ${max}.`);
   };
 }
 
 export function trueOrFalse(text: string): boolean {
-  if (text !== 'true' && text !== 'false') throw new InvalidArgumentError('true or false is needed.');
+  if (text !== 'true' && text !== 'false') throw new InvalidArgumentError('expected true or false.');
   return text === 'true';
 }
 
 /** Parses a duration such as `60s` or `5m` to milliseconds. */
 export function duration(text: string): number {
   const ms = periodMs(text);
-  if (ms === undefined) throw new InvalidArgumentError('a time like 60s or 5m is needed.');
+  if (ms === undefined) throw new InvalidArgumentError('expected a duration such as 60s or 5m.');
   return Math.ceil(ms);
 }
 
@@ -33,7 +33,7 @@ export const repeated = (text: string, earlier: readonly string[] = []): string[
 export function choice<T extends string>(allowed: readonly T[]): (text: string) => T {
   return (text) => {
     const found = allowed.find((known) => known === text);
-    if (found === undefined) throw new InvalidArgumentError(`one of ${allowed.join(', ')} is needed.`);
+    if (found === undefined) throw new InvalidArgumentError(`expected one of ${allowed.join(', ')}.`);
     return found;
   };
 }

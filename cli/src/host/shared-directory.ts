@@ -34,6 +34,6 @@ export function sharedPath({ shared, workingDirectory }: SharedDirectory, given:
   const inContainer = posix.resolve(workingDirectory, typed);
   if (containerOwnPath.test(inContainer)) return inContainer;
   throw new UsageError(
-    `cannot reach '${given}': this command runs in a container that sees only ${shared}. Run it in a directory that contains the file, or pipe the file in and write - for its name`,
+    `cannot access '${given}': this command runs in a container that sees only ${shared}. Run it in a directory that contains the file, or pipe the file in and pass - as its name`,
   );
 }

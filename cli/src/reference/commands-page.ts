@@ -4,10 +4,10 @@ const introduction = `# Commands
 
 <!-- Written by \`npm run generate\`. To change a text, edit the command in cli/src. -->
 
-This page lists all commands of \`kubelab\` with their arguments and flags. \`kubelab COMMAND --help\` prints the same texts.
-In a checkout, write \`npx kubelab\`, or \`./kubelab\` with [docker compose](compose.md#commands).
+This page lists all commands of \`kubelab\` with their arguments and flags. \`kubelab COMMAND --help\` prints the same information.
+In a checkout, run \`npx kubelab\`, or \`./kubelab\` with [docker compose](compose.md#commands).
 \`npm start -- FLAGS\` runs \`kubelab up FLAGS\`.
-A wrong argument ends a command with exit code 2. The services have [flags of their own](architecture.md#components).`;
+A command with invalid arguments exits with code 2. The components have [their own flags](architecture.md#components).`;
 
 /** Returns docs/commands.md. The program is unusable afterwards, because its output is redirected. */
 export function commandsPage(program: Command): string {

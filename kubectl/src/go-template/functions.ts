@@ -26,7 +26,7 @@ function converted(verb: string, value: unknown): string {
   if (verb === 'q' && isText) return JSON.stringify(value);
   const fits = { v: true, s: isText, d: Number.isInteger(value), t: typeof value === 'boolean' }[verb];
   if (fits) return goText(value);
-  throw badTemplate(`%${verb} does not fit its value; %v takes all`);
+  throw badTemplate(`%${verb} does not match the value's type; %v accepts any type`);
 }
 
 function printf(format: unknown, ...values: unknown[]): string {
@@ -71,7 +71,7 @@ export const functions = new Map(
         .join(''),
     base64decode: (value) => {
       if (typeof value !== 'string' || value.length % 4 !== 0 || /[^A-Za-z\d+/=]/.test(value))
-        throw badTemplate('base64decode needs a text in base64');
+        throw badTemplate('base64decode needs a base64 string');
       return Buffer.from(value, 'base64').toString();
     },
   }),

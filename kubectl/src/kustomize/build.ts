@@ -29,7 +29,7 @@ export async function kustomized(session: Session, folder: string): Promise<Kube
   followNames(resources);
   const objects = resources.map(({ object }) => object).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
   if (new Set(objects.map(sortKey)).size < objects.length)
-    throw new KubectlError('the kustomization has an object twice');
+    throw new KubectlError('the kustomization defines an object twice');
   return objects;
 }
 

@@ -100,5 +100,5 @@ async function review(
     body,
   });
   if (isObject(answer) && isObject(answer.status)) return answer.status;
-  throw new KubectlError('the server answered with something other than a review');
+  throw new KubectlError('the server responded with something other than a review');
 }

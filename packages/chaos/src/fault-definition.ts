@@ -8,11 +8,11 @@ const spec = {
   type: 'object',
   required: ['kind'],
   description:
-    'The fault, its duration and its schedule. The spec cannot change: delete the object, which heals the fault, and create another one.',
+    'The fault, its duration and its schedule. The spec is immutable: to change it, delete the object, which heals the fault, and create a new one.',
   'x-kubernetes-validations': [
     {
       rule: 'self == oldSelf',
-      message: 'a fault cannot change: delete it, which heals it, and create another one',
+      message: 'a fault cannot change: delete it to heal it, then create a new one',
     },
     {
       rule: `self.kind in [${withoutTarget.join(', ')}] || has(self.target)`,
@@ -54,9 +54,9 @@ const status = {
     injectedAt: { type: 'string', format: 'date-time' },
     healedAt: { type: 'string', format: 'date-time' },
     id: { type: 'string' },
-    hits: whole(0, 'The requests, or packets and connections, that the last injection has hit.'),
+    hits: whole(0, 'The number of requests, or packets and connections, that the last injection affected.'),
     pods: { type: 'array', items: text('NAMESPACE/NAME of a pod that the last injection selected.') },
-    nodes: { type: 'array', items: text('A node that the last injection hit together with its pods.') },
+    nodes: { type: 'array', items: text('A node that the last injection affected, along with its pods.') },
     conditions: list(
       {
         type: 'object',
@@ -67,7 +67,7 @@ const status = {
         },
       },
       1,
-      'Injected is True from the first injection on, also after the fault has ended.',
+      'The Injected condition becomes True at the first injection and stays True after the fault ends.',
     ),
   },
 } as const;
@@ -108,7 +108,7 @@ export const faultDefinition = {
             type: 'object',
             required: ['spec'],
             description:
-              'Breaks a part of the cluster on purpose: a process, a link, a disk, a clock, a certificate, DNS, pods, their network, or requests to the API.',
+              'Injects a fault into the cluster. It can affect a process, a link, a disk, a clock, a certificate, DNS, pods, the pod network, or API requests.',
             properties: { spec, status },
           },
         },

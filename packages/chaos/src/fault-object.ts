@@ -73,7 +73,7 @@ function parseSchedule(schedule: unknown): FaultSchedule {
     if (value === undefined || value === null) return undefined;
     const ms = typeof value === 'string' ? parseDuration(value) : undefined;
     if (ms !== undefined && ms >= 0) return ms;
-    throw new FaultError(`spec.schedule.${field}`, 'must be a time like 30s or 5m');
+    throw new FaultError(`spec.schedule.${field}`, 'must be a duration such as 30s or 5m');
   };
   const everyMs = time(every, 'every');
   if (

@@ -55,7 +55,7 @@ export class Fields {
     const known = [...this.#known].sort().join(', ');
     throw new FaultError(
       this.path(other),
-      `a fault of kind ${this.#kind} has no such field; it has ${known}`,
+      `unknown field for a fault of kind ${this.#kind}; valid fields: ${known}`,
     );
   }
 
@@ -63,7 +63,7 @@ export class Fields {
     const value = this.take(field);
     if (value === undefined || value === '') return undefined;
     if (typeof value === 'string') return value;
-    throw new FaultError(this.path(field), `must be a text, not ${show(value)}`);
+    throw new FaultError(this.path(field), `must be a string, not ${show(value)}`);
   }
 
   /** Reads a text that narrows a fault. An empty text is an error, because it would select everything. */
@@ -145,7 +145,7 @@ export class Fields {
     const ms =
       typeof number === 'number' ? number : typeof text === 'string' ? parseDuration(text) : undefined;
     const given = number === undefined ? field : inMs;
-    const wanted = number === undefined ? 'a time like 500ms, 30s or 5m' : 'a number of milliseconds';
+    const wanted = number === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
     if (ms === undefined || !Number.isFinite(ms) || (number !== undefined && text !== undefined))
       throw new FaultError(this.path(given), `must be ${wanted}, not ${show(number ?? text)}`);
     if (ms < least || ms > most)

@@ -5,15 +5,19 @@ export const clientFlags = {
   kubeconfig: {
     kind: 'path',
     description:
-      'use its apiserver over HTTPS; no other flag is needed then, and no port without --cert-file',
+      "connect to this kubeconfig's apiserver over HTTPS; no other flag is then required, and no port is opened without --cert-file",
     default: '',
   },
   program: { kind: 'path', description: 'run this program instead (docs/own-components.md)', default: '' },
   'program-args': { kind: 'string', description: "the program's arguments, as a JSON list", default: '[]' },
-  'program-dir': { kind: 'path', description: "the program's working directory; absolute", default: '' },
+  'program-dir': {
+    kind: 'path',
+    description: "the program's working directory, as an absolute path",
+    default: '',
+  },
   'program-failure-ms': {
     kind: 'int',
-    description: 'report the error of a program that was never ready for this long, and only then exit',
+    description: 'if the program never becomes ready, report its error for this long before exiting',
     default: '0',
   },
 } as const satisfies Readonly<Record<string, FlagSpec>>;
@@ -35,7 +39,7 @@ function textsOf(json: string): string[] {
   } catch {
     // Not JSON: the message below applies.
   }
-  throw new FlagError('--program-args must be a JSON list of texts, such as ["--v=2"]');
+  throw new FlagError('--program-args must be a JSON list of strings, such as ["--v=2"]');
 }
 
 /**

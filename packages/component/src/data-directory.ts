@@ -59,9 +59,9 @@ function hint({ code, message }: DiskError): string {
     case 'permission':
       return 'this user may not write there; change its owner or choose another --data-dir';
     case 'notDirectory':
-      return 'it is not a folder; choose another --data-dir';
+      return 'it is not a directory; choose another --data-dir';
     case 'inUse':
-      return `${message}; two processes on it would destroy each other's data. End that one, or choose another --data-dir`;
+      return `${message}; two processes would corrupt each other's data. Stop that process, or choose another --data-dir`;
     case 'notFound':
     case 'io':
       return message;

@@ -79,7 +79,7 @@ export function debugService(options: DebugOptions): WireService {
       },
       'debug.dns.set': (request) => {
         if (options.component !== 'dns')
-          throw new WireError('unimplemented', `${options.name} is no DNS server`);
+          throw new WireError('unimplemented', `${options.name} is not a DNS server`);
         worldFaultsOf(options).dns = dnsRequest(request.head);
         return answer({});
       },

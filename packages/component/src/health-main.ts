@@ -36,6 +36,6 @@ const asking = request(
     answer.on('end', () => end(answer.statusCode === 200 ? 0 : 1, text));
   },
 );
-asking.on('timeout', () => asking.destroy(new Error(`no answer within ${deadlineMs} ms`)));
+asking.on('timeout', () => asking.destroy(new Error(`no response within ${deadlineMs} ms`)));
 asking.on('error', (error) => end(1, error.message));
 asking.end();

@@ -30,13 +30,13 @@ export function followPeersFile(path: string, log: Logger, reread: () => void): 
     } catch (error) {
       if (!(error instanceof FlagError)) throw error;
       if (error.message !== lastProblem)
-        log.error({ problem: error.message }, 'the file of peers is damaged; the last values stay');
+        log.error({ problem: error.message }, 'the peers file is invalid; keeping the previous values');
       lastProblem = error.message;
     }
   };
   // Falls back to polling. A few large clusters can use up Linux's 128 inotify instances per user.
   const poll = (error: unknown) => {
-    log.warn({ error, path }, `the folder cannot be watched; the file is read every ${fallbackMs} ms`);
+    log.warn({ error, path }, `cannot watch the directory; polling the file every ${fallbackMs} ms`);
     setInterval(attempt, fallbackMs).unref();
   };
   try {

@@ -49,24 +49,24 @@ const logLevels: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silen
 /** Flags of all components. */
 export const commonFlags = {
   name: { kind: 'string', description: 'name of this instance' },
-  listen: { kind: 'address', description: 'address for other components and operators' },
+  listen: { kind: 'address', description: 'address to listen on for other components and administrators' },
   'ca-file': { kind: 'path', description: "the cluster's CA certificate" },
   'cert-file': { kind: 'path', description: "this instance's certificate" },
   'key-file': { kind: 'path', description: "this instance's key" },
   'peers-file': {
     kind: 'path',
     description:
-      'JSON file with the flags that name other components; it replaces their values, and is followed',
+      'JSON file with the flags that name other components; it overrides those flags and is reloaded when it changes',
     default: '',
   },
   timings: {
     kind: 'string',
-    description: `whose time-outs to use: ${timingsNames.join(' or ')}`,
+    description: `which timeouts to use: ${timingsNames.join(' or ')}`,
     default: 'kubelab',
   },
   'kubernetes-version': {
     kind: 'string',
-    description: `the cluster's version, ${versionRange}; with -lenient, stricter rules only warn`,
+    description: `Kubernetes version of the cluster, ${versionRange}; with the suffix -lenient, newer validation rules only warn`,
     default: versionText(oldestVersion),
   },
   'log-level': { kind: 'string', description: `one of ${logLevels.join(', ')}`, default: 'info' },
@@ -77,20 +77,20 @@ export const commonFlags = {
   },
   'log-file-max-size': {
     kind: 'int',
-    description: 'size in MiB at which the log file is renamed to FILE.1; 0: no limit',
+    description: 'size in MiB at which the log file is rotated to FILE.1; 0 means no limit',
     default: String(logFileMiB),
   },
   'tracing-sampling-rate-per-million': {
     kind: 'int',
-    description: 'sampling rate for traces that start here; sampled traces of callers always continue',
+    description: 'sampling rate for traces that start here; traces sampled by a caller are always continued',
     default: '10000',
   },
   'notification-fd': {
     kind: 'int',
-    description: 'write the role to this open file descriptor when ready; 0: do not',
+    description: 'write the role to this open file descriptor when ready; 0 disables this',
     default: '0',
   },
-  'exit-with-parent': { kind: 'boolean', description: 'end when the process that started it is gone' },
+  'exit-with-parent': { kind: 'boolean', description: 'exit when the parent process exits' },
 } as const satisfies Readonly<Record<string, FlagSpec>>;
 
 export interface ComponentDefinition<S extends Readonly<Record<string, FlagSpec>>> {
@@ -144,20 +144,22 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
 
 function readTimings(text: string): TimingsName {
   const name = timingsNames.find((known) => known === text);
-  if (name === undefined) throw new FlagError(`--timings is ${timingsNames.join(' or ')}, not '${text}'`);
+  if (name === undefined)
+    throw new FlagError(`--timings must be ${timingsNames.join(' or ')}, not '${text}'`);
   return name;
 }
 
 function readLogLevel(text: string): LogLevel {
   const level = logLevels.find((known) => known === text);
   if (level === undefined)
-    throw new FlagError(`--log-level is one of ${logLevels.join(', ')}, not '${text}'`);
+    throw new FlagError(`--log-level must be one of ${logLevels.join(', ')}, not '${text}'`);
   return level;
 }
 
 function versionOf(text: string): KubernetesVersion {
   const version = parseVersion(text);
-  if (version === undefined) throw new FlagError(`--kubernetes-version is ${versionRange}, not '${text}'`);
+  if (version === undefined)
+    throw new FlagError(`--kubernetes-version must be ${versionRange}, not '${text}'`);
   return version;
 }
 
@@ -197,7 +199,8 @@ function standardOutput(world: World, isReady: () => boolean) {
   const print = (text: string) => void process.stdout.write(`${text}\n`);
   if (format === 'brief') return briefLog(world, { isReady, print });
   if (format === 'text') return { write: (line: string) => print(formatLogLine(line, { colour: isTTY })) };
-  if (format !== 'json') throw new FlagError(`KUBELAB_LOG_FORMAT is brief, text or json, not '${format}'`);
+  if (format !== 'json')
+    throw new FlagError(`KUBELAB_LOG_FORMAT must be brief, text or json, not '${format}'`);
   return undefined;
 }
 
@@ -292,7 +295,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   if (common['notification-fd'] > 0) announceReady(common['notification-fd'], running);
   sampleUsage(world, telemetry);
   stopOnSignals(telemetry, running, exporter);
-  void running.failed?.then((error) => logAndExit(telemetry, 'cannot go on', error));
+  void running.failed?.then((error) => logAndExit(telemetry, 'cannot continue', error));
   if (common['exit-with-parent']) stopWithParent();
 }
 

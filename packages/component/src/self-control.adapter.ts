@@ -136,7 +136,7 @@ async function hold(options: SelfControlOptions, service: WireService): Promise<
 }
 
 function endSoon({ context }: SelfControlOptions): void {
-  context.telemetry.log.info({}, 'the component ends, so that it is started again');
+  context.telemetry.log.info({}, 'exiting in order to be restarted');
   setTimeout(() => process.exit(0), answerMs);
 }
 
@@ -243,7 +243,7 @@ function startHelper(options: SelfControlOptions): Promise<void> {
     };
     const startTimer = setTimeout(() => fail('its helper does not start'), helperStartMs);
     child.once('error', (error) => fail(error.message));
-    child.once('exit', () => fail('its helper ended'));
+    child.once('exit', () => fail('its helper exited'));
     child.stdout.once('data', () => {
       clearTimeout(startTimer);
       child.removeAllListeners('exit');

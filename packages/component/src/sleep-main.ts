@@ -13,9 +13,9 @@ import { holdService, sleepMsMax } from './self-control.adapter.js';
 const flags = parseFlags(
   {
     name: { kind: 'string', description: 'name of this helper' },
-    listen: { kind: 'address', description: 'address for the request to continue the process' },
-    pid: { kind: 'int', description: 'id of the process to pause' },
-    'program-pid': { kind: 'int', description: 'id of its child, which pauses with it', default: '0' },
+    listen: { kind: 'address', description: 'address to listen on for the resume request' },
+    pid: { kind: 'int', description: 'PID of the process to pause' },
+    'program-pid': { kind: 'int', description: 'PID of its child, which is paused with it', default: '0' },
     'ca-file': { kind: 'path', description: "the cluster's CA certificate" },
     'cert-file': { kind: 'path', description: "this helper's certificate" },
     'key-file': { kind: 'path', description: "this helper's key" },

@@ -129,7 +129,7 @@ export class TableWatch {
     for (const table of followed) {
       const lost = this.#tables.get(table);
       if (lost === undefined || present.has(`table ${table}`)) continue;
-      log.warn({ table }, 'somebody else has removed this nftables table; it is written again');
+      log.warn({ table }, 'another program removed this nftables table; recreating it');
       this.#tables.delete(table);
       lost();
     }

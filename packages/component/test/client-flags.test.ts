@@ -13,5 +13,5 @@ t.test('the flags of a program are checked', async (t) => {
   const of = (...args: string[]) => programOf(parseFlags(clientFlags, ['--program=/bin/mine', ...args]));
   t.match(of('--program-dir=/d', '--program-args=["a b"]'), { path: '/bin/mine', args: ['a b'] });
   t.throws(() => of(), /absolute paths/);
-  t.throws(() => of('--program-dir=/d', '--program-args=[1]'), /JSON list of texts/);
+  t.throws(() => of('--program-dir=/d', '--program-args=[1]'), /JSON list of strings/);
 });

@@ -55,7 +55,7 @@ t.test('the liveness check finds a component that hangs', async (t) => {
   await world.timers.sleep(2_500);
   t.equal(await Promise.race([watching, 'it watches']), 'it watches');
   clearInterval(beats);
-  t.match(await watching, { code: 1, stdout: 'tiny-0 gives no sign of life' });
+  t.match(await watching, { code: 1, stdout: 'tiny-0 has stopped responding' });
   t.notOk(existsSync(file), 'the stale status file is removed');
   writeFileSync(file, '');
   t.match(await check(directory), { code: 0 }, 'the component has recovered');

@@ -38,7 +38,7 @@ t.test('a file that cannot be used is named, with the reason', async (t) => {
   t.throws(() => readPeersFile(`${folder}/none`, known), /--peers-file .*none cannot be used/);
 });
 
-t.test('a replaced file is reloaded; if it is damaged, the last values stay', async (t) => {
+t.test('a replaced file is reloaded; if it is damaged, keeping the previous values', async (t) => {
   const path = `${t.testdir()}/peers.json`;
   const replace = (apiserver: string) => {
     writeFileSync(`${path}.new`, JSON.stringify({ format: 1, flags: { apiserver } }));
@@ -59,7 +59,10 @@ t.test('a replaced file is reloaded; if it is damaged, the last values stay', as
   const flags = read();
   followPeersFile(path, log, () => updateFlags(flags, read()));
   replace('no port');
-  t.match(await new Promise((resolve) => (logged = resolve)), /must be HOST:PORT.*the last values stay/);
+  t.match(
+    await new Promise((resolve) => (logged = resolve)),
+    /must be HOST:PORT.*keeping the previous values/,
+  );
   t.same(flags.apiserver.current, [{ host: 'a', port: 1 }]);
   replace('b:2');
   t.same(await new Promise((resolve) => flags.apiserver.onChange(resolve)), [{ host: 'b', port: 2 }]);

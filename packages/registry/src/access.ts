@@ -31,7 +31,7 @@ export async function sharedCredentials(
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
       // Omits the parser's message, which may contain a part of a password.
-      throw new RegistryError('invalid', `${path} is no valid JSON`);
+      throw new RegistryError('invalid', `${path} is not valid JSON`);
     }
   }
   return undefined;
@@ -65,7 +65,7 @@ export function messageForUser({ hostsFolders, shownFolder }: RegistryFolders, m
   const [, scheme, host = '', port = '', variable] =
     /the proxy (\w+):\/\/(\S+?)(:\d+)? of (\w+)/.exec(message) ?? [];
   if (!isLoopback(host)) return shown;
-  return `${shown}; ${host} is the node itself. For a proxy on your machine, repeat 'docker compose up' with ${variable}=${scheme}://host.docker.internal${port}. On Linux, the proxy must listen on the address of docker0`;
+  return `${shown}; ${host} is the node itself. For a proxy on your machine, run 'docker compose up' again with ${variable}=${scheme}://host.docker.internal${port}. On Linux, the proxy must listen on the address of docker0`;
 }
 
 function adviceFor({ code, message }: RegistryError, registry: string, folder: string): string {

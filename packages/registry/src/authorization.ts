@@ -58,11 +58,11 @@ async function tokenOf(
   { parameters: { realm = '', service, scope: asked = '' } }: Challenge,
 ): Promise<string> {
   if (!URL.canParse(realm))
-    throw new RegistryError('unavailable', `${server.host} names no token server, but '${realm}'`);
+    throw new RegistryError('unavailable', `${server.host} specifies an invalid token server: '${realm}'`);
   const url = new URL(realm);
   // Refuse a downgrade to plain HTTP, where an eavesdropper could read the credentials.
   if (server.protocol === 'https:' && url.protocol !== 'https:')
-    throw new RegistryError('denied', `${server.host} names a token server without TLS: ${url.host}`);
+    throw new RegistryError('denied', `${server.host} specifies a token server without TLS: ${url.host}`);
   if (service !== undefined) url.searchParams.set('service', service);
   // Also requests the challenge's scope, because a mirror may keep the repository under another name.
   for (const wanted of new Set([scope, ...asked.split(' ').filter((part) => part !== '')]))
@@ -82,7 +82,7 @@ async function tokenOf(
   const answer: unknown = parseObject(await textOf(response, tokenBytesMax));
   const token = propertiesOf(answer).token ?? propertiesOf(answer).access_token;
   if (typeof token !== 'string' || !/^[\x21-\x7e]+$/.test(token))
-    throw new RegistryError('unavailable', `the token server ${url.host} answers without a token`);
+    throw new RegistryError('unavailable', `the token server ${url.host} returned no token`);
   return token;
 }
 
@@ -102,7 +102,7 @@ export async function bytesOf(response: HttpResponse, bytesMax: number): Promise
     bytes += chunk.length;
     if (bytes > bytesMax) {
       response.discard();
-      throw new RegistryError('invalid', `an answer of more than ${bytesMax} bytes`);
+      throw new RegistryError('invalid', `a response of more than ${bytesMax} bytes`);
     }
     chunks.push(chunk);
   }

@@ -58,8 +58,7 @@ export class Download {
     signal?: AbortSignal,
   ): Promise<void> {
     try {
-      if (start > this.#bytes)
-        throw new RegistryError('invalid', 'the registry leaves out a part of the blob');
+      if (start > this.#bytes) throw new RegistryError('invalid', 'the registry omitted part of the blob');
       if (start < this.#bytes) {
         await this.#file.truncate(start);
         await this.#reread(start);
@@ -83,7 +82,8 @@ export class Download {
       } finally {
         if (waitingBytes > 0 && this.#bytes + waitingBytes <= this.#descriptor.size) await write();
       }
-      if (!this.isComplete) throw Object.assign(new Error('the answer ended early'), { code: 'ECONNRESET' });
+      if (!this.isComplete)
+        throw Object.assign(new Error('the response ended early'), { code: 'ECONNRESET' });
     } finally {
       close();
     }
@@ -98,7 +98,10 @@ export class Download {
     const { digest } = this.#descriptor;
     const actual = this.#hash.digest('hex');
     if (actual !== digest.split(':')[1])
-      throw new RegistryError('invalid', `blob ${digest} is damaged: the registry sent other data`);
+      throw new RegistryError(
+        'invalid',
+        `blob ${digest} is damaged: the registry sent data that does not match the digest`,
+      );
     await this.#file.sync();
   }
 

@@ -38,7 +38,7 @@ function explain(error: unknown, url: URL, host: RegistryHost): string {
   const { directory, section } = host;
   const place = section === undefined ? 'at the top of' : `below ${section} in`;
   // A node of docker compose sees no other folder of the user's machine.
-  return `its certificate is not trusted (${message}); copy its authority's certificate to ${directory}/ca.crt, and write ${place} ${directory}/hosts.toml: ca = "ca.crt"`;
+  return `its certificate is not trusted (${message}); copy its CA certificate to ${directory}/ca.crt, and write ${place} ${directory}/hosts.toml: ca = "ca.crt"`;
 }
 
 function plainAdvice({ url, directory, section, namespace }: RegistryHost): string {

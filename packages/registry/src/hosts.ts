@@ -121,7 +121,7 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
   );
   // Top-level settings apply to `server`, the host that is tried last. It defaults to the registry itself.
   const server = top.field('server');
-  if (server !== undefined && typeof server !== 'string') throw top.error('server', 'must be a text');
+  if (server !== undefined && typeof server !== 'string') throw top.error('server', 'must be a string');
   const last =
     server === undefined || server === ''
       ? { ...(await hostFor(serverOf(file.registry).url.origin, top)), namespace: undefined }
@@ -206,7 +206,10 @@ async function hostOf(
     ? server
     : `${isLoopback(server.replace(/:\d+$/, '')) ? 'http' : 'https'}://${server}`;
   if (!URL.canParse(text) || !/^https?:/.test(text))
-    throw new RegistryError('invalid', `${file.path}: '${server}' is no URL like https://mirror.example.com`);
+    throw new RegistryError(
+      'invalid',
+      `${file.path}: '${server}' is not a URL such as https://mirror.example.com`,
+    );
   const url = new URL(text);
   const path = url.pathname.replace(/\/+$/, '');
   // With override_path, the URL already has the API's path.

@@ -292,7 +292,7 @@ function tunnel(socket: Duplex, { host, port }: Target, headers: Record<string, 
       headers: { ...headers, host: authority },
       createConnection: () => socket,
     });
-    request.setTimeout(idleMsMax, () => request.destroy(new Error('the proxy does not answer')));
+    request.setTimeout(idleMsMax, () => request.destroy(new Error('the proxy is not responding')));
     request.once('error', reject);
     request.once('connect', ({ statusCode = 0, statusMessage = '' }, _, head) => {
       if (statusCode === 200) {

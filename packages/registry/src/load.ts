@@ -78,7 +78,7 @@ export async function loadImageFile(
     } catch (error) {
       const isUnreadable = error instanceof TarError || error instanceof SyntaxError;
       if (!isUnreadable && !codeOf(error).startsWith('Z')) throw error;
-      throw new RegistryError('invalid', `${path} is no image, or a damaged one: ${messageOf(error)}`);
+      throw new RegistryError('invalid', `${path} is not an image, or is damaged: ${messageOf(error)}`);
     }
   });
   await store.collect(); // Files of the archive that belong to no image.
@@ -127,7 +127,7 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
   if (text === undefined || (await source.text('oci-layout')) === undefined)
     throw new RegistryError(
       'invalid',
-      `${path} is no image: neither 'docker save' nor an OCI image layout wrote it`,
+      `${path} is not an image: expected a 'docker save' archive or an OCI image layout`,
     );
   const { manifests = [] }: ImageIndex = JSON.parse(text);
   const names = new Set(manifests.map((manifest) => layoutName(options, manifest)));
@@ -167,7 +167,7 @@ function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): str
 
 async function fetchBlob({ path }: LoadOptions, source: Source, { digest }: Descriptor): Promise<void> {
   if (!isDigest(digest))
-    throw new RegistryError('invalid', `${path}: ${JSON.stringify(digest)} is no digest`);
+    throw new RegistryError('invalid', `${path}: ${JSON.stringify(digest)} is not a digest`);
   const found = await source.blob(`blobs/${digest.replace(':', '/')}`);
   if (found === undefined) throw new RegistryError('invalid', `${path} lacks the blob ${digest}`);
   if (found.digest !== digest) throw new RegistryError('invalid', `${path}: blob ${digest} is damaged`);

@@ -35,7 +35,7 @@ export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySetti
   // Omits the text, which may contain a password.
   const problem = /^socks/i.test(address)
     ? 'names a SOCKS proxy, which pulls cannot use'
-    : 'is no URL of a proxy';
+    : 'is not a valid proxy URL';
   throw new ProxyError(
     `${variableOf(url)} ${problem}; set it to an HTTP proxy such as http://proxy.example:3128, ${bypassOf(url)}`,
   );

@@ -162,14 +162,14 @@ export async function manifestIn(
     index = await store.json<ImageIndex>(document.digest);
     if (!Array.isArray(index.manifests)) return document;
   }
-  throw new RegistryError('invalid', `the image has more than ${indexesMax} indexes inside each other`);
+  throw new RegistryError('invalid', `the image has more than ${indexesMax} nested indexes`);
 }
 
 /** Returns the configuration and the layers of an image. */
 export async function blobsOf(store: ImageStore, name: string, manifest: Descriptor): Promise<Descriptor[]> {
   const { config, layers } = await store.json<Partial<Manifest>>(manifest.digest);
   if (config === undefined || !Array.isArray(layers))
-    throw new RegistryError('invalid', `${name} is no container image (${manifest.mediaType})`);
+    throw new RegistryError('invalid', `${name} is not a container image (${manifest.mediaType})`);
   if (layers.length > layersMax)
     throw new RegistryError(
       'invalid',
@@ -177,7 +177,7 @@ export async function blobsOf(store: ImageStore, name: string, manifest: Descrip
     );
   const blobs = [config, ...layers];
   if (!blobs.every(isDescriptor))
-    throw new RegistryError('invalid', `${name} has a manifest with wrong digests or sizes`);
+    throw new RegistryError('invalid', `${name} has a manifest with invalid digests or sizes`);
   return blobs;
 }
 

@@ -65,7 +65,7 @@ async function ask(
   const client = new RegistryClient({ world, http: observed, hosts, reference, credentials, signal });
   // A timeout after a first response is not a failure: a mirror may still be fetching the image.
   const silence = () =>
-    hasAnswered ? undefined : `${host.url.host} did not answer within ${answerMs / 1000} s`;
+    hasAnswered ? undefined : `${host.url.host} did not respond within ${answerMs / 1000} s`;
   const failure = (error: unknown) => {
     if (hasAnswered && !isMirror) return undefined;
     if (!(error instanceof RegistryError)) throw error;

@@ -98,7 +98,7 @@ export class ImageStore {
       throw new RegistryError('invalid', `${path} is damaged; remove it and pull the image again`);
     const value = parsed(bytes);
     if (typeof value === 'object' && value !== null) return value as T;
-    throw new RegistryError('invalid', `${digest} is no JSON object`);
+    throw new RegistryError('invalid', `${digest} is not a JSON object`);
   }
 
   /**
@@ -397,6 +397,6 @@ function parsed(bytes: Uint8Array): unknown {
 }
 
 function checked(digest: string): string {
-  if (!isDigest(digest)) throw new RegistryError('invalid', `${JSON.stringify(digest)} is no digest`);
+  if (!isDigest(digest)) throw new RegistryError('invalid', `${JSON.stringify(digest)} is not a digest`);
   return digest;
 }

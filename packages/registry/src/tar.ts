@@ -141,7 +141,7 @@ function pathOf(name: string): string {
   if (name.length > pathBytesMax) throw new TarError(`a name of more than ${pathBytesMax} bytes`);
   if (name.includes('\0')) throw new TarError(`${shown(name)}: a name with a zero byte`);
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
-  if (parts.includes('..')) throw new TarError(`${shown(name)} leaves the layer`);
+  if (parts.includes('..')) throw new TarError(`${shown(name)} points outside the layer`);
   return parts.join('/');
 }
 
@@ -182,7 +182,7 @@ class Extensions {
       const equals = record.indexOf('=');
       const [key, value] = [record.slice(0, equals), record.slice(equals + 1)];
       if (key.startsWith('GNU.sparse.') && !this.#sparseKeys.includes(key))
-        throw new TarError('sparse files are refused');
+        throw new TarError('sparse files are not supported');
       if (key === 'GNU.sparse.map') this.sparseMap = value;
       if (key === 'path') this.path = value;
       if (key === 'linkpath') this.linkPath = value;
@@ -225,5 +225,5 @@ function sizeOf(value: number): number {
 function checkSum(header: Buffer): void {
   let sum = 0;
   for (const [at, byte] of header.entries()) sum += at >= 148 && at < 156 ? 0x20 : byte;
-  if (numberAt(header, 148, 8) !== sum) throw new TarError('this is no tar archive, or a damaged one');
+  if (numberAt(header, 148, 8) !== sum) throw new TarError('this is not a tar archive, or it is damaged');
 }

@@ -105,11 +105,11 @@ t.test('archives of docker save: with links in old versions, with blobs in new o
 t.test('files that are not images', async (t) => {
   const { load, write, pack } = setUp(t);
   write('text', 'plain text, and more of it than a header has. '.repeat(30));
-  await t.rejects(load('text'), { code: 'invalid', message: /is no image, or a damaged one/ });
+  await t.rejects(load('text'), { code: 'invalid', message: /is not an image, or is damaged/ });
   write('folder/a', 'x');
-  await t.rejects(load('folder'), /is no image/);
+  await t.rejects(load('folder'), /is not an image/);
   pack('folder', 'a.tar');
-  await t.rejects(load('a.tar'), /is no image/);
+  await t.rejects(load('a.tar'), /is not an image/);
   write('up/manifest.json', [{ Config: '../text', RepoTags: ['a'], Layers: [] }]);
   await t.rejects(load('up'), /lacks \.\.\/text/);
   await t.rejects(load('nowhere'), { code: 'ENOENT' });

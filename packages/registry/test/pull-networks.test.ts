@@ -114,7 +114,7 @@ t.test('a proxy that cannot be used is named, without its password, and NO_PROXY
   const proxies = {
     'http://me:secret@127.0.0.1:1': /the proxy http:\/\/127.0.0.1:1 of HTTPS?_PROXY failed .*ECONNREFUSED/,
     'socks5://me:secret@127.0.0.1:1': /HTTPS?_PROXY names a SOCKS proxy/,
-    'http://me:secret@': /HTTPS?_PROXY is no URL/,
+    'http://me:secret@': /HTTPS?_PROXY is not a valid proxy URL/,
   };
   for (const [proxy, expected] of Object.entries(proxies)) {
     const through = (NO_PROXY = '') => ({

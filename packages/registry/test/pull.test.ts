@@ -156,7 +156,7 @@ t.test('the image for this platform is selected; build attestations are ignored'
   });
   await t.rejects(pull(`${host}/app:old`), /schema 1/);
   registry.addDocument('chart', 'latest', manifestType, { schemaVersion: 2, config: {} });
-  await t.rejects(pull(`${host}/chart`), /no container image/);
+  await t.rejects(pull(`${host}/chart`), /not a container image/);
 });
 
 t.test('an index may contain another index', async (t) => {
@@ -351,7 +351,7 @@ t.test('config.json has credentials for all pulls; errors show the path as the u
   hosts(host, `server = "http://${host}"`);
   writeFileSync(join(directory, 'certs.d/config.json'), `{"auths": ${auth}`);
   await t.rejects(pullInNode(`${host}/app`), {
-    message: /^\.\/\.kubelab\S+config\.json is no valid JSON$/,
+    message: /^\.\/\.kubelab\S+config\.json is not valid JSON$/,
   });
   writeFileSync(join(directory, 'certs.d/config.json'), JSON.stringify({ auths: { [host]: { auth } } }));
   await t.resolves(pullInNode(`${host}/app`));

@@ -41,7 +41,7 @@ export const componentKinds: readonly ComponentKind[] = descriptions.map(({ kind
 /** Throws if there is no such kind. */
 export function descriptionOf(kind: string): Description<ComponentKind> {
   const found = descriptions.find((description) => description.kind === kind);
-  if (found === undefined) throw new Error(`there is no kind of component '${kind}'`);
+  if (found === undefined) throw new Error(`unknown component kind '${kind}'`);
   return found;
 }
 

@@ -7,7 +7,7 @@ import { startCloudControllerManager } from './start.js';
 void runComponent({
   component: 'cloud-controller-manager',
   about:
-    'Gives load balancers to Services, serves Ingresses, offers disks, and keeps Nodes in line with their machines.',
+    'Provides load balancers for Services, serves Ingresses, provisions disks, and keeps Nodes in sync with their machines.',
   example: '--apiserver 127.0.0.1:6454 --load-balancer-cidr 127.160.0.0/16',
   flags: {
     apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
@@ -25,7 +25,7 @@ void runComponent({
     'disk-dir': {
       kind: 'path',
       description:
-        'folder that all nodes share, for the StorageClass "disk" (default: there is no such class)',
+        'directory that all nodes share, for the StorageClass "disk" (default: there is no such class)',
       default: '',
     },
     'ingress-host': {
@@ -41,7 +41,7 @@ void runComponent({
     'has-standby': {
       kind: 'boolean',
       changes: true,
-      description: 'keep the Lease short while there are Ingresses, so that another instance takes over soon',
+      description: 'use a short Lease while there are Ingresses, so that another instance takes over quickly',
     },
     'egress-socket': {
       kind: 'path',
@@ -51,15 +51,14 @@ void runComponent({
     },
     network: {
       kind: 'string',
-      description:
-        'loopback, if all nodes share this machine, or interface, if each has addresses of its own',
+      description: 'loopback if all nodes share this machine, or interface if each has its own addresses',
       default: 'loopback',
     },
   },
   start: (world, config, flags) => {
     const { network, apiserver: apiservers, 'load-balancer-cidr': range } = flags;
     if (network !== 'loopback' && network !== 'interface')
-      throw new FlagError(`--network is loopback or interface, not '${network}'`);
+      throw new FlagError(`--network must be loopback or interface, not '${network}'`);
     const socket = flags['egress-socket'];
     const loadBalancers =
       network === 'loopback'

@@ -20,29 +20,30 @@ void runComponent({
     apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
     controllers: {
       kind: 'list',
-      description: 'controllers to run: * for all, -NAME to leave one out',
+      description: 'controllers to run: * for all, -NAME to disable one',
       default: '*',
     },
     'local-volume-dir': {
       kind: 'path',
-      description: 'folder on nodes for volumes of provisioner kubelab.dev/local; absolute',
+      description: 'absolute path of the directory on nodes for volumes of the kubelab.dev/local provisioner',
       default: '/tmp/kubelab-volumes',
     },
     'node-monitor-grace-period-ms': {
       kind: 'int',
       description:
-        "a node's silence that makes it unreachable; never less than two renewals of its lease (20 s)",
+        'time without a heartbeat after which a node is unreachable; at least two lease renewals (20 s)',
       default: String(nodeMonitorGraceMsDefault),
     },
     'node-restart-grace-period-ms': {
       kind: 'int',
       description:
-        'a kubelet that has ended may take so long to come back; 0: 5 s, or the monitor grace period where that is set',
+        'how long a kubelet that exited has to come back; 0 means 5 s, or the monitor grace period if that is set',
       default: '0',
     },
     'terminated-pod-gc-threshold': {
       kind: 'int',
-      description: 'number of ended pods that are kept; evicted and old ones are deleted first; 0: no limit',
+      description:
+        'number of terminated pods to keep; evicted and old ones are deleted first; 0 means no limit',
       default: String(terminatedPodsMaxDefault),
     },
     'cluster-signing-cert-file': {

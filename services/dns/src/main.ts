@@ -7,18 +7,18 @@ function readServers(texts: readonly string[]) {
   return texts.map((text) => {
     const server = parseServer(text);
     if (server === undefined)
-      throw new FlagError(`--upstream wants ADDRESS[:PORT],... or none, not '${text}'`);
+      throw new FlagError(`--upstream must be ADDRESS[:PORT],... or none, not '${text}'`);
     return server;
   });
 }
 
 void runComponent({
   component: 'dns',
-  about: "Answers DNS questions about the cluster's Services and pods, and forwards others.",
+  about: "Resolves DNS queries for the cluster's Services and pods, and forwards all other queries.",
   example: '--apiserver 127.0.0.1:6454 --dns-listen 127.32.0.230:10053 --cluster-dns 127.96.0.10',
   flags: {
     apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
-    'dns-listen': { kind: 'address', description: 'address for questions, by UDP and TCP' },
+    'dns-listen': { kind: 'address', description: 'address for DNS queries, over UDP and TCP' },
     'advertise-host': {
       kind: 'string',
       description: 'address at which others reach this server, if it listens on all addresses',
@@ -27,7 +27,7 @@ void runComponent({
     'cluster-dns': { kind: 'string', description: 'address of the Service kube-dns' },
     'cluster-domain': {
       kind: 'string',
-      description: "zone of the cluster's names",
+      description: 'cluster DNS domain',
       default: 'cluster.local',
     },
     peers: {
@@ -38,12 +38,12 @@ void runComponent({
     },
     'resolv-conf': {
       kind: 'path',
-      description: 'file with the servers for names outside of the cluster',
+      description: 'file that lists the upstream DNS servers',
       default: '/etc/resolv.conf',
     },
     upstream: {
       kind: 'list',
-      description: 'servers for these names, instead of the file: ADDRESS[:PORT],... or none',
+      description: 'upstream DNS servers, instead of that file: ADDRESS[:PORT],... or none',
       default: '',
     },
     'egress-socket': {

@@ -10,10 +10,10 @@ import { readAutoCompaction } from './server/requests/auto-compaction.js';
 void runComponent({
   component: 'etcd-raft',
   about:
-    'A member of the replicated key-value store that keeps the cluster state. To begin with a saved snapshot, of kubelab ' +
-    'or of etcd, make its --data-dir first: dist/etcd-raft-restore.mjs, see its --help.',
+    'A member of the replicated key-value store that keeps the cluster state. To start from a kubelab or etcd snapshot, ' +
+    'first create the --data-dir with dist/etcd-raft-restore.mjs (see its --help).',
   flags: {
-    'data-dir': { kind: 'path', description: 'folder for the log, snapshots and state' },
+    'data-dir': { kind: 'path', description: 'directory for the log, snapshots and state' },
     'initial-cluster': { kind: 'members', description: 'all members: NAME=HOST:PORT,...' },
     'initial-cluster-state': {
       kind: 'string',
@@ -28,7 +28,7 @@ void runComponent({
     'wait-for-members': {
       kind: 'boolean',
       description:
-        'without data, found a new cluster only after all other members have answered that they have none',
+        'if there is no data, bootstrap a new cluster only after all other members confirm that they have none',
     },
     'remote-restore': {
       kind: 'boolean',
@@ -37,40 +37,40 @@ void runComponent({
     },
     'listen-client': {
       kind: 'addresses',
-      description: 'address for clients of etcd (gRPC): HOST:PORT',
+      description: 'address for etcd clients (gRPC): HOST:PORT',
       default: '',
     },
     'advertise-client': {
       kind: 'addresses',
-      description: 'address under which clients reach --listen-client, if different: HOST:PORT',
+      description: 'address at which clients reach --listen-client, if different: HOST:PORT',
       default: '',
     },
-    backend: { kind: 'string', description: 'storage of the state: memory or lmdb', default: 'memory' },
+    backend: { kind: 'string', description: 'storage backend: memory or lmdb', default: 'memory' },
     'election-timeout': {
       kind: 'int',
-      description: 'shortest time in ms without a leader before an election',
+      description: 'minimum time in ms without a leader before an election starts',
       default: '1000',
     },
     'elect-on-disconnect': {
       kind: 'string',
       description:
-        "true: elect as soon as the leader's process has ended; false: wait for the election timeout, as etcd does",
+        "true: start an election as soon as the leader's process exits; false: wait for the election timeout, as etcd does",
       default: 'true',
     },
     'heartbeat-interval': {
       kind: 'int',
-      description: 'interval of heartbeats in ms',
+      description: 'heartbeat interval in ms',
       default: '250',
     },
     'snapshot-count': {
       kind: 'int',
-      description: 'least number of log entries between snapshots',
+      description: 'minimum number of log entries between snapshots',
       default: '10000',
     },
     'lease-reads': {
       kind: 'boolean',
       description:
-        'the leader answers reads without asking others; requires clocks with about the same speed',
+        'the leader serves reads without contacting a quorum; requires clocks that run at about the same rate',
     },
     'quota-backend-bytes': {
       kind: 'int',
@@ -125,28 +125,29 @@ void runComponent({
 
 function clusterState(text: string): 'new' | 'existing' {
   if (text === 'new' || text === 'existing') return text;
-  throw new Error(`--initial-cluster-state is new or existing, not '${text}'`);
+  throw new Error(`--initial-cluster-state must be new or existing, not '${text}'`);
 }
 
 function trueOrFalse(flag: string, text: string): boolean {
   if (text === 'true' || text === 'false') return text === 'true';
-  throw new FlagError(`--${flag} is true or false, not '${text}'`);
+  throw new FlagError(`--${flag} must be true or false, not '${text}'`);
 }
 
 function oneAddress(flag: string, addresses: readonly Address[]): Address | undefined {
-  if (addresses.length > 1) throw new Error(`--${flag} is one address`);
+  if (addresses.length > 1) throw new Error(`--${flag} must be a single address`);
   return addresses[0];
 }
 
 function duration(flag: string, text: string): number {
   const ms = periodMs(text);
-  if (ms === undefined || ms <= 0) throw new Error(`--${flag} is a time such as 10s or 10m, not '${text}'`);
+  if (ms === undefined || ms <= 0)
+    throw new Error(`--${flag} must be a duration such as 10s or 10m, not '${text}'`);
   return ms;
 }
 
 function backendOf(world: World, kind: string): ((directory: string) => Promise<Backend>) | undefined {
   if (kind === 'memory') return undefined;
-  if (kind !== 'lmdb') throw new Error(`--backend is memory or lmdb, not '${kind}'`);
+  if (kind !== 'lmdb') throw new Error(`--backend must be memory or lmdb, not '${kind}'`);
   return async (directory) => {
     const { LmdbBackend } = await import('./mvcc/lmdb-backend.adapter.js');
     await world.disk.makeDirectory(directory);

@@ -30,10 +30,10 @@ void runComponent({
   start: (world, config, flags) => {
     const { network } = flags;
     if (network !== 'loopback' && network !== 'interface')
-      throw new FlagError(`--network is loopback or interface, not '${network}'`);
+      throw new FlagError(`--network must be loopback or interface, not '${network}'`);
     const proxyMode = flags['proxy-mode'];
     if (proxyMode !== 'userspace' && proxyMode !== 'nftables')
-      throw new FlagError(`--proxy-mode is userspace or nftables, not '${proxyMode}'`);
+      throw new FlagError(`--proxy-mode must be userspace or nftables, not '${proxyMode}'`);
     if (proxyMode === 'nftables' && flags['node-ip'][0]?.startsWith('127.') === true)
       throw new FlagError(
         '--proxy-mode nftables needs pods with a network of their own: the kernel translates no loopback addresses. Use --runtime namespace, or --proxy-mode userspace',

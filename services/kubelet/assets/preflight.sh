@@ -16,7 +16,7 @@ lasting() {
 # Checks that this process may make the namespaces, mounts and interfaces of pods.
 rights() {
   if ! unshare --net --uts --ipc --pid --fork true 2>/dev/null; then
-    echo "the capability SYS_ADMIN, to make namespaces (docker: --cap-add SYS_ADMIN)"
+    echo "the capability SYS_ADMIN, to create namespaces (docker: --cap-add SYS_ADMIN)"
     return
   fi
   if ! unshare --mount mount -t tmpfs tmpfs /proc 2>/dev/null; then
@@ -26,8 +26,8 @@ rights() {
     echo "permission to mount /proc, parts of which this container hides (docker: --security-opt systempaths=unconfined)"
   fi
   unshare --net ip link add kubelab0 type bridge 2>/dev/null ||
-    echo "the capability NET_ADMIN and the kernel's bridges (docker: --cap-add NET_ADMIN)"
-  unshare --net ip link add kubelab0 type veth peer name kubelab1 2>/dev/null || echo "the kernel's veth pairs"
+    echo "the capability NET_ADMIN and kernel support for bridges (docker: --cap-add NET_ADMIN)"
+  unshare --net ip link add kubelab0 type veth peer name kubelab1 2>/dev/null || echo "kernel support for veth pairs"
 }
 
 # Checks the same in a user namespace. Ubuntu's AppArmor lets the namespace be made, but without its rights.

@@ -29,7 +29,7 @@ function readImageGc(highPercent: number, lowPercent: number) {
 function readOciRuntime(text: string) {
   const name = ociRuntimeNames.find((known) => known === text);
   if (name === undefined && text !== '')
-    throw new FlagError(`--oci-runtime is one of ${ociRuntimeNames.join(', ')}, not '${text}'`);
+    throw new FlagError(`--oci-runtime must be one of ${ociRuntimeNames.join(', ')}, not '${text}'`);
   return name;
 }
 
@@ -40,7 +40,9 @@ function addressesOf(
   runtime: string,
 ) {
   if (nodeIp.includes(':') || podCidr.includes(':') || (nodeIpv6 === undefined) !== (ipv6Cidr === undefined))
-    throw new FlagError('--node-ip and --pod-cidr have the same families: IPv4, or IPv4 and then IPv6');
+    throw new FlagError(
+      '--node-ip and --pod-cidr must have the same IP families: IPv4, or IPv4 and then IPv6',
+    );
   if (nodeIpv6 === undefined || ipv6Cidr === undefined) return { nodeIp, podCidr };
   if (runtime !== 'namespace') throw new FlagError('two IP families need --runtime namespace');
   return { nodeIp, podCidr, ipv6: { nodeIp: nodeIpv6, podCidr: ipv6Cidr } };
@@ -58,7 +60,7 @@ void runComponent({
     '--apiserver 127.0.0.1:6454 --node-name node-1 --node-ip 127.32.0.1 --pod-cidr 127.64.1.0/24 --data-dir .kubelab/node-1',
   flags: {
     apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
-    'node-name': { kind: 'string', description: 'name of the node that is registered' },
+    'node-name': { kind: 'string', description: 'name of the Node to register' },
     ...nodeFlags,
     'node-ip': { kind: 'list', description: "the node's InternalIP, or one of each IP family" },
     'pod-cidr': {
@@ -68,7 +70,7 @@ void runComponent({
     'cluster-cidr': {
       kind: 'string',
       description:
-        "range of all nodes' pods, if some are on other machines; pods reach other networks with the node's address",
+        'pod CIDR of the whole cluster, if some nodes are on other machines; traffic to other networks is masqueraded',
       default: '',
     },
     network: { kind: 'string', description: 'loopback or interface', default: 'loopback' },
@@ -85,13 +87,13 @@ void runComponent({
     },
     'service-cidr': {
       kind: 'string',
-      description: "Services' addresses, with --runtime namespace --network loopback",
+      description: 'Service CIDR, with --runtime namespace --network loopback',
       default: '',
     },
     'cluster-dns': { kind: 'list', description: "addresses of the cluster's DNS servers", default: '' },
     'cluster-domain': {
       kind: 'string',
-      description: "zone of the cluster's names",
+      description: 'cluster DNS domain',
       default: 'cluster.local',
     },
     'cluster-dns-endpoints': {
@@ -105,34 +107,33 @@ void runComponent({
       description: "file that pods' resolv.conf is based on",
       default: '/etc/resolv.conf',
     },
-    'data-dir': { kind: 'path', description: 'folder for pods, their logs and volumes' },
+    'data-dir': { kind: 'path', description: 'directory for pods, their logs and volumes' },
     'local-volume-dir': {
       kind: 'path',
-      description: "the controller-manager's folder of that name; volumes follow it when it is moved",
+      description: "the controller-manager's directory of the same name; volumes follow it if it is moved",
       default: '',
     },
     'disk-dir': {
       kind: 'path',
-      description: "the cloud-controller-manager's folder of that name (docs/volumes.md)",
+      description: "the cloud-controller-manager's directory of the same name (docs/volumes.md)",
       default: '',
     },
-    'image-dir': { kind: 'path', description: 'folder with images', default: 'images' },
+    'image-dir': { kind: 'path', description: 'directory with images', default: 'images' },
     'image-store': {
       kind: 'path',
       description:
-        'folder of images from registries, which nodes of one machine can share; default: in --data-dir',
+        'directory for pulled images, which nodes on one machine can share; default: under --data-dir',
       default: '',
     },
     'registry-config-dirs': {
       kind: 'list',
       description:
-        "folders with containerd's hosts.toml files, besides ~/.config/kubelab/certs.d and /etc/containerd/certs.d",
+        'directories with containerd hosts.toml files, in addition to ~/.config/kubelab/certs.d and /etc/containerd/certs.d',
       default: '',
     },
     'registry-config-name': {
       kind: 'string',
-      description:
-        "in a container: the path of the first of these folders on the user's machine, for messages",
+      description: 'in a container: the host path of the first of these directories, for use in messages',
       default: '',
     },
     'egress-socket': {
@@ -142,48 +143,49 @@ void runComponent({
     },
     'cgroup-root': {
       kind: 'string',
-      description: "control group for those of pods, such as /kubelab; default: the machine's",
+      description: "parent cgroup for pods, such as /kubelab; default: the machine's",
       default: '',
     },
     'image-gc-high-threshold': {
       kind: 'int',
-      description: 'percentage of the disk in use from which on unused images are removed',
+      description: 'disk usage, in percent, above which unused images are removed',
       default: String(imageGcDefaults.highPercent),
     },
     'image-gc-low-threshold': {
       kind: 'int',
-      description: 'percentage of the disk in use down to which they are removed',
+      description: 'disk usage, in percent, at which image removal stops',
       default: String(imageGcDefaults.lowPercent),
     },
     'eviction-hard': {
       kind: 'string',
-      description: 'thresholds for evictions; empty: never',
+      description: 'eviction thresholds; empty disables eviction',
       default: evictionHardDefault,
     },
-    'pod-manifest-path': { kind: 'path', description: 'folder of static pods', default: '' },
+    'pod-manifest-path': { kind: 'path', description: 'directory with static pod manifests', default: '' },
     'shutdown-grace-period-ms': {
       kind: 'int',
-      description: 'time in ms in which pods end after SIGTERM; 0: pods keep running',
+      description:
+        'time in ms that pods have to terminate when the kubelet gets SIGTERM; with 0, pods keep running',
       default: '0',
     },
     'shutdown-grace-period-critical-pods-ms': {
       kind: 'int',
-      description: 'part of that time which is reserved for critical pods',
+      description: 'the part of that time that is reserved for critical pods',
       default: '0',
     },
     'container-restart-backoff-ms': {
       kind: 'int',
-      description: 'first delay before a container is restarted; it doubles up to 300 s',
+      description: 'initial back-off before a container is restarted; it doubles up to 300 s',
       default: '10000',
     },
   },
   start: (world, config, flags) => {
     const { network } = flags;
     if (network !== 'loopback' && network !== 'interface')
-      throw new FlagError(`--network is loopback or interface, not '${network}'`);
+      throw new FlagError(`--network must be loopback or interface, not '${network}'`);
     const runtime = runtimeNames.find((name) => name === flags.runtime);
     if (runtime === undefined)
-      throw new FlagError(`--runtime is ${runtimeNames.join(' or ')}, not '${flags.runtime}'`);
+      throw new FlagError(`--runtime must be ${runtimeNames.join(' or ')}, not '${flags.runtime}'`);
     const endpoint = flags['container-runtime-endpoint'];
     const runtimeSocket = endpoint === '' ? undefined : socketOf(endpoint);
     if (endpoint !== '' && runtimeSocket === undefined)
@@ -194,7 +196,7 @@ void runComponent({
     };
     if (shutdown.shutdownGracePeriodCriticalPodsMs > shutdown.shutdownGracePeriodMs)
       throw new FlagError(
-        '--shutdown-grace-period-critical-pods-ms is a part of --shutdown-grace-period-ms: it cannot be more',
+        '--shutdown-grace-period-critical-pods-ms cannot exceed --shutdown-grace-period-ms',
       );
     return startKubelet(world, {
       ...config,

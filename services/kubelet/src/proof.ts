@@ -98,10 +98,10 @@ async function startContainer(runtime: ContainerRuntime): Promise<string> {
 async function requireExec(runtime: ContainerRuntime, id: string): Promise<void> {
   const { exitCode, output, timedOut } = await runtime.ExecSync(id, ['echo', word], execTimeoutMs);
   if (timedOut)
-    throw new RuntimeError(`a command in a container did not end within ${execTimeoutMs / 1000} s`);
+    throw new RuntimeError(`a command in a container did not finish within ${execTimeoutMs / 1000} s`);
   if (exitCode !== 0 || !output.includes(word))
     throw new RuntimeError(
-      `a command in a container ended with ${exitCode}: ${output.trim() || 'no output'}`,
+      `a command in a container exited with ${exitCode}: ${output.trim() || 'no output'}`,
     );
 }
 

@@ -304,7 +304,7 @@ t.test('rules and annotations change pods that already run', async (t) => {
   all.setRules({ b: '[{ ready: false }]', a: '[{ ready: true }]', c: '[{ redy: true }]' });
   await all.pass(2_000);
   t.equal(readyOf(all.pod('web')), 'False');
-  t.match(all.warnings, [/key 'c' .* no field 'redy'/]);
+  t.match(all.warnings, [/key 'c' .* unknown field 'redy'/]);
   const annotations = { 'hollow.kubelab.dev/ready': 'true', 'hollow.kubelab.dev/failures': '1' };
   all.api.changePod('web', (pod) => ({ ...pod, metadata: { ...pod.metadata, annotations } }));
   await all.pass(2_000);

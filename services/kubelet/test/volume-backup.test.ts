@@ -63,7 +63,7 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   await t.rejects(target.install(volume), { code: 'ENOENT' }, 'nothing is staged');
   t.ok(fs.existsSync(`${root}/b/${volume}/second name`));
   t.same(await read(`${root}/unused`), { entries: Buffer.of(), gaps: [] });
-  t.match((await read(`${root}/unused`, undefined, root)).gaps, [/outside of the cluster's folders/]);
+  t.match((await read(`${root}/unused`, undefined, root)).gaps, [/outside the cluster's directories/]);
   execFileSync('rm', ['-rf', `${root}/a`, `${root}/b`, `${root}/c`]);
 });
 
@@ -131,8 +131,8 @@ t.test('whatever changes while a volume is read is named, and the rest can be re
     [4, () => fs.truncateSync(file), /d\/f" shrank .* 1737856 zeros/],
     [4, () => fs.appendFileSync(file, 'x'), /d\/f" changed/],
     [4, () => fs.writeFileSync(file, 'x', { flag: 'r+' }), /d\/f" changed/],
-    [2, () => fs.rmSync(file), /v\/d" got or lost files/],
-    [1, () => fs.renameSync(file, `${root}/moved`), /v\/d" got or lost files/],
+    [2, () => fs.rmSync(file), /v\/d" gained or lost files/],
+    [1, () => fs.renameSync(file, `${root}/moved`), /v\/d" gained or lost files/],
   ];
   for (const [step, change, gap] of cases) {
     fs.mkdirSync(`${top}/d`, { recursive: true });

@@ -4,7 +4,7 @@ import { startScheduler } from './start.js';
 
 void runComponent({
   component: 'scheduler',
-  about: 'Finds a node for every pod that has none.',
+  about: 'Assigns each unscheduled pod to a node.',
   example: '--apiserver 127.0.0.1:6454,127.0.0.1:6455',
   flags: {
     apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },

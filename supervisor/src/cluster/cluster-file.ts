@@ -104,7 +104,9 @@ function storedVersion(path: string, text: unknown): Versioned {
   if (text === undefined) return {};
   const kubernetesVersion = parseVersion(String(text));
   if (kubernetesVersion !== undefined) return { kubernetesVersion };
-  throw new UsageError(`${path} names Kubernetes ${text}, but this release of kubelab has ${versionRange}`);
+  throw new UsageError(
+    `${path} specifies Kubernetes ${text}, but this release of kubelab supports ${versionRange}`,
+  );
 }
 
 function isPublished(value: unknown): value is Published {
@@ -121,7 +123,7 @@ function describedCluster(
   try {
     const { port, nodes, ...rest } = decodeDocument(path, bytes, format);
     if (typeof port === 'number' && typeof nodes === 'number') return { ...rest, port, nodes };
-    throw new DamagedDocumentError('it names no port or no number of nodes');
+    throw new DamagedDocumentError('the port or the number of nodes is missing');
   } catch (error) {
     if (error instanceof NewerFormatError) throw new UsageError(error.message);
     if (!(error instanceof DamagedDocumentError)) throw error;
@@ -136,7 +138,7 @@ function describedCluster(
 export class DamagedClusterFile extends UsageError {
   constructor(path: string, { message }: Error) {
     super(
-      `${path} is not a cluster's description (${message}); 'kubelab down --wipe' removes the cluster's folder`,
+      `${path} is not a valid cluster file (${message}); 'kubelab down --wipe' removes the cluster's directory`,
     );
   }
 }

@@ -44,9 +44,9 @@ function obstacle(status: ComponentStatus, action: ControlAction): string | unde
   const { name, state, needsDocker, certificateExpired } = status;
   if (needsDocker !== undefined) return needsDocker;
   if (state === 'restarting')
-    return `Docker is about to start ${name} again; try again in a moment, or run 'docker compose restart ${name}'`;
+    return `Docker is about to restart ${name}; try again in a moment, or run 'docker compose restart ${name}'`;
   if (certificateExpired !== null && !['renew', 'expire', 'start', 'resume'].includes(action))
-    return `${name} accepts no requests with its expired certificate; 'kubelab renew ${name}' replaces it`;
+    return `${name} accepts no requests because its certificate has expired; run 'kubelab renew ${name}'`;
   return undefined;
 }
 
@@ -155,7 +155,7 @@ class ContainerControl {
     const { name, listen: address } = this.#target.spec;
     const answer = await callHeld(context, { name, address, tls }, 'debug.process', { action });
     if (answer === undefined)
-      throw new WireError('unavailable', `${name} did not answer the request to ${action}; try again`);
+      throw new WireError('unavailable', `${name} did not respond to the request to ${action}; try again`);
     await context.world.timers.sleep(effectMs);
   }
 }

@@ -51,7 +51,7 @@ export async function chooseInstances(
   const [before, now] = [membersOf(stored), membersOf(ofFile)];
   if (before.join() === now.join()) return ofFile;
   throw new UsageError(
-    `the volumes of this project belong to a store with ${before.length} members, but this compose file has ${now.length}. Go back to the earlier file, and change the store with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
+    `the volumes of this project belong to a cluster with ${before.length} etcd members, but this Compose file has ${now.length}. Go back to the earlier file, and change the members with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
   );
 }
 

@@ -157,8 +157,8 @@ export function connectSupervisor(
 export class NoSupervisor extends UsageError {
   constructor({ containers, byHand }: ClusterOptions) {
     const ofProcesses = byHand
-      ? "this cluster is built by hand and has no supervisor; 'kubelab by-hand check' shows its state, and 'kubelab by-hand --help' lists its commands"
-      : "no cluster runs here; start one with 'npm start' (or 'kubelab up')";
+      ? "this cluster was built by hand and has no supervisor; 'kubelab by-hand check' shows its state, and 'kubelab by-hand --help' lists its commands"
+      : "no cluster is running here; start one with 'npm start' (or 'kubelab up')";
     super(
       containers === true
         ? `${supervisorIsDown}. 'docker compose up -d' starts the whole cluster`

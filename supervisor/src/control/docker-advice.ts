@@ -14,19 +14,19 @@ import { machineName } from '../cluster/container-deployment.js';
 export type Silence = 'gone' | 'ended' | 'frozen' | 'refusesTls' | 'unknown';
 
 export const containersAreDown =
-  "the containers of this cluster do not run; 'docker compose up -d' starts them";
+  "this cluster's containers are not running; start them with 'docker compose up -d'";
 
 export const supervisorIsDown =
-  "the container 'supervisor' does not answer: 'docker compose start supervisor' starts it, or 'docker compose unpause supervisor' if it is paused";
+  "the supervisor container is not responding; run 'docker compose start supervisor', or 'docker compose unpause supervisor' if it is paused";
 
 export const unfinishedChange =
-  "components are being added, removed or replaced. If that command has ended, 'kubelab finish' completes its work";
+  "components are being added, removed or replaced. If that command was interrupted, run 'kubelab finish'";
 
 export const onlyDockerEnds =
-  "this cluster runs in containers, which only Docker can end: 'docker compose stop' stops them, 'docker compose down' also removes them, and both keep the cluster's state";
+  "this cluster runs in Docker: 'docker compose stop' stops its containers, and 'docker compose down' also removes them. Both keep the cluster's state";
 
 export const onlyDockerWipes =
-  "this cluster runs in containers, which only Docker can remove: 'docker compose down --volumes' deletes them and the cluster's state";
+  "this cluster runs in Docker: 'docker compose down --volumes' deletes its containers and its state";
 
 /** Returns the problem and its remedy. `all` has the names of the cluster's components. */
 export function dockerAdvice(name: string, silence: Silence, all: readonly string[]): string {
@@ -34,13 +34,13 @@ export function dockerAdvice(name: string, silence: Silence, all: readonly strin
     case 'gone':
       return withoutNetwork(name, all);
     case 'ended':
-      return `the container ${name} does not run: 'docker compose start ${name}' starts it, and 'docker compose logs ${name}' shows why it ended`;
+      return `the container ${name} is not running: 'docker compose start ${name}' starts it, and 'docker compose logs ${name}' shows why it exited`;
     case 'frozen':
-      return `the container ${name} does not answer: 'docker compose unpause ${name}' continues it if it is paused. If it hangs: 'docker compose restart ${name}'`;
+      return `the container ${name} is not responding: if it is paused, run 'docker compose unpause ${name}'. If it is hung, run 'docker compose restart ${name}'`;
     case 'refusesTls':
       return `the certificate of ${name} is not accepted: 'docker compose up -d' renews it, and 'docker compose restart ${name}' loads it`;
     case 'unknown':
-      return `the container ${name} does not answer in time: 'docker compose ps ${name}' shows its state, and 'docker compose restart ${name}' starts it anew`;
+      return `the container ${name} is not responding in time: 'docker compose ps ${name}' shows its state, and 'docker compose restart ${name}' restarts it`;
     default:
       return silence satisfies never;
   }
@@ -49,12 +49,12 @@ export function dockerAdvice(name: string, silence: Silence, all: readonly strin
 /** From the network, a stopped container and a disconnected one look the same. */
 function withoutNetwork(name: string, all: readonly string[]): string {
   const container = machineNameOf(name) ?? name;
-  return `the container ${container} does not run: 'docker compose start ${container}' starts it. If it was disconnected from the network: '${recreateCommand(name, all)}'`;
+  return `the container ${container} is not running: 'docker compose start ${container}' starts it. If it was disconnected from the network: '${recreateCommand(name, all)}'`;
 }
 
 /** For a container that was connected again without its address. */
 export function movedAdvice(name: string, all: readonly string[]): string {
-  return `the container ${machineNameOf(name) ?? name} has another address than the cluster expects: '${recreateCommand(name, all)}' gives it its own again`;
+  return `the container ${machineNameOf(name) ?? name} has an unexpected IP address: '${recreateCommand(name, all)}' restores its address`;
 }
 
 function recreateCommand(name: string, all: readonly string[]): string {

@@ -7,6 +7,5 @@ export {
   ownAllocatorSettings,
   supervisorFlags,
 } from './process-settings.js';
-export { note } from './progress.js';
 export { recordExit, recordRestart, restartDelayMs, steadyMs } from './restarts.js';
 export { type RunningCluster, startSupervisor } from './supervisor.js';

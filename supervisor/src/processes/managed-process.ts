@@ -173,7 +173,7 @@ export class ManagedProcess {
     const error = await this.#readError();
     if (error !== undefined) this.lastError = error;
     this.#host.changed?.();
-    log.info({ name, exitCode: exit.exitCode, signal: exit.signal, output: error }, 'component ended');
+    log.info({ name, exitCode: exit.exitCode, signal: exit.signal, output: error }, 'component exited');
     if (this.#stayDown) return;
     const steady = world.clock.monotonicMs() - this.#startedAtMs >= steadyMs;
     this.exitsInARow = steady ? 1 : this.exitsInARow + 1;

@@ -44,9 +44,3 @@ export function createProgress(
     },
   };
 }
-
-/**
- * Begins a line that says what this machine lacks. `up --detach` repeats these
- * lines of its background process.
- */
-export const note = 'note: ';

@@ -10,9 +10,9 @@ export function quorumProblem(members: readonly StoreMember[], name: string): st
   const down = others.filter(({ isHealthy }) => !isHealthy).map((member) => member.name);
   const quorum = Math.floor(others.length / 2) + 1;
   if (others.length - down.length >= quorum) return undefined;
-  if (others.length === 0) return `${name} is the only voter of the store`;
+  if (others.length === 0) return `${name} is the only voting etcd member`;
   return (
-    `without ${name} the store would lose its quorum: it would need ${quorum} of ${others.length} members, ` +
+    `without ${name} etcd would lose quorum: it would need ${quorum} of ${others.length} members, ` +
     `and ${down.join(' and ')} ${down.length === 1 ? 'is' : 'are'} down. Start or remove ${down[0]} first`
   );
 }
@@ -44,15 +44,15 @@ export async function refuseMemberChange(parts: StepParts): Promise<string | und
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return (
-      `the members can only change while the store has a quorum (${error.message}). Start the members that ` +
-      "are down. If their data is lost, 'kubelab restore FILE' brings back a backup"
+      `etcd membership can change only while there is a quorum (${error.message}). Start the members that ` +
+      "are down. If their data is lost, restore a backup with 'kubelab restore FILE'"
     );
   }
 }
 
 export function addLearner(parts: StepParts): Step {
   return {
-    text: `add ${parts.name} to the store as a learner, which has no vote`,
+    text: `add ${parts.name} to etcd as a non-voting learner`,
     run: () =>
       withStore(parts, async ({ client, self, address }) => {
         if (self === undefined && address !== undefined) await client.addLearner(address);
@@ -66,8 +66,8 @@ export function promote(parts: StepParts): Step {
     text: `promote ${parts.name} to a voter, once it has caught up`,
     run: () =>
       withStore(parts, async ({ client, self }) => {
-        if (self === undefined) return `${parts.name} is no longer in the store; replace or remove it`;
-        if (self.isLearner && !self.isHealthy) return `${parts.name} does not follow the leader`;
+        if (self === undefined) return `${parts.name} is no longer an etcd member; replace or remove it`;
+        if (self.isLearner && !self.isHealthy) return `${parts.name} is not following the leader`;
         if (self.isLearner) await client.promote(self.id);
         return undefined;
       }),
@@ -77,7 +77,7 @@ export function promote(parts: StepParts): Step {
 /** A leader first transfers its leadership, so that the store need not wait for an election timeout. */
 export function leaveStore(parts: StepParts): Step {
   return {
-    text: `remove ${parts.name} from the members of the store`,
+    text: `remove ${parts.name} from the etcd cluster`,
     run: () =>
       withStore(parts, async ({ client, members, self }) => {
         const problem = quorumProblem(members, parts.name);

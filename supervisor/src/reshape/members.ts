@@ -62,7 +62,7 @@ export function connectMembers(
   };
   const askLeader = async (method: string, head: object) => {
     if (leader === undefined) await survey();
-    if (leader === undefined) throw new WireError('unavailable', 'the store has no leader');
+    if (leader === undefined) throw new WireError('unavailable', 'etcd has no leader');
     return leader.call(method, head, changeMs);
   };
   return {

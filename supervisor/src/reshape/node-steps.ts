@@ -71,10 +71,10 @@ export function refuseNodeRemoval(parts: StepParts): Promise<string | undefined>
       ...(unmanaged.length === 0
         ? []
         : [`pods that no controller would replace (${listed(unmanaged.map(keyOf))})`]),
-      ...(claims.length === 0 ? [] : [`the local volumes of claims (${listed(claims)})`]),
+      ...(claims.length === 0 ? [] : [`the local volumes bound to PVCs (${listed(claims)})`]),
     ];
     if (losses.length === 0) return undefined;
-    return `${name} has ${losses.join(', and ')}; 'kubelab remove ${name} --force' removes it nevertheless${claims.length === 0 ? '' : ', and deletes their data'}`;
+    return `${name} has ${losses.join(', and ')}; 'kubelab remove ${name} --force' removes it anyway${claims.length === 0 ? '' : ', and deletes their data'}`;
   });
 }
 
@@ -90,7 +90,7 @@ export function labelNode(parts: StepParts): Step {
     if (patch !== undefined) await nodes.patch({ name }, 'merge', patch);
     return undefined;
   };
-  return { text: `give ${name} its labels and taints`, run: () => withApi(parts, label) };
+  return { text: `set the labels and taints of ${name}`, run: () => withApi(parts, label) };
 }
 
 /** Like `kubectl drain --ignore-daemonsets --delete-emptydir-data`. With force, pods are deleted instead. */
@@ -116,7 +116,7 @@ export function drain(parts: StepParts): Step {
     const ending = pods.filter((pod) => !hasEnded(pod));
     if (ending.length === 0 || clock.monotonicMs() > giveUpMs || !(await machinery.isReady(name)))
       return undefined;
-    return `pods are ending: ${listed(ending.map(keyOf))}`;
+    return `pods are terminating: ${listed(ending.map(keyOf))}`;
   };
   return { text: `cordon ${name} and evict its pods`, run: () => withApi(parts, evictAll) };
 }

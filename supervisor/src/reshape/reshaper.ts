@@ -98,7 +98,7 @@ export class Reshaper implements Reshaping {
   }
 
   async #store(cluster: ClusterOptions): Promise<void> {
-    if (this.#isStopped) throw new Error('the cluster is ending');
+    if (this.#isStopped) throw new Error('the cluster is shutting down');
     await this.#options.machinery.apply(cluster);
     this.#cluster = cluster;
   }

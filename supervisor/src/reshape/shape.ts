@@ -54,7 +54,7 @@ function recordIfAny<T>(entries: readonly [string, T][]): Record<string, T> | un
 export function withoutKinds<T extends Shaped>(cluster: T, kinds: readonly string[]): T {
   const wrong = kinds.find((kind) => !optionalKinds.some((optional) => optional === kind));
   if (wrong !== undefined)
-    throw new UsageError(`a cluster can be without ${optionalKinds.join(', ')}; not without '${wrong}'`, 2);
+    throw new UsageError(`only ${optionalKinds.join(', ')} can be omitted, not '${wrong}'`, 2);
   return kinds.reduce((next, kind) => withNumbers(next, kind, []), cluster);
 }
 
@@ -103,7 +103,7 @@ export function begin(cluster: ClusterOptions, change: Change): Begun {
   const other = namesIn(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
   if (other !== undefined && change.action === 'add')
     throw new UsageError(
-      `members are added one at a time, and ${other} is still ${cluster.own?.[other]?.phase}; 'kubelab status' shows what it waits for`,
+      `members are added one at a time, and ${other} is still ${cluster.own?.[other]?.phase}; 'kubelab status' shows what it is waiting for`,
     );
   return { ...begun, cluster: withRunningStore(begun.cluster) };
 }
@@ -113,7 +113,7 @@ function kindOf(cluster: Shaped, name: string): ComponentKind {
   const found = all.find((instance) => instance.name === name);
   if (found !== undefined) return found.description.kind;
   const names = all.filter(({ description }) => scalingOf(description.kind)).map((other) => other.name);
-  throw new UsageError(`no component is called '${name}'; these can be removed: ${names.join(', ')}`);
+  throw new UsageError(`unknown component '${name}'; these can be removed: ${names.join(', ')}`);
 }
 
 function add(cluster: ClusterOptions, kind: string, own: OwnSettings): Begun {
@@ -138,7 +138,7 @@ function bringBack(cluster: ClusterOptions, kind: string): Begun {
 
 function remove(cluster: ClusterOptions, kind: string, { action, name }: Change & { name: string }): Begun {
   if (action === 'replace' && kind !== 'etcd-raft')
-    throw new UsageError(`only members of the store are replaced; remove ${name} and add another one`, 2);
+    throw new UsageError(`only etcd members can be replaced; remove ${name} and add another one`, 2);
   const scaling = scalingOf(kind);
   if (scaling === undefined) {
     const words = scalableKinds.map(({ word }) => `${word}s`).join(', ');
@@ -149,7 +149,7 @@ function remove(cluster: ClusterOptions, kind: string, { action, name }: Change 
   );
   if (staying.length < scaling.min) {
     const remedy =
-      action === 'replace' ? "'kubelab restore FILE' brings back a backup" : 'add another one first';
+      action === 'replace' ? "restore a backup with 'kubelab restore FILE'" : 'add another one first';
     throw new UsageError(`${name} is the last ${scaling.word}; ${remedy}`);
   }
   return { cluster: withPhase(cluster, name, action === 'replace' ? 'replacing' : 'leaving'), names: [name] };

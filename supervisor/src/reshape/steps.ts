@@ -21,9 +21,7 @@ export async function refuseChange(parts: StepParts, change: Change): Promise<st
   if (kind !== 'apiserver' || !(await machinery.isReady(name))) return undefined;
   const others = components(parts.cluster()).filter((spec) => spec.kind === kind && spec.name !== name);
   const ready = await Promise.all(others.map((spec) => machinery.isReady(spec.name)));
-  return ready.includes(true)
-    ? undefined
-    : `${name} is the only apiserver that works; start another one first`;
+  return ready.includes(true) ? undefined : `${name} is the only working apiserver; start another one first`;
 }
 
 /** Returns the steps of an instance in a phase, in their order. */
@@ -63,7 +61,7 @@ function start(parts: StepParts): Step {
 
 function notifyClients({ name, context }: StepParts): Step {
   return {
-    text: `tell the clients of ${name} to use the others`,
+    text: `switch the clients of ${name} to the other instances`,
     run: () => context.world.timers.sleep(noticeMs).then(() => undefined),
   };
 }

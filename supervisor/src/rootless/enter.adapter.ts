@@ -78,7 +78,7 @@ export async function removeInside(directory: string): Promise<void> {
 function namespacesCreated(child: ChildProcess, channel: Duplex): Promise<void> {
   return new Promise((resolve, reject) => {
     child.once('error', reject);
-    child.once('exit', () => reject(new UsageError('user namespaces cannot be made on this machine')));
+    child.once('exit', () => reject(new UsageError('user namespaces cannot be created on this machine')));
     channel.once('data', () => resolve());
   });
 }

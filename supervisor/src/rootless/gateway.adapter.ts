@@ -35,7 +35,7 @@ function forward(client: Socket, { host, port }: Address): void {
   const server = connect({ host, port, allowHalfOpen: true });
   const isOpen = () => !server.connecting && !server.destroyed;
   server.setTimeout(connectTimeoutMs, () => {
-    if (!isOpen()) server.destroy(new Error('no answer'));
+    if (!isOpen()) server.destroy(new Error('no response'));
   });
   client.once('close', () => {
     if (!isOpen()) server.destroy();

@@ -66,7 +66,7 @@ async function whySingle(of: {
     ...(of.isRange
       ? []
       : [
-          `give ${who} a range of ids (sudo usermod --add-subuids ${of.range} --add-subgids ${of.range} ${who})`,
+          `give ${who} a range of subordinate IDs (sudo usermod --add-subuids ${of.range} --add-subgids ${of.range} ${who})`,
         ]),
   ];
   return steps.length === 0 ? undefined : steps.join(', and ');
@@ -96,7 +96,7 @@ export async function mapIds(pid: number, ids: Ids): Promise<void> {
   try {
     await writeMaps(pid, ids);
   } catch (error) {
-    throw new UsageError(`the ids of the cluster's users cannot be mapped: ${failureText(error)}`);
+    throw new UsageError(`the cluster's user IDs cannot be mapped: ${failureText(error)}`);
   }
 }
 

@@ -6,7 +6,6 @@ import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { placementOf } from '../cluster/placement.js';
 import { connectSupervisor } from '../control/client.js';
 import type { SupervisorHost } from '../control/host.js';
-import { note } from '../processes/progress.js';
 import type { RunningCluster } from '../processes/supervisor.js';
 import { componentAddresses } from './component-ports.js';
 import { egressSocketOf } from './contract.js';
@@ -19,22 +18,23 @@ import { openWayOut } from './way-out.adapter.js';
 /** The inner process exits within this time, or it is killed. The supervisor gives its components 4 s. */
 const endMs = 15_000;
 
-/** Starts the cluster inside namespaces that belong to this user. Rejects with UsageError. */
+/**
+ * Starts the cluster inside namespaces that belong to this user. Calls `onUnavailable` with each optional
+ * feature that this machine does not support. Rejects with UsageError.
+ */
 export async function startInside(
   host: SupervisorHost,
   cluster: ClusterOptions,
   tls: TlsMaterial,
+  onUnavailable: (feature: string) => void,
 ): Promise<RunningCluster> {
-  const { world, terminal } = host;
+  const { world } = host;
   const { dataDirectory } = cluster;
   const outputPath = `${clusterPaths(dataDirectory).logs}/inside.err`;
   await world.disk.remove(outputPath);
   const placement = placementOf(host, cluster);
   const { single } = await availableIds();
-  if (single !== undefined)
-    terminal.progress(
-      `${note}images that need several users cannot run. For them: ${single}, and start the cluster again`,
-    );
+  if (single !== undefined) onUnavailable('images that switch users');
   const egressSocket = egressSocketOf(dataDirectory);
   const ranges = routedRanges(cluster);
   const egress = egressSocket === undefined ? undefined : await serveEgress(egressSocket, ranges);
@@ -45,19 +45,18 @@ export async function startInside(
     outputPath,
     ranges: [...ranges, ...hollowRanges(cluster)],
   });
-  if (unlimitedUntil !== undefined)
-    terminal.progress(`${note}CPU limits of containers have no effect until ${unlimitedUntil}`);
+  if (unlimitedUntil !== undefined) onUnavailable('CPU limits');
   const inside = serveInside(child, componentAddresses(cluster));
   const wayOut = inside.started.then(() => openWayOut(inside.pid, placement));
   void wayOut.then((reason) => {
-    if (reason !== undefined) terminal.progress(noWayOut(reason));
+    if (reason !== undefined) onUnavailable('outbound pod traffic');
   });
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   let isStopping = false;
   const done = inside.ended.then(async (wasGraceful) => {
     await Promise.all([client.close(), egress?.close(), removeGroup()]);
     if (!wasGraceful && !isStopping)
-      throw new UsageError(`the cluster ended: ${await lastLine(host, outputPath)}`);
+      throw new UsageError(`the cluster exited: ${await lastLine(host, outputPath)}`);
   });
   done.catch(() => undefined); // The caller may not wait for it yet.
   return {
@@ -78,9 +77,4 @@ export async function startInside(
     },
     done,
   };
-}
-
-function noWayOut(reason: string): string {
-  const why = reason === '' ? 'install slirp4netns (or pasta), then start the cluster again' : reason;
-  return `${note}pods reach each other and Services, but no other network: ${why}`;
 }

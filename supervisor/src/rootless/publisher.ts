@@ -90,7 +90,7 @@ export class ServicePublisher {
 }
 
 function reasonOf({ port }: PublishedAddress, code: string): string {
-  if (code === 'EADDRINUSE') return 'another program uses this port. It is retried until the port is free';
+  if (code === 'EADDRINUSE') return 'another program is using this port; retrying until it is free';
   if (code === 'EACCES' || code === 'EPERM')
     return `ports below 1024 are reserved for root. To allow them: ${lowPortsCommand(port)}`;
   return code;

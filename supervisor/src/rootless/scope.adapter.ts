@@ -20,7 +20,7 @@ export async function scopeFor({ name, id }: User): Promise<Scope> {
   if (!isSystemd)
     return {
       launcher: [],
-      until: 'root gives your user a control group (docs/runtimes.md#limits-without-root)',
+      until: 'root delegates a cgroup to your user (docs/runtimes.md#limits-without-root)',
     };
   if (!existsSync(`/var/lib/systemd/linger/${name}`))
     return { launcher: [], until: "you run 'loginctl enable-linger' and start the cluster again" };

@@ -32,7 +32,7 @@ export function withSettledMembers<T extends Shaped>(cluster: T): T {
 
 function requireAdministrator({ organizations, commonName }: Parameters<UnaryHandler>[1]['peer']): void {
   if (!organizations.includes(groups.masters))
-    throw new WireError('permissionDenied', `only administrators restore; this is ${commonName}`);
+    throw new WireError('permissionDenied', `only administrators can restore; this is ${commonName}`);
 }
 
 export function restoreMethods(tracer: Tracer, cluster: Supervised): Record<string, UnaryHandler> {
@@ -42,7 +42,7 @@ export function restoreMethods(tracer: Tracer, cluster: Supervised): Record<stri
       const version = parseVersion(String(propertiesOf(head).version));
       if (version === undefined) throw new WireError('invalidArgument', 'expected { version }');
       if (cluster.setVersion === undefined)
-        throw new WireError('failedPrecondition', 'this cluster changes its version only at a start');
+        throw new WireError('failedPrecondition', 'this cluster can change its version only at startup');
       await cluster.setVersion(version);
       return { head: {}, payload: noBytes };
     },

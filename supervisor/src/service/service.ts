@@ -88,14 +88,14 @@ async function affected(cluster: Controlled, name: string, wholeNode: boolean): 
     : cluster.specs.map((spec) => ({ ...spec, role: '' }));
   const targets = instancesOf(name, all);
   if (targets.length === 0 && isRole)
-    throw new WireError('unavailable', `there is no ${name} at this moment; try again`, { retryable: true });
+    throw new WireError('unavailable', `there is no ${name} right now; try again`, { retryable: true });
   if (targets.length === 0) {
     const known = [
       ...all.map((spec) => spec.name),
       'leader',
       ...electedKinds.map((kind) => `active ${kind}`),
     ];
-    throw new WireError('notFound', `no component is called '${name}'; there are: ${known.join(', ')}`);
+    throw new WireError('notFound', `unknown component '${name}'; choose from: ${known.join(', ')}`);
   }
   if (!wholeNode) return targets;
   return targets.flatMap((target) => {
@@ -103,7 +103,7 @@ async function affected(cluster: Controlled, name: string, wholeNode: boolean): 
     if (instance?.description.kind === 'kubelet') return namesOnNode(instance.index);
     throw new WireError(
       'invalidArgument',
-      `'${name}' is not a node; --whole-node goes with node-1, node-2, ...`,
+      `'${name}' is not a node; --whole-node applies to node-1, node-2, ...`,
     );
   });
 }

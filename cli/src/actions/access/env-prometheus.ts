@@ -12,13 +12,13 @@ export async function envPrometheus(host: CommandHost, dataDirectory: string): P
   const { below, path: pki } = placeOnMachine(host, cluster, 'pki');
   if (below === 'home')
     throw new UsageError(
-      "Prometheus does not know the '~' in KUBELAB_DATA; set it to a path that begins with / or ./, and run 'docker compose up' again",
+      "Prometheus does not expand the '~' in KUBELAB_DATA; set it to a path that begins with / or ./, and run 'docker compose up' again",
     );
   const targets = targetsByJob(shapeOf(cluster), (instance) => machineAddress(cluster, instance, 'wire'));
   const comment = [
-    'Scrapes all components of a kubelab cluster. Print it again when components are added or removed.',
+    'Scrapes all components of a kubelab cluster. Regenerate it after adding or removing components.',
     'prometheus --config.file=prometheus.yml --web.listen-address=127.0.0.1:9090',
-    ...(below === 'checkout' ? ['Its paths are relative, so save it beside docker-compose.yml.'] : []),
+    ...(below === 'checkout' ? ['Its paths are relative, so save it next to docker-compose.yml.'] : []),
   ];
   const jobs = Object.fromEntries(
     Object.entries(targets).map(([job, groups]) => [job, { static_configs: groups }]),

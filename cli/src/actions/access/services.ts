@@ -36,11 +36,11 @@ export async function services(
     for (const line of warnings) host.terminal.progress(line);
     if (asked.services.length > 0)
       throw new UsageError(
-        `the Service ${name} is only for pods; give it the type NodePort, or use 'kubectl port-forward'`,
+        `the Service ${name} is only reachable inside the cluster; change its type to NodePort, or use 'kubectl port-forward'`,
       );
     if (asked.ingresses.length > 0)
       throw new UsageError(
-        `the Ingress ${name} has no address of the class kubelab: 'kubectl describe ingress ${name}'`,
+        `the Ingress ${name} has no address from the kubelab IngressClass; see 'kubectl describe ingress ${name}'`,
       );
     throw new UsageError(`there is no Service or Ingress ${name} in ${place}`);
   }

@@ -16,12 +16,12 @@ export async function disable(
   { deleteRoutes, timeout: timeoutMs }: DisableOptions,
 ): Promise<void> {
   if (deleteRoutes && catalogue[name].usesGatewayApi !== true)
-    throw new UsageError(`${name} has no routes; leave out --delete-routes`, 2);
+    throw new UsageError(`${name} has no routes; omit --delete-routes`, 2);
   await withApi(host, dataDirectory, async (client) => {
     const remove = (title: string, objects: readonly KubeObject[]) =>
       withWaitNotice(
         host,
-        `${title} to go`,
+        `${title} to be deleted`,
         removeAll(host, client, { dataDirectory, name, objects, timeoutMs }),
       );
     const wanted = await objectsOf(host.world.disk, host.root, name);
@@ -33,11 +33,11 @@ export async function disable(
     // Keeps definitions that are in use, because deleting one also deletes all its objects.
     const inUse = deleteRoutes ? [] : await objectsDefinedBy(client, definitions);
     if (inUse.length === 0) await remove('the definitions', definitions);
-    host.terminal.print(present.length > 0 ? `${name} is disabled.` : `${name} is disabled already.`);
+    host.terminal.print(present.length > 0 ? `${name} is disabled.` : `${name} is already disabled.`);
     if (inUse.length > 0)
       host.terminal.print(
-        `The Gateway API's definitions stay for ${summaryOf(inUse)}. To delete these too: kubelab addons disable ${name} --delete-routes`,
+        `The Gateway API CRDs were kept for ${summaryOf(inUse)}. To delete these too, run: kubelab addons disable ${name} --delete-routes`,
       );
-    else if (definitions.length > 0) host.terminal.print("The Gateway API's definitions are deleted.");
+    else if (definitions.length > 0) host.terminal.print('The Gateway API CRDs were deleted.');
   });
 }

@@ -29,7 +29,7 @@ export async function enable(
 ): Promise<void> {
   const { usesGatewayApi = false, ranWith, firstStep } = catalogue[name];
   if (options.definitions !== undefined && !usesGatewayApi)
-    throw new UsageError(`${name} needs no definitions; leave out --definitions`, 2);
+    throw new UsageError(`${name} needs no CRDs; omit --definitions`, 2);
   await withApi(host, dataDirectory, async (client, inContainers) => {
     const refusal = whyNoImages((await client.for<Node>(nodeKind).list()).items, inContainers);
     if (refusal !== undefined) throw new UsageError(refusal);
@@ -37,12 +37,12 @@ export async function enable(
     const foreign = (await existing(client, wanted)).find((object) => !belongsTo(name, object));
     if (foreign !== undefined)
       throw new UsageError(
-        `${titleOf(foreign)} exists and is no part of the add-on. Delete it, or give it the label ${addonLabel}=${name}`,
+        `${titleOf(foreign)} already exists and is not part of the add-on. Delete it, or label it ${addonLabel}=${name}`,
       );
     const definitions = usesGatewayApi ? await missingDefinitions(host, client, options.definitions) : [];
     const objects = [...definitions.map((definition) => labelled(definition, name)), ...wanted];
     await changing(host, dataDirectory, () => apply(host, client, objects));
-    if (ranWith === undefined) host.terminal.progress(`note: kubelab's authors have never run ${name}`);
+    if (ranWith === undefined) host.terminal.progress(`note: the ${name} add-on is untested`);
     if (!options.wait)
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);
     await untilReady(host, client, { name, wanted, timeoutMs: options.timeout });
@@ -67,6 +67,6 @@ async function urlOrHint(
   });
   return (
     url ??
-    `only for pods so far; see 'kubectl describe service -n ${addonNamespace} -l ${options.labelSelector}'`
+    `only inside the cluster so far; see 'kubectl describe service -n ${addonNamespace} -l ${options.labelSelector}'`
   );
 }

@@ -20,7 +20,7 @@ export function list(host: CommandHost, dataDirectory: string, output: 'table' |
       ...columns([['NAME', 'STATE', 'EVER RUN', 'DESCRIPTION'], ...rows]),
       '',
       ...addons.flatMap(({ name, reasons }) => reasons.map((reason) => `${name}: ${reason}`)),
-      "EVER RUN: by kubelab's authors, with other builds of the same versions. They never pulled the official images.",
+      'EVER RUN: tested with other builds of the same versions. The official images are untested.',
     ];
     for (const line of lines) host.terminal.print(line);
   });

@@ -50,7 +50,7 @@ export async function backup(
       }).finally(() => calls.close());
       if (!isWhole)
         throw new UsageError(
-          `${file} is not whole: it lacks what the warnings name, and can restore the rest. If files have changed, stop their pods and repeat the backup`,
+          `${file} is incomplete: the data named in the warnings is missing, but the rest can be restored. If files changed during the backup, stop their pods and back up again`,
         );
     },
   );
@@ -86,6 +86,8 @@ async function save(
   const data = options.volumes ? ` and ${counted(saver.saved.size, 'volume')}` : '';
   terminal.print(`saved revision ${revision}${data} in ${file} (${(bytes / 2 ** 20).toFixed(1)} MiB)`);
   if (!options.volumes && all.length > 0)
-    terminal.progress(`the data of ${counted(all.length, 'volume')} is not in it; --volumes includes that`);
+    terminal.progress(
+      `the data of ${counted(all.length, 'volume')} is not included; add --volumes to include it`,
+    );
   return gaps().length === 0;
 }

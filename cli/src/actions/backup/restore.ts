@@ -33,7 +33,7 @@ export async function restore(
   try {
     const backup = await loadBackup(host.world, file);
     if (options.volumes === true && backup.archive.manifest?.withVolumes !== true)
-      throw new UsageError(`${name} has no data of volumes, because it was made without --volumes`);
+      throw new UsageError(`${name} contains no volume data, because it was made without --volumes`);
     const known = await chosenCluster(host.world, dataDirectory);
     if (known === undefined) await leaveForFirstStart(host, { dataDirectory, file, backup }, options);
     // It does not wait for its turn, because it would overwrite the result of the other command.
@@ -62,7 +62,7 @@ async function restoreInto(
   await confirm(
     host,
     options,
-    `Replace all objects of the cluster in ${where} by ${backupName(backup)}? Later changes are lost.`,
+    `Replace all objects of the cluster in ${where} with ${backupName(backup)}? Later changes will be lost.`,
   );
   const lock = runs ? undefined : await lockForRestore(host, cluster.dataDirectory);
   const facts = {
@@ -83,22 +83,20 @@ async function restoreInto(
     await lock?.release();
   }
   terminal.print(`restored ${backupName(backup)}`);
-  if (!runs) terminal.progress("'kubelab up' starts the cluster");
+  if (!runs) terminal.progress("run 'kubelab up' to start the cluster");
 }
 
 function lockForRestore(host: CommandHost, dataDirectory: string) {
   return lockCluster(host, dataDirectory, {
     holder: "'kubelab restore'",
-    advice: 'Try again when that has started or ended',
+    advice: 'Try again once that has started or exited',
   });
 }
 
 async function confirm(host: CommandHost, { yes }: RestoreOptions, question: string): Promise<void> {
   if (yes) return;
   if (!hasTerminal())
-    throw new UsageError(
-      'a restore asks before it replaces anything, but there is no terminal; add --yes. Nothing was restored',
-    );
+    throw new UsageError('cannot ask for confirmation without a terminal; add --yes. Nothing was restored');
   host.terminal.progress(`${question} [y/N]`);
   if (!/^y(es)?$/i.test((await host.readLine())?.trim() ?? '')) throw new UsageError('nothing was restored');
 }
@@ -117,7 +115,7 @@ async function leaveForFirstStart(
   await confirm(
     host,
     options,
-    `There is no cluster in ${dataDirectory}. Begin a new one there with ${backupName(backup)}?`,
+    `There is no cluster in ${dataDirectory}. Create a new one there from ${backupName(backup)}?`,
   );
   await world.disk.makeDirectory(dataDirectory);
   const lock = await lockForRestore(host, dataDirectory);
@@ -130,5 +128,5 @@ async function leaveForFirstStart(
     await lock.release();
   }
   terminal.print(`${backupName(backup)} is in ${dataDirectory}`);
-  terminal.progress("'kubelab up' starts a new cluster with it, with any of its options");
+  terminal.progress("run 'kubelab up', with any options, to start a new cluster from it");
 }

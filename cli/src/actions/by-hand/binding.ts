@@ -11,14 +11,14 @@ export async function binding(host: CommandHost, directory: string): Promise<voi
   const { items } = await withApi(host, cluster, (client) =>
     client.for<Pod>(podKind).list({ namespace: 'default' }),
   ).catch((error: unknown) => {
-    throw error instanceof ApiError ? new UsageError(`the pods cannot be listed: ${error.message}`) : error;
+    throw error instanceof ApiError ? new UsageError(`cannot list the pods: ${error.message}`) : error;
   });
   const pod = items.find(({ spec }) => !spec?.nodeName);
   if (pod === undefined)
     throw new UsageError(
       items.length === 0
-        ? "there are no pods; they need a Deployment and the controller-manager. 'kubelab by-hand check' names the next step"
-        : 'every pod has a node already',
+        ? "there are no pods; they need a Deployment and the controller-manager. Run 'kubelab by-hand check' for the next step"
+        : 'every pod already has a node',
     );
   const text = readableYaml({
     apiVersion: 'v1',

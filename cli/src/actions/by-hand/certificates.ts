@@ -26,7 +26,7 @@ export async function certificates(host: CommandHost, directory: string, port?: 
   const known = await clusterByHand(host, directory);
   if (known !== undefined && port !== undefined && port !== known.port)
     throw new UsageError(
-      `this cluster has the port ${known.port}, and its addresses follow from it; 'kubelab down --wipe' lets you begin again`,
+      `this cluster already uses port ${known.port}, which determines its addresses; run 'kubelab down --wipe' to start over`,
     );
   const cluster =
     known ?? (await create(host, emptyCluster(port ?? (await portForNewCluster(host)), directory)));
@@ -50,11 +50,15 @@ async function create(host: CommandHost, cluster: ClusterOptions): Promise<Clust
   const { world } = host;
   const { dataDirectory, port } = cluster;
   if (host.platform !== 'linux' || !(await hasNodeAddresses()))
-    throw new UsageError('a cluster by hand needs Linux; "Only Docker" in docs/by-hand.md works everywhere');
+    throw new UsageError(
+      '\'kubelab by-hand\' needs Linux; on other systems, see "Only Docker" in docs/by-hand.md',
+    );
   // Requires an empty folder, because `down --wipe` deletes all of it. A failed attempt may have left `logs`.
   const present = (await world.disk.exists(dataDirectory)) ? await world.disk.list(dataDirectory) : [];
   if (present.some((name) => name !== 'logs'))
-    throw new UsageError(`${dataDirectory} has other files; choose a new folder with --name or --data`);
+    throw new UsageError(
+      `${dataDirectory} contains other files; choose a new directory with --name or --data`,
+    );
   await requireUsableOptions(world, completeCluster(cluster));
   const remedy = `choose other ports, for example with --port ${port + 1000}`;
   for (const instance of possibleInstances(cluster)) {
@@ -63,9 +67,7 @@ async function create(host: CommandHost, cluster: ClusterOptions): Promise<Clust
       throw new UsageError(`port ${taken}, which ${instance.name} needs, is in use; ${remedy}`);
   }
   if (await isPortInUse(subnetClaimAddress(subnetOf(port))))
-    throw new UsageError(
-      `another cluster has the addresses of pods that follow from port ${port}; ${remedy}`,
-    );
+    throw new UsageError(`another cluster uses the pod addresses derived from port ${port}; ${remedy}`);
   await writeCluster(world, cluster);
   return cluster;
 }

@@ -18,7 +18,7 @@ export async function end(
   const inPod = running.find(({ isInPod }) => isInPod);
   if (action === 'stop' && inPod !== undefined)
     throw new UsageError(
-      `${inPod.name} is a static pod, so its kubelet would start it again; it ends when you remove ${shortPath(host.root, manifestPath(cluster, inPod.name))}`,
+      `${inPod.name} is a static pod, so its kubelet would restart it; to stop it, remove ${shortPath(host.root, manifestPath(cluster, inPod.name))}`,
     );
   await Promise.all(
     running.map((found) => endProcess(host.world, found, action === 'kill' ? 0 : stopGraceMs)),
@@ -26,7 +26,7 @@ export async function end(
   for (const name of new Set(names)) {
     const found = running.find((candidate) => candidate.name === name);
     const sequel = found?.isInPod ? `restarting it is up to ${firstNode}` : 'nothing restarts it';
-    const done = `${name} (pid ${found?.pid}) is ${action === 'kill' ? 'killed' : 'stopped'}; ${sequel}`;
-    host.terminal.print(found === undefined ? `${name} does not run` : done);
+    const done = `${name} (pid ${found?.pid}) was ${action === 'kill' ? 'killed' : 'stopped'}; ${sequel}`;
+    host.terminal.print(found === undefined ? `${name} is not running` : done);
   }
 }

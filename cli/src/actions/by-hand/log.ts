@@ -15,7 +15,7 @@ export async function log(host: CommandHost, directory: string, name: string, ta
   const paths = logPaths(cluster, name);
   const lines = [...(await linesOf(host, paths.log)), ...(await linesOf(host, paths.errors))];
   if (lines.length === 0)
-    throw new UsageError(`${name} has no log: it has not run yet, or it writes to a terminal of yours`);
+    throw new UsageError(`${name} has no log: it has not run yet, or it writes to your terminal`);
   for (const line of lines.slice(-tail))
     for (const part of formatLogLine(line, { colour: false }).split('\n')) host.terminal.print(part);
 }

@@ -21,8 +21,10 @@ export async function addLearner(host: CommandHost, directory: string, name: str
   const member = requireMember(before, name);
   const learner = (await observeMachine(host, before)).components.find(({ isLearner }) => isLearner);
   if (learner !== undefined && learner.name !== name)
-    throw new UsageError(`the store takes one learner at a time: 'kubelab by-hand promote ${learner.name}'`);
-  if (isAdded(before, name) && learner === undefined) throw new UsageError(`${name} is a member already`);
+    throw new UsageError(
+      `etcd accepts one learner at a time; first run 'kubelab by-hand promote ${learner.name}'`,
+    );
+  if (isAdded(before, name) && learner === undefined) throw new UsageError(`${name} is already a member`);
   const joining = (cluster: ClusterOptions) =>
     withRunningStore(withPhase(withInstance(cluster, member), name, 'joining'));
   const added = components(joining(before)).filter((spec) => spec.name === name);
@@ -37,7 +39,7 @@ export async function addLearner(host: CommandHost, directory: string, name: str
   printHint(
     host,
     before,
-    `${name} is a learner: it gets the data, and has no vote. Next: '${startCommand(name)}'`,
+    `${name} is a learner: it replicates the data but does not vote. Next: '${startCommand(name)}'`,
   );
 }
 
@@ -46,9 +48,9 @@ export async function promote(host: CommandHost, directory: string, name: string
   requireMember(cluster, name);
   const facts = factsOf(await observeMachine(host, cluster), name);
   if (!facts.isAdded) throw new UsageError(`${name} is not a learner: 'kubelab by-hand add-learner ${name}'`);
-  if (!facts.isLearner) throw new UsageError(`${name} has a vote already`);
+  if (!facts.isLearner) throw new UsageError(`${name} is already a voting member`);
   if (facts.pid === undefined)
-    throw new UsageError(`${name} does not run, so it cannot catch up: '${startCommand(name)}'`);
+    throw new UsageError(`${name} is not running, so it cannot catch up: '${startCommand(name)}'`);
   const all = await changeMembers(host, cluster, async (members) => {
     for (const known of await members.list())
       if (known.name === name && known.isLearner) await members.promote(known.id);
@@ -56,13 +58,15 @@ export async function promote(host: CommandHost, directory: string, name: string
   });
   await changeCluster(host, directory, (now) => withPhase(now, name, undefined));
   const voters = all.filter(({ isLearner }) => !isLearner).length;
-  host.terminal.print(`${name} votes. A write now needs ${Math.floor(voters / 2) + 1} of ${voters} members.`);
+  host.terminal.print(
+    `${name} is a voting member. A write now needs ${Math.floor(voters / 2) + 1} of ${voters} members.`,
+  );
 }
 
 function requireMember(cluster: ClusterOptions, name: string): Instance {
   const instance = requireInstance(cluster, name);
   if (instance.description.kind === 'etcd-raft') return instance;
-  throw new UsageError(`${name} is not a member of the store, such as etcd-raft-1`, 2);
+  throw new UsageError(`${name} is not an etcd member, such as etcd-raft-1`, 2);
 }
 
 /** Repeats `change` until the store accepts it. */
@@ -83,7 +87,7 @@ async function changeMembers<T>(
       if (!(error instanceof WireError)) throw error;
       if (clock.monotonicMs() > untilMs)
         throw new UsageError(
-          `the store refuses: ${error.message}. 'kubelab by-hand check' looks for the cause`,
+          `etcd rejected the request: ${error.message}. Run 'kubelab by-hand check' to find the cause`,
         );
     } finally {
       await members.close();

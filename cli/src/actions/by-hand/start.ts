@@ -38,7 +38,7 @@ export async function printLine(host: CommandHost, directory: string, name: stri
   const facts = await observeMachine(host, before);
   const { flags } = await admit(host, before, instance, facts);
   if (factsOf(facts, name).pid !== undefined)
-    host.terminal.progress(`${name} runs already; end it first: 'kubelab by-hand stop ${name}'`);
+    host.terminal.progress(`${name} is already running; stop it first: 'kubelab by-hand stop ${name}'`);
   for (const line of shellLines(host.root, instance, flags)) host.terminal.print(line);
 }
 
@@ -61,7 +61,7 @@ async function startComponent(host: CommandHost, before: ClusterOptions, instanc
     );
   if (pid !== undefined) {
     await changeCluster(host, before.dataDirectory, (latest) => withInstance(latest, instance));
-    return terminal.print(`${name} runs already (pid ${pid})`);
+    return terminal.print(`${name} is already running (pid ${pid})`);
   }
   const { cluster, flags: common } = await admit(host, before, instance, facts);
   const paths = logPaths(cluster, name);
@@ -92,11 +92,11 @@ async function startComponent(host: CommandHost, before: ClusterOptions, instanc
     answerIsEnough: quorumLoss !== undefined,
   });
   if (quorumLoss !== undefined)
-    return printHint(host, cluster, `${name} runs (pid ${child.pid}), but ${quorumLoss}`);
+    return printHint(host, cluster, `${name} is running (pid ${child.pid}), but ${quorumLoss}`);
   terminal.print(`${name} is ${styled(terminal, 'green', 'ready')} (${role}, pid ${child.pid})`);
   const address = addressText(kubectlAddress(cluster));
   if (address !== addressText(kubectlAddress(before)))
-    terminal.print(`The kubeconfig now names https://${address}.`);
+    terminal.print(`The kubeconfig now points to https://${address}.`);
 }
 
 /** Resolves with the component's role. */
@@ -117,11 +117,11 @@ export async function untilReady(
     if (answer !== undefined && (answer.ready || answerIsEnough)) return answer.role;
     if (hasEnded()) {
       const [reason = 'it printed no error'] = await linesOf(host, logPaths(cluster, name).errors);
-      throw new UsageError(`${name} has ended: ${reason}`);
+      throw new UsageError(`${name} exited: ${reason}`);
     }
     await timers.sleep(pollMs);
   }
   throw new UsageError(
-    `${name} is not ready after ${readyMsMax / 1000} s; 'kubelab by-hand check' looks for the cause`,
+    `${name} is not ready after ${readyMsMax / 1000} s; run 'kubelab by-hand check' to find the cause`,
   );
 }

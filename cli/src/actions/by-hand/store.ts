@@ -13,7 +13,7 @@ async function withStore<T>(host: CommandHost, directory: string, work: (store: 
   try {
     return await work(store);
   } catch (error) {
-    throw error instanceof StoreError ? new UsageError(`the store has failed: ${error.message}`) : error;
+    throw error instanceof StoreError ? new UsageError(`the etcd request failed: ${error.message}`) : error;
   } finally {
     await store.close();
   }
@@ -30,7 +30,7 @@ export async function put(host: CommandHost, directory: string, entry: { key: st
 export async function get(host: CommandHost, directory: string, key: string): Promise<void> {
   const { kvs } = await withStore(host, directory, (store) => store.range({ key: Buffer.from(key) }));
   if (kvs.length === 0)
-    throw new UsageError(`the store has no key '${key}'; 'kubelab by-hand store keys' lists its keys`);
+    throw new UsageError(`etcd has no key '${key}'; 'kubelab by-hand store keys' lists all keys`);
   for (const { value } of kvs) host.terminal.print(Buffer.from(value).toString());
 }
 
@@ -41,5 +41,5 @@ export async function keys(host: CommandHost, directory: string, prefix: string)
   for (const found of kvs) host.terminal.print(Buffer.from(found.key).toString());
   if (count === 0) host.terminal.progress('no keys');
   if (count > kvs.length)
-    host.terminal.progress(`and ${count - kvs.length} more; a longer prefix selects fewer`);
+    host.terminal.progress(`and ${count - kvs.length} more; use a longer prefix to narrow the list`);
 }

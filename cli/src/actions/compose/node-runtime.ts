@@ -22,7 +22,7 @@ export async function chooseRuntime(
     );
   if (!chosen && runtime === 'process' && nodesFolder !== undefined)
     terminal.print(
-      'pods stay processes, as before in these volumes; KUBELAB_RUNTIME=namespace makes them containers with images',
+      'pods still run as processes, as they did before in these volumes; set KUBELAB_RUNTIME=namespace to run them as containers',
     );
   return runtime;
 }

@@ -51,7 +51,7 @@ export async function setUpContainers(
   await host.world.disk.makeDirectory(dataDirectory);
   const lock = await lockCluster(host, dataDirectory, {
     holder: "'kubelab set-up-containers'",
-    advice: 'Containers need a folder of their own: --data DIR',
+    advice: 'Containers need their own data directory: --data DIR',
     // Waits longer for the lock, because the supervisor holds it while it stores a change.
     ...(options.folder === undefined ? {} : { waitMs: 30_000 }),
   });

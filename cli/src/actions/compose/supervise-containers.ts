@@ -30,7 +30,7 @@ const reportMs = 45_000;
 const setUpAgeMsMax = 600_000;
 
 const unknownToCompose =
-  "Compose does not know all components that were added to this cluster; './kubelab finish' creates their containers";
+  "some components that were added to this cluster have no container; run './kubelab finish' to create them";
 
 export interface SuperviseOptions {
   /** See ContainerOptions in set-up-containers.ts. */
@@ -90,7 +90,7 @@ export async function superviseContainers(
   const late = world.timers.setInterval(async () => {
     for (const line of report(await supervisor.status(), await describeOverload(world))) terminal.print(line);
   }, reportMs);
-  terminal.print('kubelab is starting; a link to its web page follows');
+  terminal.print('kubelab is starting; a dashboard link will follow');
   if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
     late.cancel();
     await greet(host, known, world.clock.nowMs() - (await startTimeMs(host, known, sinceMs)));
@@ -129,7 +129,7 @@ export function startReport(): (status: ClusterStatus, overload?: string) => str
     if (overload !== undefined) return [`kubelab is starting slowly: ${overload}. Waiting for ${names}`];
     hasAdvised = names === before;
     before = names;
-    return hasAdvised ? waitingLines(status) : [`kubelab is still starting, and waits for ${names}`];
+    return hasAdvised ? waitingLines(status) : [`kubelab is still starting; waiting for ${names}`];
   };
 }
 
@@ -143,23 +143,30 @@ function waitingLines({ components: all }: ClusterStatus): string[] {
   return [
     `kubelab has made no progress for ${reportMs / 1_000} s; still waiting for: ${names}`,
     ...new Set(waiting.flatMap(({ needsDocker }) => needsDocker ?? [])),
-    `Read this first: docker compose logs ${cause.name}`,
+    `Check the logs first: docker compose logs ${cause.name}`,
   ];
 }
 
 function greet(host: CommandHost, known: KnownCluster, tookMs: number): Promise<void> {
   const kubelab = './kubelab';
   const attempts: Attempt[] = [
-    [`${kubelab} kubectl create deployment nginx --image=nginx`, 'a pod; this needs no kubectl of your own'],
-    [`${kubelab} kubectl get pods -o wide`, 'its name, node and address'],
+    [
+      `${kubelab} kubectl create deployment nginx --image=nginx`,
+      'start a pod (no kubectl installation needed)',
+    ],
+    [`${kubelab} kubectl get pods -o wide`, 'show its name, node and IP'],
     ...storeAttempts(kubelab),
-    ['docker compose kill etcd-raft-0', `a member stays down; '${kubelab} status' says how to start it`],
-    [`${kubelab} dashboard`, 'a new link; each works for five minutes'],
+    [
+      'docker compose kill etcd-raft-0',
+      `take an etcd member down; '${kubelab} status' shows how to start it`,
+    ],
+    [`${kubelab} dashboard`, 'print a new link (valid for five minutes)'],
   ];
   return printWelcome(host.terminal, known, {
     tookMs,
     access: `export KUBECONFIG=${pathOnMachine(host, known.cluster, 'kubeconfig')}`,
     attempts,
-    ending: `Run these in the checkout (on Windows: .\\kubelab). 'docker compose stop' ends the cluster and keeps its state.`,
+    ending:
+      "Run these in the checkout (on Windows: .\\kubelab). 'docker compose stop' stops the cluster and keeps its state.",
   });
 }

@@ -12,6 +12,9 @@ export async function suiteKubectl(host: CommandHost, args: readonly string[]): 
   else if (rest[at]?.includes('=')) path = rest.splice(at, 1)[0]?.slice('--kubeconfig='.length);
   if (path === undefined || path === '') throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
   const { server, tls, contexts } = await readKubeconfig(host, path);
-  if (contexts > 1) throw new UsageError(`${path} has several contexts, which needs an installed kubectl`);
+  if (contexts > 1)
+    throw new UsageError(
+      `${path} has several contexts, which the built-in kubectl does not support; install kubectl`,
+    );
   return runBuiltInKubectl(host, { url: server.origin, tls, isNamedByUrl: true }, rest);
 }

@@ -37,9 +37,9 @@ export async function chaosReport(
     }
     const id = options.id ?? latest?.id;
     if (id === undefined)
-      throw new UsageError("no fault was injected yet; 'kubelab chaos inject --help' shows how");
+      throw new UsageError("no fault has been injected yet; see 'kubelab chaos inject --help'");
     if (!faults.some((fault) => fault.id === id))
-      throw new UsageError(`there is no fault ${id}; 'kubelab chaos list' shows all`);
+      throw new UsageError(`there is no fault ${id}; 'kubelab chaos list' shows all faults`);
     let isWaiting = false;
     for await (const record of changesOf(client, id)) {
       const { report } = record;
@@ -80,8 +80,10 @@ function whatIsMissing({ id, state, fault, error }: FaultRecord): string {
   if (state === 'failed')
     throw new UsageError(`${id} could not be injected: ${error ?? 'the reason is unknown'}`);
   if (state === 'active' && fault.durationMs === undefined && lasts(fault))
-    throw new UsageError(`${id} is still active and has no report yet; 'kubelab chaos heal ${id}' ends it`);
-  return `waiting until the cluster has recovered, at most 30 s after the end of ${id} ...`;
+    throw new UsageError(
+      `${id} is still active and has no report yet; heal it with 'kubelab chaos heal ${id}'`,
+    );
+  return `waiting for the cluster to recover (up to 30 s after ${id} ended) ...`;
 }
 
 /** Yields the fault's record now and after each change. */

@@ -32,7 +32,7 @@ export async function chaosInject(
     });
     const { faults } = await ask<{ faults: FaultRecord[] }>(client, chaosMethods.list, {});
     const record = faults.find((known) => known.id === id);
-    if (record === undefined) throw new UsageError(`chaos-0 does not know ${id} any more`);
+    if (record === undefined) throw new UsageError(`chaos-0 no longer has a record of ${id}`);
     if (options.output === 'json') {
       host.terminal.print(JSON.stringify(record, null, 2));
       return;
@@ -43,7 +43,7 @@ export async function chaosInject(
     const goesOn = record.state === 'active' && fault.durationMs === undefined && lasts(fault);
     host.terminal.progress(
       goesOn
-        ? `the fault lasts until 'kubelab chaos heal ${id}'`
+        ? `the fault stays active until you run 'kubelab chaos heal ${id}'`
         : `'kubelab chaos report ${id}' shows its effects`,
     );
   });
@@ -61,7 +61,7 @@ export async function chaosList(
       return;
     }
     if (faults.length === 0) {
-      host.terminal.print('there are no faults, and there were none');
+      host.terminal.print('no faults have been injected');
       return;
     }
     const nowMs = host.world.clock.nowMs();

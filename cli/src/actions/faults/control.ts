@@ -85,7 +85,7 @@ export async function control(
       report === undefined ? [] : await withWaitNotice(host, 'the cluster to recover', report.lines());
     for (const line of lines) host.terminal.progress(line);
     if (request.action === 'kill' && wait && report === undefined)
-      host.terminal.progress("'kubelab incidents last --follow' shows what the cluster does about it");
+      host.terminal.progress("'kubelab incidents last --follow' shows how the cluster responds");
     const undo = undoOf(request, changed);
     if (undo !== undefined) host.terminal.progress(undo);
   } finally {
@@ -106,7 +106,7 @@ async function controlEach(
     if (found.length === 0)
       throw new UsageError(`this cluster has no ${target}; 'kubelab status' lists its components`);
     if (request.wholeNode && !found.every((name) => name.startsWith('node-')))
-      throw new UsageError(`--whole-node needs nodes, and ${target} is none`, 2);
+      throw new UsageError(`--whole-node needs a node, but ${target} is not one`, 2);
     for (const name of found) names.add(name);
   }
   // At the same time, because members of the store wait for each other when they start.
@@ -121,9 +121,9 @@ function isNoOp({ action, wholeNode }: ControlRequest, before: string): boolean 
 
 export function nothingToDo(action: ControlAction, { name, before }: Controlled): string {
   if (action === 'start' && before === 'paused')
-    return `${name} is paused, not stopped; 'kubelab resume ${name}' continues it`;
+    return `${name} is paused, not stopped; use 'kubelab resume ${name}'`;
   if (action === 'resume' && before === 'stopped')
-    return `${name} is stopped, not paused; 'kubelab start ${name}' starts it`;
+    return `${name} is stopped, not paused; use 'kubelab start ${name}'`;
   const state = before === 'restarting' ? 'being restarted' : before;
   return `${name} is ${action === 'start' || action === 'resume' ? 'already ' : ''}${state}: nothing to do`;
 }

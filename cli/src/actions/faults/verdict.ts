@@ -83,7 +83,7 @@ async function follow(
   return last;
 }
 
-const stillRunningNotice = "the verdict continues in the background; 'kubelab verdict stop' ends it";
+const stillRunningNotice = "the checks continue in the background; stop them with 'kubelab verdict stop'";
 
 function print(terminal: Terminal, report: VerdictReport, output: 'text' | 'json'): void {
   if (output === 'json') terminal.print(JSON.stringify(report, null, 2));
@@ -96,7 +96,7 @@ async function draw(host: CommandHost, { store }: VerdictReport, path: string): 
   const html = store.counterexample?.html;
   if (html === undefined) return;
   await host.world.disk.writeFileAtomic(path, html, { mode: 0o644 });
-  host.terminal.progress(`the counterexample is drawn in ${path}`);
+  host.terminal.progress(`the counterexample diagram is in ${path}`);
 }
 
 const colours = {
@@ -112,7 +112,7 @@ function oneLine({ world }: CommandHost, report: VerdictReport): string {
   const { state, store, watch, controllers, services } = report;
   const waits = controllers.converged
     ? 'converged'
-    : `waiting for ${controllers.waitingFor[0] ?? 'a first look'}`;
+    : `waiting for ${controllers.waitingFor[0] ?? 'the first check'}`;
   return [
     `${new Date(world.clock.nowMs()).toISOString().slice(11, 19)}  ${state.padEnd(9)}`,
     `store ${store.operations} (${store.unknown} unknown)`,
@@ -132,7 +132,7 @@ function requestsText({ requests, failed, lastFailure, skipped }: VerdictReport[
 /** Formats a verdict as text. */
 export function verdictLines(terminal: Terminal, report: VerdictReport): string[] {
   const { state, sinceMs, store, watch, controllers, services } = report;
-  const judgement = { true: 'linearizable', false: 'NOT linearizable', null: 'not judged yet' };
+  const judgement = { true: 'linearizable', false: 'NOT linearizable', null: 'not checked yet' };
   const lines = [
     styled(terminal, colours[state], `verdict: ${state}`),
     `  store        ${store.operations} operations, ${store.unknown} of unknown outcome: ${judgement[`${store.linearizable}`]}`,

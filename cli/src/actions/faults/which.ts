@@ -33,6 +33,6 @@ async function namesOf(host: CommandHost, dataDirectory: string, target: string)
   throw new UsageError(
     roleOf(target) === undefined
       ? `this cluster has no ${target}; 'kubelab status' lists its components`
-      : `there is no ${target} at this moment; 'kubelab status' shows the state of the components`,
+      : `there is no ${target} right now; 'kubelab status' shows the state of the components`,
   );
 }

@@ -31,13 +31,12 @@ export function statusLines(terminal: Terminal, status: HistoryStatus): string[]
   const lines = [
     ...table(terminal, ['PART', 'SIZE', 'LIMIT', 'OLDEST RECORD'], rows),
     '',
-    `The oldest records are removed when their part is full, or after ${hours} ${hours === 1 ? 'hour' : 'hours'}.`,
+    `The oldest records are removed when their share of the disk is full, or after ${hours} ${hours === 1 ? 'hour' : 'hours'}.`,
     ...gapLines(terminal, gaps),
   ];
   if (unreached.length > 0)
-    lines.push('', styled(terminal, 'yellow', `Not reached at the moment: ${unreached.join(', ')}`));
-  if (problem !== undefined)
-    lines.push('', styled(terminal, 'red', `Nothing is stored at the moment: ${problem}`));
+    lines.push('', styled(terminal, 'yellow', `Currently unreachable: ${unreached.join(', ')}`));
+  if (problem !== undefined) lines.push('', styled(terminal, 'red', `Nothing is being stored: ${problem}`));
   return lines;
 }
 
@@ -56,7 +55,7 @@ function gapLines(terminal: Terminal, gaps: readonly Gap[]): string[] {
   const more = sums.size - rows.length;
   return [
     '',
-    'The latest records that were dropped before they were stored:',
+    'Most recent records dropped before they could be stored:',
     ...table(terminal, ['SOURCE', 'RECORDS', 'DROPPED', 'LAST TIME'], rows),
     ...(more > 0 ? [`and ${more} more; -o json lists them`] : []),
   ];

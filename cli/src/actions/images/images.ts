@@ -15,7 +15,7 @@ const progressMs = 1_000;
 
 const megabytes = (bytes: number): string => `${(bytes / 1_000_000).toFixed(1)} MB`;
 const progressOf = ({ doneBytes, totalBytes }: PullProgress): string =>
-  totalBytes === 0 ? 'asking the registry' : `${megabytes(doneBytes)} of ${megabytes(totalBytes)}`;
+  totalBytes === 0 ? 'contacting the registry' : `${megabytes(doneBytes)} of ${megabytes(totalBytes)}`;
 
 /** Lists the images that `kubelab image` and pods have brought to the machine, and the pulls in progress. */
 export async function listImages(
@@ -26,7 +26,9 @@ export async function listImages(
   const { images, pulls } = await withImages(host, dataDirectory, (store) => store.list());
   if (output === 'json') return host.terminal.print(JSON.stringify({ images, pulls }, null, 2));
   if (images.length + pulls.length === 0)
-    return host.terminal.progress("there are no images yet; pods pull them, or 'kubelab image load FILE'");
+    return host.terminal.progress(
+      "there are no images yet; pods pull them on demand, or you can run 'kubelab image load FILE'",
+    );
   const rows = images.map(({ name, manifest, sizeBytes, source }) => {
     const { tag = '<none>' } = parseReference(name);
     const repository = familiarName(name)
@@ -81,7 +83,9 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
   terminal.print(`Pulled image: ${familiarName(name)}`);
   const own = `images/${familiarName(name).replace(/[:@].*$/, '')}`;
   if (await shadowsPulledImage(world, `${host.root}/${own}`))
-    terminal.progress(`pods use the image in ${own} of this installation instead, because it comes first`);
+    terminal.progress(
+      `pods use the image in ${own} of this installation instead, because it takes precedence`,
+    );
 }
 
 async function showProgress(images: ImageManager, line: LiveLine): Promise<void> {

@@ -46,11 +46,11 @@ export async function joinCommand(
     await clientFor(client, tokenSecret(token)).create(tokenSecret(token));
     if (!(await isSignedSoon(world, client, token.id)))
       terminal.progress(
-        "warning: no controller-manager has signed cluster-info for this token yet, and kubeadm waits for that; see 'kubelab status'",
+        "warning: no controller-manager has signed cluster-info for this token yet, so kubeadm will wait; see 'kubelab status'",
       );
     if (cluster.containers !== true && cluster.runtime !== 'namespace')
       terminal.progress(
-        `warning: with --runtime process, pods and Services have loopback addresses. The new node's pods will run, but reach no Service, neither the API nor DNS. Unless root has started this cluster, keep connections to them from leaving this machine: sudo ip route replace unreachable ${site.joinedRange}`,
+        `warning: with --runtime process, pods and Services have loopback addresses. The new node's pods will run, but cannot reach any Service, including the API and DNS. Unless you started this cluster as root, prevent connections to them from leaving this machine: sudo ip route replace unreachable ${site.joinedRange}`,
       );
     const { items: nodes } = await client.for<Node>(nodeKind).list();
     const steps = joinSteps(site, { token, caPem: tls.caPem, nodes });
@@ -82,11 +82,11 @@ function joinSteps(
 /** Only the kubeadm command goes to stdout, so that scripts can capture it. */
 function printSteps(terminal: Terminal, { network, join, kubeProxy }: JoinSteps): void {
   terminal.progress(
-    '# As root on the new node, with a container runtime as in docs/real-kubelet.md. Its network:',
+    '# Run as root on the new node, with a container runtime set up as in docs/real-kubelet.md. Configure its network:',
   );
   for (const line of network) terminal.progress(line);
   terminal.progress('# Join the cluster:');
   terminal.print(join);
-  terminal.progress('# Serve Services on that node. This program keeps running:');
+  terminal.progress('# Start kube-proxy on that node. It keeps running:');
   terminal.progress(kubeProxy);
 }

@@ -21,7 +21,7 @@ export async function listClusters(
   if (output === 'json') return host.terminal.print(JSON.stringify(clusters, null, 2));
   if (clusters.length === 0)
     return host.terminal.progress(
-      "there is no cluster yet; 'kubelab up' starts one, 'kubelab up --name a' another",
+      "there are no clusters yet; start one with 'kubelab up', or a named one with 'kubelab up --name a'",
     );
   const rows = clusters.map(({ name, state, api = '-', nodes, containers, dataDirectory: folder }) => [
     containers ? `${name} (compose)` : name,

@@ -76,7 +76,7 @@ async function end(host: CommandHost, ending: Ending, options: { wipe: boolean }
   // pods and data are not removed.
   const lock = await lockCluster(host, dataDirectory, {
     holder: "'kubelab down'",
-    advice: 'It does not answer: end that process, then try again',
+    advice: 'It is not responding: stop that process, then try again',
   });
   const placement = cluster === 'damaged' ? undefined : placementOf(host, cluster);
   try {
@@ -91,13 +91,11 @@ async function end(host: CommandHost, ending: Ending, options: { wipe: boolean }
     const kept = options.wipe ? '' : '; its state is kept';
     terminal.print(ended ? `the cluster is down${kept}` : 'no cluster was running');
     if (composeRuns)
-      terminal.progress("the cluster of docker compose still runs; 'docker compose stop' stops it");
+      terminal.progress("the Docker Compose cluster is still running; stop it with 'docker compose stop'");
     if (!options.wipe) return;
     for (const path of composeRuns ? await pathsWithoutCompose(host, dataDirectory) : [dataDirectory])
       await removeWithAllOwners(host, path, placement);
-    terminal.print(
-      `${dataDirectory} is removed${composeRuns ? ', except for the files of docker compose' : ''}`,
-    );
+    terminal.print(`removed ${dataDirectory}${composeRuns ? ', except for the Docker Compose files' : ''}`);
   } finally {
     await lock.release();
   }

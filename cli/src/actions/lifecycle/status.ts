@@ -44,6 +44,6 @@ function remedies({ name, certificateExpired, needsDocker, change }: ComponentSt
   // A supervisor of an earlier release does not send this field.
   if (typeof certificateExpired !== 'string') return [];
   return [
-    `the certificate of ${name} expired at ${certificateExpired}, so nobody can connect to it: 'kubelab renew ${name}' replaces it`,
+    `the certificate of ${name} expired at ${certificateExpired}, so connections to it fail; run 'kubelab renew ${name}'`,
   ];
 }

@@ -81,18 +81,18 @@ const lastErrorOf = ({ lastError }: ComponentStatus) => lastError ?? 'it printed
 function warningAbout(component: ComponentStatus): string {
   const { name, kind, change } = component;
   if (change !== undefined)
-    return `warning: ${name} is still ${change.phase}; 'kubelab status' shows its step`;
+    return `warning: ${name} is still ${change.phase}; 'kubelab status' shows its progress`;
   const remedy =
     kind === 'etcd-raft'
-      ? `'kubelab replace ${name}' gives it an empty disk`
-      : `'kubelab remove ${name}' removes it`;
+      ? `Run 'kubelab replace ${name}' to wipe its data and rejoin it`
+      : `Run 'kubelab remove ${name}' to remove it`;
   const reason = isBroken(component) ? ` (${lastErrorOf(component)})` : '';
-  return `warning: the cluster runs without ${name}, which is not ready${reason}. ${remedy}`;
+  return `warning: the cluster is running without ${name}, which is not ready${reason}. ${remedy}`;
 }
 
 function faultWarning(missing: readonly ComponentStatus[], faults: readonly string[]): string {
   const names = missing.map(({ name }) => name).join(', ');
-  return `warning: the cluster runs without ${names}, and has active faults (${faults.join('; ')}). 'kubelab chaos heal' heals them`;
+  return `warning: the cluster is running without ${names}, and has active faults (${faults.join('; ')}). Run 'kubelab chaos heal' to heal them`;
 }
 
 function notReady(status: ClusterStatus | undefined, elapsedMs: number): UsageError {

@@ -10,7 +10,6 @@ import {
 import { connectSupervisor } from '@kubelab/supervisor/control';
 import {
   allocatorSettings,
-  note,
   type RunningCluster,
   startSupervisor,
   supervisorFlags,
@@ -39,7 +38,12 @@ export interface UpOptions extends Lifetime {
   readonly prepared?: boolean;
   /** When the command began, by the monotonic clock. */
   readonly startedMs: number;
+  /** Optional features that this machine does not support, as found before the start. */
+  readonly unavailable: readonly string[];
 }
+
+/** The background process of `up --detach` reports each unavailable feature in a line with this prefix. */
+const unavailablePrefix = 'unavailable: ';
 
 /**
  * Starts the cluster in this process and returns when it is ready. The cluster
@@ -57,9 +61,14 @@ export async function up(
   await writeCluster(world, started);
   const paths = clusterPaths(cluster.dataDirectory);
   await world.disk.writeFileAtomic(paths.supervisorPid, `${host.pid}\n`);
+  const unavailable = [...lifetime.unavailable];
+  const onUnavailable = (feature: string) => {
+    if (lifetime.prepared) terminal.progress(`${unavailablePrefix}${feature}`);
+    else unavailable.push(feature);
+  };
   const running =
     placementOf(host, cluster) !== 'machine'
-      ? await startInside(host, cluster, tls)
+      ? await startInside(host, cluster, tls, onUnavailable)
       : await startHere(host, started, tls);
   host.onInterrupt(async () => {
     terminal.progress('stopping ...');
@@ -73,7 +82,7 @@ export async function up(
   endWith(world, lifetime, running);
   try {
     const ended = done.then(() => {
-      throw new UsageError('the cluster was stopped while it started');
+      throw new UsageError('the cluster was stopped during startup');
     });
     const faults = () => storedFaults(world, cluster.dataDirectory);
     await Promise.race([
@@ -85,7 +94,7 @@ export async function up(
     throw error;
   }
   const tookMs = world.clock.monotonicMs() - startedMs;
-  await greet(host, { cluster, tls }, { ...lifetime, tookMs, detached: false });
+  await greet(host, { cluster, tls }, { ...lifetime, unavailable, tookMs, detached: false });
   return { ...running, done };
 }
 
@@ -113,7 +122,8 @@ async function prepare(
   const { dataDirectory, port } = cluster;
   const lock = await lockCluster(host, dataDirectory, {
     holder: `the cluster at port ${port}`,
-    advice: "'kubelab status' shows that cluster, 'kubelab down' ends it. For a second one, use --name NAME",
+    advice:
+      "Use 'kubelab status' to inspect it or 'kubelab down' to stop it. For a second cluster, use --name NAME",
   });
   // Check before writing the kubeconfig, which a docker compose cluster on these ports would still need.
   await requireFreePorts(cluster, async () => (await runningInCompose(world, dataDirectory)) !== undefined);
@@ -129,8 +139,8 @@ async function prepare(
     await requireOwnPodRange(world, cluster);
   if (addresses === undefined)
     terminal.progress(
-      'warning: another cluster on this machine uses the same addresses for pods and Services, so pods with equal ports ' +
-        `may fail to start. Another port avoids that, for example --port ${port + 1000}`,
+      'warning: another cluster on this machine uses the same addresses for pods and Services, so pods that use the same port ' +
+        `may fail to start. To avoid this, choose another port, for example --port ${port + 1000}`,
     );
   const release = async () => {
     await addresses?.close();
@@ -192,7 +202,7 @@ export async function upDetached(
     detached: true,
   });
   const ended = child.exited.then(async () => {
-    throw new UsageError((await linesOf(world, outputPath)).at(-1) ?? 'the cluster ended while starting');
+    throw new UsageError((await linesOf(world, outputPath)).at(-1) ?? 'the cluster exited during startup');
   });
   const context = host.wireContext('kubelab');
   const client = connectSupervisor(context, cluster, tls);
@@ -214,9 +224,9 @@ export async function upDetached(
   } finally {
     await client.close();
   }
-  for (const line of await linesOf(world, outputPath)) if (line.startsWith(note)) terminal.progress(line);
+  const unavailable = [...options.unavailable, ...(await reportedUnavailable(world, outputPath))];
   const tookMs = world.clock.monotonicMs() - startedMs;
-  await greet(host, { cluster, tls }, { ...options, tookMs, detached: true });
+  await greet(host, { cluster, tls }, { ...options, unavailable, tookMs, detached: true });
 }
 
 async function linesOf(world: World, path: string): Promise<string[]> {
@@ -226,13 +236,19 @@ async function linesOf(world: World, path: string): Promise<string[]> {
     .split('\n');
 }
 
+async function reportedUnavailable(world: World, outputPath: string): Promise<string[]> {
+  return (await linesOf(world, outputPath))
+    .filter((line) => line.startsWith(unavailablePrefix))
+    .map((line) => line.slice(unavailablePrefix.length));
+}
+
 /** A problem with the user's own kubeconfig does not make the cluster fail. */
 async function mergeOrWarn(host: CommandHost, cluster: ClusterOptions) {
   try {
     return await mergeKubeconfig(host, cluster);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    host.terminal.progress(`warning: the cluster is not in your own kubeconfig: ${error.message}`);
+    host.terminal.progress(`warning: the cluster was not added to your kubeconfig: ${error.message}`);
     return undefined;
   }
 }
@@ -240,28 +256,34 @@ async function mergeOrWarn(host: CommandHost, cluster: ClusterOptions) {
 async function greet(
   host: CommandHost,
   known: KnownCluster,
-  options: { readonly mergeKubeconfig: boolean; readonly tookMs: number; readonly detached: boolean },
+  options: UpOptions & { readonly tookMs: number; readonly detached: boolean },
 ): Promise<void> {
   const { cluster } = known;
   const merged = options.mergeKubeconfig ? await mergeOrWarn(host, cluster) : undefined;
   const access =
     merged === undefined
       ? `export KUBECONFIG=${shellQuote(clusterPaths(cluster.dataDirectory).kubeconfig)}`
-      : `kubectl config use-context ${merged.context}   # selected now; ${merged.path} has it until the cluster ends`;
+      : `kubectl config use-context ${merged.context}   # already selected; stays in ${merged.path} until the cluster stops`;
   const kubelab = `npx kubelab${clusterFlag(host.dataDirectory, cluster.dataDirectory)}`;
   const attempts: Attempt[] = [
     [
       `kubectl apply -f ${host.example('echo.yaml')}`,
-      `three pods behind a Service (without kubectl: ${kubelab} kubectl ...)`,
+      `start three pods and a Service (no kubectl? use ${kubelab} kubectl)`,
     ],
-    ['kubectl get pods -o wide', 'their names, nodes and addresses'],
+    ['kubectl get pods -o wide', 'show their names, nodes and IPs'],
     // Pods of hollow nodes do not answer, so curl is suggested only with real nodes.
-    ...(cluster.nodes === 0 ? [] : [['curl http://127.0.0.1:30080/', 'each pod answers in turn'] as const]),
+    ...(cluster.nodes === 0
+      ? []
+      : [['curl http://127.0.0.1:30080/', 'send a request; the pods take turns'] as const]),
     ...storeAttempts(kubelab),
-    ...(hasPage(cluster) ? [[`${kubelab} dashboard --open`, 'the web page, signed in'] as const] : []),
+    ...(hasPage(cluster) ? [[`${kubelab} dashboard --open`, 'open the dashboard'] as const] : []),
   ];
   const ending = options.detached
-    ? `The cluster runs in the background: '${kubelab} status' shows it, '${kubelab} down' ends it.`
-    : 'Ctrl-C ends the cluster and keeps its state.';
+    ? `The cluster is running in the background. Check it with '${kubelab} status', stop it with '${kubelab} down'.`
+    : 'Ctrl-C stops the cluster and keeps its state.';
   await printWelcome(host.terminal, known, { tookMs: options.tookMs, access, attempts, ending });
+  if (options.unavailable.length > 0)
+    host.terminal.progress(
+      `note: not available here: ${options.unavailable.join(', ')}. Run '${kubelab} doctor' for details.`,
+    );
 }

@@ -1,3 +1,4 @@
+import { oldestVersion } from '@kubelab/api/version';
 import { apiUrl, type ClusterOptions, components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { dashboardLink } from '../../features/access/dashboard-link.js';
@@ -9,20 +10,20 @@ export interface Welcome {
   /** The command that points the user's kubectl at the cluster. */
   readonly access: string;
   readonly attempts: readonly Attempt[];
-  /** Says how to end the cluster. */
+  /** Says how to stop the cluster. */
   readonly ending: string;
 }
 
 /** Returns the commands to try with every cluster. `kubelab` is their prefix, such as `npx kubelab`. */
 export const storeAttempts = (kubelab: string): Attempt[] => [
-  [`${kubelab} kill leader`, 'kill -9 of the Raft leader; another member takes over'],
-  [`${kubelab} trace --follow`, 'messages between the components'],
+  [`${kubelab} kill leader`, 'kill the etcd leader; another member takes over'],
+  [`${kubelab} trace --follow`, 'watch the messages between components'],
 ];
 
 export const hasPage = (cluster: ClusterOptions): boolean =>
   components(cluster).some(({ kind }) => kind === 'dashboard');
 
-/** Prints the sign-in link and the next commands of a cluster that has become ready. */
+/** Prints the version, sign-in link and next commands of a cluster that has become ready. */
 export async function printWelcome(
   terminal: Terminal,
   known: KnownCluster,
@@ -30,9 +31,11 @@ export async function printWelcome(
 ): Promise<void> {
   const bold = (text: string) => styled(terminal, 'bold', text);
   const width = Math.max(...attempts.map(([command]) => command.length));
+  const { minor, isStrict } = known.cluster.kubernetesVersion ?? oldestVersion;
   const lines = [
     '',
     `kubelab is ready at ${bold(apiUrl(known.cluster))} after ${(tookMs / 1000).toFixed(1)} s`,
+    `Kubernetes 1.${minor}, with ${isStrict ? 'strict' : 'lenient'} validation`,
     '',
     `  ${bold(access)}`,
     ...(hasPage(known.cluster) ? [`  ${await linkOrErrorText(known)}`] : []),
@@ -45,10 +48,10 @@ export async function printWelcome(
   for (const line of lines) terminal.print(line);
 }
 
-/** A problem with the web page does not make the cluster fail. */
+/** A problem with the dashboard does not make the cluster fail. */
 async function linkOrErrorText(known: KnownCluster): Promise<string> {
   try {
-    return `${await dashboardLink(known)}   (the web page; signs you in once)`;
+    return `${await dashboardLink(known)}   (dashboard; one-time sign-in link)`;
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     return error.message;

@@ -91,6 +91,6 @@ async function wholeTraceId(ask: AskLogs, given: string | undefined): Promise<st
   const { lines } = await ask({ grep: given });
   const traceId = lines.findLast((line) => line.traceId?.startsWith(given))?.traceId;
   if (traceId === undefined)
-    throw new UsageError(`no stored line belongs to a trace that begins with ${given}`);
+    throw new UsageError(`no stored log line has a trace ID that begins with ${given}`);
   return traceId;
 }

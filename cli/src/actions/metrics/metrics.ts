@@ -12,7 +12,7 @@ export async function metrics(host: CommandHost, dataDirectory: string, name: st
   const spec = all.find((component) => component.name === name);
   if (spec === undefined)
     throw new UsageError(
-      `no component is called '${name}'; there are: ${all.map((component) => component.name).join(', ')}`,
+      `unknown component '${name}'; choose from: ${all.map((component) => component.name).join(', ')}`,
     );
   const context = host.wireContext('kubelab');
   if (spec.kind === 'apiserver' || spec.kind === 'kubelet') {

@@ -20,7 +20,7 @@ import { counted } from '../../host/words.js';
 
 function section(title: string, lines: readonly string[], linesMax = listLinesMax): string[] {
   if (lines.length === 0) return [];
-  const rest = lines.length > linesMax ? [`and ${lines.length - linesMax} more (-o json has all)`] : [];
+  const rest = lines.length > linesMax ? [`and ${lines.length - linesMax} more (use -o json for all)`] : [];
   return [`${title}:`, ...[...lines.slice(0, linesMax), ...rest].map((line) => `  ${line}`)];
 }
 
@@ -52,9 +52,9 @@ function findingLines(finding: Finding, results: readonly PlanResult[]): string[
       differences.map(({ text }) => text),
     ),
     ...section('Story', story, story.length),
-    ...section("End of the operator's output (--verbose has all)", excerptOf(output)),
+    ...section("Last lines of the operator's output (use --verbose for all)", excerptOf(output)),
     ...section('Other plans with this result', others),
-    ...section('Repeat it', [command]),
+    ...section('To reproduce', [command]),
   ];
 }
 

@@ -56,7 +56,7 @@ export async function shake(host: CommandHost, invocation: Invocation): Promise<
     return await searchAndReport(host, invocation);
   } catch (error) {
     if (error instanceof DiskError && error.code === 'notFound')
-      throw new UsageError(`there is no ${error.path}`, 2);
+      throw new UsageError(`${error.path} does not exist`, 2);
     if (error instanceof UsageError || error instanceof UserFileError || error instanceof DiskError)
       throw new UsageError(error.message, 2);
     throw error;
@@ -123,7 +123,7 @@ async function sitesOf(
   if (objects === undefined) {
     if (operator.some((word) => word.includes('{webhook-')))
       throw new UsageError(
-        'the command has a placeholder for webhooks, but --crds and --manifests have none to set up',
+        'the command has a webhook placeholder, but --crds and --manifests define no webhooks',
       );
     return { jobs: flags.jobs, startSite: async () => ({ cluster: await startCluster(options) }) };
   }
@@ -131,7 +131,7 @@ async function sitesOf(
   terminal.progress(`Webhooks call the operator at ${picksPorts ? portPlaceholder : `port ${defaultPort}`}`);
   if (!picksPorts && flags.jobs > 1)
     terminal.progress(
-      `warning: so plans run one at a time. For --jobs, give the operator ${portPlaceholder} as an argument`,
+      `warning: plans run one at a time. To use --jobs, pass ${portPlaceholder} to the operator as an argument`,
     );
   return {
     jobs: picksPorts ? flags.jobs : 1,
@@ -144,7 +144,9 @@ async function searchOptionsOf(
   { scenario: file, flags }: Invocation,
 ): Promise<Omit<SearchOptions, 'jobs'>> {
   if (flags.jobs > 1 && flags.port)
-    throw new UsageError('the clusters of several --jobs cannot share one --port');
+    throw new UsageError(
+      '--port cannot be used with several --jobs, because each cluster needs its own port',
+    );
   const path = host.resolvePath(file);
   const { scenario } = await readScenarioFile(host.world.disk, path, { customKinds: true });
   const all = stagesOf(path, scenario.steps);

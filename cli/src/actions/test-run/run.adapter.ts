@@ -68,7 +68,9 @@ export async function runTest(
 
 async function printAccess({ terminal }: CommandHost, cluster: Cluster, code: number): Promise<void> {
   const link = await cluster.dashboardLink();
-  terminal.progress(`The command failed with exit code ${code}. Its cluster runs until you press Ctrl-C.`);
+  terminal.progress(
+    `The command failed with exit code ${code}. The cluster keeps running until you press Ctrl-C.`,
+  );
   terminal.progress(`  kubeconfig  ${cluster.kubeconfig.path}`);
-  terminal.progress(`  web page    ${link}`);
+  terminal.progress(`  dashboard   ${link}`);
 }

@@ -26,7 +26,7 @@ export function historyLines(
     const reason = because ?? (user === undefined ? undefined : `by ${user}`);
     if (reason !== undefined) lines.push(`${indent}${dim(reason)}`);
     const isNewCause = firstCause !== because && revision.traceId !== revisions[at - 1]?.traceId;
-    if (firstCause !== undefined && isNewCause) lines.push(`${indent}${dim(`first cause: ${firstCause}`)}`);
+    if (firstCause !== undefined && isNewCause) lines.push(`${indent}${dim(`root cause: ${firstCause}`)}`);
   }
   return lines;
 }
@@ -42,5 +42,5 @@ function summaryOf({ type, changes }: ObjectRevision, isFirst: boolean): string 
   if (isFirst) return 'the oldest known state';
   const left = changes.length - changesShownMax;
   const shown = [...changes.slice(0, changesShownMax), ...(left > 0 ? [`${left} more fields`] : [])];
-  return shown.join('; ') || 'no important change';
+  return shown.join('; ') || 'no significant change';
 }

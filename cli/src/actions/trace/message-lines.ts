@@ -76,10 +76,10 @@ function openedLines(terminal: Terminal, message: OpenedMessage): string[] {
     ...section('Content', contentOf(message)),
     ...(answer === undefined
       ? []
-      : section(`Answer after ${Math.round(answer.afterMs) || 'less than 1'} ms`, contentOf(answer))),
-    ...(answer === undefined && expectsAnswer ? section('No answer yet', []) : []),
+      : section(`Response after ${Math.round(answer.afterMs) || 'less than 1'} ms`, contentOf(answer))),
+    ...(answer === undefined && expectsAnswer ? section('No response yet', []) : []),
     ...writes.flatMap(({ object, revision, changes }) =>
-      section(`Difference in ${object}, revision ${revision}`, changes.flatMap(bodyLines)),
+      section(`Changes to ${object}, revision ${revision}`, changes.flatMap(bodyLines)),
     ),
     '',
   ];

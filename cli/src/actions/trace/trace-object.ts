@@ -38,7 +38,7 @@ export async function traceObject(
     if (!(error instanceof NoHistoryError) || !(await isStoreUp(host, cluster))) throw error;
     terminal.progress(withCommands(error.message));
     terminal.progress(
-      'Without it, only the revisions of the last minutes are known, and not all of their times.',
+      'Without it, only revisions from the last few minutes are available, and some have no timestamp.',
     );
     return storyOf({ host, cluster, options, history: undefined });
   });
@@ -76,11 +76,11 @@ export function wayToRevision(
   const { revision, trace } = states.at(-1) ?? { revision: 0, trace: undefined };
   if (traced !== undefined && write !== undefined)
     return [
-      ...wayLines(terminal, `How revision ${traced.revision} came to be`, wayTo(spans, write)),
+      ...wayLines(terminal, `What led to revision ${traced.revision}`, wayTo(spans, write)),
       ...(traced.revision === revision ? [] : ['Later revisions were not traced.']),
       styled(terminal, 'dim', '--all prints everything that followed from the same causes'),
     ];
-  if (isSampled(trace)) return [`The trace of revision ${revision} is not kept.`];
+  if (isSampled(trace)) return [`The trace of revision ${revision} is no longer stored.`];
   return [
     `Revision ${revision} was not traced. Each apiserver traces up to 20 changes by clients per second,`,
     "and 1 % of the other requests. 'kubelab trace apply -f FILE' is always traced.",

@@ -57,10 +57,12 @@ export async function traceRecord(
   }
   terminal.print(`${options.path}: ${recorder.summary()} in ${seconds.toFixed(1)} s`);
   if (writer.leftOut > 0)
-    terminal.progress(`${writer.leftOut} entries were left out, because the file is full`);
+    terminal.progress(`${writer.leftOut} entries were dropped because the file is full`);
   return 0;
 }
 
 function howItEnds({ durationMs }: RecordOptions): string {
-  return durationMs === undefined ? 'Ctrl-C ends it' : `ends after ${durationMs / 1_000} s, or with Ctrl-C`;
+  return durationMs === undefined
+    ? 'press Ctrl-C to stop'
+    : `stops after ${durationMs / 1_000} s, or on Ctrl-C`;
 }

@@ -32,7 +32,7 @@ class Shortener {
     const leader = raft.find(({ attributes }) => attributes['raft.role'] === 'leader')?.instance;
     if (leader === undefined) return span;
     const fsyncs = raft.filter(({ name }) => name === 'raft append+fsync');
-    const note = ` (${leader} leads, fsync on ${fsyncs.length} members)`;
+    const note = ` (${leader} is the leader, fsync on ${fsyncs.length} members)`;
     if (note === this.#lastNote) return span;
     this.#lastNote = note;
     return { ...span, name: `${span.name}${note}` };
@@ -65,10 +65,10 @@ export function treeLines(terminal: Terminal, { spans, silent }: Collected, all:
   const instances = new Set(spans.map(({ instance }) => instance));
   const tookMs = Math.max(...spans.map((span) => span.endMs)) - startMs;
   const printed = lines.slice(0, linesMax);
-  const left = all ? '' : ' (--all prints each)';
-  if (lines.length > linesMax) printed.push(`... ${lines.length - linesMax} more; -o json has all`);
+  const left = all ? '' : ' (--all prints every span)';
+  if (lines.length > linesMax) printed.push(`... ${lines.length - linesMax} more; use -o json for all`);
   printed.push('', `${spans.length} spans of ${instances.size} components in ${tookMs.toFixed(1)} ms${left}`);
-  if (silent.length > 0) printed.push(`no answer from ${silent.join(', ')}`);
+  if (silent.length > 0) printed.push(`no response from ${silent.join(', ')}`);
   return printed;
 }
 
@@ -109,7 +109,7 @@ const conflict = /^Operation cannot be fulfilled on .* the object has been modif
 function errorText(terminal: Terminal, error: string, all: boolean): string {
   if (error === '') return '';
   const isConflict = !all && conflict.test(error);
-  return ` ${isConflict ? styled(terminal, 'yellow', 'conflict: tried again') : styled(terminal, 'red', error)}`;
+  return ` ${isConflict ? styled(terminal, 'yellow', 'conflict: retried') : styled(terminal, 'red', error)}`;
 }
 
 const aboutNames = [

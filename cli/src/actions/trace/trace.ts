@@ -107,7 +107,7 @@ export async function trace(
   const flush = host.world.timers.setInterval(() => merger.flush(false), settleMs / 2);
   const hint = host.world.timers.setInterval(() => merger.explainSilence(), silentMs);
   const end = whenAllAreGone(host.world, clients, () => {
-    if (filter.follow) host.terminal.progress('no component answers any more: the cluster has stopped');
+    if (filter.follow) host.terminal.progress('no component is responding: the cluster has stopped');
     stop.abort();
   });
   await Promise.all(readers);

@@ -18,5 +18,5 @@ export function wayLines(terminal: Terminal, title: string, way: readonly Step[]
     return `${times}  ${bar}  ${componentName(terminal, span.instance, width)}  ${name} ${about}`.trimEnd();
   });
   const head = `${title}: ${totalMs.toFixed(0)} ms in ${way.length} steps`;
-  return [styled(terminal, 'bold', head), '', ...lines, '', `The time went to ${sharesOf(way, totalMs)}`];
+  return [styled(terminal, 'bold', head), '', ...lines, '', `Time spent: ${sharesOf(way, totalMs)}`];
 }

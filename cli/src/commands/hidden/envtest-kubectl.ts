@@ -3,7 +3,7 @@ import type { AddCommand } from '../../flags/add-command.js';
 export const addEnvtestKubectl: AddCommand = (program, host, _data, withCode) => {
   program
     .command('envtest-kubectl', { hidden: true })
-    .description('run the built-in kubectl with the kubeconfig of a suite')
+    .description("run the built-in kubectl with a test suite's kubeconfig")
     .argument('[args...]')
     .helpOption(false)
     .passThroughOptions()

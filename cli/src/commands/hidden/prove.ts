@@ -7,7 +7,7 @@ export const addProve: AddCommand = (program, host, data) => {
     .command('prove', { hidden: true })
     .description('start a container, and run a command in it')
     .argument('<oci-runtime>', ociRuntimeNames.join(', '), choice(ociRuntimeNames))
-    .option('--terminal', 'also run one at a terminal', false)
+    .option('--terminal', 'also run a command with a terminal', false)
     .action(async (ociRuntime: OciRuntimeName, { terminal }: { terminal: boolean }) => {
       const { proveInside } = await import('../../features/machine/proof.adapter.js');
       await proveInside(host, data(), { ociRuntime, terminal });

@@ -3,7 +3,7 @@ import type { AddCommand } from '../../flags/add-command.js';
 export const addRestoreVolumes: AddCommand = (program, _host, data) => {
   program
     .command('restore-volumes', { hidden: true })
-    .description('carry out a step of a restore inside the user namespace of a stopped cluster')
+    .description('run a restore step inside the user namespace of a stopped cluster')
     .argument('<step>')
     .argument('<volume>')
     .action(async (step: string, volume: string) => {

@@ -13,23 +13,30 @@ export const addSetUpContainers: AddCommand = (program, host, data) => {
   program
     .command('set-up-containers', { hidden: true })
     .description('write certificates and kubeconfig for docker compose')
-    .requiredOption('--net <a.b.c>', "first three numbers of the containers' network")
-    .requiredOption('--port <port>', 'of the endpoint on this machine', wholeNumber)
+    .requiredOption('--net <a.b.c>', 'first three octets of the container network')
+    .requiredOption('--port <port>', 'port of the API endpoint on this machine', wholeNumber)
     .option('--port-prefix <digit>', 'the first digit of all ports on this machine', '')
     .option('--published <default=port>', 'the number of a port on this machine', addPort, {})
-    .requiredOption('--kubeconfig <file>', 'where the kubeconfig goes')
-    .option('--folder <path>', "the machine's name for the kubeconfig's folder, which gets `compose`")
+    .requiredOption('--kubeconfig <file>', 'where to write the kubeconfig')
+    .option('--folder <path>', "host path of the kubeconfig's directory")
     .option('--owner-of <file>', 'a file whose owner becomes the owner of the kubeconfig and its folder')
     .option('--nodes <n>', 'nodes', wholeNumber, defaultNodes)
-    .option('--members <n>', 'members of the store', wholeNumber, defaultMembers)
-    .option('--address <ip>', 'where this machine publishes the endpoint and the page', '127.0.0.1')
-    .option('--identities <directory>', "a folder below it for each component's own certificates and keys")
+    .option('--members <n>', 'number of etcd members', wholeNumber, defaultMembers)
+    .option(
+      '--address <ip>',
+      'address on which this machine publishes the API and the dashboard',
+      '127.0.0.1',
+    )
+    .option('--identities <directory>', "parent directory for each component's certificates and keys")
     .option('--any-address', 'for the Swarm stack, whose containers have no fixed addresses', false)
     .addOption(
-      new Option('--runtime <name>', 'how nodes run pods; empty: as before').choices([...runtimeNames, '']),
+      new Option('--runtime <name>', 'how nodes run pods (default: unchanged)').choices([
+        ...runtimeNames,
+        '',
+      ]),
     )
     .option('--nodes-folder <directory>', 'where the nodes read their runtime')
-    .addOption(new Option('--proxy-mode <mode>', 'of the kube-proxies').choices(proxyModes))
+    .addOption(new Option('--proxy-mode <mode>', 'proxy mode of kube-proxy').choices(proxyModes))
     .action(async (options: Omit<ContainerOptions, 'kubeconfigPath'> & { kubeconfig: string }) => {
       const { setUpContainers } = await import('../../actions/compose/set-up-containers.js');
       await setUpContainers(host, data(), { ...options, kubeconfigPath: options.kubeconfig });

@@ -4,10 +4,10 @@ import type { AddCommand } from '../../flags/add-command.js';
 export const addSuperviseContainers: AddCommand = (program, host, data) => {
   program
     .command('supervise-containers', { hidden: true })
-    .description('answer status, kill and the like for docker compose, and print the welcome')
-    .requiredOption('--net <a.b.c>', "first three numbers of the containers' network")
-    .requiredOption('--identities <directory>', "has a folder with each component's certificates and keys")
-    .option('--reshapes', 'the components follow their files of peers, so the shape can change', false)
+    .description('serve commands such as status and kill for Docker Compose, and print the welcome message')
+    .requiredOption('--net <a.b.c>', 'first three octets of the container network')
+    .requiredOption('--identities <directory>', "parent directory of each component's certificates and keys")
+    .option('--reshapes', 'components reload their peer files, so they can be added and removed', false)
     .action(async (options: SuperviseOptions) => {
       const { superviseContainers } = await import('../../actions/compose/supervise-containers.js');
       await superviseContainers(host, data(), options);

@@ -15,7 +15,7 @@ import { dashboardToken, hasPlainPage } from './dashboard-token.adapter.js';
 /** Returns a link to the web page that signs the user in once. */
 export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<string> {
   if (addressesOf(cluster, 'dashboard').length === 0)
-    throw new UsageError("this cluster has no web page; 'kubelab add dashboard' adds it");
+    throw new UsageError("this cluster has no dashboard; add it with 'kubelab add dashboard'");
   const instance = { name: 'dashboard-0', index: 0, description: descriptionOf('dashboard') };
   const { host, port } = reachableAddress(cluster, instance, 'secure');
   const token = await dashboardToken(tls, host, port);

@@ -15,7 +15,7 @@ export function dashboardToken(
   const { caPem: ca, certPem: cert, keyPem: key } = tls;
   return new Promise((resolve, reject) => {
     const failed = (why: string) =>
-      reject(new UsageError(`dashboard-0 does not answer at https://${host}:${port}: ${why}`));
+      reject(new UsageError(`dashboard-0 is not responding at https://${host}:${port}: ${why}`));
     const post = request({
       host,
       port,
@@ -26,7 +26,7 @@ export function dashboardToken(
       key,
       agent: false,
     });
-    post.setTimeout(timeoutMs, () => post.destroy(new Error(`nothing within ${timeoutMs} ms`)));
+    post.setTimeout(timeoutMs, () => post.destroy(new Error(`no response within ${timeoutMs} ms`)));
     post.on('error', (error) => failed(error.message));
     post.on('response', (answer) => {
       let text = '';

@@ -19,7 +19,9 @@ export async function editInTerminal(host: CommandHost, name: string, text: stri
     await world.disk.makeDirectory(folder, { private: true });
     await world.disk.writeFileAtomic(path, text, { mode: 0o600 });
     if ((await host.runForeground(shell, args, Object.fromEntries(defined))) !== 0)
-      throw new KubectlError(`there was a problem with the editor "${editor}"; EDITOR selects another one`);
+      throw new KubectlError(
+        `there was a problem with the editor "${editor}"; set EDITOR to use another one`,
+      );
     return await world.disk.readFile(path);
   }).finally(remove);
 }

@@ -24,7 +24,7 @@ export async function withApi(
   }).catch((error: unknown) => {
     if (error instanceof ManifestError)
       throw new UsageError(
-        `${error.message}. The objects before it are applied; run the command again, or disable the add-on`,
+        `${error.message}. The preceding objects were applied; run the command again, or disable the add-on`,
       );
     if (!(error instanceof ApiError)) throw error;
     throw new UsageError(`${error.message}${error.code >= 500 ? "; see 'kubelab status'" : ''}`);

@@ -18,10 +18,10 @@ export const catalogue: Readonly<Record<AddonName, Addon>> = {
     description: 'metrics of apiservers, kubelets and annotated pods',
     ranWith: "conda-forge's Prometheus 2.34.0",
     firstStep:
-      'Its page /targets lists what it scrapes. Pods join with the annotations prometheus.io/scrape and prometheus.io/port.',
+      'Its /targets page lists what it scrapes. To add a pod, set the annotations prometheus.io/scrape and prometheus.io/port.',
   },
   grafana: {
-    description: 'dashboards for the add-on prometheus',
+    description: 'dashboards for the prometheus add-on',
     configMaps: {
       'grafana-provisioning': [
         'monitoring/grafana/provisioning/dashboards/kubelab.yml',
@@ -33,12 +33,12 @@ export const catalogue: Readonly<Record<AddonName, Addon>> = {
         'monitoring/grafana/boards/kubelab-nodes.json',
       ],
     },
-    firstStep: 'Its dashboards are empty unless the add-on prometheus is enabled, too.',
+    firstStep: 'Its dashboards are empty unless the prometheus add-on is also enabled.',
   },
   logs: {
-    description: "pods' logs: syslog-ng on each node, and VictoriaLogs",
+    description: 'pod logs: syslog-ng on each node, and VictoriaLogs',
     ranWith: "Debian's syslog-ng 4.8.1 outside of a pod, and VictoriaLogs 1.26.0 built from its source",
-    firstStep: 'Its page /select/vmui takes queries such as: namespace:default error',
+    firstStep: 'Its /select/vmui page accepts queries such as: namespace:default error',
   },
   traefik: {
     description: 'the Gateway API, with a Gateway for all namespaces',

@@ -13,7 +13,7 @@ const group = 'gateway.networking.k8s.io';
 const release = 'v1.5.1';
 const folderUrl = `https://raw.githubusercontent.com/kubernetes-sigs/gateway-api/${release}/config/crd/standard`;
 const bundleUrl = `https://github.com/kubernetes-sigs/gateway-api/releases/download/${release}/standard-install.yaml`;
-const remedy = `Get ${bundleUrl} and pass it with --definitions FILE`;
+const remedy = `Download ${bundleUrl} and pass it with --definitions FILE`;
 const fileBytesMax = 2 ** 20;
 
 /** The SHA-256 of each definition that Traefik watches, by its name. */
@@ -33,7 +33,7 @@ export const definitionNames = Object.keys(checksums);
 export async function downloadDefinition(http: Http, name: string): Promise<KubeObject[]> {
   const url = new URL(`${folderUrl}/${group}_${name.split('.')[0]}.yaml`);
   const refusal = (cause: string) =>
-    new UsageError(`cannot download the Gateway API's definitions from ${url.host}: ${cause}. ${remedy}`);
+    new UsageError(`cannot download the Gateway API CRDs from ${url.host}: ${cause}. ${remedy}`);
   const bytes = await bodyOf(http, url).catch((error: Error) => Promise.reject(refusal(error.message)));
   if (createHash('sha256').update(bytes).digest('hex') !== checksums[name])
     throw refusal(`${name} does not have the checksum of ${release}`);
@@ -43,7 +43,7 @@ export async function downloadDefinition(http: Http, name: string): Promise<Kube
 async function bodyOf(http: Http, url: URL): Promise<Uint8Array> {
   const { status, body, discard } = await http.send({ method: 'GET', url, headers: {} });
   try {
-    if (status !== 200) throw new Error(`the answer has the status ${status}`);
+    if (status !== 200) throw new Error(`HTTP status ${status}`);
     let bytes = Buffer.alloc(0);
     for await (const chunk of body) {
       bytes = Buffer.concat([bytes, chunk]);
@@ -59,7 +59,7 @@ async function bodyOf(http: Http, url: URL): Promise<Uint8Array> {
 export function definitionsIn(objects: readonly KubeObject[], names: readonly string[]): KubeObject[] {
   return names.map((name) => {
     const found = objects.find((object) => isDefinition(object) && object.metadata.name === name);
-    if (found === undefined) throw new UsageError(`the file lacks the definition ${name}. ${remedy}`);
+    if (found === undefined) throw new UsageError(`the file does not contain the CRD ${name}. ${remedy}`);
     return found;
   });
 }

@@ -24,7 +24,7 @@ export async function missingDefinitions(host: CommandHost, client: Client, file
   const http = createHttp({ proxies: proxySettings(host.env) });
   try {
     const downloads = Promise.all(names.map((name) => downloadDefinition(http, name)));
-    return (await withWaitNotice(host, "the Gateway API's definitions", downloads)).flat();
+    return (await withWaitNotice(host, 'the Gateway API CRDs', downloads)).flat();
   } finally {
     http.close();
   }
@@ -62,7 +62,7 @@ export async function untilReady(
       present: await existing(client, wanted),
       pods: await podsOf(client, name),
     });
-    if (state.state === 'disabled') throw new UsageError(`${name} was disabled meanwhile`);
+    if (state.state === 'disabled') throw new UsageError(`${name} was disabled while it was starting`);
     reasons = state.reasons;
     if (clock.monotonicMs() >= reportFromMs)
       for (const reason of reasons.filter((text) => !reported.has(text))) {

@@ -40,7 +40,7 @@ function whyNotReady(workload: Workload, pods: readonly Pod[]): string[] {
   const { metadata, spec, status } = workload;
   const title = titleOf(workload);
   if ((status?.observedGeneration ?? 0) < (metadata.generation ?? 1))
-    return [`${title} waits for the controller-manager`];
+    return [`${title} is waiting for the controller-manager`];
   const { desired, updated, ready } = countsOf(workload);
   if (desired > 0 && updated >= desired && ready >= desired) return [];
   const problems = pods
@@ -69,7 +69,7 @@ function countsOf(workload: Workload) {
 function problemOf({ metadata: { namespace, name }, spec, status }: Pod): string | undefined {
   if (!spec?.nodeName) {
     const message = status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message;
-    return `${name} ${message === undefined ? 'waits for a scheduler' : `has no node: ${message}`}`;
+    return `${name} ${message === undefined ? 'is waiting for a scheduler' : `cannot be scheduled: ${message}`}`;
   }
   const { reason, message } = status?.containerStatuses?.[0]?.state?.waiting ?? {};
   if (reason === undefined) return undefined;
@@ -84,6 +84,6 @@ export function whyNoImages(nodes: readonly Node[], inContainers: boolean): stri
   if (!runtimes.includes('process')) return "add-ons need a node that runs pods: 'kubelab add node'";
   const remedy = inContainers
     ? "set KUBELAB_RUNTIME=namespace, and run 'docker compose up' again"
-    : "start one with 'kubelab --name NAME up --runtime namespace'; 'kubelab doctor' says what that needs";
+    : "start one with 'kubelab --name NAME up --runtime namespace'; 'kubelab doctor' lists the requirements";
   return `add-ons are container images, but this cluster runs pods as processes. They need a cluster with containers: ${remedy}`;
 }

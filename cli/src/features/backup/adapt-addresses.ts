@@ -56,7 +56,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
       const next = stays(address) ? address : addressIn(ranges, address);
       if (next === undefined)
         throw new UsageError(
-          `the Service ${name} has the address ${address}, but this cluster lacks that IP family. Restore into a cluster of 'kubelab up --runtime namespace --ip-families ipv4,ipv6'`,
+          `the Service ${name} has the address ${address}, but this cluster lacks that IP family. Restore into a cluster started with 'kubelab up --runtime namespace --ip-families ipv4,ipv6'`,
         );
       if (taken.has(next))
         throw new UsageError(`the addresses of the backup's Services do not fit into ${network.serviceCidr}`);
@@ -75,7 +75,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
     if (metadata.name === 'kubernetes' && spec !== undefined) spec.cidrs = network.serviceCidr.split(',');
     return undefined;
   });
-  return count === 0 ? [] : [`${counted(count, 'Service')} with other addresses, in ${network.serviceCidr}`];
+  return count === 0 ? [] : [`${counted(count, 'Service')} with new addresses in ${network.serviceCidr}`];
 }
 
 function moveLoadBalancer({ spec, status }: Service, ranges: readonly Cidr[]): void {

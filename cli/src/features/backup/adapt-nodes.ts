@@ -51,7 +51,7 @@ export function adaptNodes(keys: Keys, target: Target, hasOtherCa: boolean): str
     return undefined;
   });
   const moves = adaptVolumes(keys, target, isMissing);
-  return [...[...missing].map((name) => `no ${name}, so its pods are scheduled again`), ...moves];
+  return [...[...missing].map((name) => `no ${name}, so its pods are rescheduled`), ...moves];
 }
 
 function isTiedToNode({ metadata }: Pod): boolean {
@@ -81,7 +81,7 @@ function adaptVolumes(keys: Keys, target: Target, isMissing: (name: string) => b
     const next = candidates[((numberOf(name) ?? 1) - 1) % candidates.length];
     if (next === undefined)
       throw new UsageError(
-        `the backup has a volume on ${name}, but this cluster has no node; 'kubelab add node' adds one`,
+        `the backup has a volume on ${name}, but this cluster has no node; add one with 'kubelab add node'`,
       );
     const move = `of ${name} on ${next}`;
     moves.set(move, (moves.get(move) ?? 0) + 1);

@@ -28,7 +28,7 @@ export function requireOwnKeys(keys: Keys, path: string): void {
   }
   if (objectsIn(keys, 'core/namespaces/').length === 0)
     throw new UsageError(
-      `${path} is a snapshot of etcd, but not of a kubelab cluster: it has no Namespaces below /registry/core/. Kubernetes stores its objects in another way`,
+      `${path} is an etcd snapshot, but not from a kubelab cluster: it has no Namespaces under /registry/core/. Kubernetes uses a different storage layout`,
     );
 }
 
@@ -42,7 +42,9 @@ export function adapt(keys: Keys, target: Target): string[] {
   for (const name of leaderLeases) keys.delete(`/registry/coordination.k8s.io/leases/kube-system/${name}`);
   const hasOtherCa = adaptAuthority(keys, target);
   return [
-    ...(hasOtherCa ? ['another CA, so certificates and tokens of the saved cluster are not valid here'] : []),
+    ...(hasOtherCa
+      ? ['a different CA, so certificates and tokens from the backed-up cluster are not valid here']
+      : []),
     ...adaptServices(keys, target),
     ...adaptNodes(keys, target, hasOtherCa),
   ];

@@ -100,7 +100,7 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
         gaps: [],
       };
     if (!head.toString('latin1').startsWith(`${names.manifest}\0`))
-      throw new UsageError(`${path} is not a backup of kubelab, and not a snapshot of etcdctl`);
+      throw new UsageError(`${path} is neither a kubelab backup nor an etcdctl snapshot`);
     const manifest = await readManifest(file);
     await verifyChecksum(file);
     return { manifest, ...(await readContent(file)) };
@@ -119,7 +119,7 @@ interface Span {
 export async function* chunksOf(file: OpenFile, { from, to }: Span): AsyncGenerator<Uint8Array> {
   for (let at = from; at < to; ) {
     const chunk = await file.read(at, Math.min(pieceBytes, to - at));
-    if (chunk.byteLength === 0) throw new UsageError(`${file.path} became shorter while it was read`);
+    if (chunk.byteLength === 0) throw new UsageError(`${file.path} was truncated while it was being read`);
     at += chunk.byteLength;
     yield chunk;
   }
@@ -149,7 +149,7 @@ async function verifyChecksum(file: OpenFile): Promise<void> {
   const to = Math.max(0, file.bytes - trailerBytes);
   const trailer = Buffer.from(await file.read(to, trailerBytes));
   if (!trailer.toString('latin1').startsWith(`${names.checksum}\0`))
-    throw new TarError('it does not end with its checksum, so it may be cut off');
+    throw new TarError('it does not end with its checksum, so it may be truncated');
   const hash = createHash('sha256');
   for await (const chunk of chunksOf(file, { from: 0, to })) hash.update(chunk);
   if (!trailer.equals(trailerOf(hash.digest('hex')))) throw new TarError('its checksum is wrong');
@@ -192,7 +192,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
     current.span.to = position + part.sizeBytes + padding(part.sizeBytes).length;
   }
   if (snapshot === undefined) throw new TarError(`its second entry is not ${names.snapshot}`);
-  if (position !== file.bytes - trailerBytes) throw new TarError('it has more than its entries');
+  if (position !== file.bytes - trailerBytes) throw new TarError('it has extra data after its entries');
   const volumes = new Map([...spans].map(([volume, span]) => [volume, () => chunksOf(file, span)]));
   return { snapshot: snapshotAt(file, snapshot), volumes, gaps };
 }

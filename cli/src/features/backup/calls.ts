@@ -90,7 +90,7 @@ export class Calls {
   }
 
   #client(name: string): WireClient {
-    if (this.#isClosed) throw new CallFailed(`${name} is not called, because the command ends`);
+    if (this.#isClosed) throw new CallFailed(`${name} was not called because the command is exiting`);
     const { cluster, tls } = this.#known;
     const known = this.#clients.get(name);
     if (known !== undefined) return known;

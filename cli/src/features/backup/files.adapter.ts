@@ -20,9 +20,9 @@ export interface OpenFile {
 }
 
 const reasons: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file or folder',
-  ENOTDIR: 'there is no such folder',
-  EACCES: 'this user lacks the permission',
+  ENOENT: 'no such file or directory',
+  ENOTDIR: 'no such directory',
+  EACCES: 'permission denied',
   EROFS: 'the file system is read-only',
   ENOSPC: 'the disk is full',
 };

@@ -25,7 +25,7 @@ export async function loadBackup(world: World, file: OpenFile): Promise<Backup> 
     if (!(error instanceof BoltError)) throw error;
     const isCut = error.message.includes('no hash at its end');
     throw new UsageError(
-      isCut ? `${file.path} is damaged: it is cut off, because it has no hash at its end` : error.message,
+      isCut ? `${file.path} is damaged: it is truncated (the final hash is missing)` : error.message,
     );
   });
   requireOwnKeys(keys, file.path);
@@ -65,14 +65,14 @@ export function planRestore(
     return entries === undefined ? [] : [{ path, entries, node: target.nodes.find((name) => name === node) }];
   });
   if (volumes.length > 0 && target.nodes.length === 0)
-    throw new UsageError('this cluster has no node for the data of volumes; add one, or use --no-volumes');
+    throw new UsageError('this cluster has no node to hold the volume data; add one, or use --no-volumes');
   if (volumes.length > 0)
     notes.push(`all pods are restarted, and the data of ${counted(volumes.length, 'volume')} is replaced`);
   if (all.length > volumes.length)
     notes.push(
-      `the data of ${counted(all.length - volumes.length, 'volume')} is not restored; it stays as it is in this cluster, or is empty`,
+      `the data of ${counted(all.length - volumes.length, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,
     );
-  if (withVolumes) notes.push(...archive.gaps.map((gap) => `the backup is not whole: ${gap}`));
+  if (withVolumes) notes.push(...archive.gaps.map((gap) => `the backup is incomplete: ${gap}`));
   const otherDisks = [...byPath.keys()].filter(
     (path) => path.startsWith('disks/') && !(withVolumes && archive.volumes.has(path)),
   );

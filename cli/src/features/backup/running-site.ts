@@ -239,7 +239,7 @@ export class RunningSite implements Site {
     };
     if (!(await this.#holdsWithin(waitMs, holds)))
       throw new UsageError(
-        `${name} did not ${goal} within ${waitMs / 1_000} s; 'kubelab status' and its log say more`,
+        `${name} did not ${goal} within ${waitMs / 1_000} s; see 'kubelab status' and its log`,
       );
   }
 

@@ -22,7 +22,7 @@ export interface Source {
 
 /** Returns the path of the file that the user has named. */
 export function backupPath(host: CommandHost, file: string): string {
-  if (file === '-' || file === '') throw new UsageError('a backup cannot go through a pipe; name a file', 2);
+  if (file === '-' || file === '') throw new UsageError('a backup cannot use a pipe; specify a file', 2);
   return host.resolvePath(file);
 }
 
@@ -30,7 +30,7 @@ export function backupPath(host: CommandHost, file: string): string {
 export async function openSnapshot(source: Source, named: string | undefined) {
   const members = namesIn(source.known.cluster, 'etcd-raft');
   if (named !== undefined && !members.includes(named))
-    throw new UsageError(`no member is called '${named}'; there are: ${members.join(', ')}`, 2);
+    throw new UsageError(`unknown etcd member '${named}'; choose from: ${members.join(', ')}`, 2);
   const { clock, timers } = source.host.world;
   const untilMs = clock.monotonicMs() + leaderMs;
   for (;;) {
@@ -56,8 +56,8 @@ export async function openSnapshot(source: Source, named: string | undefined) {
 function noQuorum(survivor: string | undefined): UsageError {
   return new UsageError(
     survivor === undefined
-      ? "no member of the store answers; see 'kubelab status'"
-      : `the store has no leader; see 'kubelab status'. With --member ${survivor}, the backup has the state of that member, which may lack the last writes`,
+      ? "no etcd member is responding; see 'kubelab status'"
+      : `etcd has no leader; see 'kubelab status'. Use --member ${survivor} to back up that member's state, which may lack the latest writes`,
   );
 }
 
@@ -99,7 +99,7 @@ export async function listVolumes(
     }
   } catch (error) {
     throw error instanceof StoreError
-      ? new CallFailed(`${member ?? 'the store'}: ${error.message}; try again`)
+      ? new CallFailed(`${member ?? 'etcd'}: ${error.message}; try again`)
       : error;
   } finally {
     await store.close();

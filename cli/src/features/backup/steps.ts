@@ -79,18 +79,18 @@ export async function carryOut(
   const members = await site.prepare(volumes.length > 0);
   await stage({ id, site, plan }, caller);
   interrupted.addEventListener('abort', () =>
-    progress('the restore goes on, because it cannot be undone; a second Ctrl-C leaves it unfinished'),
+    progress('the restore cannot be undone, so it continues; a second Ctrl-C leaves it unfinished'),
   );
   const highest = Math.max(keys.revision, await site.revision());
   try {
-    progress('stop the old store');
+    progress('stop the old etcd cluster');
     await onEach(members, (name) => site.member(name).fence(id));
     await site.halt({ endsPods: volumes.length > 0 });
     if (volumes.length > 0) progress(`replace the data of ${counted(volumes.length, 'volume')}`);
     for (const { path, node } of volumes) await site.volumes(node).install(path);
     const store = { members: plan.members, revision: nextRevision(highest, clock.nowMs()) };
     progress(
-      `make a new store of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${store.revision}`,
+      `create a new etcd cluster of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${store.revision}`,
     );
     await onEach(members, (name) => site.member(name).install(id, store));
     for (const disk of plan.otherDisks)
@@ -103,7 +103,7 @@ export async function carryOut(
         });
     await site.resume(store.revision);
   } catch (error) {
-    throw withAdvice(error, 'The restore has not finished; repeat it');
+    throw withAdvice(error, 'The restore did not finish; run it again');
   }
 }
 
@@ -124,7 +124,7 @@ async function stage(
   };
   const members = Object.keys(plan.members).map((name) => site.member(name));
   try {
-    progress(`copy the backup to the members${plan.volumes.length > 0 ? ' and nodes' : ''}`);
+    progress(`copy the backup to the etcd members${plan.volumes.length > 0 ? ' and nodes' : ''}`);
     await onEach(members, (member) => member.stage(id, untilInterrupted(plan.keys.snapshot())));
     let notOwned = 0;
     for (const { path, node, entries } of plan.volumes) {
@@ -134,7 +134,7 @@ async function stage(
     requireGoingOn();
     if (notOwned > 0)
       progress(
-        `warning: this cluster cannot give files to the users who had them, so the node's user gets ${counted(notOwned, 'file')}`,
+        `warning: this cluster cannot restore file ownership, so the node's user owns ${counted(notOwned, 'file')}`,
       );
   } catch (error) {
     // Clean-up is best-effort. The next restore removes any leftovers.

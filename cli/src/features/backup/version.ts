@@ -24,7 +24,7 @@ export function restoredMinors(keys: Keys, cluster: ClusterOptions, caPem: strin
   if (saved > before) {
     const setting = cluster.containers === true ? versionVariable : '--kubernetes-version';
     throw new UsageError(
-      `the backup has Kubernetes 1.${saved}, and this cluster only 1.${before}; start it with ${setting}=1.${saved} first`,
+      `the backup is from Kubernetes 1.${saved}, but this cluster runs 1.${before}; start it with ${setting}=1.${saved} first`,
     );
   }
   const mayFollow = cluster.containers === true && cluster.kubernetesVersion?.isStrict === false;

@@ -18,7 +18,7 @@ export interface VolumeSource {
 
 function titleOf({ metadata, spec }: PersistentVolume): string {
   const claim = spec?.claimRef;
-  return claim === undefined ? `the volume ${metadata.name}` : `the claim ${claim.namespace}/${claim.name}`;
+  return claim === undefined ? `the volume ${metadata.name}` : `the PVC ${claim.namespace}/${claim.name}`;
 }
 
 const isBeingDeleted = ({ spec, status }: PersistentVolume) =>
@@ -57,17 +57,17 @@ export class VolumeSaver {
     const isSpare = volume.spec?.claimRef === undefined && !isLocallyProvisioned(volume);
     if (path === undefined)
       return (isSpare ? this.notes : gaps).add(
-        `${title}: its data is outside of the cluster's folders; copy it yourself`,
+        `${title}: its data is outside the cluster's directories; copy it yourself`,
       );
     // Two PersistentVolumes may name one disk.
     if (this.saved.has(path)) return;
     const isElsewhere = home !== undefined && !nodes.includes(home);
-    const elsewhere = `${title}: its data is on ${home}, which is none of kubelab's nodes`;
+    const elsewhere = `${title}: its data is on ${home}, which is not a kubelab node`;
     if (isElsewhere && !isFolderShared) return gaps.add(elsewhere);
     const node = (isFolderShared ? undefined : home) ?? answeringNodes[0];
     if (node === undefined || !answeringNodes.includes(node))
       throw new UsageError(
-        `the data of ${title} cannot be read, because ${node ?? 'every node'} is down. Start it, or leave out --volumes`,
+        `the data of ${title} cannot be read, because ${node ?? 'every node'} is down. Start it, or omit --volumes`,
       );
     let hasFolder = false;
     for await (const { head, payload } of read(node, {
@@ -83,8 +83,8 @@ export class VolumeSaver {
     }
     if (hasFolder) return;
     // A disk has its folder from the start, and a local volume gets it with its first pod.
-    if (path.startsWith('disks/')) gaps.add(`${title}: the folder of its disk is missing`);
+    if (path.startsWith('disks/')) gaps.add(`${title}: its disk directory is missing`);
     else if (isElsewhere) gaps.add(elsewhere);
-    else this.notes.add(`${title}: it has no folder, so there is no data to save`);
+    else this.notes.add(`${title}: it has no directory, so there is no data to save`);
   }
 }

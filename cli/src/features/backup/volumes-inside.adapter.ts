@@ -36,7 +36,7 @@ export function volumesInside(host: CommandHost, dataDirectory: string): Omit<Vo
         else reject(new UsageError(String(error)));
       });
       child.on('error', reject);
-      child.once('disconnect', () => reject(new UsageError(`the process that unpacks ${volume} has ended`)));
+      child.once('disconnect', () => reject(new UsageError(`the process that unpacks ${volume} exited`)));
     }).finally(() => child.kill('SIGKILL'));
   };
   return {

@@ -23,7 +23,7 @@ export function certificateDefect(
   if (expiry.getTime() < nowMs) return `pki/${name}.crt expired at ${expiry.toISOString()}`;
   const identity = identityOf(certificate.toString());
   if (identity.commonName !== commonName)
-    return `pki/${name}.crt names the user ${identity.commonName} instead of ${commonName}`;
+    return `pki/${name}.crt is for the user ${identity.commonName} instead of ${commonName}`;
   const group = wanted.organizations.find((needed) => !identity.organizations.includes(needed));
   if (group !== undefined) return `pki/${name}.crt lacks the group ${group}`;
   if (certificate.checkHost(name) === undefined) return `pki/${name}.crt is not valid for the host ${name}`;

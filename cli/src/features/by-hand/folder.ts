@@ -19,20 +19,20 @@ export async function clusterByHand(
 ): Promise<ClusterOptions | undefined> {
   if (directory === stateDirectory)
     throw new UsageError(
-      'a cluster by hand needs a container that outlives one command; "Only Docker" in docs/by-hand.md starts a shell in one',
+      '\'kubelab by-hand\' needs a container that keeps running between commands; see "Only Docker" in docs/by-hand.md',
     );
   const cluster = await readCluster(host.world, directory);
   if (cluster?.byHand === true) return cluster;
   if (cluster === undefined && directory !== host.dataDirectory) return undefined;
   throw new UsageError(
-    `${directory} is the folder of a cluster with a supervisor; give the cluster by hand a name of its own, such as --name hand`,
+    `${directory} belongs to a cluster with a supervisor; give the by-hand cluster its own name, such as --name hand`,
   );
 }
 
 export async function requireByHand(host: CommandHost, directory: string): Promise<ClusterOptions> {
   const cluster = await clusterByHand(host, directory);
   if (cluster !== undefined) return cluster;
-  throw new UsageError("there are no certificates yet; step 1 makes them: 'kubelab by-hand certificates'");
+  throw new UsageError("there are no certificates yet; step 1 creates them: 'kubelab by-hand certificates'");
 }
 
 /** Stores a change of the cluster, and passes it on to running components and to kubectl. */

@@ -45,7 +45,7 @@ export function requireInstance(cluster: ClusterOptions, name: string): Instance
   const found = all.find((instance) => instance.name === name);
   if (found !== undefined) return found;
   const names = all.map((instance) => instance.name).join(', ');
-  throw new UsageError(`no component is called '${name}'; there are: ${names}`, 2);
+  throw new UsageError(`unknown component '${name}'; choose from: ${names}`, 2);
 }
 
 export function withInstance(

@@ -43,7 +43,7 @@ export function obstacleOf(facts: Facts, component: ComponentFacts): string | un
   if (kind === 'etcd-raft')
     return isAdded || name === firstMember
       ? undefined
-      : `the store does not know ${name} yet and would ignore it: 'kubelab by-hand add-learner ${name}'`;
+      : `${name} is not an etcd member yet and would be ignored: 'kubelab by-hand add-learner ${name}'`;
   // The first node's kubelet needs no API to start the control plane.
   if (name === firstNode && facts.components.some(({ isStatic }) => isStatic)) return undefined;
   return missingKind(facts, name, kindsBefore(descriptionOf(kind)));
@@ -53,12 +53,12 @@ export function obstacleOf(facts: Facts, component: ComponentFacts): string | un
 export function staticObstacleOf(facts: Facts, chosen: readonly ComponentFacts[]): string | undefined {
   const other = chosen.find(({ kind }) => !controlPlaneKinds.includes(kind));
   if (other !== undefined)
-    return `${other.name} is not of the control plane (${controlPlaneKinds.join(', ')})`;
+    return `${other.name} is not a control plane component (${controlPlaneKinds.join(', ')})`;
   const unknown = chosen.find(({ isAdded }) => !isAdded);
   if (unknown !== undefined)
     return `${unknown.name} is not part of the cluster yet: '${startCommand(unknown.name)}'`;
   if (!facts.components.some((component) => component.name === firstNode && runs(component)))
-    return `static pods need a kubelet, and ${firstNode} does not run: '${startCommand(firstNode)}'`;
+    return `static pods need a kubelet, and ${firstNode} is not running: '${startCommand(firstNode)}'`;
   // Treats the chosen components as running, because the kubelet will start them from their manifests.
   const components = facts.components.map((known) => (chosen.includes(known) ? { ...known, pid: 0 } : known));
   const obstacles = chosen.map((component) => obstacleOf({ ...facts, components }, component));
@@ -74,7 +74,7 @@ export function missingKind(facts: Facts, dependent: string, kinds: readonly str
     const all = facts.components.filter((component) => component.kind === kind);
     const [first] = all;
     if (first !== undefined && !all.some(runs))
-      return `${dependent} needs ${kind === 'etcd-raft' ? 'the store' : `an ${kind}`}, which does not run: '${restartCommand(first)}'`;
+      return `${dependent} needs ${kind === 'etcd-raft' ? 'etcd' : `an ${kind}`}, which is not running: '${restartCommand(first)}'`;
   }
   return kinds.length === 0 ? undefined : quorumProblem(facts);
 }
@@ -87,35 +87,35 @@ export function quorumProblem({ components }: Facts): string | undefined {
   const running = voters.filter(runs).length;
   const down = voters.find((voter) => !runs(voter));
   if (down === undefined || running >= needed) return undefined;
-  return `the store has no quorum: it needs ${needed} of ${voters.length} members and has ${running}, so nothing can be written: '${restartCommand(down)}'`;
+  return `etcd has no quorum: it needs ${needed} of ${voters.length} members and has ${running}, so nothing can be written: '${restartCommand(down)}'`;
 }
 
 const restartCommand = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNode : name);
 
 function certificateProblem(defect: string): string {
-  return `${defect}: 'kubelab by-hand certificates' replaces missing and wrong files`;
+  return `${defect}: 'kubelab by-hand certificates' replaces missing and invalid files`;
 }
 
 function portProblem({ name, takenPort }: ComponentFacts): string | undefined {
   if (takenPort === undefined) return undefined;
-  return `port ${takenPort}, which ${name} needs, is in use: end the program that listens there ('ss -ltnp' names it), or begin again with another --port`;
+  return `port ${takenPort}, which ${name} needs, is in use: stop the program that listens on it (see 'ss -ltnp'), or start over with another --port`;
 }
 
 function processProblem(facts: Facts, component: ComponentFacts): string | undefined {
   const { name, pid, answer, isStatic, isLearner, lastError } = component;
   if (pid === undefined && isStatic)
     return facts.components.some((other) => other.name === firstNode && runs(other))
-      ? `${name} does not run. ${firstNode} restarts it, later after each failure; its last lines: '${logCommand(component)}'`
-      : `the kubelet of the static pods does not run: '${startCommand(firstNode)}'`;
+      ? `${name} is not running. ${firstNode} restarts it with a growing back-off; see '${logCommand(component)}'`
+      : `the kubelet that runs the static pods is not running: '${startCommand(firstNode)}'`;
   // A new learner that is not running yet is no problem: starting it is the guide's next step.
   if (pid === undefined && isLearner && lastError === undefined) return undefined;
   if (pid === undefined)
-    return `${name} does not run${lastError === undefined ? '' : ` (${lastError})`}: '${startCommand(name)}'`;
+    return `${name} is not running${lastError === undefined ? '' : ` (${lastError})`}: '${startCommand(name)}'`;
   if (answer === undefined)
-    return `${name} runs but does not answer. It may be paused, or have certificates of another CA: 'kubelab by-hand kill ${name}', then start it`;
+    return `${name} is running but not responding. It may be paused, or have certificates from another CA: 'kubelab by-hand kill ${name}', then start it`;
   if (answer.ready || quorumProblem(facts) !== undefined) return undefined;
   return (
     missingKind(facts, name, kindsBefore(descriptionOf(component.kind))) ??
-    `${name} is not ready; if that lasts, its log says why: '${logCommand(component)}'`
+    `${name} is not ready; if this persists, check its log: '${logCommand(component)}'`
   );
 }

@@ -49,5 +49,5 @@ export async function endProcess(
   if (graceMs > 0 && (await processes.signal(reference, 'SIGTERM')) && (await endsWithin(graceMs))) return;
   await processes.signal(reference, 'SIGKILL');
   if (!(await endsWithin(killedMsMax)))
-    throw new UsageError(`${name} (pid ${pid}) does not end after SIGKILL`);
+    throw new UsageError(`${name} (pid ${pid}) did not exit after SIGKILL`);
 }

@@ -114,10 +114,10 @@ export function reportLines(report: CheckReport): string[] {
     .map((kind) => counted(count(kind), kind));
   const number = (value: number) => value.toLocaleString('en-US');
   return [
-    `operations    ${number(operations.answered)} answered, ${number(operations.unknownFate)} with unknown outcome, ${number(operations.refused)} refused; ${number(operations.perSecond)}/s for ${report.seconds.toFixed(0)} s`,
+    `operations    ${number(operations.answered)} completed, ${number(operations.unknownFate)} with unknown outcome, ${number(operations.refused)} refused; ${number(operations.perSecond)}/s for ${report.seconds.toFixed(0)} s`,
     `latency       p50 ${latencyMs.p50} ms, p99 ${latencyMs.p99} ms, max ${latencyMs.max} ms`,
     `faults        ${kinds.length === 0 ? 'none' : kinds.join(', ')}`,
-    `unavailable   ${(silence.ms / 1000).toFixed(2)} s at most without any answer (${silence.during})`,
+    `unavailable   ${(silence.ms / 1000).toFixed(2)} s at most without any response (${silence.during})`,
     `checked       ${number(checked.register)} register, ${number(checked.set)} set, ${number(checked.txn)} transaction operations; ${number(checked.reads)} reads against the history; ` +
       `${checked.leases} leases; ${number(checked.watchEvents)} events of ${checked.watches} watches; ${number(checked.configurations)} configurations`,
     ...verdictLines(report),
@@ -132,7 +132,7 @@ function verdictLines(report: CheckReport): string[] {
     if (picture !== undefined) lines.push('', `picture: ${picture}`);
   } else if (undecided.length > 0)
     lines.push(
-      `undecided: the search gave up on ${undecided.slice(0, 5).join(', ')}; nothing was found to be wrong`,
+      `undecided: the search gave up on ${undecided.slice(0, 5).join(', ')}; no violation was found`,
     );
   else lines.push('linearizable: every property held');
   if (notMended.length > 0)

@@ -54,7 +54,7 @@ export class Injector {
     if (name === undefined) return; // There is no leader at the moment, so there is no target.
     const role = name === leader ? ' (leader)' : '';
     const way =
-      fault.direction === 'both' ? '' : `, ${fault.direction === 'in' ? 'hears nothing' : 'is not heard'}`;
+      fault.direction === 'both' ? '' : `, ${fault.direction === 'in' ? 'cannot receive' : 'cannot send'}`;
     const what = `${fault.kind} ${name}${role}${fault.kind === 'partition' ? way : ''}`;
     report(fault.kind === 'kill' ? what : `${what} for ${(fault.forMs / 1000).toFixed(1)} s`);
     const atMs = now();
@@ -138,7 +138,7 @@ export class Injector {
 
   async #ask(name: string, method: string, head: object): Promise<void> {
     const client = this.#clients.get(name);
-    if (client === undefined) throw new Error(`${name} is no member`);
+    if (client === undefined) throw new Error(`${name} is not an etcd member`);
     await client.request(method, { head, payload: noBytes }, { deadlineMs: linkDeadlineMs });
   }
 

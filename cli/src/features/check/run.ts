@@ -99,14 +99,14 @@ export class Check {
       await injector.close();
     }
     const durationMs = now();
-    report('all faults are healed; the clients finish');
+    report('all faults are healed; waiting for the clients to finish');
     work.abort();
     await Promise.race([Promise.all(clients), this.#world.timers.sleep(settleMs)]);
     await this.#catchUp();
     watching.abort();
     await Promise.race([Promise.all(watchers), this.#world.timers.sleep(settleMs)]);
     await this.#cleanUp();
-    report(`${this.#recorder.revisions.length} answers are checked`);
+    report(`checking ${this.#recorder.revisions.length} responses`);
     const disturbedAtMs = injector.injected.flatMap((fault) => [
       fault.atMs + startedAtMs,
       fault.untilMs + startedAtMs,
@@ -234,7 +234,7 @@ export class Check {
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       this.#parts.host.terminal.progress(
-        `the test keys below ${this.#prefix} could not be deleted: ${error.message}`,
+        `the test keys under ${this.#prefix} could not be deleted: ${error.message}`,
       );
     }
     await Promise.all(this.#stores.map((client) => client.close()));

@@ -73,7 +73,7 @@ export class CheckoutFiles {
   async advice(): Promise<string | undefined> {
     const needed = await this.neededInShell();
     if (needed === undefined) return undefined;
-    return `COMPOSE_FILE is set in your terminal, where 'docker compose' now needs: COMPOSE_FILE=${shellQuote(needed)}`;
+    return `COMPOSE_FILE is set in your shell; update it for 'docker compose': COMPOSE_FILE=${shellQuote(needed)}`;
   }
 
   #filesOfShell(): string {

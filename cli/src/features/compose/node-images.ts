@@ -35,7 +35,7 @@ export async function withNodeImages<T>(
     return await work(imagesOf(await Promise.any(clients.map(answering))));
   } catch (error) {
     if (error instanceof AggregateError)
-      throw new UsageError("the nodes keep the images, and none of them answers; 'kubelab status' says why");
+      throw new UsageError("images are stored on the nodes, but no node is responding; see 'kubelab status'");
     throw error instanceof WireError ? new UsageError(error.message) : error;
   } finally {
     await Promise.all(clients.map((client) => client.close()));
@@ -58,7 +58,7 @@ function imagesOf(client: WireClient): ImageManager {
         if (names !== undefined) return listOf(names).map(String);
         await sendFile(stream, file, String(read));
       }
-      throw new UsageError('the node ended the load without a result');
+      throw new UsageError('the node closed the connection before the image was loaded');
     },
   };
 }

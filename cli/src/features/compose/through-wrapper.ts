@@ -45,7 +45,7 @@ export async function throughWrapper(
 async function inspectContainer(host: CommandHost, cluster: ClusterOptions, env: Variables) {
   const command = host.platform === 'win32' ? 'docker' : await findOnPath(host, 'docker');
   if (command === undefined)
-    throw new UsageError("this cluster runs in containers, so this needs the program 'docker' on your PATH");
+    throw new UsageError("this cluster runs in containers, so this needs 'docker' on your PATH");
   const docker = async (...args: readonly string[]) => {
     const options = {
       command,

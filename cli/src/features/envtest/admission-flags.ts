@@ -22,7 +22,7 @@ export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<stri
   const disabled = flags.list('disable-admission-plugins');
   if (only.length > 0 && enabled.length + disabled.length > 0)
     throw new UsageError(
-      '--admission-control excludes --enable-admission-plugins and --disable-admission-plugins',
+      '--admission-control cannot be used with --enable-admission-plugins or --disable-admission-plugins',
       2,
     );
   const available = [...onByDefault, ...offByDefault];

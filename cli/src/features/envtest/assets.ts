@@ -48,12 +48,12 @@ export async function writeAssets(
     await disk.makeDirectory(directory);
     for (const path of scripts.map(([name]) => join(directory, name)))
       if ((await disk.exists(path)) && !(await isOwnScript(host, path)))
-        throw new UsageError(`${path} is another program: delete it, or choose another --directory`);
+        throw new UsageError(`${path} was not written by kubelab: delete it, or choose another --directory`);
     for (const [name, script] of scripts)
       await disk.writeFileAtomic(join(directory, name), scriptHead + script, { mode: 0o755 });
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    throw new UsageError(`${error.message}; choose another folder with --directory`);
+    throw new UsageError(`${error.message}; choose another directory with --directory`);
   }
   return directory;
 }
@@ -63,7 +63,7 @@ export async function writeAssets(
  */
 function cacheDirectory({ env, version }: CommandHost, content: string): string {
   const cache = [env.XDG_CACHE_HOME ?? '', join(env.HOME ?? '', '.cache')].find(isAbsolute);
-  if (cache === undefined) throw new UsageError('HOME is not set: choose a folder with --directory');
+  if (cache === undefined) throw new UsageError('HOME is not set: choose a directory with --directory');
   const hash = createHash('sha256').update(content).digest('hex').slice(0, 12);
   return join(cache, 'kubelab', 'envtest', `${version}-${hash}`);
 }

@@ -39,7 +39,7 @@ function askForDataDirectory(url: string): Promise<string | undefined> {
     const options = { agent: false, signal: AbortSignal.timeout(etcdTimeoutMs) };
     get(new URL('/health', url), options, (response) => {
       resolve(String(response.resume().headers[dataDirectoryHeader] ?? ''));
-    }).on('error', (error) => reject(new UsageError(`etcd does not answer at ${url}: ${error.message}`)));
+    }).on('error', (error) => reject(new UsageError(`etcd is not responding at ${url}: ${error.message}`)));
   })
     .then(decodeURIComponent)
     .then((path) => (isAbsolute(path) ? path : undefined));
@@ -62,7 +62,7 @@ async function openKeptStore(
   const store = openSoloStore(world, telemetry);
   if (await disk.exists(path))
     await store.restore(await disk.readFile(path)).catch((error: unknown) => {
-      throw new UsageError(`${path} cannot be read; delete it to begin without objects (${error})`);
+      throw new UsageError(`${path} cannot be read; delete it to start without objects (${error})`);
     });
   const close = store.close.bind(store);
   store.close = async () => {

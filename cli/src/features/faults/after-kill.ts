@@ -91,9 +91,9 @@ function ignoreNoHistory(error: unknown): undefined {
 export function writesLine({ count, failed, repeated, longestMs, lost }: ProbedWrites): string {
   const failures = failed === 0 ? 'none failed' : `${failed} failed`;
   const losses = { true: 'an acknowledged write is LOST', false: 'none was lost' };
-  const loss = lost === undefined ? 'the store does not answer now' : losses[`${lost}`];
-  const again = repeated === 0 ? '' : ` (${repeated} got no answer and was sent again)`;
-  return `${count} ${count === 1 ? 'write' : 'writes'} meanwhile: ${failures}, ${loss}, the slowest took ${seconds(longestMs)}${again}`;
+  const loss = lost === undefined ? 'etcd is not responding now' : losses[`${lost}`];
+  const again = repeated === 0 ? '' : ` (${repeated} got no response and was retried)`;
+  return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failures}, ${loss}, the slowest took ${seconds(longestMs)}${again}`;
 }
 
 async function startProbe(
@@ -107,7 +107,7 @@ async function startProbe(
   });
   const probe = new WriteProbe(store, host.world);
   if (!(await probe.start())) {
-    host.terminal.progress('the store accepted no write before the kill, so the report leaves out writes');
+    host.terminal.progress('etcd accepted no write before the kill, so the report omits writes');
     await store.close();
     return undefined;
   }

@@ -64,6 +64,6 @@ function refuseApiOptions(options: FaultOptions): void {
     const flag = `--${hyphenated(name)}`;
     if (value === undefined || !apiFlags.includes(flag)) continue;
     const hint = name === 'namespace' ? '; write pods as NAMESPACE/NAME or NAMESPACE/SELECTOR' : '';
-    throw new UsageError(`${flag} is only for faults of the kind api${hint}`, 2);
+    throw new UsageError(`${flag} is only for api faults${hint}`, 2);
   }
 }

@@ -38,7 +38,7 @@ export async function withEngine<T>(
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     if (client.connected) throw new UsageError(error.message, error.code === 'invalidArgument' ? 2 : 1);
-    throw new UsageError(`chaos-0 does not answer at ${address.host}:${address.port}: ${error.message}`);
+    throw new UsageError(`chaos-0 is not responding at ${address.host}:${address.port}: ${error.message}`);
   } finally {
     await client.close();
   }
@@ -52,10 +52,11 @@ async function engineAccess(
   if (kubeconfig !== undefined && engine !== undefined)
     return { address: engine, tls: await tlsOfKubeconfig(host, kubeconfig) };
   if (kubeconfig !== undefined || engine !== undefined)
-    throw new UsageError('--engine and --kubeconfig go together', 2);
+    throw new UsageError('--engine and --kubeconfig must be used together', 2);
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   const [address] = addressesOf(cluster, 'chaos');
-  if (address === undefined) throw new UsageError("this cluster has no chaos-0; 'kubelab add chaos' adds it");
+  if (address === undefined)
+    throw new UsageError("this cluster has no chaos-0; add it with 'kubelab add chaos'");
   return { address, tls };
 }
 

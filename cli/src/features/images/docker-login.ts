@@ -31,7 +31,7 @@ export async function dockerLogin(
   if (!(await world.disk.exists(path))) return undefined;
   const text = await readUserFile(world.disk, path);
   const config: DockerConfig | undefined = parseObject(text);
-  if (config === undefined) throw new UsageError(`${path} is no valid JSON; 'docker login' needs it, too`);
+  if (config === undefined) throw new UsageError(`${path} is not valid JSON; 'docker login' needs it, too`);
   const server = reference.registry === 'docker.io' ? dockerHub : reference.registry;
   const helper = config.credHelpers?.[server] || config.credsStore;
   const [inFile] = credentialsFor(reference, [{ '.dockerconfigjson': text }]);
@@ -41,7 +41,9 @@ export async function dockerLogin(
     return (await askHelper(host, program, server)) ?? inFile;
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    terminal.progress(`warning: ${program}, which ${path} names, gave no credentials: ${error.message}`);
+    terminal.progress(
+      `warning: ${program}, configured in ${path}, returned no credentials: ${error.message}`,
+    );
     return inFile;
   }
 }
@@ -82,7 +84,7 @@ function credentialsIn(answer: string, exitCode: number | null): Credentials | u
   const { Username: username, Secret: password }: { Username?: unknown; Secret?: unknown } =
     parseObject(answer) ?? {};
   if (typeof username !== 'string' || typeof password !== 'string')
-    throw new Error('its answer cannot be read');
+    throw new Error('its output cannot be parsed');
   if (username === identityToken)
     throw new Error(
       'it has an identity token, which kubelab cannot use; log in with a password or an access token',

@@ -57,12 +57,12 @@ function requireImages({ runtime, containers, containerRuntimeEndpoint }: Cluste
   if (runtime !== 'namespace')
     throw new UsageError(
       containers === true
-        ? "pods of this cluster are processes, without images; 'KUBELAB_RUNTIME=namespace docker compose up' makes them containers"
-        : 'containers of this cluster are processes of the machine, without images; create one that has them with: kubelab up --name containers --runtime namespace',
+        ? "this cluster runs pods as processes, so it has no images; to run containers, use 'KUBELAB_RUNTIME=namespace docker compose up'"
+        : 'this cluster runs pods as host processes, so it has no images; to create a cluster with containers, run: kubelab up --name containers --runtime namespace',
     );
   if (containerRuntimeEndpoint !== undefined)
     throw new UsageError(
-      `the images of this cluster are those of ${containerRuntimeEndpoint}; containerd's command is: ctr -n k8s.io images`,
+      `this cluster's images are managed by ${containerRuntimeEndpoint}; for containerd, run: ctr -n k8s.io images`,
     );
 }
 

@@ -25,7 +25,7 @@ export function chooseAdvertiseAddress(
 export function requireMachineNetwork(host: Pick<CommandHost, 'uid'>, cluster: ClusterOptions): void {
   if (placementOf(host, cluster) === 'machine') return;
   throw new UsageError(
-    'other machines cannot join this cluster: it runs in a network of its own, to which they have no route. They can join docker compose, or a cluster that root starts with net.ipv4.ip_forward=1 (docs/real-kubelet.md)',
+    'other machines cannot join this cluster: it runs in an isolated network that they cannot reach. They can join a Docker Compose cluster, or a cluster that root starts with net.ipv4.ip_forward=1 (docs/real-kubelet.md)',
   );
 }
 
@@ -42,7 +42,7 @@ export async function requireAdvertisable(
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error;
     throw new UsageError(
-      `this machine does not have the address ${advertiseAddress}; name another with --advertise-address IP, or none with --advertise-address none`,
+      `this machine does not have the address ${advertiseAddress}; specify another with --advertise-address IP, or use --advertise-address none`,
     );
   }
 }

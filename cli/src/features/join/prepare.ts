@@ -26,7 +26,7 @@ export function siteOfProcesses(host: CommandHost, cluster: ClusterOptions): Joi
   requireMachineNetwork(host, cluster);
   if (cluster.advertiseAddress !== undefined) return processSite(cluster, cluster.advertiseAddress);
   throw new UsageError(
-    "this cluster listens only on 127.0.0.1, where no other node reaches it. After 'kubelab down', start it with 'kubelab up --advertise-address IP', where IP is this machine's address in the new node's network",
+    "this cluster listens only on 127.0.0.1, which other nodes cannot reach. After 'kubelab down', start it with 'kubelab up --advertise-address IP', where IP is this machine's address in the new node's network",
   );
 }
 

@@ -54,7 +54,7 @@ function applyChange(
     return change(text);
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof UserFileError)) throw error;
-    throw new UsageError(`${path} is left as it is: ${error.message}`);
+    throw new UsageError(`${path} was not changed: ${error.message}`);
   }
 }
 
@@ -67,7 +67,7 @@ async function takeLock(lock: string, timers: World['timers']): Promise<void> {
       if (codeOf(error) !== 'EEXIST') throw new UsageError(`cannot create ${lock}: ${String(error)}`);
       if (attempt >= lockTries)
         throw new UsageError(
-          `${lock} exists: another program changes this kubeconfig. If none does, remove that file`,
+          `${lock} exists: another program is changing this kubeconfig. If not, remove that file`,
         );
       await timers.sleep(lockRetryMs);
     }

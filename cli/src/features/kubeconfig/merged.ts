@@ -52,10 +52,12 @@ export async function mergeKubeconfig(
   await disk.writeFileAtomic(mergedFile(dataDirectory), encodeDocument(format, merged, 2));
   const { terminal } = host;
   if (context !== usual)
-    terminal.progress(`${path} has a context ${usual} of another cluster, so this one is called ${context}`);
+    terminal.progress(
+      `${path} already has a context ${usual} for another cluster, so this one is named ${context}`,
+    );
   if (isPublic)
     terminal.progress(
-      `warning: other users can read ${path}, which has the administrator's key now: chmod 600 ${shellQuote(path)}`,
+      `warning: other users can read ${path}, which now contains the administrator's key: chmod 600 ${shellQuote(path)}`,
     );
   return { context, path };
 }
@@ -75,7 +77,9 @@ export async function unmergeKubeconfig(host: KubeconfigHost, dataDirectory: str
   } catch (error) {
     // The cluster must end even if the user's file cannot be changed. The next 'down' tries again.
     if (!(error instanceof UsageError)) throw error;
-    host.terminal.progress(`the context ${added.name} stays in your kubeconfig: ${error.message}`);
+    host.terminal.progress(
+      `the context ${added.name} could not be removed from your kubeconfig: ${error.message}`,
+    );
   }
 }
 

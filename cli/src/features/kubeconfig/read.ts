@@ -16,7 +16,7 @@ export async function readKubeconfig(
     const held: unknown = isRecord(entry) ? entry[part] : undefined;
     const value = isRecord(held) ? held[name] : undefined;
     if (typeof value === 'string') return value;
-    throw new UsageError(`${path} has no ${list}[0].${part}.${name}: is it a kubeconfig of kubelab?`);
+    throw new UsageError(`${path} has no ${list}[0].${part}.${name}: is it a kubelab kubeconfig?`);
   };
   const pem = (list: string, part: string, name: string) =>
     Buffer.from(text(list, part, name), 'base64').toString();

@@ -29,12 +29,12 @@ export function containerFindings(
 function podFinding(runtime: ClusterOptions['runtime'], components: readonly ComponentStatus[]): Finding {
   const subject = 'containers';
   if (runtime !== 'namespace') {
-    const advice = ["write KUBELAB_RUNTIME=namespace to the file .env, and repeat 'docker compose up -d'"];
-    return { subject, ok: false, text: 'are off, so pods are processes of their nodes', advice };
+    const advice = ["add KUBELAB_RUNTIME=namespace to .env, and run 'docker compose up -d' again"];
+    return { subject, ok: false, text: 'are disabled, so pods run as processes on their nodes', advice };
   }
   // A ready kubelet proves that containers work, because it would not start without the rights for them.
   if (components.some(({ kind, ready }) => kind === 'kubelet' && ready))
     return { subject, ok: true, text: "run in the nodes' containers", advice: [] };
-  const advice = ["'docker compose logs node-1' names the rights that it lacks, if that is the reason"];
+  const advice = ["check 'docker compose logs node-1' for missing privileges"];
   return { subject, ok: false, text: 'do not start, because no node is ready', advice };
 }

@@ -44,7 +44,7 @@ export function healthOf(
   const ofKind = (wanted: Component['kind']) => components.filter(({ kind }) => kind === wanted);
   const notServing = (reason: string): Health => ({
     health: 'notServing',
-    text: `does not serve: ${reason}`,
+    text: `is not serving: ${reason}`,
   });
   const voters = ofKind('etcd-raft').filter(({ role }) => role !== 'learner');
   const absent = voters.filter(({ role }) => role === '');
@@ -54,17 +54,17 @@ export function healthOf(
       const names = absent.filter(({ state }) => state === wanted).map(({ name }) => name);
       return names.length === 0 ? [] : [`; 'kubelab ${verb} ${names.join(' ')}'`];
     });
-    const reason = `the store has no majority (it needs ${needed} of ${voters.length} members, and has ${voters.length - absent.length})`;
+    const reason = `etcd has no quorum (it needs ${needed} of ${voters.length} members, and has ${voters.length - absent.length})`;
     return { ...notServing(`${reason}${commands.join('')}`), health: 'noMajority' };
   }
   if (!answers && voters.length > 0 && voters.every(({ role }) => role !== 'leader'))
-    return { ...notServing('no majority of the store has elected a leader'), health: 'noMajority' };
+    return { ...notServing('etcd has not elected a leader'), health: 'noMajority' };
   if (ready)
     return {
       health: 'ready',
       text: answers ? 'is ready' : `is ready, but did not list its Services within ${deadlineMs / 1_000} s`,
     };
-  if (!answers) return notServing('no apiserver answers');
+  if (!answers) return notServing('no apiserver is responding');
   const [endpoint] = ofKind('endpoint');
   if (endpoint?.role === '')
     return notServing(`${endpoint.name}, which has this address, is ${endpoint.state}`);

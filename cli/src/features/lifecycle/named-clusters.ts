@@ -42,7 +42,7 @@ export async function portForNewCluster(host: CommandHost): Promise<number> {
   // The first block belongs to the default cluster, also before it is started.
   for (let step = 1; step <= namedClustersMax; step += 1)
     if (!taken.has(defaultPort + step * portStep)) return defaultPort + step * portStep;
-  throw new UsageError(`there are ${namedClustersMax} clusters already; choose a port with --port`);
+  throw new UsageError(`there are already ${namedClustersMax} clusters; choose a port with --port`);
 }
 
 export async function clusterDirectories({ world, dataDirectory }: CommandHost): Promise<string[]> {

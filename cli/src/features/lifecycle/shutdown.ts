@@ -27,7 +27,7 @@ export async function requireKubelabDirectory(host: CommandHost, dataDirectory: 
   if (!(await disk.exists(dataDirectory)) || (await disk.exists(clusterPaths(dataDirectory).clusterFile)))
     return;
   throw new UsageError(
-    `${dataDirectory} does not look like a kubelab data directory (no cluster.json); it is not changed`,
+    `${dataDirectory} does not look like a kubelab data directory (no cluster.json); nothing was changed`,
   );
 }
 

@@ -11,8 +11,6 @@ import {
   readCluster,
 } from '@kubelab/supervisor/cluster';
 import { NoSupervisor } from '@kubelab/supervisor/control';
-import { note } from '@kubelab/supervisor/processes';
-import { lowPortsAdvice } from '@kubelab/world/helpers';
 import { lowestAllowedPort } from '@kubelab/world/low-ports';
 import { clusterNameOf } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -51,15 +49,17 @@ export interface UpFlags extends TuningFlags, ShapeFlags {
 }
 
 /**
- * Returns the options of this start: from the flags, the last start, and what this machine allows. Rejects
- * with UsageError if the cluster cannot start with them.
+ * Returns the options of this start: from the flags, the last start, and what this machine allows. Calls
+ * `onUnavailable` with each optional feature that this machine does not support. Rejects with UsageError if the
+ * cluster cannot start.
  */
 export async function clusterOf(
   host: CommandHost,
   dataDirectory: string,
   flags: UpFlags,
+  onUnavailable: (feature: string) => void,
 ): Promise<ClusterOptions> {
-  const { world, terminal } = host;
+  const { world } = host;
   requireSystem(host);
   const before = await readCluster(world, dataDirectory);
   if (before?.byHand) throw new NoSupervisor(before);
@@ -85,25 +85,19 @@ export async function clusterOf(
   const { placement, ociRuntime } = flags;
   const containers = async ({ containerRuntimeEndpoint }: Partial<ClusterOptions>): Promise<Containers> => {
     if (flags.prepared) return { placement, ociRuntime };
-    if (containerRuntimeEndpoint === undefined)
-      return chooseContainers(host, {
-        dataDirectory,
-        before,
-        ociRuntime,
-        ipv6: asked.ipFamilies === 'ipv4,ipv6',
-      });
+    const wishes = { dataDirectory, before, ociRuntime, ipv6: asked.ipFamilies === 'ipv4,ipv6' };
+    if (containerRuntimeEndpoint === undefined) return chooseContainers(host, wishes, onUnavailable);
     // containerd runs the containers, but kubelab still sets up their network.
     const missing = await missingForNamespaces(world);
     return missing.length === 0 ? {} : { missing };
   };
-  const printNote = (line: string) => terminal.progress(line);
   const cluster = {
     ...asked,
-    ...(await runtimeFor(flags, { before, nodes: asked.nodes }, { containers, printNote })),
+    ...(await runtimeFor(flags, { before, nodes: asked.nodes }, { containers, onUnavailable })),
   };
   if (!flags.prepared) await requireFittingRuntime(world, cluster);
   const hasProcessPods = cluster.runtime === 'process' && cluster.nodes > 0;
-  if (!flags.prepared && hasProcessPods && lowestAllowedPort() > 80) printNote(`${note}${lowPortsAdvice}`);
+  if (!flags.prepared && hasProcessPods && lowestAllowedPort() > 80) onUnavailable('ports below 1024');
   for (const [kind, instances] of Object.entries(flags.described?.instances ?? {}))
     for (const { program } of instances)
       if (program !== undefined) await checkProgram(cluster, kind, program);

@@ -29,7 +29,7 @@ export function filterOf(selection: Selection, nowMs: number, contextNamespace =
   if (sinceMs !== undefined && untilMs !== undefined && untilMs < sinceMs)
     throw new UsageError(`--until ${until} is before --since ${since}`, 2);
   if (trace !== undefined && !/^[0-9a-f]{8,32}$/i.test(trace))
-    throw new UsageError(`--trace needs 8 to 32 hexadecimal digits of a trace's id, not '${trace}'`, 2);
+    throw new UsageError(`--trace needs 8 to 32 hexadecimal digits of a trace ID, not '${trace}'`, 2);
   return { ...sourcesOf(selection, contextNamespace), sinceMs, untilMs, grep, traceId: trace?.toLowerCase() };
 }
 
@@ -43,7 +43,7 @@ function sourcesOf(
   if (isComponent(target)) {
     if (!asksForPods) return { component: target };
     throw new UsageError(
-      `${target} is a component, and -n, -A, -c and -l select pods; for a pod of that name, write pod/${target}`,
+      `${target} is a component, but -n, -A, -c and -l select pods; for a pod of that name, write pod/${target}`,
       2,
     );
   }
@@ -56,7 +56,7 @@ function sourcesOf(
   };
   if (kind === 'Pod') return { ...inNamespace, pod: name };
   if (kind === 'CronJob')
-    throw new UsageError(`the pods of ${target} belong to its Jobs: name one as job/NAME, or use -l`, 2);
+    throw new UsageError(`the pods of ${target} belong to its Jobs: specify one as job/NAME, or use -l`, 2);
   if (kind !== undefined && !controllers.includes(kind))
     throw new UsageError(`${target} controls no pods; select them by their labels, as in -l app=${name}`, 2);
   // An unknown word may be a custom kind. No apiserver is asked, so that logs work while the API is down.
@@ -101,7 +101,7 @@ function timeOf(option: string, text: string, nowMs: number): number {
   if (timeMs >= 0 && new Date(date).getUTCDate() === Number(date.slice(-2)))
     return isTimeOfDay && timeMs > nowMs ? timeMs - dayMs : timeMs;
   throw new UsageError(
-    `${option} needs an age (90s, 5m, 2h, 1d), a time of day in UTC (14:30), or a time like 2026-01-31T14:30:00Z, not '${text}'`,
+    `${option} needs a duration (90s, 5m, 2h, 1d), a time of day in UTC (14:30), or a time like 2026-01-31T14:30:00Z, not '${text}'`,
     2,
   );
 }

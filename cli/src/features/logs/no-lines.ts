@@ -30,8 +30,8 @@ export async function explainNoLines(
   if (component !== undefined) {
     const isUnknown = /-\d+$/.test(component) && !components.includes(component);
     const message = isUnknown
-      ? `no component is called '${component}'; there are: ${components.join(', ')}`
-      : `no lines of ${component} are stored`;
+      ? `unknown component '${component}'; choose from: ${components.join(', ')}`
+      : `no logs from ${component} are stored`;
     return { message, isUnknown };
   }
   const isUnknown = [pod, owner, node, container].some((name) => name !== undefined);

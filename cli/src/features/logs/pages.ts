@@ -59,7 +59,7 @@ export async function* newPages(
   };
   for (;;) {
     // A timer reports an outage early, because a request waits long for a connection before it fails.
-    const silence = timers.setTimeout(() => startWaiting('history-0 does not answer'), silenceMs);
+    const silence = timers.setTimeout(() => startWaiting('history-0 is not responding'), silenceMs);
     const answer = await ask({ ...filter, after, limit: pageLinesMax })
       .finally(() => silence.cancel())
       .catch((error: unknown) => {
@@ -67,7 +67,7 @@ export async function* newPages(
         startWaiting(error.message);
         return undefined;
       });
-    if (isWaiting && answer !== undefined) note('history-0 answers again');
+    if (isWaiting && answer !== undefined) note('history-0 is responding again');
     isWaiting = answer === undefined;
     if (answer !== undefined) {
       after = answer.position;

@@ -1,12 +1,11 @@
 import { findOciRuntimes, installOciRuntime, missingFor, missingPrograms } from '@kubelab/kubelet';
 import { type ClusterOptions, type OciRuntimeName, placementOf } from '@kubelab/supervisor/cluster';
-import { note } from '@kubelab/supervisor/processes';
 import type { CommandHost } from '../../host/command-host.js';
 import type { Containers } from '../settings/runtime-choice.js';
 import { fingerprint } from './fingerprint.adapter.js';
 import { keepOutcomes, readOutcomes } from './kept-proofs.js';
 import { prove } from './proof.adapter.js';
-import { type Found, failuresText, type MachineChecks, type Missing, searchContainers } from './search.js';
+import { type Found, type MachineChecks, type Missing, searchContainers } from './search.js';
 
 export interface Wishes {
   /** The options of the cluster's last start, if it has containers. */
@@ -45,18 +44,19 @@ export async function findContainers(
 
 function adviceFor(wanted: OciRuntimeName | undefined, installed: readonly OciRuntimeName[]): string {
   if (wanted !== undefined) return 'without --oci-runtime, the other runtimes are tried';
-  const disk = 'try a folder on another disk with --data DIR';
+  const disk = 'try a directory on another disk with --data DIR';
   return installed.length === 1 ? `${installOciRuntime}, or ${disk}` : `${disk}, or update crun and runc`;
 }
 
 /**
- * Chooses how `kubelab up` runs containers, and tells the user if that is not the usual way. If a way is
- * found, the results of all attempts are cached in the data directory until the machine's fingerprint
- * changes.
+ * Chooses how `kubelab up` runs containers, and calls `onUnavailable` with each feature that this choice
+ * lacks. If containers work, the results of all attempts are cached in the data directory until the machine's
+ * fingerprint changes.
  */
 export async function chooseContainers(
   host: CommandHost,
   { dataDirectory, ...wishes }: Wishes & { readonly dataDirectory: string },
+  onUnavailable: (feature: string) => void,
 ): Promise<Containers> {
   const { disk } = host.world;
   const folder = `${dataDirectory}/proof`;
@@ -81,11 +81,7 @@ export async function chooseContainers(
   if ('missing' in found) return found;
   if (isChanged) await keepOutcomes(disk, path, machine, outcomes);
   const { placement, ociRuntime, failures, missingForMachine } = found;
-  if (missingForMachine.length > 0)
-    host.terminal.progress(
-      `${note}this cluster has a network of its own, as that of an ordinary user. In this machine's network it would need ${missingForMachine.join('; ')}`,
-    );
-  if (failures.length > 0)
-    host.terminal.progress(`${note}containers run with ${ociRuntime}, because ${failuresText(failures)}`);
+  if (missingForMachine.length > 0) onUnavailable('host access to pod IPs');
+  for (const failure of failures) onUnavailable(`the ${failure.ociRuntime} runtime`);
   return { placement, ociRuntime };
 }

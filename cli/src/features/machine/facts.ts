@@ -27,7 +27,7 @@ export interface ContainerFacts extends Found, NodeAbilities {
   readonly working: readonly OciRuntimeName[];
   /** Set if containers have only one user id: instructions for getting more. */
   readonly singleId: string | undefined;
-  /** The requirement for CPU limits. It completes the sentence "CPU is limited when ...". */
+  /** The requirement for CPU limits. It completes the sentence "CPU limits take effect when ...". */
   readonly limitsUntil: string;
   /** Why the cluster's own network cannot be connected to others; '' if no program for that is installed. */
   readonly noWayOut: string | undefined;
@@ -49,7 +49,7 @@ export async function examine(host: CommandHost, dataDirectory: string): Promise
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     return {
-      unsupported: `the data directory ${dataDirectory} cannot be written (${error.message}); choose another with --data DIR`,
+      unsupported: `the data directory ${dataDirectory} is not writable (${error.message}); choose another with --data DIR`,
     };
   }
   try {
@@ -96,8 +96,13 @@ async function examineContainers(
     else failures.push({ ociRuntime, reason });
   }
   const translators = await Promise.all(['nft', 'iptables'].map((name) => findProgram(world, name)));
+  // The search tries only the placement of an existing cluster, so it does not explain that placement.
+  const keepsOwnNetwork = host.uid === 0 && before !== undefined && placement !== 'machine';
   return {
     ...found,
+    missingForMachine: keepsOwnNetwork
+      ? await missingFor(world, ['machine-network', 'rights'])
+      : found.missingForMachine,
     ...abilities,
     working,
     failures,

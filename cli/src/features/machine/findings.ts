@@ -23,9 +23,9 @@ const no = (subject: string, text: string, ...advice: string[]): Finding => ({
 
 const installNft = 'install nftables (Debian, Ubuntu: sudo apt install nftables)';
 const placementTexts: Readonly<Record<Placement, string>> = {
-  machine: "in this machine's network",
-  namespaces: 'in a network of their own',
-  'user-namespace': 'in a user namespace, with a network of their own',
+  machine: 'in the host network',
+  namespaces: 'in an isolated network',
+  'user-namespace': 'in a user namespace, with an isolated network',
 };
 
 /** Turns the facts into the lines of `kubelab doctor`. The first one says whether containers work. Pure. */
@@ -37,7 +37,7 @@ export function findingsOf(facts: Facts): Finding[] {
       ? [
           no(
             'containers',
-            'do not start, so pods are processes of this machine. Containers need:',
+            'do not work, so pods run as host processes. Containers need:',
             ...containers.missing,
           ),
         ]
@@ -47,8 +47,8 @@ export function findingsOf(facts: Facts): Finding[] {
             ? [
                 no(
                   'this cluster',
-                  'was made with processes as pods',
-                  "'kubelab down --wipe' deletes it, and the next one has containers",
+                  'was created to run pods as host processes',
+                  "delete it with 'kubelab down --wipe'; a new cluster will use containers",
                 ),
               ]
             : []),
@@ -60,12 +60,16 @@ export function findingsOf(facts: Facts): Finding[] {
   return [
     ...ofContainers,
     lowPorts
-      ? yes('low ports', 'load balancers and Ingresses can listen at 80 and 443')
-      : no('low ports', 'load balancers and Ingresses cannot listen at 80 and 443', lowPortsCommand(80)),
+      ? yes('low ports', 'load balancers and Ingresses can listen on ports 80 and 443')
+      : no(
+          'low ports',
+          'load balancers and Ingresses cannot listen on ports 80 and 443',
+          lowPortsCommand(80),
+        ),
     kubectl === undefined
       ? no(
           'kubectl',
-          "is not installed; 'kubelab kubectl' has only the most common commands",
+          "is not installed; 'kubelab kubectl' supports only the most common commands",
           'install it: https://kubernetes.io/docs/tasks/tools/',
         )
       : yes('kubectl', kubectl),
@@ -80,7 +84,7 @@ function runtimeFindings({ working, failures }: ContainerFacts): Finding[] {
   return [
     no(
       subject,
-      'only the built-in launcher works, which refuses some settings of pods',
+      'only the built-in launcher works, which does not support some pod settings',
       ...failed,
       installOciRuntime,
     ),
@@ -94,11 +98,11 @@ function userFindings({ singleId, userNamespaces, placement }: ContainerFacts): 
       : 'start kubelab outside of this user namespace';
   return [
     singleId === undefined
-      ? yes('user ids', 'images can change their user, as nginx and postgres do')
-      : no('user ids', 'images that change their user, as nginx and postgres do, cannot run', singleId),
+      ? yes('user ids', 'images can switch users, as nginx and postgres do')
+      : no('user ids', 'images that switch users, such as nginx and postgres, cannot run', singleId),
     userNamespaces
-      ? yes('hostUsers: false', 'pods can have user ids of their own')
-      : no('hostUsers: false', 'such pods are refused, because the cluster has too few user ids', advice),
+      ? yes('hostUsers: false', 'pods can have their own user namespace')
+      : no('hostUsers: false', 'such pods are rejected, because the cluster has too few user IDs', advice),
   ];
 }
 
@@ -106,11 +110,11 @@ function nodeFindings({ conditions, limitsUntil, terminalProblem }: ContainerFac
   const limits = conditions.find(({ type }) => type === 'ResourceLimits');
   return [
     limits?.status === 'True'
-      ? yes('limits', 'the kernel limits CPU, memory and processes')
+      ? yes('limits', 'CPU, memory and process limits are enforced')
       : no(
           'limits',
-          'memory limits hold, but CPU limits have no effect',
-          `CPU is limited when ${limitsUntil}`,
+          'memory limits are enforced, but CPU limits have no effect',
+          `CPU limits take effect when ${limitsUntil}`,
         ),
     terminalProblem === undefined
       ? yes('terminals', 'kubectl exec -it works')
@@ -133,14 +137,14 @@ function networkFindings(facts: ContainerFacts): Finding[] {
     ...(noWayOut === undefined ? [] : [noWayOut || installWayOut]),
     ...(translatesAddresses ? [] : [nftAdvice]),
   ];
-  const reached = placement === 'machine' ? [yes('pod addresses', 'this machine reaches them')] : [];
+  const reached = placement === 'machine' ? [yes('pod addresses', 'are reachable from this machine')] : [];
   return [
     ...(missingForMachine.length === 0
       ? reached
       : [
           no(
             'pod addresses',
-            'this machine reaches only NodePorts and load balancers. For pods, a new cluster needs:',
+            'are not reachable from this machine; NodePorts and load balancers are. To reach pods, a new cluster needs:',
             ...missingForMachine,
           ),
         ]),
@@ -148,7 +152,7 @@ function networkFindings(facts: ContainerFacts): Finding[] {
       ? yes('other networks', 'pods can connect to them')
       : no(
           'other networks',
-          'pods reach only each other and Services; images are pulled nevertheless',
+          'pods can reach only each other and Services; image pulls still work',
           ...outboundAdvice,
         ),
     policies?.status === 'True'
@@ -159,7 +163,7 @@ function networkFindings(facts: ContainerFacts): Finding[] {
           nftAdvice,
         ),
     missingForIpv6.length === 0
-      ? yes('IPv6', 'a new cluster can have it, with --ip-families ipv4,ipv6')
-      : no('IPv6', 'pods have only IPv4 addresses. They would need:', ...missingForIpv6),
+      ? yes('IPv6', 'is available to new clusters, with --ip-families ipv4,ipv6')
+      : no('IPv6', 'pods have only IPv4 addresses. IPv6 needs:', ...missingForIpv6),
   ];
 }

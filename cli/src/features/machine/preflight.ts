@@ -38,14 +38,17 @@ export async function requireUsableOptions(world: World, cluster: ClusterOptions
   }
   const { schedulerConfig } = cluster;
   if (schedulerConfig !== undefined && !(await world.disk.exists(schedulerConfig)))
-    throw new UsageError(`--scheduler-config: there is no file ${schedulerConfig}`, 2);
+    throw new UsageError(`--scheduler-config: file not found: ${schedulerConfig}`, 2);
   if (cluster.auditPolicyFile !== undefined) await requireAuditPolicy(world, cluster.auditPolicyFile);
   await requireWritable(world, cluster.dataDirectory);
 }
 
 async function requireAuditPolicy({ disk }: World, path: string): Promise<void> {
   if (!(await disk.exists(path)))
-    throw new UsageError(`--audit-policy-file: there is no file ${path}; 'none' turns the audit log off`, 2);
+    throw new UsageError(
+      `--audit-policy-file: file not found: ${path}; use 'none' to disable the audit log`,
+      2,
+    );
   await (await import('@kubelab/apiserver/audit-policy')).readAuditPolicy(disk, path);
 }
 
@@ -75,7 +78,7 @@ async function requireKernelServices(world: World, { runtime }: ClusterOptions):
 async function requireIpv6(world: World, cluster: ClusterOptions): Promise<void> {
   const flag = '--ip-families ipv4,ipv6';
   if (cluster.containerRuntimeEndpoint !== undefined)
-    throw new UsageError(`${flag} does not go together with --container-runtime-endpoint`, 2);
+    throw new UsageError(`${flag} cannot be used with --container-runtime-endpoint`, 2);
   if (cluster.runtime !== 'namespace')
     throw new UsageError(
       `${flag} needs --runtime namespace: processes share this machine's loopback interface, which has only one IPv6 address`,
@@ -94,14 +97,14 @@ async function requireWritable(world: World, directory: string): Promise<void> {
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw new UsageError(
-      `the data directory ${directory} cannot be written (${error.message}); choose another with --data DIR`,
+      `the data directory ${directory} is not writable (${error.message}); choose another with --data DIR`,
     );
   }
   const freeBytes = await world.disk.freeBytes(directory);
   if (freeBytes >= spaceBytesMin) return;
   const free = Math.floor(freeBytes / 2 ** 20);
   throw new UsageError(
-    `only ${free} MiB are free for the data directory ${directory}; free some or choose another with --data DIR`,
+    `only ${free} MiB are free for the data directory ${directory}; free some space or choose another directory with --data DIR`,
   );
 }
 
@@ -117,11 +120,11 @@ export async function requireFreePorts(
   for (const { port, name } of wanted) {
     if (!(await isPortInUse({ host: '127.0.0.1', port }))) continue;
     const remedy = (await composeRuns())
-      ? "The cluster of docker compose runs, and 'docker compose stop' ends it"
-      : "If a cluster already runs, 'kubelab down' ends it";
+      ? "The Docker Compose cluster is running; stop it with 'docker compose stop'"
+      : "If a cluster is already running, stop it with 'kubelab down'";
     throw new UsageError(
       `port ${port} on 127.0.0.1, which ${name} needs, is in use. ${remedy}; ` +
-        `else choose other ports with --port, for example --port ${cluster.port + 1000}`,
+        `otherwise choose other ports with --port, for example --port ${cluster.port + 1000}`,
     );
   }
 }
@@ -175,6 +178,6 @@ export async function requireOwnPodRange(world: World, cluster: ClusterOptions):
   );
   if (cluster.nodes > 0 && devices.some((device) => !own.includes(device)))
     throw new UsageError(
-      `another cluster on this machine has pods with the same addresses (${podRange}). Another port avoids that, for example --port ${cluster.port + 1000}`,
+      `another cluster on this machine has pods with the same addresses (${podRange}). To avoid this, choose another port, for example --port ${cluster.port + 1000}`,
     );
 }

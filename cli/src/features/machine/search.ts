@@ -71,7 +71,7 @@ async function searchRuntimes(
 }
 
 /** For example `crun and runc failed (no space left); built-in failed (exit code 1)`. */
-export function failuresText(failures: readonly Failure[]): string {
+function failuresText(failures: readonly Failure[]): string {
   const list = new Intl.ListFormat('en-GB');
   return [...new Set(failures.map(({ reason }) => reason))]
     .map((reason) => {

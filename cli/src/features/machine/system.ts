@@ -8,7 +8,7 @@ const address = addressesInSubnet(0).node(1);
 
 /** The refusal on Windows: the supervisor needs POSIX signals, process groups, and Unix sockets as locks. */
 export const onWindows =
-  "clusters of processes do not run on Windows. Run kubelab in WSL 2 (wsl --install), or 'docker compose up --build' in its checkout. For tests, startCluster() without nodes works here";
+  "'kubelab up' does not work on Windows. Run kubelab in WSL 2 (wsl --install), or 'docker compose up --build' in its checkout. For tests, startCluster() without nodes works here";
 
 export const withoutNodeAddresses = `nodes and pods need loopback addresses such as ${address}, but this system has only 127.0.0.1, as macOS does. Run kubelab in a virtual machine with Linux, or 'docker compose up --build' in its checkout. Simulated nodes work here: 'kubelab up --nodes 0 --hollow-nodes 2'`;
 

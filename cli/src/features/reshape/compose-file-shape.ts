@@ -36,12 +36,12 @@ async function readForContainers({ world }: CommandHost, file: string): Promise<
   if (option !== undefined)
     throw new UserFileError(
       { file, line: option.line },
-      `${option.name} is for a cluster of processes; docker compose takes its settings from variables (docs/compose.md)`,
+      `${option.name} applies only to 'kubelab up'; Docker Compose takes its settings from environment variables (docs/compose.md)`,
     );
   if (Object.values(config.instances).some((all) => all.some(({ program }) => program !== undefined)))
     throw new UserFileError(
       { file },
-      "a compose file has only kubelab's programs; add yours to the running cluster with './kubelab add KIND --program FILE'",
+      "a Compose file can contain only kubelab's own components; add yours to the running cluster with './kubelab add KIND --program FILE'",
     );
   return config;
 }

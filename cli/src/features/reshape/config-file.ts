@@ -42,8 +42,8 @@ export async function readClusterConfig(disk: Pick<Disk, 'readFile'>, path: stri
 
 export function parseClusterConfig(text: string, folder: string): ClusterConfig {
   const [root, second] = yamlNodes(text);
-  if (root === undefined) throw new UserFileError({}, "the file is empty; write for example 'nodes: 3'");
-  if (second !== undefined) throw mistake(second, 'the file describes one cluster, in one document');
+  if (root === undefined) throw new UserFileError({}, "the file is empty; add a setting such as 'nodes: 3'");
+  if (second !== undefined) throw mistake(second, 'the file must contain a single YAML document');
   return clusterConfigOf(root, folder);
 }
 
@@ -63,7 +63,7 @@ export function clusterConfigOf(root: YamlNode, folder: string): ClusterConfig {
   const without = itemsOf(fields.get('without')?.node, 'without').map((item) => {
     const kind = textOf(item, 'a kind');
     if (!optionalKinds.some((optional) => optional === kind))
-      throw mistake(item, `a cluster can be without ${optionalKinds.join(', ')}; not without '${kind}'`);
+      throw mistake(item, `only ${optionalKinds.join(', ')} can be omitted, not '${kind}'`);
     if ((instances[kind]?.length ?? 0) > 0)
       throw mistake(item, `the file also asks for instances of ${kind}`);
     return kind;
@@ -140,7 +140,7 @@ function fieldsOf(node: YamlNode | undefined, what: string, known?: readonly str
   if (node.is !== 'map') throw mistake(node, `${what} must be a map of fields`);
   for (const [name, field] of node.fields)
     if (known !== undefined && !known.includes(name))
-      throw mistake(field, `${what} has no field '${name}'; there are: ${known.join(', ')}`);
+      throw mistake(field, `${what} has no field '${name}'; valid fields: ${known.join(', ')}`);
   return node.fields;
 }
 

@@ -82,14 +82,14 @@ export async function dockerStepsFor(
   const { published, dataDirectory } = known.cluster;
   if (published?.folder === undefined && env.KUBELAB_STEPS === undefined)
     throw new UsageError(
-      'a Swarm stack has a fixed shape; components can be added and removed with processes and with docker compose',
+      "a Swarm stack has a fixed set of components; add and remove work only with 'kubelab up' and Docker Compose",
     );
   if (env.KUBELAB_STEPS === undefined)
     throw new UsageError("Docker has to create and remove containers for this, so run it with './kubelab'");
   const file = shapeIn(env, fileShapeVariable);
   if (file === undefined)
     throw new UsageError(
-      "an earlier version wrote this compose file, and its cluster cannot change. Write it again with 'kubelab compose-file' and the same options, and run 'docker compose up -d --build'; the cluster keeps its state",
+      "this Compose file is from an earlier version that cannot add or remove components. Regenerate it with 'kubelab compose-file' and the same options, and run 'docker compose up -d --build'; the cluster keeps its state",
     );
   const copiedAuthority = await textOf(world, `${clusterPaths(places.machineCopy).pki}/ca.crt`);
   const differing = [
@@ -99,7 +99,7 @@ export async function dockerStepsFor(
   ].flatMap(([name, ofCluster, here]) => (ofCluster === here ? [] : [name]));
   if (differing.length > 0)
     throw new UsageError(
-      `the cluster was started with another ${differing.join(' and ')}, or with other files. Set the variables as for 'docker compose up', or else run 'docker compose up -d' first`,
+      `the cluster was started with a different ${differing.join(' and ')}, or with different files. Set the variables as for 'docker compose up', or run 'docker compose up -d' first`,
     );
   return new DockerSteps(host, known, file, places);
 }
@@ -191,7 +191,9 @@ export class DockerSteps {
     const advice = await this.#checkout.advice();
     if (advice !== undefined) this.#host.terminal.progress(advice);
     if (phasesOf(await this.#stored()).includes('leaving'))
-      this.#host.terminal.progress("containers of components that leave stay until './kubelab finish'");
+      this.#host.terminal.progress(
+        "the containers of removed components remain until you run './kubelab finish'",
+      );
     else await this.#removeNote();
     return false;
   }

@@ -21,9 +21,12 @@ export function nodeSettingsOf(
   refuse: (field: keyof NodeWishes, reason: string) => Error,
 ): NodeSettings {
   if (cpu !== undefined && quantityValue(cpu) < 0.001)
-    throw refuse('cpu', `'${cpu}' is no amount of CPU; write 2 or 500m`);
+    throw refuse('cpu', `'${cpu}' is not a valid CPU quantity; use a value such as 2 or 500m`);
   if (memory !== undefined && quantityValue(memory) < memoryBytesMin)
-    throw refuse('memory', `'${memory}' is no amount of memory from 1Mi on; write 4Gi or 512Mi`);
+    throw refuse(
+      'memory',
+      `'${memory}' is not a valid memory quantity of at least 1Mi; use a value such as 4Gi or 512Mi`,
+    );
   const [zoneProblem] = labelValueDetails(zone ?? '');
   if (zoneProblem !== undefined) throw refuse('zone', `'${zone}': ${zoneProblem}`);
   for (const [key, value] of Object.entries(labels)) {

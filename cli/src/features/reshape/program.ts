@@ -21,7 +21,10 @@ export function programPath(host: Pick<CommandHost, 'resolvePath'>, given: strin
     return host.resolvePath(given);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    throw new UsageError(`${given} cannot be mounted: copy it into the folder of docker-compose.yml`, 2);
+    throw new UsageError(
+      `${given} cannot be mounted: copy it into the directory that contains docker-compose.yml`,
+      2,
+    );
   }
 }
 
@@ -40,7 +43,7 @@ function misplacement(kind: string, path: string): string | undefined {
   if (name === undefined || place === kind || isNodeScript(path)) return undefined;
   return place === undefined
     ? `${name} cannot run in the place of a ${kind}`
-    : `${name} is no ${kind}; add it with 'kubelab add ${place}'`;
+    : `${name} is not a ${kind}; add it with 'kubelab add ${place}'`;
 }
 
 async function defect(path: string, inContainer: boolean): Promise<string | undefined> {
@@ -48,14 +51,14 @@ async function defect(path: string, inContainer: boolean): Promise<string | unde
   if (file === 'missing')
     return `there is no program ${path}; --program takes the path of a file, and does not search PATH`;
   if (file === 'noFile') return `${path} is not a file`;
-  if (file === 'unreadable') return `${path} cannot be read; 'chmod +r' allows it`;
+  if (file === 'unreadable') return `${path} is not readable; run 'chmod +r' on it`;
   if (inContainer && (isAbsolute(path) || /[:$]/.test(path)))
-    return `${path} cannot be mounted: copy it into the folder of docker-compose.yml, under a path without : and $`;
+    return `${path} cannot be mounted: copy it into the directory that contains docker-compose.yml, using a path without : or $`;
   // The component's container has no capabilities, so the permissions for others apply to it.
   if (inContainer && !file.isOpenToOthers(isNodeScript(path) ? 'read' : 'execute'))
-    return `the container may not run ${path}; 'chmod a+rx' allows it`;
+    return `the container is not allowed to run ${path}; run 'chmod a+rx' on it`;
   if (isNodeScript(path)) return undefined;
-  if (!file.isExecutable) return `${path} is not executable; 'chmod +x' makes it so`;
+  if (!file.isExecutable) return `${path} is not executable; run 'chmod +x' on it`;
   if (file.format === 'script' || file.format === 'elf' || (file.format === 'mach-o' && !inContainer))
     return undefined;
   return `${path} is not a program for this system, a script that begins with #!, or a file *.js, *.mjs or *.cjs`;

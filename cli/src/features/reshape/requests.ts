@@ -30,14 +30,15 @@ export function additionOf(
 ): Change {
   const { kind = word, takes } = scalingOf(word) ?? {};
   const ofNode = nodeOptions.find((option) => flags[option] !== undefined);
-  if (ofNode !== undefined && takes !== 'node') throw new UsageError(`--${ofNode} goes with 'add node'`, 2);
+  if (ofNode !== undefined && takes !== 'node')
+    throw new UsageError(`--${ofNode} applies only to 'add node'`, 2);
   if (flags.program !== undefined && takes !== 'program')
-    throw new UsageError("--program goes with 'add scheduler' and 'add controller-manager'", 2);
+    throw new UsageError("--program applies only to 'add scheduler' and 'add controller-manager'", 2);
   if (flags.program !== undefined)
     return { action: 'add', kind, own: { program: { path: programPath(host, flags.program), args } } };
   if (args.length > 0)
     throw new UsageError(
-      `'${args[0]}' is an extra argument: one component is added, and it gets the lowest free number`,
+      `unexpected argument '${args[0]}': add creates one component and gives it the lowest free number`,
       2,
     );
   const wishes = {

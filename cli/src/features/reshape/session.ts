@@ -89,7 +89,7 @@ export async function checkAddition(known: KnownCluster, change: Change & { acti
     for (const port of ports)
       if (await isPortInUse({ host: '127.0.0.1', port }))
         throw new UsageError(
-          `port ${port} on 127.0.0.1, which ${name} needs, is in use; end the program that has it`,
+          `port ${port} on 127.0.0.1, which ${name} needs, is in use; stop the program that uses it`,
         );
 }
 
@@ -105,8 +105,8 @@ export async function follow(following: Following, name: string): Promise<void> 
         if (!(error instanceof NoSupervisor)) throw error;
         throw new UsageError(
           docker === undefined
-            ? 'the supervisor has ended. It continues this change when the cluster starts again'
-            : "the supervisor has ended; 'kubelab finish' starts it, and completes this change",
+            ? 'the supervisor exited. It will resume this change when the cluster starts again'
+            : "the supervisor exited; run 'kubelab finish' to restart it and complete this change",
         );
       },
     );
@@ -135,7 +135,7 @@ export async function follow(following: Following, name: string): Promise<void> 
 /** Points to Docker's logs, because the supervisor of containers cannot read why a component has ended. */
 function logsAdvice(waitsFor: string): string {
   const name = /^(\S+) is not ready$/.exec(waitsFor)?.[1];
-  return name === undefined ? '' : `; if that lasts, read 'docker compose logs ${name}'`;
+  return name === undefined ? '' : `; if this persists, check 'docker compose logs ${name}'`;
 }
 
 /** Removes a new component that cannot start. It would keep the cluster unready, even after a restart. */

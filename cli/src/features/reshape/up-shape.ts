@@ -25,7 +25,7 @@ export async function chooseShape(
   };
   if (described !== undefined) {
     if (nodes !== undefined && described.instances.kubelet !== undefined)
-      throw new UsageError('--nodes and the field nodes of --config exclude each other', 2);
+      throw new UsageError('--nodes cannot be used if the --config file sets nodes', 2);
     const folders = namesIn(shape, 'etcd-raft').map((name) => `${before?.dataDirectory}/${name}`);
     const hasRun =
       before !== undefined &&

@@ -12,7 +12,7 @@ export function chooseIpFamilies(
   const made = before === undefined ? undefined : (before.ipFamilies ?? 'ipv4');
   if (made !== undefined && asked.ipFamilies !== undefined && asked.ipFamilies !== made)
     throw new UsageError(
-      `this cluster was made with --ip-families ${made}; 'kubelab down --wipe' deletes it; or start another one with --name NAME`,
+      `this cluster was created with --ip-families ${made}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
       2,
     );
   return { ipFamilies: asked.ipFamilies ?? made ?? 'ipv4' };

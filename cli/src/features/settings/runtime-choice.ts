@@ -1,5 +1,4 @@
 import type { ClusterOptions, RuntimeName } from '@kubelab/supervisor/cluster';
-import { note } from '@kubelab/supervisor/processes';
 import { UsageError } from '@kubelab/terminal';
 
 type Choice = Pick<ClusterOptions, 'runtime' | 'containerRuntimeEndpoint' | 'ociRuntime'>;
@@ -19,7 +18,7 @@ export async function runtimeFor(
   cluster: { readonly before: Choice | undefined; readonly nodes: number },
   machine: {
     containers(chosen: Choice): Promise<Containers>;
-    printNote(line: string): void;
+    onUnavailable(feature: string): void;
   },
 ): Promise<Chosen> {
   const chosen = chooseRuntime(asked, cluster.before);
@@ -32,7 +31,7 @@ export async function runtimeFor(
   const other = cluster.before === undefined ? '--runtime process' : 'A new cluster with --runtime process';
   if (chosen.runtime !== undefined)
     throw new UsageError(`--runtime namespace needs ${needs}. ${other} works without it (docs/runtimes.md)`);
-  machine.printNote(`${note}pods are processes of this machine, because containers need ${needs}`);
+  machine.onUnavailable('containers (pods run as host processes)');
   return { runtime: 'process' };
 }
 
@@ -45,10 +44,10 @@ export async function runtimeFor(
 export function chooseRuntime(asked: Choice, before: Choice | undefined): Choice {
   const { containerRuntimeEndpoint: endpoint = before?.containerRuntimeEndpoint } = asked;
   if (endpoint !== undefined && asked.runtime === 'process')
-    throw new UsageError('--container-runtime-endpoint does not go together with --runtime process', 2);
+    throw new UsageError('--container-runtime-endpoint cannot be used with --runtime process', 2);
   if (asked.ociRuntime !== undefined && (endpoint !== undefined || asked.runtime === 'process'))
     throw new UsageError(
-      `--oci-runtime does not go together with ${endpoint === undefined ? '--runtime process' : '--container-runtime-endpoint'}`,
+      `--oci-runtime cannot be used with ${endpoint === undefined ? '--runtime process' : '--container-runtime-endpoint'}`,
       2,
     );
   const needsContainers = endpoint !== undefined || asked.ociRuntime !== undefined;
@@ -60,7 +59,7 @@ export function chooseRuntime(asked: Choice, before: Choice | undefined): Choice
     (made !== undefined && endpoint !== before?.containerRuntimeEndpoint && !hasEndpoint(before))
   )
     throw new UsageError(
-      `this cluster was made with --runtime ${made}; 'kubelab down --wipe' deletes it; or start another one with --name NAME`,
+      `this cluster was created with --runtime ${made}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
       2,
     );
   const chosen = runtime ?? made;

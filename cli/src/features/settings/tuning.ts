@@ -13,7 +13,7 @@ export const tunings = [
     option: '--history-mib',
     value: '<n>',
     variable: 'KUBELAB_HISTORY_MIB',
-    about: 'size of the history on the disk, in MiB',
+    about: 'maximum size of the history on disk, in MiB',
     usual: historyMiB.usual,
     parse: numberWithin(historyMiB),
   },
@@ -22,7 +22,7 @@ export const tunings = [
     option: '--history-hours',
     value: '<n>',
     variable: 'KUBELAB_HISTORY_HOURS',
-    about: 'age at which records of the history are removed',
+    about: 'how long history records are kept',
     usual: historyHours.usual,
     parse: numberWithin(historyHours),
   },
@@ -31,7 +31,7 @@ export const tunings = [
     option: '--elect-on-disconnect',
     value: '<true|false>',
     variable: 'KUBELAB_ELECT_ON_DISCONNECT',
-    about: 'with false, the store detects a killed leader only after the election timeout, as etcd does',
+    about: 'if false, a killed etcd leader is detected only after the election timeout, as in real etcd',
     usual: true,
     parse: trueOrFalse,
   },
@@ -40,7 +40,7 @@ export const tunings = [
     option: '--timings',
     value: '<kubelab|kubernetes>',
     variable: 'KUBELAB_TIMINGS',
-    about: "with kubernetes, failures take as long as with Kubernetes' and etcd's own time-outs",
+    about: 'which timeouts to use; with kubernetes, failover takes as long as in real Kubernetes and etcd',
     usual: 'kubelab',
     parse: timingsName,
   },
@@ -48,7 +48,7 @@ export const tunings = [
 
 function timingsName(text: string): TimingsName {
   const name = timingsNames.find((known) => known === text);
-  if (name === undefined) throw new InvalidArgumentError(`${timingsNames.join(' or ')} is needed.`);
+  if (name === undefined) throw new InvalidArgumentError(`expected ${timingsNames.join(' or ')}.`);
   return name;
 }
 
@@ -105,7 +105,7 @@ export function requireUsableVariables(env: Readonly<Record<string, string | und
       if (text !== '') parse(text);
     } catch (error) {
       if (!(error instanceof InvalidArgumentError)) throw error;
-      throw new UsageError(`${variable} is '${text}', but ${error.message}`, 2);
+      throw new UsageError(`invalid ${variable} '${text}': ${error.message}`, 2);
     }
   }
 }

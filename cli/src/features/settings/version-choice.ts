@@ -17,7 +17,7 @@ export const versionFile = 'kubernetes-version';
 export function readVersion(source: string, text = ''): KubernetesVersion | undefined {
   const version = parseVersion(text);
   if (text === '' || version !== undefined) return version;
-  throw new UsageError(`${source} is '${text}', but a version from ${versionRange} is needed.`, 2);
+  throw new UsageError(`invalid ${source} '${text}': expected a version from ${versionRange}.`, 2);
 }
 
 /**
@@ -34,8 +34,10 @@ export function chooseVersion(
   const stored = minorOf(before);
   const reason = downgradeReason({ stored, wanted: wanted.minor });
   if (reason !== undefined) throw new UsageError(`${reason}. ${remedy}`);
-  if (wanted.minor > stored)
-    printNote(`note: this start upgrades Kubernetes 1.${stored} to 1.${wanted.minor}`);
-  // A lenient cluster stays so, because its stored templates must still be able to make pods.
-  return { ...wanted, isStrict: wanted.isStrict && before.kubernetesVersion?.isStrict === true };
+  if (wanted.minor > stored) printNote(`note: upgrading Kubernetes from 1.${stored} to 1.${wanted.minor}`);
+  // A lenient cluster stays lenient, because its stored templates must still be able to create pods.
+  const isStrict = wanted.isStrict && before.kubernetesVersion?.isStrict === true;
+  if (wanted.isStrict && !isStrict)
+    printNote('note: this cluster keeps lenient validation; only a new cluster can be strict');
+  return { ...wanted, isStrict };
 }

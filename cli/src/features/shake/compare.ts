@@ -58,7 +58,7 @@ function countText(
 ): string {
   const times = (count: number) => (count === 1 ? 'once' : `${count} times`);
   if (name === 'existence' && found === 0) return 'is missing';
-  if (name === 'existence' && wanted === 0) return 'exists, and without faults it does not';
+  if (name === 'existence' && wanted === 0) return 'exists only with faults';
   const verb = { existence: 'exists', creations: 'was created', deletions: 'was deleted' }[name];
   return `${verb} ${times(found)} instead of ${times(wanted)}`;
 }
@@ -125,7 +125,7 @@ function compareMatches(
     const { object, path } = place;
     const text =
       first.moment === 'before'
-        ? 'has a new value; without faults it has that of the step before'
+        ? 'has a new value; without faults it keeps the value from the previous step'
         : `differs from ${first.object} ${first.path}; without faults they are equal`;
     differences.push({ in: 'match', object, path, text: `${object} ${path} ${text}` });
   }

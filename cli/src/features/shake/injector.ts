@@ -80,7 +80,7 @@ export class Injector {
       this.#beginLasting(`the operator is killed; its next list shows ${resource} as they were ${moment}`);
       this.#add({ effect: 'staleList', resource, revision: change.revision - (side === 'before' ? 1 : 0) });
       this.#add({ effect: 'lagWatch', resource, delayMs: untilHealedMs });
-    } else this.#begin('the operator is killed while it rests');
+    } else this.#begin('the operator is killed while idle');
     await operator.kill();
     return true;
   }
@@ -100,10 +100,10 @@ export class Injector {
   async afterWrite(request: ObservedRequest, target: Identity): Promise<'lose' | undefined> {
     if (!this.#reachesTrigger(actionOf(request), target) || this.plan.kind === 'fail') return undefined;
     if (this.plan.kind === 'kill') {
-      this.#begin('the operator is killed before it gets the answer');
+      this.#begin('the operator is killed before it receives the response');
       await this.#parts.operator.kill();
     } else {
-      this.#begin('the write is applied, but its answer is lost');
+      this.#begin('the write is applied, but its response is lost');
       this.#parts.awaited.add(anyRequest);
     }
     return 'lose';

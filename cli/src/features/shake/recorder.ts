@@ -157,8 +157,8 @@ export class Recorder {
     const cause =
       busiest === undefined
         ? 'it keeps sending new requests'
-        : `${object} ${busiest.how} again and again (${busiest.count} times)`;
-    return { in: 'rest', object, path: '', text: `the operator does not come to rest: ${cause}` };
+        : `${object} ${busiest.how} repeatedly (${busiest.count} times)`;
+    return { in: 'rest', object, path: '', text: `the operator does not settle: ${cause}` };
   }
 
   #note(happening: Happening): void {

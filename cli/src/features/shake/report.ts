@@ -23,5 +23,5 @@ export function exitCodeOf({ interrupted, findings, plans }: Report): number {
 
 export function withOutput(message: string, output: readonly string[] = []): string {
   if (output.length === 0) return `${message}\nThe operator printed nothing.`;
-  return [message, "End of the operator's output:", ...output.map((line) => `  ${line}`)].join('\n');
+  return [message, "Last lines of the operator's output:", ...output.map((line) => `  ${line}`)].join('\n');
 }

@@ -217,7 +217,7 @@ class ScenarioRun {
     const until = async (what: string, holds: () => Promise<boolean>) => {
       const endMs = this.#nowMs() + this.#settings.timeoutMs;
       while (!(await holds())) {
-        if (this.#nowMs() > endMs) throw this.#stepFailure(step, `waited in vain until ${what}`);
+        if (this.#nowMs() > endMs) throw this.#stepFailure(step, `timed out waiting until ${what}`);
         await this.#tick();
       }
     };
@@ -244,7 +244,7 @@ class ScenarioRun {
           this.#startingSinceMs === undefined && this.#nowMs() - startMs > this.#settings.timeoutMs;
         if (!mayPass || isLate || (!isFirst && this.#isOutOfPatience())) throw error;
       }
-      if (isFirst) this.#recorder.add({ is: 'note', text: 'a webhook fails the step, so it is repeated' });
+      if (isFirst) this.#recorder.add({ is: 'note', text: 'a webhook failed the step, so it is retried' });
       if (this.#injector?.outlastsStage) this.#injector.release();
       for (let ticks = 0; ticks < ticksPerRepetition; ticks += 1) await this.#tick();
     }
@@ -409,7 +409,7 @@ class ScenarioRun {
         .catch((error: unknown) => {
           if (!isNotFound(error)) throw error;
         });
-    if (this.#hasEverConnected) this.#recorder.add({ is: 'note', text: 'the operator starts again' });
+    if (this.#hasEverConnected) this.#recorder.add({ is: 'note', text: 'the operator restarts' });
     for (const resource of this.#baseline.watchedAtStart()) this.#awaited.add(resource);
     await this.#operator.start();
     this.#startingSinceMs = this.#nowMs();

@@ -176,7 +176,7 @@ class Search {
     if (!first.hasFired) return ['inconclusive', `it differed before the fault: ${difference.text}`];
     const differences = second.hasFired ? commonDifferences(first.differences, second.differences) : [];
     if (differences.length > 0) return this.#differs(plan, { ...second, differences });
-    return ['inconclusive', `it differed once, but not when repeated with more patience: ${difference.text}`];
+    return ['inconclusive', `it differed once, but not when retried with a longer wait: ${difference.text}`];
   }
 
   #differs(plan: Plan, run: Run): [Outcome, reason: string] {

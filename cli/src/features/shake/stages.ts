@@ -17,7 +17,7 @@ export function stagesOf(file: string, steps: readonly Step[]): Stage[] {
     else
       throw new UserFileError(
         { file, line: step.line },
-        `shake cannot run '${step.text}'; it has apply, patch, delete, sleep, and wait or expect for a field or for pods`,
+        `shake cannot run '${step.text}'; it supports apply, patch, delete, sleep, and wait or expect for a field or for pods`,
       );
   }
   return stages;

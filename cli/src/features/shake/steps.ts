@@ -49,7 +49,7 @@ export async function check(client: Client, { condition }: Expectation): Promise
 async function find(client: Client, { kind: named, namespace, name }: ObjectName) {
   const kind = findKind(named) ?? (await findCustomKind(client, (custom) => isCalled(custom, named.kind)));
   if (kind === undefined)
-    throw statusErrors.badRequest(`the cluster has no kind '${named.kind}'; --crds takes definitions`);
+    throw statusErrors.badRequest(`the cluster has no kind '${named.kind}'; pass its CRD with --crds`);
   return { kind, target: { namespace: kind.namespaced ? namespace : undefined, name } };
 }
 

@@ -82,7 +82,7 @@ export async function sitesWithWebhooks(
     throw new UsageError(
       picksPorts
         ? 'no port is free for the webhooks'
-        : `port ${defaultPort} for the webhooks is in use; end its program, or give the operator ${portPlaceholder} as an argument`,
+        : `port ${defaultPort} for the webhooks is in use; stop the program that uses it, or pass ${portPlaceholder} to the operator as an argument`,
     );
   };
   return async () => {

@@ -11,8 +11,8 @@ import type { NamedObject } from '../../cluster/named-object.js';
 import { hidesRoutine, isNamed, isOfKind, type TraceFilter } from './message-filter.js';
 
 export const unseenConnections =
-  'The kernel handles some connections alone, and these leave no record: those to a Service without endpoints, ' +
-  "to a pod's own address, and with --proxy-mode nftables all to a cluster IP. " +
+  'Connections that the kernel handles by itself are not recorded: those to a Service without endpoints, ' +
+  "those to a pod's own address, and, with --proxy-mode nftables, all connections to a cluster IP. " +
   '--about pod/NAME shows all open connections of a pod';
 
 export function isConnection(record: MessageRecord): record is ConnectionRecord {

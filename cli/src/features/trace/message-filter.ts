@@ -72,7 +72,7 @@ export function requireKnown(
   if ([...names, ...kinds, ...otherSenders].includes(wanted)) return;
   const known = [...kinds, ...otherSenders].join(', ');
   throw new UsageError(
-    `no component is called '${wanted}'. Known names: ${known}; with a number, such as etcd-raft-0, one instance`,
+    `unknown component '${wanted}'. Choose from: ${known}; add a number for one instance, such as etcd-raft-0`,
     2,
   );
 }

@@ -43,7 +43,7 @@ export class StoredKey {
   /** Returns null if the key did not exist, and undefined if that is unknown. */
   async read(revision?: number): Promise<KeyValue | null | undefined> {
     if (this.#clock.monotonicMs() > this.#untilMs) {
-      this.problem = 'earlier revisions were not read, because the store answers slowly';
+      this.problem = 'earlier revisions were not read, because etcd is responding slowly';
       return undefined;
     }
     try {
@@ -53,8 +53,8 @@ export class StoredKey {
       if (!(error instanceof StoreError)) throw error;
       this.problem =
         error.code === 'compacted'
-          ? 'the store has deleted earlier revisions: compaction'
-          : `the store does not answer: ${error.message}`;
+          ? 'earlier revisions were removed by etcd compaction'
+          : `etcd is not responding: ${error.message}`;
       return undefined;
     }
   }
@@ -118,7 +118,7 @@ export function isUpToDate({ records }: ObjectRevisions, current: Sources['curre
 
 function whyNotEarlier({ kept, store }: Sources): string {
   if (kept.hasOlder) return 'only the latest revisions are shown';
-  if (kept.records.length > 0) return 'earlier revisions are not kept';
+  if (kept.records.length > 0) return 'earlier revisions are no longer stored';
   return store?.problem ?? `only the latest ${storedMax} revisions are shown`;
 }
 

@@ -51,7 +51,7 @@ export async function storyOf(inquiry: Inquiry): Promise<Story> {
     throw new UsageError(
       found.isStoreRead
         ? `there is no ${singular} "${place.name}"${scope}`
-        : `the store does not answer, and no change of ${singular} "${place.name}"${scope} is kept`,
+        : `etcd is not responding, and no change of ${singular} "${place.name}"${scope} is recorded`,
     );
   }
   return { ...found, place, spans: await withWaitNotice(host, 'the spans', spansOf(inquiry, found.states)) };

@@ -123,7 +123,7 @@ export class Recorder {
   summary(): string {
     const { message, span, raft, fault } = this.#counts;
     const size = this.#options.writer.bytes / 2 ** 20;
-    return `${message} messages, ${span} spans, ${raft} states of Raft, ${fault} faults; ${size.toFixed(1)} MiB of text`;
+    return `${message} messages, ${span} spans, ${raft} Raft states, ${fault} faults; ${size.toFixed(1)} MiB of text`;
   }
 
   add(entry: RecordingEntry): void {

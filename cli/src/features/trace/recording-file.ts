@@ -90,7 +90,7 @@ export async function readRecordingFile(disk: Disk, path: string): Promise<Recor
     return { header, entries: entries.sort((a, b) => a.t - b.t), truncated };
   } catch (error) {
     if (!(error instanceof RecordingError)) throw error;
-    throw new UsageError(`${path} is no recording: ${error.message}`);
+    throw new UsageError(`${path} is not a recording: ${error.message}`);
   }
 }
 

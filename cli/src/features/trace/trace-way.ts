@@ -114,7 +114,7 @@ export function sharesOf(way: readonly Step[], totalMs: number): string {
  * the time between an event and the reaction to it belongs to the watch.
  */
 function ownerOfTime({ name, component }: SpanRecord): string {
-  if (name === 'store txn') return 'the store';
+  if (name === 'store txn') return 'etcd';
   if (name.startsWith('watch ')) return 'watches';
   return component === 'cli' ? 'the command itself' : component;
 }

@@ -25,17 +25,20 @@ export const api: FaultType<ApiFault> = {
   effects: (fault, { names }) => trafficEffects(fault, names),
   scope: { text: describeClients, needs: () => [trafficCarriers.api.component] },
   properties: {
-    effect: { ...text('For api: the effect on each request that matches.'), enum: [...apiEffects] },
-    user: text('For api: only requests of this user.'),
-    group: text('For api: only requests of users in this group.'),
-    serviceAccount: text('For api: only requests of this service account, as NAMESPACE/NAME.'),
+    effect: { ...text('For api: the effect on each matching request.'), enum: [...apiEffects] },
+    user: text('For api: only requests from this user.'),
+    group: text('For api: only requests from users in this group.'),
+    serviceAccount: text('For api: only requests from this service account, as NAMESPACE/NAME.'),
     userAgent: text('For api: only requests whose User-Agent begins with this text.'),
     verbs: list({ type: 'string', enum: [...apiVerbs] }, apiVerbs.length, 'For api: only these verbs.'),
     resource: text('For api: only this resource, such as pods, deployments.apps or widgets/status.'),
-    skip: whole(0, 'For api: so many matching requests pass before the first is hit.'),
+    skip: whole(0, 'For api: the number of matching requests to let through before the fault applies.'),
     code: { type: 'integer', enum: [...apiFaultCodes], description: 'For the effect fail: the HTTP status.' },
     retryAfterSeconds: whole(1, 'For the code 429: the value of Retry-After. Default: 1.'),
-    revision: whole(1, 'For the effect staleList: a resourceVersion. Default: that of the injection.'),
+    revision: whole(
+      1,
+      'For the effect staleList: a resourceVersion. Default: the current one at the time of injection.',
+    ),
     anyVersion: flag('For the effect staleList: treats consistent lists like those with resourceVersion=0.'),
   },
   rules: [
@@ -54,17 +57,17 @@ export const api: FaultType<ApiFault> = {
   ],
   command: {
     options: [
-      ['--skip <n>', 'api: let so many matching requests pass first', 'whole'],
-      ['--user <name>', 'api: only requests of this user'],
-      ['--group <name>', 'api: only requests of users in this group'],
-      ['--service-account <name>', 'api: only requests of this NAMESPACE/NAME'],
-      ['--user-agent <text>', 'api: only requests whose User-Agent begins with this'],
+      ['--skip <n>', 'api: let this many matching requests through first', 'whole'],
+      ['--user <name>', 'api: only requests from this user'],
+      ['--group <name>', 'api: only requests from users in this group'],
+      ['--service-account <name>', 'api: only requests from this service account, as NAMESPACE/NAME'],
+      ['--user-agent <text>', 'api: only requests whose User-Agent has this prefix'],
       ['--verbs <verbs>', 'api: only these verbs: update,patch', 'list'],
       ['--resource <plural>', 'api: only this resource: pods, deployments.apps, widgets/status'],
       ['--namespace <name>', 'api: only requests in this namespace'],
-      ['--object-name <name>', 'api: only objects with this name; a final * matches any rest'],
-      ['--code <status>', 'api fail: 409, 429 or 500', 'whole'],
-      ['--retry-after-seconds <n>', 'api fail: Retry-After of the code 429 (default: 1)', 'whole'],
+      ['--object-name <name>', 'api: only objects with this name; a trailing * is a wildcard'],
+      ['--code <status>', 'api fail: HTTP status code (409, 429 or 500)', 'whole'],
+      ['--retry-after-seconds <n>', 'api fail: Retry-After value for status 429 (default: 1)', 'whole'],
       ['--revision <n>', 'api stale-list: resourceVersion to show (default: the current one)', 'whole'],
       ['--any-version', 'api stale-list: treat consistent lists like those with resourceVersion=0'],
     ],
@@ -83,7 +86,8 @@ export const api: FaultType<ApiFault> = {
   },
   form: {
     title: 'API',
-    about: 'Disturbs the requests that match. An empty field matches all, also those of the control plane.',
+    about:
+      'Disrupts matching API requests. An empty field matches all requests, including those from the control plane.',
     fields: [
       input.text('serviceAccount', 'Service account', 'shop/operator'),
       input.text('user', 'User', 'operator'),
@@ -107,7 +111,7 @@ export const api: FaultType<ApiFault> = {
       input.number('skip', 'Skip first', ''),
       input.number('count', 'How many', ''),
     ],
-    submitText: () => 'Disturb the requests',
+    submitText: () => 'Disrupt the requests',
   },
 };
 
@@ -119,15 +123,15 @@ function parseApiFault(fields: Fields): ApiFault {
     ...fields.filter('user', 'the name of a user'),
     ...fields.filter('group', 'the name of a group of users'),
     ...fields.filter('serviceAccount', 'NAMESPACE/NAME, such as shop/operator', /^[-a-z0-9]+\/[-a-z0-9.]+$/),
-    ...fields.filter('userAgent', 'the beginning of a User-Agent'),
+    ...fields.filter('userAgent', 'a User-Agent prefix'),
     ...parseVerbs(fields, effect),
     ...fields.filter(
       'resource',
-      'a plural in lower case, such as pods, deployments.apps or widgets/status',
+      'a lowercase plural, such as pods, deployments.apps or widgets/status',
       resourceForm,
     ),
     ...fields.filter('namespace', 'the name of a namespace', namespaceForm),
-    ...fields.filter('name', "an object's name, or its beginning and *", /^([^*]+\*?|\*)$/),
+    ...fields.filter('name', 'an object name, or a prefix followed by *', /^([^*]+\*?|\*)$/),
     ...fields.whole('skip', { least: 0, most: faultLimits.requestsMax }),
     ...fields.whole('count', { least: 1, most: faultLimits.requestsMax }),
   };
@@ -135,9 +139,15 @@ function parseApiFault(fields: Fields): ApiFault {
   if (user !== undefined && serviceAccount !== undefined)
     throw new FaultError(fields.path('serviceAccount'), 'set either a user or a service account');
   if (user !== undefined && apiFaultExemptions.users.includes(user))
-    throw new FaultError(fields.path('user'), `faults never hit ${user}, so that they can be healed`);
+    throw new FaultError(
+      fields.path('user'),
+      `${user} is exempt from faults, so that they can always be healed`,
+    );
   if (/\.([^/]+)/.exec(resource)?.[1] === apiFaultExemptions.apiGroup)
-    throw new FaultError(fields.path('resource'), `faults never hit ${resource}, so that they can be healed`);
+    throw new FaultError(
+      fields.path('resource'),
+      `${resource} is exempt from faults, so that they can always be healed`,
+    );
   if (/\/[a-z]/.test(resource) && !possibleVerbs(effect).includes('update'))
     throw new FaultError(
       fields.path('resource'),
@@ -167,7 +177,7 @@ function parseEffect(fields: Fields): Effect {
   if (!needsDelay && effect !== 'holdWatch' && parsed.delayMs !== undefined)
     throw onlyFor('delay', 'the effects delay, lagWatch and holdWatch');
   if (needsDelay && parsed.delayMs === undefined)
-    throw new FaultError(fields.path('delay'), `the effect ${effect} needs a time, such as 2s`);
+    throw new FaultError(fields.path('delay'), `the effect ${effect} needs a duration, such as 2s`);
   return parsed;
 }
 
@@ -213,7 +223,7 @@ function describeEffect({ effect, code, delayMs = 0, revision, anyVersion }: Eff
   const delay = formatDuration(delayMs);
   const texts: Record<Effect['effect'], string> = {
     fail: `requests fail with ${code}`,
-    loseAnswer: 'answers are lost',
+    loseAnswer: 'responses are lost',
     delay: `requests are ${delay} late`,
     holdWatch: delayMs === 0 ? 'watches are held' : `watches are held and end with 410 after ${delay}`,
     lagWatch: `watches are ${delay} behind`,

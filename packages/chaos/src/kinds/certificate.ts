@@ -23,8 +23,8 @@ export const certificate: FaultType<CertificateFault> = {
   },
   form: {
     title: 'Certificate',
-    about: 'The certificate has expired, so others refuse the component’s connections.',
+    about: 'The certificate has expired, so other components reject this component’s connections.',
     fields: [input.target('apiserver-0')],
-    submitText: ({ target }) => `Let the certificate of ${target} expire`,
+    submitText: ({ target }) => `Expire the certificate of ${target}`,
   },
 };

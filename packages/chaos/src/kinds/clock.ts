@@ -21,7 +21,10 @@ export const clock: FaultType<ClockFault> = {
       most: faultLimits.skewMsMax,
     });
     if (skewMs === undefined || skewMs === 0)
-      throw new FaultError(fields.path('skew'), 'must be a time: 10s sets the clock ahead, -10s behind');
+      throw new FaultError(
+        fields.path('skew'),
+        'must be a duration: 10s sets the clock ahead, -10s sets it back',
+      );
     return { kind: 'clock', target, skewMs };
   },
   describe(fault) {
@@ -35,16 +38,16 @@ export const clock: FaultType<ClockFault> = {
       ? ["only the kubelet's clock is wrong: pods keep the correct time"]
       : [],
   properties: {
-    skew: time('For a clock: sets it ahead by this time, or behind if the time begins with -. Examples:'),
+    skew: time('For a clock: sets it ahead by this duration, or back if the duration is negative. Examples:'),
   },
   command: {
-    options: [['--skew <time>', 'clock: set it 10s ahead, or -10s behind']],
+    options: [['--skew <time>', 'clock: offset, such as 10s (ahead) or -10s (behind)']],
     examples: ['clock etcd-raft-1 --skew -10s'],
     fields: (words, { skew }) => ({ target: words.join(' '), skew }),
   },
   form: {
     title: 'Clock',
-    about: 'The component has the wrong time.',
+    about: 'The component’s clock is skewed.',
     fields: [input.target('etcd-raft-1'), input.number('skewMs', 'Ahead by', 'ms', '10000')],
     submitText: ({ target }) => `Break the clock of ${target}`,
   },

@@ -20,7 +20,7 @@ export const disk: FaultType<DiskFault> = {
     if (!full && slow.fsyncDelayMs === undefined)
       throw new FaultError(
         fields.path('fsyncDelay'),
-        'must be a time such as 200ms, unless there is full: true',
+        'must be a duration such as 200ms, unless you set full: true',
       );
     return { kind: 'disk', target, ...slow, ...(full ? { full } : {}) };
   },
@@ -36,20 +36,20 @@ export const disk: FaultType<DiskFault> = {
       ? ["only the kubelet's own writes are affected: disk faults do not reach pod volumes"]
       : [],
   properties: {
-    fsyncDelay: time('For a disk: each sync takes this much longer. Examples:'),
+    fsyncDelay: time('For a disk: each fsync takes this much longer. Examples:'),
     full: flag('For a disk: no space is left.'),
   },
   command: {
     options: [
-      ['--fsync-delay <time>', 'disk: delay each sync by this time'],
-      ['--full', 'disk: fail writes as if no space was left'],
+      ['--fsync-delay <time>', 'disk: delay each fsync by this duration'],
+      ['--full', 'disk: fail writes as if the disk were full'],
     ],
     examples: ['disk leader --fsync-delay 1s'],
     fields: (words, { fsyncDelay, full }) => ({ target: words.join(' '), fsyncDelay, full }),
   },
   form: {
     title: 'Disk',
-    about: 'Each sync takes longer, or no space is left.',
+    about: 'Each fsync takes longer, or the disk is full.',
     fields: [
       input.target('etcd-raft-1'),
       input.number('fsyncDelayMs', 'fsync takes longer by', 'ms', '200'),

@@ -65,13 +65,16 @@ export const dns: FaultType<DnsFault> = {
     answer: {
       type: 'string',
       enum: [...dnsAnswers],
-      description: 'For a DNS server: replaces its answers.',
+      description: 'For a DNS server: replaces its responses.',
     },
     names: list({ type: 'string' }, faultLimits.namesMax, 'For a DNS server: affects only these names.'),
   },
   command: {
     options: [
-      ['--answer <what>', 'dns: none, SERVFAIL, NXDOMAIN or wrong (an address where nobody listens)'],
+      [
+        '--answer <what>',
+        'dns: the response to send: none, SERVFAIL, NXDOMAIN or wrong (an address where nothing listens)',
+      ],
       ['--names <names>', 'dns: only for these names: db,api.example.com', 'list'],
     ],
     examples: ['dns dns --answer none --names db'],
@@ -79,7 +82,7 @@ export const dns: FaultType<DnsFault> = {
   },
   form: {
     title: 'DNS',
-    about: 'Late, missing or wrong answers.',
+    about: 'DNS responses are delayed, dropped or wrong.',
     fields: [
       input.target('dns'),
       input.number('delayMs', 'Later by', 'ms'),

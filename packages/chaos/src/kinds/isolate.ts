@@ -53,7 +53,7 @@ export const isolate: FaultType<IsolateFault> = {
       ? []
       : instancesAt(cluster, target).flatMap((node) => uncutPodWarnings(cluster, node)),
   command: {
-    options: [['--from <peer>', "isolate: 'api' cuts only the access to the Kubernetes API"]],
+    options: [['--from <peer>', "isolate: 'api' blocks only access to the Kubernetes API"]],
     examples: ['isolate node-1', 'isolate role=primary --from api'],
     fields: (words, { from, oneWay }) => ({ target: words.join(' '), from, oneWay }),
   },

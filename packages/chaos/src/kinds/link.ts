@@ -63,13 +63,13 @@ export const link: FaultType<LinkFault> = {
     ),
     to: text("For a link: the receiver; '*' means every component. Between pods: the other pods."),
     delay: time(
-      'For link, dns, podDelay, podLink and api: the delay of each message, answer or request. Examples:',
+      'For link, dns, podDelay, podLink and api: the delay of each message, response or request. Examples:',
     ),
-    jitter: time('For link and podLink: a random delay in addition, up to this time. Examples:'),
-    lossRate: rate('For link and podLink: the share of lost messages or packets, from 0 to 1.'),
-    duplicateRate: rate('For a link: the share of datagrams, from 0 to 1.'),
-    reorderRate: rate('For a link: the share of datagrams, from 0 to 1.'),
-    bandwidth: text('For link and podLink: the limit, such as 64KB/s or 1MiB/s.'),
+    jitter: time('For link and podLink: an additional random delay, up to this duration. Examples:'),
+    lossRate: rate('For link and podLink: the fraction of messages or packets that are lost, from 0 to 1.'),
+    duplicateRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
+    reorderRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
+    bandwidth: text('For link and podLink: the bandwidth limit, such as 64KB/s or 1MiB/s.'),
     blocked: flag('For a link: all messages are lost, or those listed in `messages`.'),
     messages: list(
       { type: 'string' },
@@ -78,22 +78,26 @@ export const link: FaultType<LinkFault> = {
     ),
   },
   rules: [
-    { rule: "self.kind != 'link' || (has(self.from) && has(self.to))", message: 'a link has from and to' },
+    { rule: "self.kind != 'link' || (has(self.from) && has(self.to))", message: 'a link needs from and to' },
   ],
   command: {
     options: [
-      ['--drop <kinds>', 'link: lose messages of these kinds: AppendEntries', 'list'],
-      ['--messages <kinds>', 'link: apply the other options to these kinds only: "watch pods"', 'list'],
-      ['--block', 'link: lose all messages'],
+      ['--drop <kinds>', 'link: drop messages of these kinds, such as AppendEntries', 'list'],
+      [
+        '--messages <kinds>',
+        'link: apply the other options only to these message kinds, such as "watch pods"',
+        'list',
+      ],
+      ['--block', 'link: drop all messages'],
       [
         '--delay <time>',
-        'link, dns, pod-delay, pod-link, api: delay messages, answers or requests by this time',
+        'link, dns, pod-delay, pod-link, api: delay messages, responses or requests by this duration',
       ],
-      ['--jitter <time>', 'link, pod-link: add a random delay of up to this time'],
-      ['--loss <rate>', 'link, pod-link: share of lost messages or packets: 5% or 0.05'],
-      ['--duplicate <rate>', 'link: share of datagrams (Raft) that arrive twice'],
-      ['--reorder <rate>', 'link: share of datagrams that arrive late, after others'],
-      ['--bandwidth <rate>', 'link, pod-link: limit, for example 64KB/s'],
+      ['--jitter <time>', 'link, pod-link: add a random delay of up to this duration'],
+      ['--loss <rate>', 'link, pod-link: fraction of messages or packets to drop, such as 5% or 0.05'],
+      ['--duplicate <rate>', 'link: fraction of Raft datagrams to duplicate'],
+      ['--reorder <rate>', 'link: fraction of datagrams to deliver out of order'],
+      ['--bandwidth <rate>', 'link, pod-link: bandwidth limit, such as 64KB/s'],
     ],
     examples: [
       "link etcd-raft-0 '*' --drop AppendEntries",
@@ -108,7 +112,7 @@ export const link: FaultType<LinkFault> = {
   },
   form: {
     title: 'Link',
-    about: 'Messages from one component to another are lost, late or slow.',
+    about: 'Messages from one component to another are dropped, delayed or throttled.',
     fields: [
       { name: 'from', label: 'From', type: 'link-end', initial: 'etcd-raft-0' },
       { name: 'to', label: 'To', type: 'link-end', initial: '*' },
@@ -136,8 +140,8 @@ function describeDisturbance(fault: LinkFault): string {
     fault.delayMs === undefined ? undefined : `${formatDuration(fault.delayMs)} late`,
     fault.jitterMs === undefined ? undefined : `up to ${formatDuration(fault.jitterMs)} of jitter`,
     fault.lossRate === undefined ? undefined : `${formatRate(fault.lossRate)} lost`,
-    fault.duplicateRate === undefined ? undefined : `${formatRate(fault.duplicateRate)} doubled`,
-    fault.reorderRate === undefined ? undefined : `${formatRate(fault.reorderRate)} overtaken`,
+    fault.duplicateRate === undefined ? undefined : `${formatRate(fault.duplicateRate)} duplicated`,
+    fault.reorderRate === undefined ? undefined : `${formatRate(fault.reorderRate)} reordered`,
     fault.bandwidthBytesPerSecond === undefined ? undefined : formatBandwidth(fault.bandwidthBytesPerSecond),
   ].filter((effect) => effect !== undefined);
   return `${messages === undefined ? '' : `${messages.join(', ')} `}${effects.join(', ')}`;

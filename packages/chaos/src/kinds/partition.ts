@@ -95,10 +95,10 @@ export const partition: FaultType<PartitionFault> = {
       'For a partition: only messages from the first group to the others are lost. Between pods: only from `from` to `to`.',
     ),
   },
-  rules: [{ rule: "self.kind != 'partition' || has(self.groups)", message: 'a partition has groups' }],
+  rules: [{ rule: "self.kind != 'partition' || has(self.groups)", message: 'a partition needs groups' }],
   command: {
     options: [
-      ['--one-way', 'partition, isolate, faults between pods: only traffic that the first side sends'],
+      ['--one-way', 'partition, isolate, faults between pods: affect only traffic sent by the first side'],
     ],
     examples: ['partition leader / etcd-raft --duration 10s', "partition zone=a / '*'"],
     fields: (words, { oneWay, wholeNode }) => ({ groups: parseGroups(words.join(' ')), oneWay, wholeNode }),

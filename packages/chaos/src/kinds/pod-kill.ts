@@ -38,8 +38,11 @@ export const podKill: FaultType<PodFault> = {
   properties: {
     namespace: text('For pods: their namespace. For api: only requests in this namespace.'),
     selector: text('For pods: a label selector such as app=web.'),
-    name: text('For a pod: its name. For api: only objects with this name; a final * matches any rest.'),
-    count: whole(1, 'For pods: how many are deleted. For api: how many requests are hit; all if absent.'),
+    name: text('For a pod: its name. For api: only objects with this name; a trailing * is a wildcard.'),
+    count: whole(
+      1,
+      'For pods: how many are deleted. For api: how many requests are affected; all by default.',
+    ),
   },
   rules: [
     {
@@ -49,7 +52,7 @@ export const podKill: FaultType<PodFault> = {
   ],
   command: {
     word: 'pod',
-    options: [['--count <n>', 'pod: number of pods to delete; api: number of requests to hit', 'whole']],
+    options: [['--count <n>', 'pod: number of pods to delete; api: number of requests to affect', 'whole']],
     examples: ['pod default/app=web --count 2'],
     /** Pods are written as `default/app=web`, `web-0` or `prod/web-0`. */
     fields(words, { count }) {

@@ -49,7 +49,7 @@ export const podLink: FaultType<PodLinkFault> = {
     const ends = { from: pin(fault.from), to: pin(fault.to) };
     if (new Set([...ends.from.uids, ...ends.to.uids]).size > 1)
       return trafficEffects(fault, cluster.names, ends);
-    throw new FaultError('fault.to', `must have other pods than ${describePodSet(fault.from)}`);
+    throw new FaultError('fault.to', `must select different pods than ${describePodSet(fault.from)}`);
   },
   scope: podScope,
   properties: { reset: flag('For podLink: resets TCP connections when they send data.') },
@@ -65,7 +65,8 @@ export const podLink: FaultType<PodLinkFault> = {
   },
   form: {
     title: 'Pod link',
-    about: 'Packets between two sets of pods are lost, late or slow, or their connections are reset.',
+    about:
+      'Packets between two sets of pods are dropped, delayed or throttled, or their connections are reset.',
     fields: [
       ...podEnds,
       { ...input.number('lossPercent', 'Loss', '%', '10'), read: (typed) => ({ lossRate: `${typed}%` }) },

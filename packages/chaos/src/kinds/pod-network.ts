@@ -85,7 +85,7 @@ export function parseEnds(fields: Fields): Pick<PodNetworkFault, 'from' | 'to' |
   const from = parsePodSet(fields.take('from'), fields.path('from'));
   const to = parsePodSet(fields.take('to'), fields.path('to'));
   if (from.name !== undefined && from.name === to.name && from.namespace === to.namespace)
-    throw new FaultError(fields.path('to'), `must have other pods than ${describePodSet(from)}`);
+    throw new FaultError(fields.path('to'), `must select different pods than ${describePodSet(from)}`);
   return { from, to, ...(fields.flag('oneWay') ? { oneWay: true } : {}) };
 }
 
@@ -93,7 +93,7 @@ function parsePodNetworkFault(kind: PartitionOrDelay['kind'], fields: Fields): P
   const ends = parseEnds(fields);
   if (kind === 'podPartition') return { kind, ...ends };
   const { delayMs } = fields.duration('delay', { least: 1, most: faultLimits.delayMsMax });
-  if (delayMs === undefined) throw new FaultError(fields.path('delay'), 'must be a time such as 200ms');
+  if (delayMs === undefined) throw new FaultError(fields.path('delay'), 'must be a duration such as 200ms');
   return { kind, ...ends, delayMs };
 }
 

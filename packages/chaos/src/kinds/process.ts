@@ -30,28 +30,28 @@ const wholeNodeInput = input.flag('wholeNode', 'The whole node, with its pods');
 const forms = {
   kill: {
     title: 'Kill',
-    about: 'Ends the process with kill -9. It is started again.',
+    about: 'Kills the process with SIGKILL. The supervisor restarts it.',
     fields: [input.target('leader'), wholeNodeInput],
   },
   stop: {
     title: 'Stop',
-    about: 'The component ends in order and stays down until you heal the fault.',
+    about: 'The component shuts down gracefully and stays down until you heal the fault.',
     fields: [input.target('node-1'), wholeNodeInput],
   },
   pause: {
     title: 'Pause',
-    about: 'The process stays, but does not answer until you heal the fault.',
+    about: 'The process is frozen and does not respond until you heal the fault.',
     fields: [input.target('active scheduler'), wholeNodeInput],
   },
   restart: {
     title: 'Restart',
-    about: 'The component ends in order and starts again.',
+    about: 'The component shuts down gracefully and restarts.',
     fields: [input.target('apiserver-0')],
   },
 };
 
 const command: FaultType<ProcessFault>['command'] = {
-  options: [['--whole-node', 'process faults, partition: kubelet, kube-proxy and pods of node-N']],
+  options: [['--whole-node', "process faults, partition: affect the node's kubelet, kube-proxy and pods"]],
   examples: [
     'kill leader',
     'pause node-1 --duration 5s',

@@ -23,5 +23,5 @@ export const dashboard = describe({
     components: memberList(site.others()),
   }),
   container: { address: 70 },
-  page: { zone: 'others', task: 'serves the web page' },
+  page: { zone: 'others', task: 'serves the dashboard' },
 });

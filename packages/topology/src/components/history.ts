@@ -34,5 +34,5 @@ export const history = describe({
       'OTEL_LOGS_EXPORTER',
     ],
   },
-  page: { zone: 'others', task: 'keeps incidents and logs' },
+  page: { zone: 'others', task: 'records incidents and logs' },
 });

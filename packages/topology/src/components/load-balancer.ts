@@ -25,5 +25,5 @@ export const loadBalancer = describe({
   }),
   process: { semiSpaceMiB: 2 },
   container: { address: 15, publishes: publishedNodePorts },
-  page: { zone: 'clients', task: 'leads to NodePorts' },
+  page: { zone: 'clients', task: 'forwards to NodePorts' },
 });

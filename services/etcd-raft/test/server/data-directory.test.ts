@@ -31,5 +31,5 @@ t.test('a damaged member record is reported and left unchanged', async (t) => {
 
 t.test('a data directory below a file is reported with advice', async (t) => {
   const directory = `${t.testdir({ file: '' })}/file/data`;
-  await t.rejects(claimDataDirectory(world, directory, member), /not a folder; choose another --data-dir/);
+  await t.rejects(claimDataDirectory(world, directory, member), /not a directory; choose another --data-dir/);
 });

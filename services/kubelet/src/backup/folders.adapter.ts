@@ -27,7 +27,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
       const real = await resolved(folder);
       if (real !== undefined) yield* packFolder(real, volume);
       else if (recordedPath !== undefined && (await resolved(recordedPath)) !== undefined)
-        yield { isGap: true, text: `its data is in ${recordedPath}, outside of the cluster's folders` };
+        yield { isGap: true, text: `its data is in ${recordedPath}, outside the cluster's directories` };
     },
     stage: async (volume, entries) => {
       const { root, staged } = pathsOf(volume);

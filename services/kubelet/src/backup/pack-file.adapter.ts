@@ -65,7 +65,10 @@ async function* streamFile(handle: FileHandle, path: string, stats: Stats): Asyn
   const after = await handle.stat();
   yield padding(storedBytes);
   if (missingBytes > 0)
-    yield gapAt(path, `shrank while it was read; its copy has ${missingBytes} zeros in the place of data`);
+    yield gapAt(
+      path,
+      `shrank while it was read; its copy has ${missingBytes} zero bytes in place of the missing data`,
+    );
   else if (!isUnchanged(stats, after)) yield gapAt(path, 'changed while it was read');
 }
 

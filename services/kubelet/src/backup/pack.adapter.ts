@@ -58,7 +58,7 @@ async function* pack(source: Buffer, path: string, walk: Walk): Parts {
     ];
   }
   if (!(found.isFile() || found.isDirectory()))
-    return yield { isGap: false, text: `${shown(path)} is left out: it is a socket, a pipe or a device` };
+    return yield { isGap: false, text: `${shown(path)} was skipped: it is a socket, a pipe or a device` };
   const handle = await open(source, openFlags).catch(unlessChanged(path));
   if (handle === undefined) return yield removed(path);
   try {
@@ -84,7 +84,7 @@ async function* packDirectory({ source, path, handle, stats }: Opened, walk: Wal
   const { mtimeMs } = await handle.stat();
   // A change before the folder was opened counts too: a file may have moved to one that was read already.
   if (mtimeMs !== stats.mtimeMs || (mtimeMs >= walk.startedMs && mtimeMs <= Date.now() + 1))
-    yield gapAt(path, 'got or lost files while the volume was read');
+    yield gapAt(path, 'gained or lost files while the volume was being read');
 }
 
 /** Returns the entries for an inode that is already packed. Otherwise remembers it, and returns undefined. */

@@ -99,7 +99,7 @@ export class Drivers {
       log.info({ driver: info.name, socket: path }, 'a CSI driver is registered');
       return true;
     } catch (error) {
-      log.warn({ socket: path, error: reasonOf(error) }, 'a plugin cannot be registered; it is retried');
+      log.warn({ socket: path, error: reasonOf(error) }, 'a plugin cannot be registered; will retry');
       return false;
     } finally {
       close();

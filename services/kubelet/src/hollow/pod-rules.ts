@@ -43,7 +43,7 @@ interface FieldType {
 
 const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'number';
 const duration: FieldType = {
-  wanted: 'a time such as 500ms, 5s or 1m30s',
+  wanted: 'a duration such as 500ms, 5s or 1m30s',
   accepts: (value) => isScalar(value) && periodMs(String(value)) !== undefined,
 };
 const quantity: FieldType = {
@@ -57,7 +57,7 @@ const numberUpTo = (max: number): FieldType => ({
   accepts: (value) => typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max,
 });
 const textUpTo = (max: number): FieldType => ({
-  wanted: `a text of at most ${max} characters`,
+  wanted: `a string of at most ${max} characters`,
   accepts: (value) => typeof value === 'string' && value.length <= max,
 });
 
@@ -65,7 +65,7 @@ const matchFields: Readonly<Record<keyof Match, FieldType>> = {
   namespace: textUpTo(patternLengthMax),
   name: textUpTo(patternLengthMax),
   labels: {
-    wanted: 'a map of texts',
+    wanted: 'a map of strings',
     accepts: (value) => isObject(value) && Object.values(value).every((label) => typeof label === 'string'),
   },
   container: textUpTo(patternLengthMax),
@@ -127,7 +127,7 @@ function checkFields(
     if (type === undefined)
       throw refuse(
         field,
-        `there is no field '${field.slice(0, 80)}'; there are: ${Object.keys(types).join(', ')}`,
+        `unknown field '${field.slice(0, 80)}'; valid fields: ${Object.keys(types).join(', ')}`,
       );
     if (!type.accepts(value))
       throw refuse(field, `${field} must be ${type.wanted}, not ${JSON.stringify(value).slice(0, 80)}`);

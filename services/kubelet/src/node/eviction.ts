@@ -30,9 +30,10 @@ export function parseThresholds(text: string): Threshold[] {
     .map((part) => {
       const [name, amount = ''] = part.split('<');
       const signal = signals.find((known) => known === name);
-      if (signal === undefined) throw new Error(`eviction signal '${name}' is none of ${signals.join(', ')}`);
+      if (signal === undefined)
+        throw new Error(`eviction signal '${name}' must be one of ${signals.join(', ')}`);
       if (!/^\d+(\.\d+)?([KMGT]i?)?$/.test(amount))
-        throw new Error(`'${amount}' is no quantity, in '${part}'`);
+        throw new Error(`'${amount}' is not a quantity, in '${part}'`);
       return { signal, bytes: quantityValue(amount), text: amount };
     });
 }
@@ -146,7 +147,7 @@ export class EvictionManager {
         return;
       }
     } catch (error) {
-      log.error({ error }, 'the check for resource pressure failed; it is retried');
+      log.error({ error }, 'the check for resource pressure failed; will retry');
     } finally {
       this.#isChecking = false;
     }

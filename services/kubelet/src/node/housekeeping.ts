@@ -69,7 +69,7 @@ export class Housekeeping {
         this.#isChecking = true;
         Promise.all([runtime.endOverMemoryLimit?.(), runtime.ensureLogWriter?.()])
           .catch((error: unknown) =>
-            log.error({ error }, 'memory limits or logs could not be checked; this is retried'),
+            log.error({ error }, 'memory limits or logs could not be checked; will retry'),
           )
           .finally(() => {
             this.#isChecking = false;

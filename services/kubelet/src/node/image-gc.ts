@@ -42,9 +42,7 @@ export class ImageCollector {
       if (this.#running) return;
       this.#running = true;
       this.collect()
-        .catch((error: unknown) =>
-          log.error({ error }, 'unused images could not be removed; this is retried'),
-        )
+        .catch((error: unknown) => log.error({ error }, 'unused images could not be removed; will retry'))
         .finally(() => {
           this.#running = false;
         });

@@ -95,7 +95,7 @@ export class LocalStorageManager {
         evict(pod, problem);
       }
     } catch (error) {
-      log.error({ error }, "the check of the pods' disk usage failed; it is retried");
+      log.error({ error }, "the check of the pods' disk usage failed; will retry");
     } finally {
       this.#isChecking = false;
     }

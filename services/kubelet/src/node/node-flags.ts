@@ -9,10 +9,14 @@ export const nodeFlags = {
     description: 'taints of a new Node: KEY=VALUE:EFFECT,...',
     default: '',
   },
-  'node-cpu': { kind: 'string', description: "the node's CPU, if not that of the machine", default: '' },
+  'node-cpu': {
+    kind: 'string',
+    description: "the node's CPU capacity, if it differs from the machine's",
+    default: '',
+  },
   'node-memory': {
     kind: 'string',
-    description: "the node's memory, if not that of the machine",
+    description: "the node's memory capacity, if it differs from the machine's",
     default: '',
   },
 } as const;

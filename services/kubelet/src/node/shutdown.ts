@@ -54,7 +54,7 @@ export class NodeShutdown {
     const { shutdownGracePeriodMs: allMs, shutdownGracePeriodCriticalPodsMs: criticalMs } = this.#parts;
     if (allMs <= 0) return;
     this.#begun = true;
-    this.#parts.log.info({ allMs, criticalMs }, 'the node shuts down');
+    this.#parts.log.info({ allMs, criticalMs }, 'the node is shutting down');
     await this.#parts.reportNotReady();
     await this.#endGroup((pod) => !isCritical(pod), Math.max(0, allMs - criticalMs));
     await this.#endGroup(isCritical, criticalMs);

@@ -111,7 +111,7 @@ function subPathOf(
   if (missing.length > 0) throw new ConfigError(`missing value for ${missing.join(', ')}`);
   const below = subPathExpr === '' ? subPath : expandVariables(subPathExpr, envs);
   if (below.startsWith('/') || below.split('/').includes('..'))
-    throw new ConfigError(`subPath "${below}" of volume "${name}" leaves the volume`);
+    throw new ConfigError(`subPath "${below}" of volume "${name}" points outside the volume`);
   return below;
 }
 

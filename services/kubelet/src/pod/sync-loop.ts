@@ -203,7 +203,7 @@ export class PodSyncLoop {
       metrics?.relist.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
       await this.#nodeLogs?.update(this.pods(), sandboxes, containers);
     } catch (error) {
-      log.error({ error }, 'the check of the containers failed; it is retried');
+      log.error({ error }, 'the check of the containers failed; will retry');
     } finally {
       this.#relisting = false;
     }

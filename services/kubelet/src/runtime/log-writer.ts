@@ -62,7 +62,8 @@ export class LogWriterProcess {
       this.#writer ?? (await readRecord<ProcessReference>(this.#world, recordOf(this.#dataDirectory)));
     this.#writer = known;
     if (known !== undefined && (await processes.isAlive(known))) return;
-    if (known !== undefined) this.#log.warn({ pid: known.pid }, 'the log writer ended and is started again');
+    if (known !== undefined)
+      this.#log.warn({ pid: known.pid }, 'the log writer exited and is being restarted');
     await disk.makeDirectory(`${this.#dataDirectory}/logs`);
     if (!(await disk.exists(this.control))) await makePipe(this.#world, this.control);
     const child = await processes.spawn({

@@ -73,7 +73,7 @@ export interface OpenRuntime {
 }
 
 const noRegistriesInContainers =
-  "pods of this cluster are processes, without images from registries; in docker compose, 'KUBELAB_RUNTIME=namespace docker compose up' makes them containers";
+  "this cluster runs pods as processes and cannot pull images; to run containers, use 'KUBELAB_RUNTIME=namespace docker compose up'";
 
 /**
  * containerd's name for its default runtime. It selects the default here too, so that RuntimeClasses written
@@ -177,7 +177,7 @@ async function openBoth(
     shared: { ...node, owns: isProcess },
     addressDevice: nodeNames(dataDirectory).bridge,
     noRegistries:
-      'the pod runs as a process of the machine, without images from registries; remove its runtimeClassName to run it in a container',
+      'the pod runs as a host process and cannot pull images; remove its runtimeClassName to run it in a container',
   });
   const handlers = new Map<string, LocalRuntime>([
     ['', namespace],
@@ -215,13 +215,13 @@ function limitsCondition(unlimited: string | undefined, log: Logger): RuntimeCon
       type: 'ResourceLimits',
       status: 'True',
       reason: 'CgroupsWritable',
-      message: "containers' limits of cpu, memory and pids hold",
+      message: 'CPU, memory and PID limits are enforced',
     };
-  log.warn({ unlimited }, 'not all limits of containers have an effect on this node');
+  log.warn({ unlimited }, 'some container limits are not enforced on this node');
   return {
     type: 'ResourceLimits',
     status: 'False',
     reason: 'CgroupsNotWritable',
-    message: `not all limits of containers have an effect: ${unlimited}`,
+    message: `some container limits are not enforced: ${unlimited}`,
   };
 }

@@ -52,7 +52,7 @@ export class StatsCollector {
       this.#look()
         .then((snapshot) => measured(timeMs, snapshot))
         .catch((error: unknown) =>
-          log.error({ error }, "the check of the pods' resource usage failed; it is retried"),
+          log.error({ error }, "the check of the pods' resource usage failed; will retry"),
         )
         .finally(() => {
           this.#isBusy = false;

@@ -127,7 +127,7 @@ class Shipment {
       return tail.joiner === undefined || (await this.#step(tail, tail.joiner));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.#parts.log.warn({ error }, 'a log cannot be read for history-0; this is retried');
+      this.#parts.log.warn({ error }, 'a log cannot be read for history-0; will retry');
       stopWatching(tail);
       this.#markDueIn(tail, retryMs);
       return true;

@@ -46,7 +46,10 @@ function bounded(what: string, max: number): (handler: StreamHandler) => StreamH
   let running = 0;
   return (handler) => async (stream, request, context) => {
     if (running >= max)
-      throw new WireError('resourceExhausted', `this kubelet serves ${max} streams of this sort (${what})`);
+      throw new WireError(
+        'resourceExhausted',
+        `this kubelet serves at most ${max} streams of this type (${what})`,
+      );
     running += 1;
     try {
       await handler(stream, request, context);
@@ -95,7 +98,7 @@ function portForward(runtime: ContainerRuntime): StreamHandler {
   return async (stream, { head }) => {
     const port = Number(propertiesOf(head).port);
     if (!Number.isInteger(port) || port < 1 || port > 65_535)
-      throw new WireError('invalidArgument', `port: ${port} is none`);
+      throw new WireError('invalidArgument', `port: ${port} is not a valid port`);
     const connection = await runtime
       .PortForward(String(propertiesOf(head).uid ?? ''), port)
       .catch((error: unknown) => {

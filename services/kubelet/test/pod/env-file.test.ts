@@ -29,6 +29,6 @@ t.test('only small files within the volume are read', async (t) => {
   const volume = `${t.testdir({ outside: '', volume: files })}/volume`;
   t.equal(await readVolumeText(volume, 'near'), 'text');
   t.equal(await readVolumeText(volume, 'missing'), undefined);
-  await t.rejects(readVolumeText(volume, 'up/outside'), /leaves the volume/);
+  await t.rejects(readVolumeText(volume, 'up/outside'), /points outside the volume/);
   for (const path of ['folder', 'large']) await t.rejects(readVolumeText(volume, path), /regular file/);
 });

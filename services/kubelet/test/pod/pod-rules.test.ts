@@ -45,11 +45,11 @@ t.test('mistakes in rules are refused with their line', async (t) => {
     '- ready: false\n---\n- ready: true': /a single list/,
     [JSON.stringify(Array(201).fill({ ready: false }))]: /at most 200/,
     '- crash': /^line 1: rule 1: a rule must be a map/,
-    '- ready: false\n- ready: true\n  readyDelay: 5': /^line 3: rule 2: readyDelay must be a time/,
+    '- ready: false\n- ready: true\n  readyDelay: 5': /^line 3: rule 2: readyDelay must be a duration/,
     '- exitCode: 256': /from 0 to 255, not 256/,
-    '- constructor: 1': /no field 'constructor'/,
-    '- ready: false\n  match:\n    label: {}': /^line 3: rule 1: match: there is no field 'label'/,
-    '- match: { labels: { version: 2 } }': /labels must be a map of texts/,
+    '- constructor: 1': /unknown field 'constructor'/,
+    '- ready: false\n  match:\n    label: {}': /^line 3: rule 1: match: unknown field 'label'/,
+    '- match: { labels: { version: 2 } }': /labels must be a map of strings/,
     '- match: { name: db }': /needs a behaviour/,
   };
   for (const [text, message] of Object.entries(cases)) t.throws(() => parsePodRules(text), { message });

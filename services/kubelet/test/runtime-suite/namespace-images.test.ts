@@ -182,7 +182,7 @@ t.test('all nodes of a machine share images', async (t) => {
 
     registry.instead = () => true; // Silence.
     const waiting = hub(300);
-    const silent = { unreachable: /did not answer within 0.3 s/ };
+    const silent = { unreachable: /did not respond within 0.3 s/ };
     t.match(await waiting.pull('busybox:1.36', undefined), { ...silent, rootfs: String }, 'the stored image');
     registry.instead = () => false;
     t.match(await waiting.pull('node:18', undefined), { ...silent, isStandIn: true }, 'no waiting this time');

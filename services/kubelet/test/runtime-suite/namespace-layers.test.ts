@@ -98,7 +98,7 @@ whereAllowed('an image writes nothing outside of itself, whatever its links say'
     /No such file/,
     'a hard link to a file of the machine',
   );
-  await t.rejects(unpacked([[{ name: '../escaped', text: 'x' }]]), /leaves the layer/);
+  await t.rejects(unpacked([[{ name: '../escaped', text: 'x' }]]), /points outside the layer/);
   await t.rejects(unpacked([[{ name: '.kubelab/bin/tar', text: 'x' }]]), /reserved/);
   await t.rejects(
     unpacked([[{ name: 'here', type: '2', target: '.' }], [{ name: 'here/.kubelab/bin/tar', text: 'x' }]]),
@@ -226,7 +226,7 @@ whereAllowed('an image is refused if it exceeds the limits or does not match its
     applyLayer(join(directory, 'other'), { blobPath, diffId: undefined, sizeBytes: 0, ...layer }, options);
   await t.rejects(apply({ digest }), /its blob is damaged/);
   const real = `sha256:${createHash('sha256').update(readFileSync(blobPath)).digest('hex')}`;
-  await t.rejects(apply({ digest: real, diffId: digest }), /not those that the image's configuration names/);
+  await t.rejects(apply({ digest: real, diffId: digest }), /does not match the image configuration/);
 });
 
 t.test('paths inside an image are resolved as in the container', async (t) => {

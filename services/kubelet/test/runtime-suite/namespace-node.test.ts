@@ -361,7 +361,7 @@ t.test('a node of the namespace runtime', async (t) => {
     // The kernel refuses periods below a millisecond.
     await t.rejects(groups.create('pod', 'main_0', { ...unlimited, cpuPeriod: 1 }), {
       name: 'RuntimeError',
-      message: /cannot set up the control group .*pod\/main_0: EINVAL/,
+      message: /cannot set up the cgroup .*pod\/main_0: EINVAL/,
     });
   });
 

@@ -63,9 +63,9 @@ t.test('endless bytes after the end of an archive are refused', async (t) => {
 
 t.test('archives that are refused', async (t) => {
   const table: [string, readonly Member[], RegExp][] = [
-    ['a name above the layer', [{ name: '../x' }], /"..\/x" leaves the layer/],
-    ['a pax path above the layer', [{ name: 'x', pax: { path: 'a/../../x' } }], /leaves the layer/],
-    ['a hard link above the layer', [{ name: 'x', type: '1', target: '../x' }], /leaves the layer/],
+    ['a name above the layer', [{ name: '../x' }], /"..\/x" points outside the layer/],
+    ['a pax path above the layer', [{ name: 'x', pax: { path: 'a/../../x' } }], /points outside the layer/],
+    ['a hard link above the layer', [{ name: 'x', type: '1', target: '../x' }], /points outside the layer/],
     ['a sparse file', [{ name: 'x', pax: { 'GNU.sparse.major': '1' } }], /sparse/],
     ['an unknown type', [{ name: 'x', type: 'S' }], /unknown type "S"/],
     ['a folder with data', [{ name: 'x', type: '5', text: 'x' }], /directory with data/],
@@ -80,5 +80,5 @@ t.test('archives that are refused', async (t) => {
     t.type(error, TarError, what);
     t.match(error, { message }, what);
   }
-  await t.rejects(entriesOf(Buffer.alloc(1024, '7')), /no tar archive/);
+  await t.rejects(entriesOf(Buffer.alloc(1024, '7')), /not a tar archive/);
 });

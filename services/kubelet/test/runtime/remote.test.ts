@@ -322,7 +322,7 @@ t.test('a node whose runtime was removed can be ended, with a message', async (t
   await writeRecord(world, `${directory}/remote.json`, { socket: `${directory}/none.sock`, network });
   t.match(
     await endRemoteNode(world, directory),
-    /none.sock does not answer, so pods .* were not ended: .*ENOENT/,
+    /none.sock is not responding, so its remaining pods were not stopped: .*ENOENT/,
   );
 });
 

@@ -79,7 +79,7 @@ export class ClientLog {
     if (latency !== undefined && latencyMs === undefined) this.#reject('ms= must be a number');
     const value = fieldOf('write=');
     if (value === undefined) return;
-    if (value === '' || this.acknowledged.has(value)) this.#reject('each write needs a value of its own');
+    if (value === '' || this.acknowledged.has(value)) this.#reject('each write needs a unique value');
     this.acknowledged.add(value);
     this.readBack = undefined;
   }

@@ -83,7 +83,7 @@ export class RunningClient {
       return "the client reported nothing; it must print and flush a line such as 'kubelab ok' for each operation";
     if (isHealthy(operations, { fromMs: sinceMs, toMs: nowMs })) return undefined;
     if (nowMs - last.timeMs > healthyMs)
-      return `the client hangs: it has reported nothing for ${Math.round((nowMs - last.timeMs) / 1_000)} s`;
+      return `the client is hung: it has reported nothing for ${Math.round((nowMs - last.timeMs) / 1_000)} s`;
     return "the client's operations fail or stall";
   }
 

@@ -29,7 +29,7 @@ export function clusterOf(top: YamlMap, folder: string): FailoverTest['cluster']
     throw fieldError(
       top,
       'cluster',
-      "start a cluster with your own components by 'kubelab up', and use 'kubelab scenario run'",
+      "start a cluster that has your own components with 'kubelab up', then use 'kubelab scenario run'",
     );
   const hasClient = top.fields.has('client');
   const cluster: Record<string, unknown> = {

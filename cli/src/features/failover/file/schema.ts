@@ -31,10 +31,10 @@ const each = (names: readonly string[], schema: object = {}) =>
 const limits: Record<LimitName, object> = {
   outage: duration('The longest time without a successful operation. Default: 30s.'),
   errorRate: {
-    description: 'The share of failed and unknown operations.',
+    description: 'The fraction of operations that failed or have an unknown outcome.',
     anyOf: [{ type: 'string', pattern: '^[0-9.]+%$' }, { const: 0 }],
   },
-  latency: duration('The 99th percentile of successful operations.'),
+  latency: duration('The 99th percentile latency of successful operations.'),
   recovery: duration('The time from the start of a fault until errors and stalls stop.'),
   lostWrites: {
     type: 'integer',
@@ -54,7 +54,7 @@ const client: Record<ClientField, object> = {
     maximum: probeRates.max,
     description: 'Requests per second. Default: 20.',
   },
-  timeout: duration('The time limit of a request. Default: 1s.'),
+  timeout: duration('The timeout of a request. Default: 1s.'),
   keepAlive: flag('Reuse connections. Default: false.'),
   send: text('The text that a TCP probe sends.'),
   response: text('A text that the response must contain.'),
@@ -62,10 +62,12 @@ const client: Record<ClientField, object> = {
   args: list('The arguments of the command.'),
   env: { type: 'object', description: 'Environment variables.', additionalProperties: { type: 'string' } },
   files: list('Text files to mount in /client.'),
-  operations: flag('Set to false if the client prints no operations. Only its exit code is judged then.'),
+  operations: flag('Set to false if the client prints no operations. Only its exit code is then checked.'),
   runsFor: duration('The client exits by itself after this time, and gets no SIGTERM.'),
   node: text('The node on which the client runs.'),
-  service: text("NAME[:PORT] of the Service for which the client's operations are evidence in incidents."),
+  service: text(
+    "NAME[:PORT] of the Service that the client calls. Incident reports use the client's operations as evidence for it.",
+  ),
 };
 
 const node = map('A node.', each(['zone', 'cpu', 'memory', 'labels', 'taints']));

@@ -88,7 +88,7 @@ function caseMarkup(result: CaseResult): Markup {
     element('p', {}, 'Rerun: ', element('code', {}, rerun)),
     output.length === 0
       ? undefined
-      : folded("End of the client's output", element('pre', {}, output.join('\n'))),
+      : folded("Last lines of the client's output", element('pre', {}, output.join('\n'))),
     ...incidents.map((incident) => incidentMarkup(incident, `${name}-${incident.id}-`)),
   );
 }

@@ -28,7 +28,7 @@ export function reportLines(terminal: Terminal, report: TestReport): readonly st
 function caseLines(result: CaseResult): string[] {
   const { name, verdict, faults, failures, notes, output, rerun } = result;
   const excerpt =
-    output.length === 0 ? [] : ["end of the client's output:", ...output.map((line) => `  ${line}`)];
+    output.length === 0 ? [] : ["last lines of the client's output:", ...output.map((line) => `  ${line}`)];
   const lines = [
     ...(verdict === 'failed' ? [...failures, ...detailsOf(result), ...excerpt, `rerun: ${rerun}`] : []),
     ...notes.map((note) => `note: ${note}`),

@@ -142,7 +142,9 @@ async function drain(attack: Attack): Promise<void> {
     for (const pod of evictable) await untilGone(attack, pod);
     const obstacle = await waitOut(session, () => applicationObstacle(session), durationMs);
     if (obstacle !== undefined)
-      attack.findings.notes.push(`The application was not complete while ${node} was cordoned: ${obstacle}`);
+      attack.findings.notes.push(
+        `The application was not fully available while ${node} was cordoned: ${obstacle}`,
+      );
   } finally {
     await persist(uninterruptible(session), () =>
       nodes.patch({ name: node }, 'merge', { spec: { unschedulable } }),

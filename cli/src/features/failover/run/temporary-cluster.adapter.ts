@@ -40,7 +40,7 @@ export class TemporaryCluster {
       await mkdir(parent, { recursive: true });
       this.#folder = await mkdtemp(join(parent, 'kubelab-'));
     } catch (error) {
-      throw new UsageError(`${messageOf(error)}; choose another folder with --directory`);
+      throw new UsageError(`${messageOf(error)}; choose another directory with --directory`);
     }
     const file = join(this.#folder, 'config.json');
     const data = join(this.#folder, 'data');

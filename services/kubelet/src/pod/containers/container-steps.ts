@@ -59,7 +59,7 @@ export class ContainerSteps {
     if (tracer === undefined || isExpected || own.crashedRun === run.id) return;
     own.crashedRun = run.id;
     const [subject, trace] = [podSubject(pod), tracer.sampledRoot()];
-    const span = tracer.adopt('container ended', 'internal', trace, undefined);
+    const span = tracer.adopt('container exited', 'internal', trace, undefined);
     span?.set('k8s.object', keyOf(pod));
     span?.end();
     memory.trace = trace;

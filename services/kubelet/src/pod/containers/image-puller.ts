@@ -254,7 +254,8 @@ async function pullWithAny(
     all = credentialsFor(reference, secrets);
   } catch (error) {
     // Hide the parser's message, because it may quote part of the secret.
-    if (error instanceof SyntaxError) throw new RuntimeError('an imagePullSecret has no valid JSON');
+    if (error instanceof SyntaxError)
+      throw new RuntimeError('an imagePullSecret does not contain valid JSON');
     throw error;
   }
   const errors: RuntimeError[] = [];

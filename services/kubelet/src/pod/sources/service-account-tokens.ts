@@ -94,7 +94,7 @@ export class ServiceAccountTokens {
     const status = isObject(answer) && isObject(answer.status) ? answer.status : {};
     const { token, expirationTimestamp } = status;
     if (typeof token !== 'string' || typeof expirationTimestamp !== 'string')
-      throw new Error('the answer to a TokenRequest holds no token');
+      throw new Error('the TokenRequest response contains no token');
     const expiresAtMs = Date.parse(expirationTimestamp);
     const lifeMs = Math.min((expiresAtMs - startedAtMs) * usedShare, ageMaxMs);
     return { token, expiresAtMs, refreshAtMs: startedAtMs + lifeMs };

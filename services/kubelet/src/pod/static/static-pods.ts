@@ -80,7 +80,7 @@ export class StaticPods {
       if (this.#options.pods.synced) await this.#mirror();
     } catch (error) {
       if (!(error instanceof ApiError) && !(error instanceof DiskError)) throw error;
-      this.#options.log.debug({ error: error.message }, 'the static pods could not be read; this is retried');
+      this.#options.log.debug({ error: error.message }, 'the static pods could not be read; will retry');
     } finally {
       this.#checking = false;
     }
@@ -129,7 +129,7 @@ export class StaticPods {
     this.#refused.add(pod);
     this.#options.log.warn(
       { pod: keyOf(pod), error: error.message },
-      'the API refuses the mirror of a static pod',
+      'the apiserver rejected the mirror pod of a static pod',
     );
   }
 }

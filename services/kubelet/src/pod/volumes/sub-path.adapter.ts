@@ -37,7 +37,7 @@ export async function makeSubPaths(
       throw fail(messageOf(error));
     });
     const path = relative(volume, real);
-    if (path === '..' || path.startsWith('../')) throw fail('it leaves the volume');
+    if (path === '..' || path.startsWith('../')) throw fail('it points outside the volume');
     if (!exists)
       await makeFolders(volume, path).catch((error) => {
         throw fail(messageOf(error));

@@ -45,7 +45,7 @@ export async function giveTo(path: string, { uid, gid }: VolumeOwner): Promise<v
   } catch (error) {
     if (systemCodeOf(error) !== 'EINVAL') throw error;
     const ids = [uid === undefined ? [] : `runAsUser ${uid}`, gid === undefined ? [] : `fsGroup ${gid}`];
-    const message = `${ids.flat().join(' or ')} is beyond the ids that /etc/subuid and /etc/subgid give this cluster's user`;
+    const message = `${ids.flat().join(' or ')} is outside the ID range that /etc/subuid and /etc/subgid give this cluster's user`;
     throw Object.assign(new Error(message, { cause: error }), { code: 'EINVAL' });
   }
 }

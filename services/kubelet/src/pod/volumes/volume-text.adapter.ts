@@ -14,7 +14,7 @@ export async function readVolumeText(directory: string, path: string): Promise<s
   try {
     const volume = await realpath(directory);
     const inVolume = (real: string) => {
-      if (!real.startsWith(`${volume}/`)) throw refusal('it leaves the volume');
+      if (!real.startsWith(`${volume}/`)) throw refusal('it points outside the volume');
       return real;
     };
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;

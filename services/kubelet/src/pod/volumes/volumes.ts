@@ -202,7 +202,7 @@ async function setUpClaim(ofPod: Volume, context: VolumeContext): Promise<string
   if (volume?.spec?.csi !== undefined) return setUpCsi({ volume: ofPod, bound: { claim, volume } }, context);
   // Without this option, the pod could change data that is meant to be safe from it.
   if (mountOptions.includes('ro') && persistentVolumeClaim?.readOnly !== true)
-    throw fail('the mount option ro is not supported; set readOnly beside the claimName');
+    throw fail('the mount option ro is not supported; set readOnly next to claimName');
   if (mountOptions.length > 0) context.warn?.(`Volume ${ofPod.name} is mounted without its mountOptions`);
   const owner = effectiveOwner(volumeOwnerOf(pod));
   // fsGroup does not apply to a hostPath, as in Kubernetes.

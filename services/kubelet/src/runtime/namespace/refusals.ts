@@ -11,6 +11,6 @@ export function refusalOfContainer({ linux, mounts }: ContainerConfig): string |
   if (mounts.some(({ containerPath }) => posix.resolve('/', containerPath) === '/'))
     return 'a volume cannot be mounted at /';
   return mounts.some(({ propagation }) => propagation === 'PROPAGATION_BIDIRECTIONAL')
-    ? 'mountPropagation: Bidirectional is not supported: no mount of a container reaches the machine'
+    ? 'mountPropagation: Bidirectional is not supported: container mounts do not propagate to the host'
     : undefined;
 }

@@ -60,7 +60,7 @@ export async function startPause(
     await notices.next('ready', child);
     if (pause !== undefined && notices.has('ready')) break;
     if (pause !== undefined && (await processes.isAlive(pause)) && clock.monotonicMs() < untilMs) continue;
-    const reason = (await readText(world, log))?.trim() || `no answer within ${startWaitMs / 1000} s`;
+    const reason = (await readText(world, log))?.trim() || `no response within ${startWaitMs / 1000} s`;
     throw new RuntimeError(`no namespaces for the pod: ${reason}`);
   }
   if (!hostNetwork) await attachPod(world, network, { pid: pause.pid, address: ip, ipv6 });

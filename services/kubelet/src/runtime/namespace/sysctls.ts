@@ -27,7 +27,7 @@ export function refusalOfSysctls(
   );
   return unsafe === undefined
     ? undefined
-    : `forbidden sysctl: "${unsafe}" is not of the pod's own namespaces, or not on the list of safe sysctls`;
+    : `forbidden sysctl: "${unsafe}" is not namespaced, or not on the list of safe sysctls`;
 }
 
 /**

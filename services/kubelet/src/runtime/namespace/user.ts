@@ -125,7 +125,7 @@ export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): 
 export function singleIdMessage({ image, linux }: Pick<ContainerConfig, 'image' | 'linux'>): string {
   const user = linux?.securityContext.runAsUser ?? 'root';
   return (
-    `If image "${image}" changes from user ${user} to another one, it failed because the user who runs kubelab has a single id ` +
+    `If image "${image}" switches from user ${user} to another user, it failed because the user who runs kubelab has a single user ID ` +
     'on this machine. Install newuidmap (Debian: uidmap) and add a range for that user to /etc/subuid and /etc/subgid'
   );
 }

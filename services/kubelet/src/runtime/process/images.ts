@@ -115,10 +115,11 @@ function parseImage(value: unknown, path: string, expand: (text: string) => stri
   const env = field('env') ?? {};
   const words = (name: string): string[] => {
     const list = field(name) ?? [];
-    if (!Array.isArray(list)) throw new Error(`${path} is no image: ${name} must be a list`);
+    if (!Array.isArray(list)) throw new Error(`${path} is not a valid image: ${name} must be a list`);
     return list.map((part) => expand(String(part)));
   };
-  if (typeof env !== 'object' || env === null) throw new Error(`${path} is no image: env must be an object`);
+  if (typeof env !== 'object' || env === null)
+    throw new Error(`${path} is not a valid image: env must be an object`);
   return {
     entrypoint: words('entrypoint'),
     cmd: words('cmd'),

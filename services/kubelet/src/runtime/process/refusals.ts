@@ -7,13 +7,13 @@ import type { ContainerConfig, PodSandboxConfig } from '../cri.js';
 export function refusalOfSandbox({ linux }: PodSandboxConfig): string | undefined {
   const { pid, userns } = linux?.namespaceOptions ?? {};
   if (userns === 'POD')
-    return 'hostUsers: false asks for a user namespace, which the process runtime does not make';
+    return 'hostUsers: false requires a user namespace, which the process runtime does not create';
   if (pid === 'POD')
-    return 'shareProcessNamespace asks for a pid namespace, which the process runtime does not make';
+    return 'shareProcessNamespace requires a PID namespace, which the process runtime does not create';
   const [sysctl] = Object.keys(linux?.sysctls ?? {});
   return sysctl === undefined
     ? undefined
-    : `sysctl "${sysctl}" asks for a network namespace, which the process runtime does not make`;
+    : `sysctl "${sysctl}" requires a network namespace, which the process runtime does not create`;
 }
 
 export function refusalOfContainer({ linux, mounts }: ContainerConfig): string | undefined {

@@ -64,7 +64,7 @@ export interface ProcessRuntimeOptions {
 }
 
 const noRegistriesDefault =
-  'containers of this cluster are processes of the machine, without images from registries; create a cluster that has them with: kubelab up --name containers --runtime namespace';
+  'this cluster runs pods as host processes and cannot pull images; to create a cluster with containers, run: kubelab up --name containers --runtime namespace';
 
 const podDeviceOf = ({ addressDevice, network }: ProcessRuntimeOptions) => addressDevice ?? deviceOf(network);
 

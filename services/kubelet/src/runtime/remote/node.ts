@@ -68,7 +68,7 @@ export async function endRemoteNode(world: World, dataDirectory: string): Promis
     const problem = await unreachable(runtime);
     if (problem !== undefined) {
       await removePodNetwork(world, node.network);
-      return `${node.socket} does not answer, so pods that this runtime still runs were not ended: ${problem}`;
+      return `${node.socket} is not responding, so its remaining pods were not stopped: ${problem}`;
     }
     const sandboxes = await runtime.ListPodSandbox();
     await Promise.all(sandboxes.map(({ id }) => runtime.StopPodSandbox(id)));

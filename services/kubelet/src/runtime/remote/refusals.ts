@@ -25,9 +25,9 @@ export async function refusalOf(
   const { runtimeHandlers, features } = await status();
   const handler = runtimeHandlers.find(({ name }) => name === runtimeHandler);
   if (isRecursive && handler?.features?.recursiveReadOnlyMounts !== true)
-    return 'recursiveReadOnly: Enabled is not supported by this runtime; containerd has it from version 2 on';
+    return 'recursiveReadOnly: Enabled is not supported by this runtime; it requires containerd 2 or later';
   if (strictGroups && features?.supplementalGroupsPolicy !== true)
-    return 'supplementalGroupsPolicy: Strict is not supported by this runtime; containerd has it from version 2 on';
+    return 'supplementalGroupsPolicy: Strict is not supported by this runtime; it requires containerd 2 or later';
   return undefined;
 }
 

@@ -74,7 +74,7 @@ function upgrade(url: string, protocol: string): Promise<Socket> {
       'x-stream-protocol-version': protocol,
     };
     const sent = request(url, { method: 'POST', headers, timeout: connectTimeoutMs });
-    sent.on('timeout', () => sent.destroy(new Error('no answer')));
+    sent.on('timeout', () => sent.destroy(new Error('no response')));
     sent.on('error', (error) => fail(error.message));
     sent.on('response', (response) => {
       response.resume();

@@ -14,7 +14,7 @@ export const confinement: readonly Behaviour[] = [
   {
     name: 'hostUsers: false: root in the pod is an unprivileged host user, and owns its volumes',
     refused: {
-      process: /hostUsers: false asks for a user namespace/,
+      process: /hostUsers: false requires a user namespace/,
       cri: /hostUsers: false is not supported/,
     },
     refusedPod: (node, name) => create(node, name, { hostUsers: false, containers: [script('true')] }),

@@ -211,7 +211,7 @@ export const files: readonly Behaviour[] = [
         'refused',
         () => pod.status('out')?.state?.waiting?.message !== undefined && pod.status('out')?.state?.waiting,
       );
-      assert.match(waiting.message ?? '', /failed to prepare subPath .* leaves the volume/);
+      assert.match(waiting.message ?? '', /failed to prepare subPath .* points outside the volume/);
       await pod.until('the other container runs', () => pod.status()?.state?.running);
       assert.deepEqual(await world.disk.list(secret), []);
       await pod.delete(0);

@@ -181,7 +181,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'shareProcessNamespace: containers see each other, orphans are reaped',
-    refused: { process: /shareProcessNamespace asks for a pid namespace/ },
+    refused: { process: /shareProcessNamespace requires a PID namespace/ },
     refusedPod: (node, name) =>
       create(node, name, { shareProcessNamespace: true, containers: [script('true')] }),
     run: async (node) => {
@@ -346,7 +346,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'sysctls of the pod’s own namespaces',
-    refused: { process: /sysctl "net.ipv4.ip_unprivileged_port_start" asks for a network namespace/ },
+    refused: { process: /sysctl "net.ipv4.ip_unprivileged_port_start" requires a network namespace/ },
     refusedPod: (node, name) =>
       create(node, name, { securityContext: { sysctls }, containers: [script('true')] }),
     run: async (node) => {

@@ -100,8 +100,8 @@ export class Cgroups {
     // A system may delegate only some controllers to an ordinary user.
     const own = `${mountPoint}${parent}/${options.name}`;
     const controllers = await controllersOf(own);
-    if (!controllers.includes('memory')) return `${own} has no controller memory`;
-    const withoutCpu = controllers.includes('cpu') ? undefined : `${own} has no controller cpu`;
+    if (!controllers.includes('memory')) return `${own} has no memory controller`;
+    const withoutCpu = controllers.includes('cpu') ? undefined : `${own} has no cpu controller`;
     return new Cgroups(roots, options, { version: 2, withoutCpu, controlsDevices: true });
   }
 
@@ -131,7 +131,7 @@ export class Cgroups {
       await this.#create(pod, container, limits);
     } catch (error) {
       const why = messageOf(error);
-      throw new RuntimeError(`cannot set up the control group ${this.#name}/${pod}/${container}: ${why}`);
+      throw new RuntimeError(`cannot set up the cgroup ${this.#name}/${pod}/${container}: ${why}`);
     }
   }
 

@@ -30,7 +30,7 @@ export class Launcher {
     { architecture, directory }: { readonly architecture: string; readonly directory: string },
   ): Promise<Launcher> {
     if (!isArchitecture(architecture))
-      throw new RuntimeError(`containers need an x86-64 or ARM64 processor, and this one is ${architecture}`);
+      throw new RuntimeError(`containers need an x86-64 or ARM64 CPU, but this one is ${architecture}`);
     const executable = launcherExecutable(architecture);
     // The name contains a hash, so that an upgrade does not replace the executable of running pods.
     const path = `${directory}/launcher-${createHash('sha256').update(executable).digest('hex').slice(0, 12)}`;

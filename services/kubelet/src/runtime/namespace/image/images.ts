@@ -284,9 +284,12 @@ export class NamespaceImages {
 /** Rethrows the error of a damaged image with advice on how to remove it. */
 function throwWithAdvice({ name }: StoredImage, error: unknown): never {
   if (!(error instanceof RuntimeError) || error instanceof MissingIdsError) throw error;
-  throw new RuntimeError(`${error.message}; 'kubelab image rm ${name}' makes room for a new one`, {
-    cause: error,
-  });
+  throw new RuntimeError(
+    `${error.message}; 'kubelab image rm ${name}' removes it so that it can be pulled again`,
+    {
+      cause: error,
+    },
+  );
 }
 
 /** Returns the fully qualified name. A name that is not valid cannot be in the store. */

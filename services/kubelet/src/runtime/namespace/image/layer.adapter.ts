@@ -127,7 +127,7 @@ class CheckedLayer {
     const { digest, diffId } = this.#layer;
     if (!digest.endsWith(`:${this.#stored.digest('hex')}`)) throw new TarError('its blob is damaged');
     if (diffId?.endsWith(`:${this.#unpacked.digest('hex')}`) === false)
-      throw new TarError(`its files are not those that the image's configuration names (${diffId})`);
+      throw new TarError(`its content does not match the image configuration (${diffId})`);
   }
 }
 

@@ -150,6 +150,6 @@ export class OciLayouts {
  */
 function blobPath(layout: string, digest: string): string {
   const [, algorithm, hex] = /^(sha256|sha512):([a-f0-9]{64,128})$/.exec(digest) ?? [];
-  if (algorithm === undefined || hex === undefined) throw new RuntimeError(`'${digest}' is no digest`);
+  if (algorithm === undefined || hex === undefined) throw new RuntimeError(`'${digest}' is not a digest`);
   return `${layout}/blobs/${algorithm}/${hex}`;
 }

@@ -210,7 +210,8 @@ t.test('a disconnected machine gets the advice to recreate all containers in its
   t.match(dockerAdvice('etcd-raft-0', 'gone', all), /--force-recreate etcd-raft-0'$/);
 });
 
-t.test('without the supervisor, commands say how to start it', async (t) => {
+t.test('the supervisor records its stop, and commands then say how to start it', async (t) => {
   await supervisor.close();
+  t.match(steps.args().at(-1), [{ kind: 'component.stopping', subject: 'component/test' }]);
   await t.rejects(client.status(), /'docker compose start supervisor'/);
 });

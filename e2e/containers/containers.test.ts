@@ -164,10 +164,11 @@ t.test('the state is the same after all containers have ended and started', asyn
     const answers = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
     await until('the NodePort answers', answers, { timeoutMs: patienceMs });
     t.has(await tracesOfLoss(cluster, loss?.id ?? 0), loss?.traces, 'the history of the lost node is kept');
+    const after = await lastIncident();
     t.equal(
-      await lastIncident(),
+      after,
       end === 'down' ? incident : 'the whole cluster stopped unexpectedly',
-      'stop is an incident, and down is none',
+      `stop is an incident, and down is none (the last incident: ${after})`,
     );
   }
 });

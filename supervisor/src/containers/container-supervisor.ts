@@ -71,6 +71,7 @@ export async function startContainerSupervisor(
     },
     close: async () => {
       isClosed = true;
+      await recordStop(context);
       await reshaper?.stop();
       await Promise.all([server.close(0), ...containers.all.map(({ client }) => client.close())]);
     },
@@ -82,6 +83,15 @@ function recordStart({ tracer, instance }: Telemetry): void {
   const started = { kind: 'component.started', subject: `component/${instance}` } as const;
   tracer.step({ ...started, text: 'starts', causes: [{ ...failureOf(instance), inferred: true }] });
   tracer.step({ kind: 'component.ready', subject: started.subject, text: 'is ready', causes: [started] });
+}
+
+/** Without this step, history-0 would take the exit during `docker compose down` for a crash. */
+async function recordStop({ world, telemetry }: ContainerSupervisorOptions['context']): Promise<void> {
+  const subject = `component/${telemetry.instance}`;
+  telemetry.tracer.step({ kind: 'component.stopping', subject, text: 'is told to stop' });
+  telemetry.journal.flush();
+  // Yields to the event loop, so that the step is sent before the server closes.
+  await new Promise<void>((resolve) => world.timers.setImmediate(resolve));
 }
 
 async function statusOfContainers(

@@ -1,4 +1,4 @@
-import { type KubeObject, matchesSelector, type Pod, type Service } from '@kubelab/api';
+import { type KubeObject, matchesSelector, type NetworkPolicy, type Pod, type Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import {
   allowed,
@@ -9,7 +9,7 @@ import {
   verdictText,
 } from '@kubelab/network-policy';
 import { systemServices } from '@kubelab/telemetry/connections';
-import { blame, type Suspect } from './blame.js';
+import { blame, made, type Suspect } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
 import { serviceOf } from './endpoints.js';
 import { finding, refOf, timeOf } from './findings.js';
@@ -70,7 +70,9 @@ export async function diagnosePolicies(
     const isServing = acceptsConnections(traffic, { nowMs, sinceMs: changes.at(-1)?.timeMs ?? 0 });
     if (wasDenied || !isServing) return finding('broken', refOf(service), text, changes);
   }
-  return wasDenied ? diagnoseDeniedClients(evidence, { service, pod, ports, index }, traffic) : undefined;
+  return wasDenied
+    ? diagnoseDeniedClients(evidence, { service, pod, ports, index, policies }, traffic)
+    : undefined;
 }
 
 interface Server {
@@ -78,13 +80,15 @@ interface Server {
   readonly pod: Pod;
   readonly ports: readonly { readonly protocol: Protocol; readonly port: number }[];
   readonly index: PolicyIndex;
+  readonly policies: readonly NetworkPolicy[];
 }
 
 async function diagnoseDeniedClients(
   evidence: Evidence,
-  { service, pod, ports, index }: Server,
+  server: Server,
   traffic: Traffic,
 ): Promise<Finding | undefined> {
+  const { service, pod, ports, index } = server;
   const ref = refOf(service);
   const { succeededMs } = traffic;
   const deniedMs = traffic.failures?.fromMs ?? 0;
@@ -109,6 +113,7 @@ async function diagnoseDeniedClients(
   const suspects = [
     ...(ofIngress.length > 0 ? [policiesOf(pod, 'Ingress')] : []),
     ...blocked.map((from) => policiesOf(from, 'Egress')),
+    ...(await namespaceLabelsOf(evidence, server, clients)),
   ];
   const changes = await blame(
     evidence,
@@ -125,6 +130,34 @@ async function diagnoseDeniedClients(
     ...finding('broken', ref, text, changes.slice(-1)),
     remedy: `'kubelab why ${client ?? 'POD'} --to service/${ref.name} --to-namespace ${ref.namespace}' shows the rules for one client.`,
   };
+}
+
+/** Suspects the edits of namespace labels that turned an allowed client into a denied one. */
+async function namespaceLabelsOf(
+  evidence: Evidence,
+  { pod, ports, policies }: Server,
+  clients: readonly Pod[],
+): Promise<Suspect[]> {
+  const current = await evidence.list('Namespace');
+  const distinctClients = [...new Set(clients)].slice(0, blockedMax);
+  const deniesClient = (edited: KubeObject | undefined): boolean => {
+    if (!is('Namespace', edited)) return true;
+    const namespaces = current.map((other) =>
+      other.metadata.name === edited.metadata.name ? edited : other,
+    );
+    const index = new PolicyIndex({ policies, namespaces, pods: [pod, ...distinctClients] });
+    return distinctClients.some((from) =>
+      ports.every((port) => !allowed(index, { from: { pod: from }, to: { pod }, ...port }).allowed),
+    );
+  };
+  const names = new Set([pod, ...distinctClients].map(({ metadata }) => metadata.namespace ?? ''));
+  return [...names].map((name) => ({
+    kind: 'Namespace',
+    namespace: '',
+    name,
+    fields: /^metadata\.labels/,
+    did: made(deniesClient),
+  }));
 }
 
 /** Returns undefined unless NetworkPolicies deny the pod all connections to the Service. */

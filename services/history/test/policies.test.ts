@@ -1,0 +1,99 @@
+import type { Namespace, NetworkPolicy, Pod, Service } from '@kubelab/api';
+import type { ChangeRecord } from '@kubelab/history/changes';
+import t from 'tap';
+import type { Finding } from '../src/diagnosis/contract.js';
+import { editsIn } from '../src/diagnosis/edits.js';
+import { diagnosePolicies } from '../src/diagnosis/policies.js';
+import { fieldTexts } from '../src/diagnosis/words.js';
+import { evidenceOf } from './diagnosis-evidence.js';
+
+type Labels = Record<string, string>;
+
+const nowMs = 140_000;
+
+function namespaceWith(labels: Labels): Namespace {
+  return { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } };
+}
+
+function podOf(name: string, podIP: string): Pod {
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace: 'shop', labels: { app: name }, creationTimestamp: '1970-01-01T00:01:00Z' },
+    spec: { containers: [{ name }] },
+    status: { phase: 'Running', podIP, podIPs: [{ ip: podIP }] },
+  };
+}
+
+const web = podOf('web', '10.0.0.2');
+const client = podOf('client', '10.0.0.3');
+const service: Service = {
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name: 'web', namespace: 'shop' },
+  spec: { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8080 }] },
+};
+const policy: NetworkPolicy = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: 'team', namespace: 'shop' },
+  spec: {
+    podSelector: { matchLabels: { app: 'web' } },
+    policyTypes: ['Ingress'],
+    ingress: [{ from: [{ namespaceSelector: { matchLabels: { team: 'shop' } } }] }],
+  },
+};
+
+/** The namespace's labels change at 120 s, and the client is denied from then on. */
+function diagnoseRelabeling(states: [Labels, Labels], succeededMs: number): Promise<Finding | undefined> {
+  const records = states.map(
+    (labels, previous): ChangeRecord => ({
+      kind: 'Namespace',
+      namespace: '',
+      name: 'shop',
+      group: '',
+      resource: 'namespaces',
+      uid: '1',
+      revision: previous + 1,
+      previous,
+      timeMs: (previous + 1) * 60_000,
+      type: previous === 0 ? 'created' : 'updated',
+      user: 'ann',
+      manager: '',
+      verb: 'patch',
+      subresource: '',
+      instance: 'apiserver-0',
+      object: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
+    }),
+  );
+  const evidence = evidenceOf([namespaceWith(states[1]), web, client, service, policy], {
+    nowMs,
+    edits: async ({ kind }) => (kind === 'Namespace' ? editsIn(records, nowMs) : []),
+    failedConnections: async () => [
+      {
+        clientPod: 'shop/client',
+        service: 'shop/web',
+        timeMs: nowMs,
+        reason: 'denied',
+        backend: { name: 'web', result: 'denied' },
+      },
+    ],
+  });
+  const failures = { count: 80, denied: 80, fromMs: 120_500, toMs: nowMs };
+  return diagnosePolicies(evidence, service, [web], { succeededMs, failures });
+}
+
+t.test('the removal of a namespace label that a policy selects is the cause', async (t) => {
+  const found = await diagnoseRelabeling([{ team: 'shop', tier: 'a' }, { tier: 'a' }], 120_000);
+  t.strictSame(found?.changes.flatMap(fieldTexts), ['metadata.labels.team: "shop" -> (not set)']);
+});
+
+t.test('a client that lost its namespace label is cut off, even while others are served', async (t) => {
+  const found = await diagnoseRelabeling([{ team: 'shop' }, {}], nowMs);
+  t.equal(found?.state, 'broken');
+});
+
+t.test('a namespace label that no policy selects is not blamed', async (t) => {
+  const found = await diagnoseRelabeling([{ tier: 'a' }, { tier: 'b' }], 120_000);
+  t.strictSame(found?.changes, []);
+});

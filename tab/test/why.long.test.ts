@@ -55,7 +55,7 @@ async function checkSilence(t: Test): Promise<void> {
     'refusing',
   );
   await pass(run, 35_000);
-  t.match(await sh('kubelab why service/web -n refusing'), { code: 1, output: /no client has tried since/ });
+  t.match(await sh('kubelab why service/web -n refusing'), { code: 1, output: /last observed connection/ });
   await must('K set env deployment/web PORT-; sleep 10', 'refusing');
   t.strictSame(await states(), ['ongoing']);
   t.match(await reportsIn('refusing'), 'cannot confirm');

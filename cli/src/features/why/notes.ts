@@ -44,8 +44,9 @@ export function trafficNotes(
 ): string[] {
   if (works && failures?.denied) return [`NetworkPolicies denied ${counted(failures.denied, 'connection')}`];
   const isUntested = failedMs > succeededMs && (works || nowMs - failedMs > staleMs);
+  // The kernel refuses connections to a Service without endpoints, so clients may still be trying.
   return isUntested
-    ? [`The last connection failed ${ago(nowMs - failedMs)}, and no client has tried since`]
+    ? [`The last observed connection failed ${ago(nowMs - failedMs)}; later attempts may not be visible`]
     : [];
 }
 

@@ -76,7 +76,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
 /** Records why an outage stays open although nothing is failing at the moment. */
 export function unconfirmedStep(target: Ref, timeMs: number): Step {
   const subject = subjectOf(target);
-  const text = `cannot confirm that ${nameOf(target)} has recovered: no client has tried to connect since the last failure`;
+  const text = `cannot confirm that ${nameOf(target)} has recovered: no connection was observed after the last failure`;
   return { kind: 'app.affected', subject, text, timeMs, causes: [{ kind: 'app.failing', subject }] };
 }
 

@@ -1,0 +1,146 @@
+// Runs in the browser, and defines findTextFaults(). text-layout.ts loads it.
+
+/** Smaller differences come from rounding and from the side bearings of letters. */
+const tolerancePixels = 1.5;
+const fontPixelsMin = 8;
+/** These cover other content on purpose. */
+const overlays = 'dialog, .topology-side, [role=listbox]';
+/** These have text for screen readers only. */
+const unseen = '.visually-hidden, .skip, .o-cell, option, textarea, style, script';
+/** Text must stay inside of these. */
+const containers = 'button, .badge, .pod, .card, td';
+
+const sides = { x: ['left', 'right'], y: ['top', 'bottom'] };
+
+function intersect(box, limit, axis) {
+  const [start, end] = sides[axis];
+  return { ...box, [start]: Math.max(box[start], limit[start]), [end]: Math.min(box[end], limit[end]) };
+}
+
+function extent(box, axis) {
+  const [start, end] = sides[axis];
+  return box[end] - box[start];
+}
+
+function exceeds(box, limit, axis) {
+  return extent(box, axis) - extent(intersect(box, limit, axis), axis) > tolerancePixels;
+}
+
+function overlap(a, b) {
+  return ['x', 'y'].every((axis) => extent(intersect(a, b, axis), axis) > tolerancePixels);
+}
+
+function describe(node) {
+  const owner = node.parentElement.closest('[class]');
+  return `"${node.data.trim().slice(0, 40)}" (${owner?.getAttribute('class').trim()})`;
+}
+
+/** Returns a box for each line of a text node, reduced to about the height of its letters. */
+function linesOf(node) {
+  const range = document.createRange();
+  range.setStart(node, node.data.search(/\S/));
+  range.setEnd(node, node.data.trimEnd().length);
+  return [...range.getClientRects()]
+    .filter(({ width }) => width > 0)
+    .map(({ left, right, top, bottom, height }) => ({
+      left,
+      right,
+      top: top + height / 5,
+      bottom: bottom - height / 5,
+    }));
+}
+
+/**
+ * Follows a line through the elements that clip it. `whole` is the part that can be scrolled into view, and
+ * `seen` is the part in view now. An ellipsis shortens a line on purpose, so it does not count as clipping.
+ */
+function clip(line, element) {
+  const result = { whole: line, seen: line, isClipped: false };
+  const scrolls = { x: false, y: false };
+  for (let parent = element; parent !== null; parent = parent.parentElement) {
+    const style = getComputedStyle(parent);
+    if (style.position === 'sticky') result.scroller ??= parent;
+    if (style.overflow === 'visible' || style.display === 'inline') continue;
+    const limit = parent.getBoundingClientRect();
+    for (const [axis, overflow] of [
+      ['x', style.overflowX],
+      ['y', style.overflowY],
+    ]) {
+      result.seen = intersect(result.seen, limit, axis);
+      if (overflow === 'auto' || overflow === 'scroll') {
+        scrolls[axis] = true;
+        result.scroller ??= parent;
+      } else if (!scrolls[axis]) {
+        const hasEllipsis =
+          axis === 'x'
+            ? style.textOverflow === 'ellipsis' && !/flex|grid/.test(style.display)
+            : style.webkitLineClamp !== 'none';
+        result.isClipped ||= !hasEllipsis && exceeds(result.whole, limit, axis);
+        result.whole = intersect(result.whole, limit, axis);
+        if (extent(result.whole, axis) <= 0) return result;
+      }
+    }
+  }
+  result.isClipped ||= !scrolls.x && exceeds(result.whole, { left: 0, right: innerWidth }, 'x');
+  return result;
+}
+
+function spills({ whole, scroller, node }) {
+  const container = node.parentElement.closest(containers);
+  if (container === null || container.contains(scroller) || extent(whole, 'x') <= 0) return false;
+  const isBadge = getComputedStyle(node.parentElement).position === 'absolute';
+  return !isBadge && exceeds(whole, container.getBoundingClientRect(), 'x');
+}
+
+function visibleTexts() {
+  const nodes = [];
+  const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+  const options = { opacityProperty: true, visibilityProperty: true, contentVisibilityAuto: true };
+  for (let node = walker.nextNode(); node !== null; node = walker.nextNode()) {
+    const element = node.parentElement;
+    if (/\S/.test(node.data) && element.closest(unseen) === null && element.checkVisibility(options))
+      nodes.push(node);
+  }
+  return nodes;
+}
+
+/** Returns the font size on the screen, which is smaller in a scaled diagram. */
+function fontPixels(element) {
+  const layer = element.closest('.plane-layer');
+  const scale = layer === null ? 1 : new DOMMatrix(getComputedStyle(layer).transform).a;
+  return scale * Number.parseFloat(getComputedStyle(element).fontSize);
+}
+
+function overlapsOf(lines) {
+  return lines.flatMap((a, index) =>
+    lines
+      .slice(index + 1)
+      .filter((b) => a.node !== b.node && a.overlay === b.overlay)
+      .filter((b) =>
+        a.scroller === b.scroller
+          ? overlap(a.whole, b.whole)
+          : !a.isSticky && !b.isSticky && overlap(a.seen, b.seen),
+      )
+      .map((b) => `overlap: ${describe(a.node)} and ${describe(b.node)}`),
+  );
+}
+
+globalThis.findTextFaults = () => {
+  const faults = [];
+  const lines = [];
+  for (const node of visibleTexts()) {
+    const element = node.parentElement;
+    const pixels = fontPixels(element);
+    if (pixels > 0 && pixels < fontPixelsMin) faults.push(`too small: ${describe(node)}`);
+    for (const box of linesOf(node)) {
+      const line = { ...clip(box, element), node, overlay: element.closest(overlays) };
+      line.isSticky = line.scroller !== undefined && getComputedStyle(line.scroller).position === 'sticky';
+      if (line.isClipped) faults.push(`clipped: ${describe(node)}`);
+      if (spills(line)) faults.push(`outside of its box: ${describe(node)}`);
+      lines.push(line);
+    }
+  }
+  const view = document.querySelector('main');
+  if (view.scrollWidth > view.clientWidth + tolerancePixels) faults.push('the view is wider than the screen');
+  return [...new Set([...faults, ...overlapsOf(lines)])];
+};

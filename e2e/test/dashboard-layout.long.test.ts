@@ -1,0 +1,172 @@
+import { join } from 'node:path';
+import t from 'tap';
+import { isBrief } from '../src/brief.js';
+import { launchChromium } from '../src/browser.js';
+import { serveSite } from '../src/site-server.js';
+import { textFaults } from '../src/text-layout.js';
+
+/**
+ * Opens every view of a cluster in a tab, and looks for text that overlaps or is cut off. With
+ * KUBELAB_SCREENSHOTS=DIRECTORY, it also saves a screenshot of each check.
+ */
+const screenshots = process.env.KUBELAB_SCREENSHOTS;
+const screens = {
+  phone: { width: 390, height: 844 },
+  projector: { width: 1920, height: 1080 },
+  laptop: { width: 1366, height: 768 },
+};
+const themes = ['light', 'dark'] as const;
+const patience = { timeout: 600_000 };
+
+t.setTimeout(1_200_000);
+const site = await serveSite();
+const browser = await launchChromium();
+const page = await browser.newPage({ viewport: screens.laptop, reducedMotion: 'reduce' });
+const errors: string[] = [];
+page.setDefaultTimeout(90_000);
+page.on('pageerror', ({ message }) => errors.push(message));
+t.teardown(async () => {
+  await browser.close();
+  site.close();
+});
+
+const press = (name: string) => page.getByRole('button', { name, exact: true }).first().click();
+const shown = (selector: string) => page.locator(selector).first().waitFor();
+const checkedViews = new Set<string>();
+
+async function open(path: string, selector: string): Promise<void> {
+  await page.evaluate(`location.hash = ${JSON.stringify(path)}`);
+  await shown(selector);
+}
+
+async function run(command: string): Promise<void> {
+  const prompt = page.getByLabel('Command', { exact: true });
+  await prompt.fill(command);
+  await prompt.press('Enter');
+  await page.locator('.transcript-run[data-code]', { hasText: command }).waitFor();
+}
+
+/** Returns the faults of the open view on each screen. A brief run alternates the themes between views. */
+async function faultsOf(name: string): Promise<string[]> {
+  const faults: string[] = [];
+  const usedThemes = isBrief ? themes.filter((_, index) => index === checkedViews.size % 2) : themes;
+  checkedViews.add(name);
+  for (const colorScheme of usedThemes) {
+    await page.emulateMedia({ colorScheme });
+    for (const [screen, size] of Object.entries(screens)) {
+      await page.setViewportSize(size);
+      faults.push(...(await textFaults(page)).map((fault) => `${screen}, ${colorScheme}: ${fault}`));
+      if (screenshots)
+        await page.screenshot({ path: join(screenshots, `${name}-${screen}-${colorScheme}.png`) });
+    }
+  }
+  return faults;
+}
+
+t.test('the topology keeps a failure in sight while a client repeats a change', patience, async (t) => {
+  await page.goto(`${site.url}#/?seed=1`);
+  await press('Terminal');
+  const create = (name: string, image: string) =>
+    `kubectl create deployment ${name} --image=${image} --replicas=3; kubectl expose deployment ${name} --port=80`;
+  await run(`${create('web', 'nginx')}; kubectl rollout status deployment/web; curl web`);
+  await run(`${create('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`);
+  await press('Kill the leader');
+  await page.locator('.happenings li', { hasText: 'is back after' }).waitFor();
+  await run('for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway');
+  await page.locator('.happenings li', { hasText: 'changed ConfigMap default/tick4 times' }).waitFor();
+  t.notMatch(await page.locator('.happenings li').first().textContent(), 'ConfigMap');
+  await shown('.connections-strip');
+  // A paused cluster still serves reads, and its views hold still.
+  await press('Pause');
+  t.same(await faultsOf('terminal'), []);
+  await press('Hide');
+  t.same(await faultsOf('topology'), []);
+});
+
+/** The path of each view, and an element that appears with its content. */
+const views = {
+  component: ['/?select=scheduler-0', '.topology-side .facts'],
+  objects: ['/objects/pods', '.o-grid-row'],
+  object: ['/objects/deployments.apps/default/web', '.o-line'],
+  workloads: ['/workloads', '.o-revision'],
+  nodes: ['/nodes', '.o-node'],
+  why: ['/why', '.notice'],
+  history: ['/history', '.o-detail .o-yaml'],
+  recording: ['/recording', 'text=Drop a recording here'],
+  chaos: ['/chaos', '.fault-past'],
+  incidents: ['/incidents', '.incident-title'],
+  incident: ['/incidents/1', '.story-facts'],
+  logs: ['/logs', '[aria-label="Log lines"] *'],
+  usage: ['/usage', '.uplot'],
+  raft: ['/raft', '.raft-events li'],
+  course: ['/course', '.entry[href*=course]'],
+  exercises: ['/exercises', '.entry[href*=exercises]'],
+  labs: ['/labs', '.entry[href*=labs]'],
+  traces: ['/traces', '.trace-repeats'],
+} as const;
+
+t.test('the text of every view is readable', patience, async (t) => {
+  for (const [name, [path, selector]] of Object.entries(views)) {
+    await open(path, selector);
+    t.same(await faultsOf(name), [], name);
+  }
+  await page.getByRole('link', { name: 'create Deployment default/web' }).click();
+  await shown('.tree-span');
+  t.same(await faultsOf('trace'), [], 'trace');
+  await press('Sequence');
+  await shown('.sequence-label');
+  t.same(await faultsOf('sequence'), [], 'sequence');
+  await open('/objects/pods', '.o-grid-row');
+  await page
+    .getByRole('link', { name: /^payment-gateway-/ })
+    .first()
+    .click();
+  await shown('.pod-findings li');
+  t.same(await faultsOf('pod'), [], 'pod');
+  await page.getByRole('link', { name: 'Why this node?' }).click();
+  await shown('.o-matrix');
+  t.same(await faultsOf('decision'), [], 'decision');
+});
+
+t.test('after a reload, the Raft view lists the earlier election', patience, async (t) => {
+  await open('/raft', '.raft-leader');
+  await page.reload();
+  t.match(await page.locator('.raft-events a').first().textContent(), /raft-\d was elected in term \d/);
+});
+
+t.test('an election shows timers, votes and logs', patience, async (t) => {
+  await open('/start/4', '.guide ~ main .pod');
+  t.same(await faultsOf('first-steps'), [], 'first steps');
+  await open('/start/10', '.elector-leader');
+  await press('Kill the leader, and stop time');
+  const words = page.locator('.stepper[aria-busy=false] .stepper-words');
+  while (!(await words.textContent())?.includes('RequestVoteReply')) await press('Deliver it');
+  await page.locator('.elector-candidate .vote-granted').nth(1).waitFor();
+  await shown('.elector-down');
+  t.match(await page.locator('.elector:not(.elector-down) .elector-timer').allTextContents(), [
+    /\d s$/,
+    /\d s$/,
+  ]);
+  t.equal(
+    await page.locator('.elector-down :is(.elector-timer, .elector-entry)').count(),
+    0,
+    'unknown values',
+  );
+  t.ok((await page.locator('.elector-entry-committed').count()) > 0);
+  t.same(await faultsOf('election'), [], 'election');
+  t.same(errors, []);
+});
+
+t.test('the check finds each kind of fault', patience, async (t) => {
+  const mistakes = {
+    overlap: 'margin-bottom: -1.2em',
+    clipped: 'width: 3em; overflow: hidden',
+    'outside of its box': 'margin-left: 9em',
+    'too small': 'font-size: 6px',
+  };
+  const name = page.locator('.elector-facts strong').first();
+  for (const [fault, style] of Object.entries(mistakes)) {
+    await name.evaluate((element, text) => (element.style.cssText = text), style);
+    t.match((await textFaults(page)).join('\n'), `${fault}: "etcd-raft-0"`);
+  }
+});

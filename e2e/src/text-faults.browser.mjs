@@ -137,7 +137,8 @@ globalThis.findTextFaults = () => {
       line.isSticky = line.scroller !== undefined && getComputedStyle(line.scroller).position === 'sticky';
       if (line.isClipped) faults.push(`clipped: ${describe(node)}`);
       if (spills(line)) faults.push(`outside of its box: ${describe(node)}`);
-      lines.push(line);
+      // The bounding boxes of slanted labels overlap even if their letters do not.
+      if (element.closest('.story-lanes') === null) lines.push(line);
     }
   }
   const view = document.querySelector('main');

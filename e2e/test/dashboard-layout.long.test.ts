@@ -76,6 +76,9 @@ t.test('the topology keeps a failure in sight while a client repeats a change', 
   await page.locator('.happenings li', { hasText: 'changed ConfigMap default/tick4 times' }).waitFor();
   t.notMatch(await page.locator('.happenings li').first().textContent(), 'ConfigMap');
   await shown('.connections-strip');
+  // The usage charts need several samples.
+  await page.getByLabel('Speed').selectOption('60');
+  await page.getByRole('timer').filter({ hasNotText: /^0:/ }).waitFor();
   // A paused cluster still serves reads, and its views hold still.
   await press('Pause');
   t.same(await faultsOf('terminal'), []);

@@ -13,6 +13,7 @@ export { goJson } from './json/go-json.js';
 export * from './json/json.js';
 export { type JsonPath, jsonPathText, parseJsonPath, parseJsonPathTemplate } from './json/json-path.js';
 export { JsonPathError } from './json/json-path-syntax.js';
+export { shareParts } from './json/share-parts.js';
 export * from './kinds.js';
 export { applyLateRules } from './normalize/late-rules.js';
 export { normalize, normalizeObject, sameStatus, sameStored } from './normalize/normalize.js';

@@ -1,4 +1,4 @@
-import { ApiError, type KindInfo, type KubeObject } from '@kubelab/api';
+import { ApiError, type KindInfo, type KubeObject, shareParts } from '@kubelab/api';
 import type { Logger, Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { Client, KindClient, ListOptions } from './client.js';
@@ -84,7 +84,8 @@ class ObjectIndex<T extends KubeObject> implements Index<T> {
 
 /**
  * Keeps a local copy of all objects of a kind: it lists them, then watches for changes, like client-go's
- * reflector and informer. All readers share the objects and must not change them.
+ * reflector and informer. All readers share the objects, and the objects share their equal parts, so nobody
+ * may change them.
  */
 export class Informer<T extends KubeObject> {
   readonly #client: KindClient<T>;
@@ -96,6 +97,8 @@ export class Informer<T extends KubeObject> {
   readonly #stopping = new AbortController();
   readonly #syncWaiters: (() => void)[] = [];
   readonly #settleWaiters: (() => void)[] = [];
+  /** The object that was added last. The next one is often a replica of the same workload. */
+  #lastAdded: T | undefined;
   #synced = false;
   #isForbidden = false;
   #hasWarned = false;
@@ -245,6 +248,8 @@ export class Informer<T extends KubeObject> {
     if (known !== undefined && known.metadata.uid !== object.metadata.uid) this.#remove(known, undefined);
     const old = this.#objects.get(key);
     if (old !== undefined && old.metadata.resourceVersion === object.metadata.resourceVersion) return;
+    shareParts(object, old ?? this.#lastAdded);
+    if (old === undefined) this.#lastAdded = object;
     this.#objects.set(key, object);
     for (const index of this.#indexes) index.replace(key, old, object);
     for (const handler of this.#handlers) handler.changed?.(object, old, trace);

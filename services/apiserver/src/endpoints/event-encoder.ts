@@ -21,7 +21,7 @@ export function watchType({ type }: AcceptedForm): string {
 
 /** The protobuf message of an object in lists and watches. It is encoded once and shared by all readers. */
 export function messageOfStored(stored: StoredObject): Uint8Array {
-  return stored.encoded('protobuf', () => encodeMessage(stored.peek()));
+  return stored.message(() => encodeMessage(stored.peek()));
 }
 
 /**
@@ -57,12 +57,11 @@ export class EventEncoder {
 
   /** Encodes a DELETED event: the last state of the object, with the revision of its deletion. */
   deleted(previous: StoredObject, revision: number): Uint8Array {
-    const { object } = previous;
-    const encode = () =>
-      this.#line(
-        'DELETED',
-        this.#shaped({ ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } }),
-      );
+    const encode = () => {
+      const object = previous.peek();
+      const metadata = { ...object.metadata, resourceVersion: String(revision) };
+      return this.#line('DELETED', this.#shaped({ ...object, metadata }));
+    };
     return this.#form.form === 'table' ? encode() : previous.encoded(this.#sharedAs('DELETED'), encode);
   }
 

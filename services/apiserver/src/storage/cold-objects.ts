@@ -1,7 +1,7 @@
 import { StoredObject } from './stored-object.js';
 import type { WatchCache } from './watch-cache.js';
 
-export const packEveryMs = 5_000;
+export const packEveryMs = 1_000;
 /** Smaller blocks compress badly. */
 const blockBytesMin = 32 * 1024;
 /** Limit of the JSON that one call packs, because requests wait meanwhile. The rest waits for later calls. */

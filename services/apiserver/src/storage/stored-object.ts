@@ -10,6 +10,7 @@ import {
   type KubeObject,
   normalizeObject,
   parseExact,
+  shareParts,
   toStored,
   withNulls,
   withoutNulls,
@@ -35,6 +36,11 @@ export class UndecodableError extends Error {
   }
 }
 
+/** Larger objects seldom resemble each other, and `lastKept` would hold on to them after their deletion. */
+const sharingBytesMax = 32 * 1024;
+/** The object of each kind that was decoded for a cache last. */
+const lastKept = new WeakMap<KindInfo, KubeObject>();
+
 /** An object at one revision. All readers share it, so it must not be changed. */
 export class StoredObject {
   readonly key: string;
@@ -47,7 +53,9 @@ export class StoredObject {
   #object: KubeObject | undefined;
   #json: Uint8Array | undefined;
   #value: Uint8Array | undefined;
-  #lines: Map<string, Uint8Array> | undefined;
+  #message: Uint8Array | undefined;
+  /** Encoded watch events by form. Undefined unless a change of this object is being delivered. */
+  #events: Map<string, Uint8Array> | undefined;
   #packed: { readonly block: PackedBytes; readonly start: number; readonly end: number } | undefined;
 
   /**
@@ -73,7 +81,7 @@ export class StoredObject {
       stored.#packed = { block, start, end };
       stored.#object = undefined;
       stored.#json = undefined;
-      stored.#lines = undefined;
+      stored.#message = undefined;
       start = end;
     }
   }
@@ -84,8 +92,18 @@ export class StoredObject {
 
   get object(): KubeObject {
     if (this.isPacked) return this.copy();
-    this.#object ??= this.copy();
+    if (this.#object === undefined) {
+      this.#object = this.copy();
+      this.shareParts();
+    }
     return this.#object;
+  }
+
+  /** Lets the decoded object, if there is one, share its equal parts with other objects of its kind. */
+  shareParts(): void {
+    if (this.#object === undefined || this.bytes > sharingBytesMax) return;
+    shareParts(this.#object, lastKept.get(this.#kind));
+    lastKept.set(this.#kind, this.#object);
   }
 
   /** Like `object`, for a single use: the decoded object is not kept in memory. */
@@ -120,14 +138,29 @@ export class StoredObject {
     }
   }
 
-  /** Returns an encoded form, which is created once and then shared. */
-  encoded(form: string, encode: () => Uint8Array): Uint8Array {
+  /** Returns the protobuf message, which is created once and then shared. */
+  message(encode: () => Uint8Array): Uint8Array {
     if (this.isPacked) return encode();
-    this.#lines ??= new Map();
-    const known = this.#lines.get(form);
+    this.#message ??= encode();
+    return this.#message;
+  }
+
+  /** Until endDelivery(), all watchers share the events that encoded() returns. */
+  beginDelivery(): void {
+    this.#events = new Map();
+  }
+
+  /** Drops the events. Each is another copy of the object, and a later watch can encode its own. */
+  endDelivery(): void {
+    this.#events = undefined;
+  }
+
+  /** Returns a watch event in one form. */
+  encoded(form: string, encode: () => Uint8Array): Uint8Array {
+    const known = this.#events?.get(form);
     if (known !== undefined) return known;
     const made = encode();
-    this.#lines.set(form, made);
+    this.#events?.set(form, made);
     return made;
   }
 
@@ -136,7 +169,7 @@ export class StoredObject {
    * because no new watch will need it.
    */
   forgetEncoded(): void {
-    this.#lines = undefined;
+    this.#message = undefined;
     if (this.#object !== undefined) this.#json = undefined;
   }
 }

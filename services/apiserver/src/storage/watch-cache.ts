@@ -311,8 +311,12 @@ export class WatchCache implements FeedListener {
     this.#objects.clear();
     this.#undecodable.clear();
     for (const decoded of found) {
-      if (decoded instanceof UndecodableError) this.#markUndecodable(decoded, undefined);
-      else this.#objects.set(decoded);
+      if (decoded instanceof UndecodableError) {
+        this.#markUndecodable(decoded, undefined);
+        continue;
+      }
+      decoded.shareParts();
+      this.#objects.set(decoded);
     }
     this.#window.reset(revision);
     this.#decodableFrom = revision;
@@ -364,7 +368,12 @@ export class WatchCache implements FeedListener {
     if (current === undefined && previous === undefined) return;
     const event: CacheEvent = { revision, current, previous, trace };
     this.#window.add(event);
+    current?.shareParts();
+    current?.beginDelivery();
+    previous?.beginDelivery();
     for (const subscriber of [...this.#subscribers]) subscriber.event(event);
+    current?.endDelivery();
+    previous?.endDelivery();
   }
 
   /** The objects that clients seldom read and that are not packed yet: earlier versions, and all Events. */

@@ -1,0 +1,29 @@
+import t from 'tap';
+import { type KubeObject, shareParts } from '../src/index.js';
+
+const objectOf = (name: string, spec: string): KubeObject =>
+  JSON.parse(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"${name}"},"spec":${spec}}`);
+
+t.test('equal parts are shared', async (t) => {
+  const spec = '{"containers":[{"name":"main"}]}';
+  const similar = objectOf('a', spec);
+  const object = objectOf('b', spec);
+  shareParts(object, similar);
+  t.equal(object.spec, similar.spec);
+  t.equal(object.metadata.name, 'b');
+});
+
+t.test('sharing changes the JSON of neither object', async (t) => {
+  const specs = [
+    ...['{}', '[]', 'null', '1', '"1"', '[1]', '[1,2]', '[{}]', '{"0":1}'],
+    ...['{"a":1}', '{"a":null}', '{"a":1,"b":2}', '{"b":2,"a":1}', '{"__proto__":{}}'],
+  ];
+  for (const own of specs) {
+    for (const other of specs) {
+      const pair = [objectOf('a', own), objectOf('a', other)] as const;
+      const before = JSON.stringify(pair);
+      shareParts(...pair);
+      t.equal(JSON.stringify(pair), before);
+    }
+  }
+});

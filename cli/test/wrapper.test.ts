@@ -158,7 +158,7 @@ for (const [signal, code] of [
 ] as const) {
   t.test(`SIG${signal} reaches a command in the idle container`, async (t) => {
     const { home, env, recorded } = withIdleContainer(t);
-    const wrapper = spawn('./kubelab', ['kubectl', 'wait'], { cwd: home, env });
+    const wrapper = spawn(join(home, 'kubelab'), ['kubectl', 'wait'], { cwd: home, env });
     await once(wrapper.stdout, 'data');
     wrapper.kill(`SIG${signal}`);
     t.strictSame(await once(wrapper, 'close'), [code, null]);

@@ -28,7 +28,7 @@ export const addCheck: AddCommand = (program, host, data, withCode) => {
         .default(60_000, '60s'),
     )
     .addOption(
-      new Option('--faults <list>', `faults to inject: any of ${faultKinds.join(',')}, or none`)
+      new Option('--faults <list>', `faults to inject, from ${faultKinds.join(',')}, or none`)
         .argParser(faultList)
         .default([...faultKinds], 'all'),
     )

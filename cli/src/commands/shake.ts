@@ -30,7 +30,7 @@ export const addShake: AddCommand = (program, host, _data, withCode) => {
       numberWithin({ min: 1, max: jobsMax }),
       1,
     )
-    .option('--kinds <list>', `run only these kinds of fault plans: any of ${planKinds.join(',')}`, kindList)
+    .option('--kinds <list>', `run only these kinds of fault plans, from ${planKinds.join(',')}`, kindList)
     .option('--plan <plan>', 'run only this fault plan, by its name in a report; can be repeated', planList)
     .option('--steps <list>', 'run only these steps, such as 1,3', (text: string) =>
       text.split(',').map(wholeNumber),

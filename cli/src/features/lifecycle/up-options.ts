@@ -50,8 +50,8 @@ export interface UpFlags extends TuningFlags, ShapeFlags {
 
 /**
  * Returns the options of this start: from the flags, the last start, and what this machine allows. Calls
- * `onUnavailable` with each optional feature that this machine does not support. Rejects with UsageError if the
- * cluster cannot start.
+ * `onUnavailable` with each optional feature that this machine does not support. Rejects with UsageError if
+ * the cluster cannot start.
  */
 export async function clusterOf(
   host: CommandHost,

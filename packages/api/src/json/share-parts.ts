@@ -6,8 +6,8 @@ import { isObject, type JsonObject } from './json.js';
  * The versions of an object and the replicas of a workload differ in only a few fields, so a pod then needs a
  * fraction of its memory.
  *
- * `object` must be newly decoded, because it is changed in place. Its JSON stays the same, including the order
- * of the keys. Afterwards, neither object may be changed.
+ * `object` must be newly decoded, because it is changed in place. Its JSON stays the same, including the
+ * order of the keys. Afterwards, neither object may be changed.
  */
 export function shareParts(object: KubeObject, similar: KubeObject | undefined): void {
   if (similar !== undefined) shareFields(object, similar);

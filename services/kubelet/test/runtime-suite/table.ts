@@ -22,7 +22,8 @@ export function runtimeBehaviourPage(): string {
 One test suite checks all [runtimes](runtimes.md#supported-behaviour). Probes, hooks, init containers, logs,
 \`exec\` and the common volumes work in every runtime.
 This table lists the behaviours that at least one runtime lacks.
-*No* means that the runtime ignores the setting. *Refused* means that the pod does not start, and an Event says why.
+*No* means that the runtime ignores the setting.
+*Refused* means that the pod does not start, and an Event says why.
 
 | behaviour | process | namespace | containerd |
 | --- | --- | --- | --- |

@@ -7,7 +7,10 @@ export const addWhich: AddCommand<ActionHost> = (program, host, data) => {
   program
     .command('which')
     .description('print the name of the component that currently has a role, such as leader')
-    .argument('<target...>', 'leader, active scheduler, active controller-manager, or a kind')
+    .argument(
+      '<target...>',
+      'leader, active scheduler, active controller-manager, or a component type, such as apiserver',
+    )
     .addHelpText('after', examples('kubelab which leader', 'docker compose kill "$(kubelab which leader)"'))
     .action(async (words: string[]) => {
       const { which } = host.actions ?? (await import('../actions/faults/which.js'));

@@ -62,7 +62,7 @@ export const api: FaultType<ApiFault> = {
       ['--group <name>', 'api: only requests from users in this group'],
       ['--service-account <name>', 'api: only requests from this service account, as NAMESPACE/NAME'],
       ['--user-agent <text>', 'api: only requests whose User-Agent has this prefix'],
-      ['--verbs <verbs>', 'api: only these verbs: update,patch', 'list'],
+      ['--verbs <verbs>', 'api: match only these verbs, such as update,patch', 'list'],
       ['--resource <plural>', 'api: only this resource: pods, deployments.apps, widgets/status'],
       ['--namespace <name>', 'api: only requests in this namespace'],
       ['--object-name <name>', 'api: only objects with this name; a trailing * is a wildcard'],

@@ -65,6 +65,8 @@ const twoTiers = [
   }),
   service('web'),
 ];
+const alias = (externalName: string) =>
+  patch('service web', { type: 'ExternalName', externalName, clusterIP: null, clusterIPs: null });
 const publish = `K patch ingress web --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}'`;
 
 export const server = [deployment('web'), service('web')];
@@ -86,6 +88,34 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: twoTiers,
     change: ['K scale deployment db --replicas=0'],
     shows: /dependency\/db, which has no ready endpoint.*replicas: 1 -> 0/s,
+  },
+  'deleted-dependency': {
+    setUp: twoTiers,
+    change: ['K delete service db'],
+    shows: /uses Service deleted-dependency\/db, which was deleted.*deleted Service/s,
+    incident: /which was deleted/,
+  },
+  'dangling-alias': {
+    setUp: [...server, client()],
+    change: [alias('web.gone.svc.cluster.local')],
+    shows: /cannot be resolved.*Service gone\/web does not exist.*"ExternalName"/s,
+    incident: /gone\/web does not exist/,
+  },
+  alias: {
+    setUp: [...server, service('real', { selector: { app: 'web' } }), client()],
+    change: [alias('real.alias.svc.cluster.local')],
+    shows: /is a DNS alias/,
+    isHealthy: true,
+  },
+  'slow-start': {
+    setUp: server,
+    change: [
+      deployment('web', {
+        startupProbe: { tcpSocket: { port: 81 }, periodSeconds: 2, failureThreshold: 600 },
+      }),
+    ],
+    shows: /Startup probe failed/,
+    hides: /Likely cause|To undo/,
   },
   'service-link': {
     setUp: [

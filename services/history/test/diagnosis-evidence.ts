@@ -1,6 +1,9 @@
 import type { KubeObject } from '@kubelab/api';
+import type { ChangeRecord, Edit } from '@kubelab/history/changes';
 import type { Evidence, Objects } from '../src/diagnosis/contract.js';
-import { noPast } from '../src/diagnosis/evidence.js';
+import { editsIn } from '../src/diagnosis/edits.js';
+import { kindNamed, noPast } from '../src/diagnosis/evidence.js';
+import { refOf } from '../src/diagnosis/findings.js';
 
 /** Returns evidence that consists of these objects, and of `more`. */
 export function evidenceOf(objects: readonly KubeObject[], more: Partial<Evidence> = {}): Evidence {
@@ -13,4 +16,32 @@ export function evidenceOf(objects: readonly KubeObject[], more: Partial<Evidenc
     secretType: async () => undefined,
     ...more,
   };
+}
+
+/** Returns the edits that these states of one object make, each written at its time. */
+export function editsOf(...states: readonly (readonly [timeMs: number, object: KubeObject])[]): Edit[] {
+  const records = states.map(
+    ([timeMs, object], previous): ChangeRecord => ({
+      ...refOf(object),
+      group: '',
+      resource: kindNamed(object.kind).resource,
+      subresource: '',
+      uid: '1',
+      revision: previous + 1,
+      previous,
+      timeMs,
+      type: previous === 0 ? 'created' : 'updated',
+      instance: 'apiserver-0',
+      verb: 'patch',
+      user: 'ann',
+      manager: '',
+      object,
+    }),
+  );
+  return editsIn(records, records.at(-1)?.timeMs ?? 0);
+}
+
+/** Answers each question for edits with those of the kind that is asked for. */
+export function historyOf(edits: readonly Edit[]): Evidence['edits'] {
+  return async ({ kind }) => edits.filter(({ change }) => change.kind === kind);
 }

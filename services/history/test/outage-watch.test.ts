@@ -8,7 +8,7 @@ import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { EndpointSeries } from '../src/services/endpoint-series.js';
 import { OutageWatch } from '../src/services/outage-watch.js';
 import { RecentTraffic } from '../src/services/traffic.js';
-import { evidenceOf } from './diagnosis-evidence.js';
+import { editsOf, evidenceOf, historyOf } from './diagnosis-evidence.js';
 
 const web = { kind: 'Service', namespace: 'shop', name: 'web' } as const;
 const noEvidence = evidenceOf([]);
@@ -94,4 +94,37 @@ t.test('a wrong port is named even if it reaches the proxies late', async (t) =>
   t.same(await blamed(8_080, 5_000), [{ port: '81', isInferred: true }]);
   t.same(await blamed(8_080, 120_000), [], 'the port has worked for long');
   t.same(await blamed(82, 5_000), [], 'the old port was not declared either');
+});
+
+/** Returns the number of outages that the first examination reports. It takes place `lateMs` too late. */
+async function toldAtOnce({ lateMs, lostForMs }: { lateMs: number; lostForMs: number }): Promise<number> {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('history-0');
+  const telemetry = silentTelemetry(world, 'history', 'history-0');
+  const lostMs = telemetry.tracer.nowMs() - lostForMs;
+  const unselected = serviceTo(8_080);
+  const selecting = { ...unselected, spec: { ...unselected.spec, selector: { app: 'web' } } };
+  const edits = historyOf(editsOf([lostMs - 60_000, selecting], [lostMs, unselected]));
+  const endpoints = new EndpointSeries(() => undefined);
+  endpoints.load({ service: 'shop/web', timeMs: lostMs - 60_000, ready: 1 });
+  endpoints.load({ service: 'shop/web', timeMs: lostMs, ready: 0 });
+  let count = 0;
+  const watch = new OutageWatch({
+    world,
+    telemetry,
+    stopping: new AbortController().signal,
+    endpoints,
+    traffic: new RecentTraffic(),
+    gather: () => evidenceOf([unselected], { nowMs: telemetry.tracer.nowMs(), edits }),
+    store: () => count++,
+  });
+  watch.doubt(web, lostMs).dueMs -= lateMs;
+  await simulation.run({ untilMs: 750 });
+  return count;
+}
+
+t.test('a watch that has fallen behind reports a long outage without a second examination', async (t) => {
+  t.equal(await toldAtOnce({ lateMs: 20_000, lostForMs: 20_000 }), 1);
+  t.equal(await toldAtOnce({ lateMs: 20_000, lostForMs: 2_000 }), 0, 'the Service may be flapping');
+  t.equal(await toldAtOnce({ lateMs: 0, lostForMs: 20_000 }), 0, 'the next examination comes soon');
 });

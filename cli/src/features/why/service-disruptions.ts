@@ -4,6 +4,7 @@ import {
   acceptsConnections,
   because,
   counted,
+  diagnoseLostClients,
   type Finding,
   finding,
   is,
@@ -100,7 +101,8 @@ export async function serviceDisruptions(evidence: LiveEvidence, service: Servic
   } else if (stalled > 0 && !isServing && ofPath.length === 0) {
     found.push({ ...finding('doubtful', ref, `may be unreachable${suffix}`), symptom: 'unexplained' });
   }
-  return [...found, ...ofPath];
+  const ofClients = await diagnoseLostClients(evidence, service);
+  return [...found, ...ofPath, ...(ofClients ? [ofClients] : [])];
 }
 
 /** Counts at the clients, because a dead server reports nothing. */

@@ -15,6 +15,8 @@ export interface Suspect extends Scope {
   /** The states before and after the edit must pass this test. Undefined: the object did not exist. */
   readonly did?: (before: KubeObject | undefined, after: KubeObject | undefined) => boolean;
   readonly sinceMs?: number | undefined;
+  /** Later edits came after the failure, and may be attempts to fix it. */
+  readonly untilMs?: number | undefined;
   /** An edit is cleared if its workload has worked for longer than this afterwards. Default: 0. */
   readonly clearedAfterMs?: number;
   /** Every object was created once, so by default a creation counts only if nothing else is found. */
@@ -89,7 +91,7 @@ function fitting(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
     if ((type === 'updated' && before === undefined) || timeMs < (suspect.sinceMs ?? 0)) break;
     const isCleared =
       edit.workedMs > (suspect.clearedAfterMs ?? 0) || (type === 'created' && suspect.creation === 'never');
-    if (!isCleared && did(before, after)) {
+    if (!isCleared && timeMs <= (suspect.untilMs ?? timeMs) && did(before, after)) {
       const hasFields = type === 'updated' || (type === 'created' && suspect.fields !== undefined);
       const fields = hasFields
         ? changedFields(edit).filter((change) => wanted.test(change.field) && only(change))

@@ -6,6 +6,7 @@ import { listeningOn } from './listening.js';
 import { diagnoseSettings } from './missing.js';
 import { targetOf } from './ports.js';
 import { type ContainerCase, explainProgram } from './program-failure.js';
+import { settingsEdits } from './settings.js';
 import { controllerOf } from './workload-state.js';
 
 /** A container that crashes at its start can count as ready for a moment, but not for this long. */
@@ -32,6 +33,11 @@ export async function diagnoseContainer(given: ContainerCase): Promise<Finding |
     const suspect = { ...source, fields: new RegExp(program), isInferred: true };
     return finding('broken', ref, `${text}: ${message}`, await blame(evidence, suspect));
   }
+  // A running init container may be reported as ready, but the pod waits until it exits.
+  const blocksPod =
+    container.restartPolicy !== 'Always' &&
+    pod.spec?.initContainers?.some(({ name }) => name === container.name);
+  if (blocksPod && running !== undefined) return diagnoseInit(given, timeOf(running.startedAt));
   if (status.ready) return undefined;
   const hasFailed =
     terminated !== undefined && terminated.exitCode !== 0 && pod.spec?.restartPolicy === 'Never';
@@ -129,6 +135,15 @@ async function diagnoseEnd(given: ContainerCase): Promise<Finding> {
   return explainProgram(given, { ...exited, remedy }, { output, sinceMs });
 }
 
+async function diagnoseInit(given: ContainerCase, startedMs: number): Promise<Finding> {
+  const { evidence, pod, container } = given;
+  const text = `is waiting for its init container ${container.name} to finish`;
+  if (evidence.nowMs - startedMs <= startMs) return finding('waiting', refOf(pod), text);
+  const changes = await blame(evidence, { ...fieldsOf(given, program), creation: 'never', isInferred: true });
+  const waiting = finding('waiting', refOf(pod), text, changes);
+  return explainProgram(given, waiting, { output: '', sinceMs: startedMs });
+}
+
 async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<Finding> {
   const { evidence, pod, container, status } = given;
   const ref = refOf(pod);
@@ -143,7 +158,10 @@ async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<F
   }
   const text = `is not ready (container ${container.name}): ${warning.message}`;
   const suspect = fieldsOf(given, `${isStarting ? 'startup' : 'readiness'}Probe|ports|${program}`);
-  const changes = await blame(evidence, { ...suspect, isInferred: true }, ...settingsOf(given));
+  // A startup probe is expected to fail at first. Only a restart shows that its time was not enough.
+  const isExpected = isStarting && status.restartCount === 0;
+  const suspects = isExpected ? [] : [{ ...suspect, isInferred: true }, ...settingsOf(given)];
+  const changes = await blame(evidence, ...suspects);
   const isNewProbe = changes.some(
     ({ type, fields }) => type === 'updated' && fields.some(({ field }) => field.includes('Probe')),
   );
@@ -183,33 +201,12 @@ function toleratedMs({
 }
 
 /** Suspects recent updates of the ConfigMaps and Secrets that the container reads. */
-function settingsOf({ pod, source, container, status }: ContainerCase): Suspect[] {
-  const { env = [], envFrom = [], volumeMounts = [] } = container;
-  const volumes = (pod.spec?.volumes ?? []).filter(({ name }) =>
-    volumeMounts.some((mount) => mount.name === name),
-  );
-  const pairs = [
-    ...env.map(({ valueFrom }) => [valueFrom?.configMapKeyRef?.name, valueFrom?.secretKeyRef?.name]),
-    ...envFrom.map(({ configMapRef, secretRef }) => [configMapRef?.name, secretRef?.name]),
-    ...volumes.map(({ configMap, secret }) => [configMap?.name, secret?.secretName]),
-  ];
+function settingsOf({ pod, container, status }: ContainerCase): Suspect[] {
   // Each restart can make the pod ready for a moment, so a crash loop is older than the condition.
   const failingMs =
     timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
   const recentMs = Math.max(failingMs, timeOf(pod.metadata.creationTimestamp)) - settingsMs;
   // A running container has missed all changes since its start, however old they are.
   const sinceMs = Math.min(recentMs, timeOf(status.state?.running?.startedAt) || recentMs);
-  return ['ConfigMap', 'Secret'].flatMap((kind, at) =>
-    [...new Set(pairs.flatMap((pair) => pair[at] ?? []))].map(
-      (name): Suspect => ({
-        ...source,
-        kind,
-        name,
-        fields: /^data/,
-        sinceMs,
-        creation: 'never',
-        isInferred: true,
-      }),
-    ),
-  );
+  return settingsEdits(pod, container).map((suspect) => ({ ...suspect, sinceMs }));
 }

@@ -136,7 +136,7 @@ export interface Finding {
   /** Replaces the suggestion to undo the change. */
   readonly fix?: string | undefined;
   /** The class of the failure, for logic. `unexplained`: connections fail, and no object shows why. */
-  readonly symptom?: 'noPod' | 'noRoute' | 'podsRejected' | 'unexplained' | undefined;
+  readonly symptom?: 'deniedDns' | 'noPod' | 'noRoute' | 'podsRejected' | 'unexplained' | undefined;
   /** Other connections to the same port succeed. */
   readonly isPartial?: true | undefined;
   /** An autoscaler has scaled the workload to zero. */

@@ -4,13 +4,15 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import { blame } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { readyCount } from './endpoints.js';
-import { finding, refOf } from './findings.js';
-import { socketsOf } from './observed-traffic.js';
+import { conditionOf, finding, refOf, timeOf } from './findings.js';
+import { sameMomentMs, socketsOf } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
-import { argumentsOf } from './words.js';
-import { selects } from './workload-state.js';
+import { argumentsOf, nameOf } from './words.js';
+import { is, selects } from './workload-state.js';
 
 const dependenciesMax = 10;
+/** A deleted Service is suspected if a pod that names it becomes unready within this time. */
+const deletionMs = 300_000;
 
 interface Client {
   readonly evidence: Evidence;
@@ -31,7 +33,8 @@ export async function diagnoseDependencies(
     ({ clientPod, timeMs }) => clientPod === keyOf(pod) && timeMs >= sinceMs,
   );
   const stalled = ((await socketsOf(evidence, pod))?.flows ?? []).filter((flow) => flow.stalled > 0);
-  const named = await namedServices(client, output);
+  const hosts = hostsOf(client.container, output);
+  const named = (await evidence.list('Service')).filter((own) => isNamed(own, pod, hosts)).map(keyOf);
   const keys = new Set([
     ...failed.map(({ service }) => service),
     ...stalled.flatMap(({ peerService }) => peerService ?? []),
@@ -51,23 +54,44 @@ export async function diagnoseDependencies(
       remedy: followUp(service),
     };
   }
-  return undefined;
+  return diagnoseDeleted(client, hosts);
 }
 
-/** Returns the Services whose host names occur in the container's settings or output. */
-async function namedServices({ evidence, pod, container }: Client, output: string): Promise<string[]> {
+/** Looks for a Service that the container names, and that was deleted shortly before it began to fail. */
+async function diagnoseDeleted(
+  { evidence, pod }: Client,
+  hosts: ReadonlySet<string>,
+): Promise<Finding | undefined> {
+  const { namespace } = refOf(pod);
+  const existing = new Set((await evidence.list('Service', namespace)).map(keyOf));
+  const failingMs = timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime);
+  const [deletion] = await blame(evidence, {
+    kind: 'Service',
+    namespace,
+    did: (before, after) =>
+      after === undefined &&
+      is('Service', before) &&
+      !existing.has(keyOf(before)) &&
+      !selects(before, pod) &&
+      isNamed(before, pod, hosts),
+    sinceMs: failingMs - deletionMs,
+    untilMs: failingMs + sameMomentMs,
+  });
+  return deletion && finding('broken', refOf(pod), `uses ${nameOf(deletion)}, which was deleted`, [deletion]);
+}
+
+/** Returns the words in the container's settings or output that may be host names. */
+function hostsOf(container: Container, output: string): Set<string> {
   const { command = [], args = [], env = [], readinessProbe, livenessProbe, startupProbe } = container;
   const probes = [readinessProbe, livenessProbe, startupProbe].flatMap((probe) => probe?.exec?.command ?? []);
   const text = [output, ...command, ...args, ...probes, ...env.map(({ value }) => value)].join(' ');
   // A slash begins a host name only in a URL, so /srv/db does not name the Service db.
   const words = text.replaceAll('://', ' ').split(/[^\w./-]+/);
-  const hosts = new Set(words.map((word) => word.replace(/(\/|\.svc\b).*/, '')));
-  return (await evidence.list('Service'))
-    .filter(
-      ({ metadata: { name, namespace } }) =>
-        hosts.has(`${name}.${namespace}`) || (namespace === pod.metadata.namespace && hosts.has(name)),
-    )
-    .map(keyOf);
+  return new Set(words.map((word) => word.replace(/(\/|\.svc\b).*/, '')));
+}
+
+function isNamed({ metadata: { name, namespace } }: Service, pod: Pod, hosts: ReadonlySet<string>): boolean {
+  return hosts.has(`${name}.${namespace}`) || (namespace === pod.metadata.namespace && hosts.has(name));
 }
 
 async function diagnoseEmpty(evidence: Evidence, pod: Pod, service: Service): Promise<Finding | undefined> {

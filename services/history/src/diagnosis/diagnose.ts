@@ -1,7 +1,8 @@
-import type { KubeObject } from '@kubelab/api';
+import type { KubeObject, Pod } from '@kubelab/api';
 import { blame } from './blame.js';
 import { diagnoseClaim } from './claim.js';
 import type { Evidence, Finding, ObjectChange, Ref } from './contract.js';
+import { diagnoseDeniedDns } from './denied-dns.js';
 import { get } from './findings.js';
 import { diagnoseIngress } from './ingress.js';
 import { diagnoseMissing } from './missing.js';
@@ -30,7 +31,7 @@ export async function diagnose(evidence: Evidence, target: Target): Promise<Find
   const object: KubeObject | undefined = await get(evidence, target.kind, target);
   if (is('Service', object)) return diagnoseService(evidence, object);
   if (is('Ingress', object)) return diagnoseIngress(evidence, object);
-  if (is('Pod', object)) return [await diagnosePod(evidence, object)];
+  if (is('Pod', object)) return diagnosePodAndDns(evidence, object);
   if (is('PersistentVolumeClaim', object)) return [await diagnoseClaim(evidence, object)];
   if (is('Node', object)) return [await diagnoseNode(evidence, object)];
   if (is('CronJob', object)) return [await diagnoseCronJob(evidence, object)];
@@ -39,6 +40,13 @@ export async function diagnose(evidence: Evidence, target: Target): Promise<Find
     return [found.isIdle ? { ...found, state: 'works' } : found];
   }
   return [{ ...(await diagnoseMissing(evidence, target)), state: 'off' }];
+}
+
+async function diagnosePodAndDns(evidence: Evidence, pod: Pod): Promise<Finding[]> {
+  const own = await diagnosePod(evidence, pod);
+  const ofDns = await diagnoseDeniedDns(evidence, pod);
+  if (ofDns === undefined) return [own];
+  return own.state === 'works' ? [ofDns] : [own, ofDns];
 }
 
 /** Returns the latest change of any of these objects, whatever it did. */

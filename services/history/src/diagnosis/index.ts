@@ -7,6 +7,7 @@ export type {
   Ref,
   Traffic,
 } from './contract.js';
+export { diagnoseLostClients } from './denied-dns.js';
 export { diagnose, diagnosedKinds, lastChange, type Target } from './diagnose.js';
 export { readyCount, serviceOf } from './endpoints.js';
 export { gatherEvidence, noPast, type Past } from './evidence.js';

@@ -11,6 +11,7 @@ import {
   staleMs,
   trafficOfPort,
 } from './observed-traffic.js';
+import { settingsEdits } from './settings.js';
 import { is, sourceOf } from './workload-state.js';
 
 /** A change is not suspected if connections only began to fail this much later, and worked in between. */
@@ -162,10 +163,14 @@ async function diagnoseSockets(given: PortCase): Promise<Finding | undefined> {
   const instead = sockets.flatMap((socket) =>
     state === 'wrongAddress' ? [socket.address, 'localhost'] : [`${socket.port}`],
   );
-  const changes = weigh(
+  const ofObjects = weigh(
     suspects.slice(-1),
     (change) => !change.field.includes('.env') || instead.some((part) => change.new?.includes(part)),
   );
+  const isExplained = ofObjects.some(({ type, isCircumstantial }) => type === 'updated' && !isCircumstantial);
+  const ofSettings =
+    refusedMs === undefined || isExplained ? [] : await blameSettings(evidence, pod, instead);
+  const changes = ofSettings.length > 0 ? ofSettings : ofObjects;
   // The pod may redirect the port, or reopen its socket for each client.
   const sinceMs = Math.max(readySinceMs(pod), changes[0]?.timeMs ?? 0);
   if (
@@ -182,6 +187,24 @@ async function diagnoseSockets(given: PortCase): Promise<Finding | undefined> {
     isPartial: isPartial || undefined,
     remedy: state === 'wrongAddress' ? 'The program must listen on 0.0.0.0 or on its pod IP.' : undefined,
   };
+}
+
+/** Returns the latest edit that put one of the pod's actual ports or addresses into its settings. */
+async function blameSettings(
+  evidence: Evidence,
+  pod: Pod,
+  values: readonly string[],
+): Promise<ObjectChange[]> {
+  const contains = (text: string | undefined, value: string) =>
+    (text ?? '')
+      .replaceAll('\\n', ' ')
+      .split(/[^\w.]+/)
+      .includes(value);
+  const only: Suspect['only'] = (change) =>
+    values.some((value) => contains(change.new, value) && !contains(change.old, value));
+  const suspects = (pod.spec?.containers ?? []).flatMap((container) => settingsEdits(pod, container));
+  const untilMs = readySinceMs(pod) + sameMomentMs;
+  return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, only, untilMs })))).slice(-1);
 }
 
 /** Explains failed connections without the evidence of sockets. */

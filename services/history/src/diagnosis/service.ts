@@ -1,23 +1,30 @@
 import type { Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { isOver } from '@kubelab/network-policy';
-import { blame } from './blame.js';
-import type { Evidence, Finding, Traffic } from './contract.js';
-import { readyCount } from './endpoints.js';
+import { diagnoseAlias } from './alias.js';
+import { blame, type Suspect } from './blame.js';
+import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
+import { readyCount, serviceOf } from './endpoints.js';
 import { because, finding, refOf } from './findings.js';
-import { acceptsConnections, keepsFailing, respondsToClients, staleMs } from './observed-traffic.js';
+import {
+  acceptsConnections,
+  keepsFailing,
+  respondsToClients,
+  sameMomentMs,
+  staleMs,
+} from './observed-traffic.js';
 import { diagnosePolicies } from './policies.js';
 import { diagnoseClosedPort, diagnoseTargetPort, type ServiceCase } from './ports.js';
 import { backendsOf, hasPort } from './routes.js';
 import { diagnoseSelection } from './selection.js';
 import { counted } from './words.js';
-import { isReady, selects } from './workload-state.js';
+import { controllerOf, is, isReady, selects } from './workload-state.js';
 
 /** Returns a finding for each cause, and at least one. */
 export async function diagnoseService(evidence: Evidence, service: Service): Promise<Finding[]> {
   const ref = refOf(service);
-  const { type, externalName, selector = {}, ports = [] } = service.spec ?? {};
-  if (type === 'ExternalName') return [finding('works', ref, `is a DNS alias of ${externalName}`)];
+  const { type, selector = {}, ports = [] } = service.spec ?? {};
+  if (type === 'ExternalName') return [await diagnoseAlias(evidence, service)];
   const ready = readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
   const withoutPod = (cause: Finding): Finding => ({
     ...because(ref, 'has no ready pod', cause),
@@ -63,11 +70,34 @@ export async function diagnoseService(evidence: Evidence, service: Service): Pro
       isStale ? 'doubtful' : 'broken',
       ref,
       'has ready endpoints that did not accept connections',
+      await blameEndpointPort(given),
     );
     if (!isStale || (traffic.succeededMs ?? 0) < toMs)
       return [await unreachable(given, { ...cause, symptom: 'unexplained' })];
   }
   return [finding('works', ref, `has ${counted(ready, 'ready endpoint')}`)];
+}
+
+/** Returns the edit of a manually maintained endpoint port with which the failures began. */
+async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): Promise<ObjectChange[]> {
+  const { namespace, name } = refOf(service);
+  const fromMs = traffic.failures?.fromMs ?? 0;
+  const edit: Omit<Suspect, 'kind'> = {
+    namespace,
+    fields: /ports\[[^\]]*\]\.port$/,
+    only: (change) => change.old !== undefined && change.new !== undefined,
+    sinceMs: Math.min(traffic.succeededMs ?? fromMs, fromMs) - sameMomentMs,
+    untilMs: fromMs + sameMomentMs,
+    creation: 'never',
+    isInferred: true,
+  };
+  // A slice with a controller only copies what somebody wrote elsewhere.
+  const did: Suspect['did'] = (_before, after) =>
+    is('EndpointSlice', after) && serviceOf(after) === keyOf(service) && controllerOf(after) === undefined;
+  const isManual = Object.keys(service.spec?.selector ?? {}).length === 0;
+  return isManual
+    ? blame(evidence, { ...edit, kind: 'EndpointSlice', did }, { ...edit, kind: 'Endpoints', name })
+    : [];
 }
 
 /** Requests of an Ingress to a port that does not exist are counted as failures, but the Service is fine. */

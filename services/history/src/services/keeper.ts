@@ -1,5 +1,6 @@
 import { type ApiTransport, Client } from '@kubelab/client';
 import type { ConnectionCount } from '@kubelab/history/availability';
+import { systemServices } from '@kubelab/telemetry/connections';
 import type { ChangeLog } from '../changes/change-log.js';
 import { findEdits } from '../changes/edits.js';
 import type { Traffic } from '../diagnosis/contract.js';
@@ -12,7 +13,14 @@ import { type BackendRecord, BackendSeries } from './backend-series.js';
 import { ConnectionSeries } from './connection-series.js';
 import { type EndpointRecord, EndpointSeries } from './endpoint-series.js';
 import { FailedConnections } from './failed-connections.js';
-import { followedKinds, type Measurements, noteConnections, noteEndpoints, noteObject } from './news.js';
+import {
+  followedKinds,
+  type Measurements,
+  noteConnections,
+  noteDeniedQueries,
+  noteEndpoints,
+  noteObject,
+} from './news.js';
 import { ObjectFeed } from './object-feed.js';
 import { type OutageRecord, OutageWatch } from './outage-watch.js';
 import { followReachability } from './reachability.js';
@@ -73,6 +81,8 @@ export async function keepServices(
     (record) => {
       if (record.method === undefined && record.service !== apiEndpoint)
         noteConnections(measurements, record);
+      if (record.service === systemServices.dns && record.denied)
+        void failed.list().then((list) => noteDeniedQueries(measurements, list, record.toMs));
     },
   );
   const feed = new ObjectFeed(context, client, followedKinds, (sighting) => {

@@ -1,4 +1,6 @@
 import { keyOf } from '@kubelab/client';
+import type { FailedConnection } from '../diagnosis/contract.js';
+import { deniedDnsClients } from '../diagnosis/denied-dns.js';
 import type { Target } from '../diagnosis/diagnose.js';
 import { kindNamed } from '../diagnosis/evidence.js';
 import { refOf } from '../diagnosis/findings.js';
@@ -76,6 +78,17 @@ export function noteEndpoints(
   const before = endpoints.of(service).at(-2)?.ready ?? 0;
   if (ready > 0) traffic.reset(service, timeMs);
   report(watch, service, timeMs, ready === 0 && before > 0);
+}
+
+export function noteDeniedQueries(
+  { watch }: Measurements,
+  failed: readonly FailedConnection[],
+  timeMs: number,
+): void {
+  for (const pod of deniedDnsClients(failed)) {
+    const [namespace = '', name = ''] = pod.split('/');
+    watch.doubt({ kind: 'Pod', namespace, name }, timeMs);
+  }
 }
 
 export function noteConnections({ traffic, watch }: Measurements, record: ConnectionRecord): void {

@@ -5,6 +5,8 @@ import type { Outage } from './outage-steps.js';
 
 /** Pods that are merely on their way have this long. Then a Service without them is an incident, too. */
 const patienceMs = 60_000;
+/** A Service that has had no endpoint for this long is not merely flapping. */
+const establishedMs = 10_000;
 
 /** The measurements that decide whether a finding is an incident. */
 export interface Circumstances {
@@ -22,9 +24,20 @@ export interface Circumstances {
 export function outageOf(finding: Finding, given: Circumstances): Outage | undefined {
   if (finding.isFault || finding.state === 'works') return undefined;
   const { target } = given;
-  const rule = { Service: ofService, Ingress: ofIngress }[target.kind] ?? ofWorkload;
+  const rule = { Service: ofService, Ingress: ofIngress, Pod: ofPod }[target.kind] ?? ofWorkload;
   const [text, sinceMs] = rule(finding, given) ?? [];
   return sinceMs === undefined ? undefined : { target, title: `${nameOf(target)} ${text}`, sinceMs, finding };
+}
+
+/**
+ * Whether the record already confirms an outage, so that a second examination is unnecessary: the Service
+ * has had no endpoint for a while, and evidence points to an edit before that.
+ */
+export function isEstablished({ finding }: Outage, { nowMs, lostMs }: Circumstances): boolean {
+  if (finding.state !== 'broken' || lostMs === undefined || nowMs - lostMs < establishedMs) return false;
+  return finding.changes.some(
+    ({ type, timeMs, isCircumstantial }) => type === 'updated' && !isCircumstantial && timeMs <= lostMs,
+  );
 }
 
 type Symptom = readonly [text: string, sinceMs: number | undefined] | undefined;
@@ -65,6 +78,11 @@ function ofIngress(
   const isRecent = isBreaking && last.timeMs >= doubtedMs - sameMomentMs;
   const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
   return [links[0]?.text ?? '', isRecent ? last.timeMs : failingMs];
+}
+
+/** The other failures of a pod are the incident of its workload or Service. */
+function ofPod({ symptom, links, changes }: Finding): Symptom {
+  return symptom === 'deniedDns' ? [links[0]?.text ?? '', changes.at(-1)?.timeMs] : undefined;
 }
 
 function ofWorkload(

@@ -13,7 +13,7 @@ import {
 } from '../diagnosis/workload-state.js';
 import type { KeeperContext } from '../keeper.js';
 import type { EndpointSeries } from './endpoint-series.js';
-import { outageOf } from './outage-rules.js';
+import { isEstablished, outageOf } from './outage-rules.js';
 import { failingSteps, type Outage, recoveredSteps, subjectOf, unconfirmedStep } from './outage-steps.js';
 import type { RecentTraffic } from './traffic.js';
 
@@ -35,6 +35,8 @@ const roundMax = 50;
  */
 const restFactor = 3;
 const restMsMax = 10_000;
+/** If an examination is this late, the next one may come only after the outage has ended. */
+const lateMs = 5_000;
 /** chaos-0 gives the namespaces of an exercise this label. */
 const exerciseLabel = 'kubelab.dev/exercise';
 
@@ -221,9 +223,10 @@ export class OutageWatch {
     const evidence = gather();
     let hasExamined = false;
     for (const doubt of due.slice(0, roundMax)) {
+      const isLate = nowMs - doubt.dueMs > lateMs;
       doubt.dueMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - doubt.newsMs) / 5));
       try {
-        await this.#examine(doubt, evidence);
+        await this.#examine(doubt, evidence, isLate);
         hasExamined = true;
       } catch (error) {
         if (stopping.aborted) break;
@@ -237,7 +240,7 @@ export class OutageWatch {
     return hasExamined;
   }
 
-  async #examine(doubt: Doubt, evidence: Evidence): Promise<void> {
+  async #examine(doubt: Doubt, evidence: Evidence, isLate: boolean): Promise<void> {
     const { target, doubtedMs, told } = doubt;
     const { nowMs } = evidence;
     const isService = target.kind === 'Service';
@@ -257,6 +260,7 @@ export class OutageWatch {
       first.state === 'works' ||
       first.state === 'off' ||
       (target.kind === 'Ingress' && findings.every(({ symptom }) => symptom !== 'noRoute')) ||
+      (target.kind === 'Pod' && outages.length === 0) ||
       (first.state === 'doubtful' &&
         lostMs === undefined &&
         traffic.failures === undefined &&
@@ -265,7 +269,8 @@ export class OutageWatch {
     if (doubt.verdict?.text !== verdict) doubt.verdict = { text: verdict, sinceMs: nowMs };
     const confirmedMs =
       doubt.verdict.sinceMs + confirmMs[verdict === 'fine' ? 'recovery' : isService ? 'Service' : 'workload'];
-    if (nowMs < confirmedMs) {
+    const cannotWait = isLate && outages.some((outage) => isEstablished(outage, given));
+    if (nowMs < confirmedMs && !cannotWait) {
       doubt.dueMs = Math.min(doubt.dueMs, confirmedMs);
       return;
     }

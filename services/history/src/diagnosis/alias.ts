@@ -1,0 +1,25 @@
+import type { Service } from '@kubelab/api';
+import { blame, deletionOf } from './blame.js';
+import type { Evidence, Finding } from './contract.js';
+import { because, finding, get, refOf } from './findings.js';
+
+/** Diagnoses a Service of type ExternalName. Only the name of another Service can be checked. */
+export async function diagnoseAlias(evidence: Evidence, service: Service): Promise<Finding> {
+  const ref = refOf(service);
+  const { externalName = '' } = service.spec ?? {};
+  const text = `is a DNS alias of ${externalName}`;
+  const [, name, namespace] = /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.?$/.exec(externalName) ?? [];
+  if (name === undefined || namespace === undefined) return finding('works', ref, text);
+  const target = { kind: 'Service', namespace, name };
+  if ((await get(evidence, 'Service', target)) !== undefined) return finding('works', ref, text);
+  const changes = await blame(evidence, deletionOf(target), {
+    ...ref,
+    fields: /^spec\.(type|externalName)$/,
+    creation: 'never',
+  });
+  return because(
+    ref,
+    'cannot be resolved',
+    because(ref, text, finding('broken', target, 'does not exist', changes.slice(-1))),
+  );
+}

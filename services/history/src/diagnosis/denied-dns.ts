@@ -1,0 +1,60 @@
+import type { Pod, Service } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import { systemServices } from '@kubelab/telemetry/connections';
+import type { Evidence, FailedConnection, Finding } from './contract.js';
+import { because, finding, probablyBecause, refOf, timeOf } from './findings.js';
+import { sameMomentMs } from './observed-traffic.js';
+import { diagnoseDenial } from './policies.js';
+
+/** Limit of the pods that are examined at a time. One policy often cuts off many. */
+const clientsMax = 5;
+
+function isDeniedQuery({ service, backend }: FailedConnection): boolean {
+  return service === systemServices.dns && backend?.result === 'denied';
+}
+
+/** Returns `NAMESPACE/NAME` of the pods whose DNS queries were denied most recently. */
+export function deniedDnsClients(failed: readonly FailedConnection[]): string[] {
+  return failed
+    .filter(isDeniedQuery)
+    .flatMap(({ clientPod }) => clientPod ?? [])
+    .slice(0, clientsMax);
+}
+
+/**
+ * Finds a policy change that has cut off an existing pod from DNS, while the pod keeps sending queries.
+ * Its connections then never reach a Service, so no Service shows the outage.
+ */
+export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<Finding | undefined> {
+  const query = (await evidence.failedConnections()).find(
+    (failed) => isDeniedQuery(failed) && failed.clientPod === keyOf(pod),
+  );
+  if (query === undefined || pod.metadata.deletionTimestamp || pod.status?.phase !== 'Running')
+    return undefined;
+  const dns = (await evidence.list('Service', 'kube-system')).find((own) => keyOf(own) === query.service);
+  const denial = dns && (await diagnoseDenial(evidence, pod, dns));
+  const change = denial?.changes.at(-1);
+  if (denial === undefined || change === undefined) return undefined;
+  const hasCutOff = timeOf(pod.metadata.creationTimestamp) + sameMomentMs < change.timeMs;
+  // The policies of one manifest arrive one by one, so the first queries may be denied by accident.
+  if (!hasCutOff || query.timeMs < change.timeMs + sameMomentMs) return undefined;
+  return { ...because(refOf(pod), 'cannot resolve names', denial), symptom: 'deniedDns' };
+}
+
+/** Looks for a pod that lost DNS at the moment when connections to the Service stopped. */
+export async function diagnoseLostClients(
+  evidence: Evidence,
+  service: Service,
+): Promise<Finding | undefined> {
+  const { succeededMs } = await evidence.traffic(keyOf(service));
+  if (succeededMs === undefined) return undefined;
+  for (const key of deniedDnsClients(await evidence.failedConnections())) {
+    const pod = (await evidence.list('Pod')).find((own) => keyOf(own) === key);
+    const cause = pod && (await diagnoseDeniedDns(evidence, pod));
+    const change = cause?.changes.at(-1);
+    if (cause === undefined || change === undefined) continue;
+    if (Math.abs(change.timeMs - succeededMs) < sameMomentMs)
+      return probablyBecause(finding('doubtful', refOf(service), 'no longer receives connections'), cause);
+  }
+  return undefined;
+}

@@ -1,0 +1,169 @@
+import type { ConfigMap, EndpointSlice, NetworkPolicy, Pod, Service } from '@kubelab/api';
+import t from 'tap';
+import type { Evidence, Finding } from '../src/diagnosis/contract.js';
+import { diagnoseLostClients } from '../src/diagnosis/denied-dns.js';
+import { diagnose } from '../src/diagnosis/diagnose.js';
+import { diagnosePod } from '../src/diagnosis/pod.js';
+import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
+import { diagnoseService } from '../src/diagnosis/service.js';
+import { fieldTexts } from '../src/diagnosis/words.js';
+import { outageOf } from '../src/services/outage-rules.js';
+import { editsOf, evidenceOf, historyOf } from './diagnosis-evidence.js';
+
+const changedMs = 100_000;
+const nowMs = 140_000;
+const metadata = { namespace: 'shop', name: 'web', uid: '1' };
+const port = { port: 80, targetPort: 8_080 };
+const service: Service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [port] } };
+const failing = { succeededMs: changedMs, failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs } };
+
+const timestamp = (timeMs: number) => new Date(timeMs).toISOString();
+const fieldsIn = (found: Finding | undefined) => found?.changes.flatMap(fieldTexts);
+
+function readyPod(createdMs: number): Pod {
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ...metadata, creationTimestamp: timestamp(createdMs) },
+    spec: { containers: [{ name: 'main', envFrom: [{ configMapRef: { name: 'web' } }] }] },
+    status: {
+      phase: 'Running',
+      podIP: '10.0.0.2',
+      podIPs: [{ ip: '10.0.0.2' }],
+      conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: timestamp(createdMs) }],
+    },
+  };
+}
+
+function sliceOf(
+  { metadata: { name, namespace = '' } }: Service,
+  ports: EndpointSlice['ports'],
+): EndpointSlice {
+  return {
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: { name, namespace, labels: { 'kubernetes.io/service-name': name } },
+    addressType: 'IPv4',
+    endpoints: [{ addresses: ['10.0.0.9'] }],
+    ports: ports ?? [],
+  };
+}
+
+/** A policy denies all egress at `changedMs`, and the pod's last DNS query is denied at `queryMs`. */
+function withoutDns(given: { createdMs: number; queryMs: number; succeededMs?: number }): Evidence {
+  const dns = { ...service, metadata: { namespace: 'kube-system', name: 'kube-dns' } };
+  const policy: NetworkPolicy = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata,
+    spec: { podSelector: {}, policyTypes: ['Egress'] },
+  };
+  const objects = [readyPod(given.createdMs), policy, dns, sliceOf(dns, [{ port: 53, protocol: 'UDP' }])];
+  return evidenceOf(objects, {
+    nowMs,
+    edits: historyOf(editsOf([changedMs, policy])),
+    traffic: async () => ({ succeededMs: given.succeededMs }),
+    failedConnections: async () => [
+      {
+        clientPod: 'shop/web',
+        service: 'kube-system/kube-dns',
+        timeMs: given.queryMs,
+        reason: 'denied',
+        backend: { name: 'dns-0', result: 'denied' },
+      },
+    ],
+  });
+}
+
+async function podOutages(evidence: Evidence): Promise<{ title: string; sinceMs: number }[]> {
+  const target = { ...metadata, kind: 'Pod' } as const;
+  const given = { target, nowMs, doubtedMs: nowMs, lostMs: undefined, traffic: {}, isRollingOut: false };
+  return (await diagnose(evidence, target))
+    .flatMap((found) => outageOf(found, given) ?? [])
+    .map(({ title, sinceMs }) => ({ title, sinceMs }));
+}
+
+t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
+  t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: nowMs })), [
+    { title: 'Pod shop/web cannot resolve names', sinceMs: changedMs },
+  ]);
+  t.strictSame(await podOutages(withoutDns({ createdMs: changedMs, queryMs: nowMs })), [], 'a new pod');
+  t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: changedMs + 100 })), [], 'one query');
+});
+
+t.test('denied DNS queries explain a Service only if its traffic stopped with them', async (t) => {
+  const diagnoseAfter = (succeededMs: number) =>
+    diagnoseLostClients(withoutDns({ createdMs: 0, queryMs: nowMs, succeededMs }), service);
+  t.match(await diagnoseAfter(changedMs), { state: 'doubtful', changes: [{ kind: 'NetworkPolicy' }] });
+  t.equal(await diagnoseAfter(nowMs), undefined);
+  t.equal(await diagnoseAfter(1_000), undefined);
+});
+
+/** The pod starts just after `changedMs`, and listens on port 9090. */
+function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Promise<Finding | undefined> {
+  const states = ports.map(([timeMs, PORT]): [number, ConfigMap] => [
+    timeMs,
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { PORT } },
+  ]);
+  const pod = readyPod(changedMs + 1_000);
+  const evidence = evidenceOf([pod], {
+    nowMs,
+    edits: historyOf(editsOf(...states)),
+    sockets: async () => [
+      {
+        pod: 'shop/web',
+        uid: '1',
+        node: 'node-1',
+        timeMs: nowMs,
+        periodMs: 2_000,
+        addresses: ['10.0.0.2'],
+        listening: [{ address: '::', port: 9_090, protocol: 'TCP' }],
+        flows: [],
+      },
+    ],
+  });
+  return diagnoseTargetPort({ evidence, service, pods: [pod], traffic: failing }, port);
+}
+
+t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) => {
+  const found = await diagnoseSettings([0, '8080'], [changedMs, '9090'], [nowMs, '8080']);
+  t.strictSame(fieldsIn(found), ['data.PORT: "8080" -> "9090"']);
+  t.strictSame(fieldsIn(await diagnoseSettings([0, '8080'], [changedMs, '19090'])), [], 'another value');
+  t.strictSame(fieldsIn(await diagnoseSettings([0, '8080'], [nowMs, '9090'])), [], 'the pod has not read it');
+});
+
+t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is not', async (t) => {
+  const slice = (number: number) => sliceOf(service, [{ name: 'http', port: number }]);
+  const edits = editsOf([0, slice(8_080)], [changedMs, slice(8_008)], [nowMs, slice(8_080)]);
+  const evidence = evidenceOf([slice(8_080)], {
+    nowMs,
+    edits: historyOf(edits),
+    traffic: async () => failing,
+  });
+  const [found] = await diagnoseService(evidence, service);
+  t.strictSame(fieldsIn(found), ['ports[http].port: 8080 -> 8008']);
+});
+
+t.test('a running init container is named, even if it is reported as ready', async (t) => {
+  const state = { running: { startedAt: timestamp(changedMs) } };
+  const pod: Pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata,
+    spec: { nodeName: 'node-1', containers: [{ name: 'main' }], initContainers: [{ name: 'wait' }] },
+    status: {
+      phase: 'Pending',
+      initContainerStatuses: [{ name: 'wait', image: '', imageID: '', ready: true, restartCount: 0, state }],
+    },
+  };
+  const node = {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name: 'node-1' },
+    status: { conditions: [{ type: 'Ready', status: 'True' }] },
+  };
+  t.match(await diagnosePod(evidenceOf([pod, node], { nowMs }), pod), {
+    state: 'waiting',
+    links: [{ text: 'is waiting for its init container wait to finish' }],
+  });
+});

@@ -90,7 +90,7 @@ t.test('definitions that are unreachable, altered or incomplete are refused with
   };
   await t.rejects(
     download(() => Promise.reject(new Error('offline'))),
-    /offline\. Get .* --definitions FILE/,
+    /offline\. Download .* --definitions FILE/,
   );
   await t.rejects(download(answer(404, 0)), /status 404/);
   await t.rejects(download(answer(200, 10)), /does not have the checksum/);

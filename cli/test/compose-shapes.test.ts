@@ -318,8 +318,8 @@ for (const [variables, message] of [
   [{ KUBELAB_STEPS: undefined }, /run it with '.\/kubelab'/],
   [{ KUBELAB_FILE_SHAPE: undefined }, /this Compose file is from an earlier version/],
   [{ KUBELAB_FILE_SHAPE: '{' }, /is damaged/],
-  [{ KUBELAB_FILE_SHAPE: shapeText({ nodes: 3, members: 3 }) }, /another COMPOSE_FILE/],
-  [{ KUBELAB_PORT_PREFIX: '' }, /another KUBELAB_PORT_PREFIX/],
+  [{ KUBELAB_FILE_SHAPE: shapeText({ nodes: 3, members: 3 }) }, /a different COMPOSE_FILE/],
+  [{ KUBELAB_PORT_PREFIX: '' }, /a different KUBELAB_PORT_PREFIX/],
 ] as const)
   t.test(`a change is refused: ${message.source}`, async (t) =>
     t.rejects((await tools(t, variables)).open(), message),

@@ -106,7 +106,7 @@ t.test('a failover names its root cause, and a binding names the custom schedule
   t.same(linesOf(found, spans), [
     '1 00:00:01.001 kubectl created',
     'controller-manager-0: reconcile replicaset, after pods default/old changed',
-    'first cause: controller-manager-0: node lost node-1',
+    'root cause: controller-manager-0: node lost node-1',
     '2 00:00:02.001 kubectl step 1 -> 2',
     'apiserver-1: POST pods/binding by my-scheduler',
   ]);

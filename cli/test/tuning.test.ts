@@ -61,7 +61,7 @@ t.test('a wrong value is refused with the name of its option or variable', async
   t.throws(() => flagsOf('--history-hours', '0'), /--history-hours.* from 1 to 87600/);
   t.throws(() => flagsOf('--elect-on-disconnect', 'no'), /--elect-on-disconnect.* true or false/);
   t.throws(() => requireUsableVariables({ KUBELAB_HISTORY_HOURS: '8h' }), {
-    message: "KUBELAB_HISTORY_HOURS is '8h', but a whole number from 1 to 87600 is needed.",
+    message: "invalid KUBELAB_HISTORY_HOURS '8h': expected a whole number from 1 to 87600.",
     exitCode: 2,
   });
   t.doesNotThrow(() => requireUsableVariables({ KUBELAB_HISTORY_MIB: '16', KUBELAB_HISTORY_HOURS: '' }));

@@ -167,7 +167,7 @@ t.test('an index may contain another index', async (t) => {
   ]);
   for (let depth = 2; depth <= 9; depth += 1) index = registry.addIndex('app', `${depth}`, [index]);
   t.match(await pull(`${host}/app:8`), { manifest });
-  await t.rejects(pull(`${host}/app:9`), /more than 8 indexes/);
+  await t.rejects(pull(`${host}/app:9`), /more than 8 nested indexes/);
 });
 
 t.test('documents that are not images are refused', async (t) => {

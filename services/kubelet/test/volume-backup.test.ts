@@ -128,7 +128,7 @@ t.test('whatever changes while a volume is read is named, and the rest can be re
   const root = t.testdir();
   const [top, file] = [`${root}/${volume}`, `${root}/${volume}/d/f`];
   const cases: [number, () => void, RegExp][] = [
-    [4, () => fs.truncateSync(file), /d\/f" shrank .* 1737856 zeros/],
+    [4, () => fs.truncateSync(file), /d\/f" shrank .* 1737856 zero bytes/],
     [4, () => fs.appendFileSync(file, 'x'), /d\/f" changed/],
     [4, () => fs.writeFileSync(file, 'x', { flag: 'r+' }), /d\/f" changed/],
     [2, () => fs.rmSync(file), /v\/d" gained or lost files/],
@@ -153,7 +153,7 @@ t.test('no entry leaves its volume', async (t) => {
   const top = entry(volume, 'directory');
   const wayOut = entry(`${volume}/out`, 'symlink', `${root}/outside`);
   const cases: [Buffer[], RegExp][] = [
-    [[top, entry(`${volume}/../../outside/new`, 'file')], /leaves/],
+    [[top, entry(`${volume}/../../outside/new`, 'file')], /points outside/],
     [[top, entry(`${root}/outside/new`, 'file')], /is not in a folder of/],
     [[entry(volume, 'symlink', `${root}/outside`)], /is not in a folder of/],
     [[top, wayOut, entry(`${volume}/out/new`, 'file')], /is not in a folder of/],

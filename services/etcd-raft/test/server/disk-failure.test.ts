@@ -37,7 +37,7 @@ t.test('a second member with the same data directory is refused before it reads 
     await group.start('a', ['a']);
     await t.rejects(
       group.start('a', ['a']),
-      /data directory \/data cannot be used: .*is in use by a; .*End that one/,
+      /data directory \/data cannot be used: .*is in use by a; .*Stop that process/,
     );
     await group.members.get('a')?.stop();
     await group.start('a', ['a']);

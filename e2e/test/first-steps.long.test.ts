@@ -122,7 +122,7 @@ t.test('the leader is killed, and nothing is lost', patience, async (t) => {
 t.test('a link shows the same message of an election on a phone', patience, async (t) => {
   await press('Next');
   await press('Kill the leader, and stop time');
-  await page.locator('.message-arrow span', { hasText: 'PreVote' }).waitFor();
+  await page.locator('.election-message span', { hasText: 'PreVote' }).waitFor();
   await press('Drop it');
   await page.locator('.stepper-passed', { hasText: 'dropped' }).waitFor();
   const words = await wordsOf(page);

@@ -144,6 +144,8 @@ async function runAs(commonName: string, method: string, head: object): Promise<
 
 t.test('a file gets no rights that its user lacks', options, async (t) => {
   await must('kubectl create rolebinding learner --clusterrole=admin --user=learner');
+  // Each apiserver learns of the binding through its watch.
+  await pass(run, 2_000);
   const play = (step: string, user = 'learner', as?: object) =>
     runAs(user, 'scenario.run', { scenario: `verdict: false\nsteps: [{ ${step} }]`, as });
   const apply = (type: string, namespace: string) =>

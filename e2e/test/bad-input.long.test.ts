@@ -101,7 +101,7 @@ t.test(
     writeFileSync(damaged, bytes);
     const { code, stderr } = await cluster.kubelabResult('up', '--detach');
     t.equal(code, 0);
-    t.match(stderr, /runs without etcd-raft-1.*is damaged at byte \d+.*replace etcd-raft-1/s);
+    t.match(stderr, /running without etcd-raft-1.*is damaged at byte \d+.*replace etcd-raft-1/s);
     // Follow the instructions in the error message.
     await cluster.kubelab('replace', 'etcd-raft-1');
     const kubectl = cluster.kubectl();

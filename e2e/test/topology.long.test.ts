@@ -166,10 +166,10 @@ t.test('the message that has bound the new pod opens, and own changes outlast a 
 
 t.test('a view whose styles fail to load says so, and the page tries again', async (t) => {
   const tab = await page.context().newPage();
-  await tab.route('**/topology-*.css', (route) => route.abort(), { times: 1 });
+  await tab.route('**/plane-*.css', (route) => route.abort(), { times: 1 });
   await tab.goto(new URL(page.url()).origin, { waitUntil: 'commit' });
   await tab.locator('[aria-label^=mover]').first().waitFor({ timeout: patienceMs });
-  await tab.route('**/topology-*.css', (route) => route.abort());
+  await tab.route('**/plane-*.css', (route) => route.abort());
   await tab.reload();
   t.match(await tab.getByRole('alert').textContent({ timeout: patienceMs }), /Topology could not be loaded/);
   await tab.close();

@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -16,7 +16,10 @@ t.before(async () => {
   for (const name of readdirSync(root))
     if (!['.git', '.kubelab', '.tap', 'node_modules'].includes(name))
       cpSync(join(root, name), join(copy, name), { recursive: true, preserveTimestamps: true });
-  await mustRun('cp', ['-al', join(root, 'node_modules'), join(copy, 'node_modules')]);
+  // Other tests download programs into .cache while this one runs.
+  const packages = readdirSync(join(root, 'node_modules')).filter((name) => name !== '.cache');
+  mkdirSync(join(copy, 'node_modules'));
+  await mustRun('cp', ['-al', ...packages, join(copy, 'node_modules')], { cwd: join(root, 'node_modules') });
 });
 t.teardown(async () => {
   await run(process.execPath, [join(copy, 'dist/kubelab.mjs'), 'down'], { timeoutMs: 60_000 });

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Keeps packets for pods, Services and load balancers inside a cluster of containers. It runs in the network of a node,
-# before any component does. Idempotent. Without NET_ADMIN it fails, unless another container has done the work.
+# Keeps packets for pods, Services and load balancers inside a cluster of containers. It runs in a node's network namespace,
+# before any component starts. Idempotent. Without NET_ADMIN it fails, unless another container has done the work.
 set -eu
 # The ranges are those of supervisor/src/cluster/container-deployment.ts. Nodes that join with kubeadm have the upper
 # half of the pods' range.
@@ -8,12 +8,12 @@ pods=10.244.0.0/16 own_pods=10.244.0.0/17 services=10.96.0.0/16 load_balancers=1
 
 [ -z "$(ip route show type unreachable "$load_balancers")" ] || exit 0
 
-# A node that starts forwards packets before this script has run (in Swarm, only with namespace.yml). It would
+# A starting node forwards packets before this script has run (in Swarm, only with namespace.yml). It would
 # pass packets for pods to its default route. So a packet for another node can make only one more hop, until a
 # node with these rules receives it. A kernel without nftables gets only the routes.
 hops=2
-# The router at which it ends sends an ICMP error to the pod, by its own default route. The machines of docker compose
-# send no such errors, so there the packet ends at the node.
+# The router that drops the packet sends an ICMP error to the pod, through its own default route. The machines of docker compose
+# send no such errors, so nothing leaves the cluster there.
 [ "$(cat /proc/sys/net/ipv4/icmp_ratemask 2>/dev/null)" != 2048 ] || hops=1
 rules="
 add table ip kubelab-hops

@@ -1,9 +1,9 @@
 #!/bin/sh
-# A cheap health check for a container: it starts no Node.js, and is rarely started itself.
+# A cheap health check for a container: it does not start Node.js, and each run lasts several minutes.
 # usage: healthy.sh NAME [ready|running [SECONDS]]       Exits with 0 when the component NAME of this container is ready (or runs), else with 1.
 #
 # The component keeps a file in KUBELAB_HEALTH_DIRECTORY and writes it every 5 s (packages/component/src/health-files.adapter.ts).
-# Docker starts the next check a second after the last one ended, and each start is expensive. So checks run long:
+# Docker starts the next check a second after the last one has finished, and each start is expensive. Checks are therefore long-running:
 # - the first check waits for the component to become ready, and then succeeds at once;
 # - later checks watch for five minutes, and fail early if the component is unready or its file is stale.
 name=${1:?the name of a component is wanted}

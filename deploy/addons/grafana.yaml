@@ -1,4 +1,4 @@
-# Grafana in the cluster: `kubelab addons enable grafana`. It also makes the two ConfigMaps from the files in deploy/monitoring.
+# Grafana in the cluster: `kubelab addons enable grafana`. That command also creates the two ConfigMaps from the files in deploy/monitoring.
 # docs/addons.md has the commands for kubectl.
 apiVersion: apps/v1
 kind: Deployment
@@ -15,19 +15,19 @@ spec:
         - name: grafana
           image: grafana/grafana:11.4.0
           env:
-            # Everybody is a viewer, and there is no administrator with a known password.
+            # Every visitor is a viewer, and there is no administrator with a known password.
             - { name: GF_AUTH_ANONYMOUS_ENABLED, value: "true" }
             - { name: GF_AUTH_ANONYMOUS_ORG_ROLE, value: Viewer }
             - { name: GF_AUTH_BASIC_ENABLED, value: "false" }
             - { name: GF_AUTH_DISABLE_LOGIN_FORM, value: "true" }
-            # Without it, viewers lack the page Explore. They still cannot save anything.
+            # Gives viewers access to the Explore page. They still cannot save anything.
             - { name: GF_USERS_VIEWERS_CAN_EDIT, value: "true" }
             - { name: GF_USERS_DEFAULT_THEME, value: system }
             - {
                 name: GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH,
                 value: /var/lib/grafana/dashboards/kubelab-nodes.json,
               }
-            # Each of these would call grafana.com.
+            # These features are disabled because they contact grafana.com.
             - { name: GF_ANALYTICS_REPORTING_ENABLED, value: "false" }
             - { name: GF_ANALYTICS_CHECK_FOR_UPDATES, value: "false" }
             - { name: GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES, value: "false" }

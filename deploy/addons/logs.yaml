@@ -54,7 +54,7 @@ data:
       parser {
         regexp-parser(template("$FILE_NAME") patterns('/(?<namespace>[^/_]+)_(?<pod>[^/_]+)_[^/]+/(?<container>[^/]+)/[^/]+$'));
         regexp-parser(patterns('(?s)^(?<time>\S+) (?<stream>\S+) (?<part>[PF]) ?(?<text>.*)'));
-        # A long line comes in parts, of which the last has the mark F. The slice leaves out the joined message itself.
+        # A long line arrives in parts, and the last part is tagged F. The slice excludes the joined message itself.
         grouping-by(
           key("$FILE_NAME $stream") trigger("$part" eq "F") timeout(10) inject-mode(aggregate-only)
           aggregate(value("MESSAGE" "$(implode '' $(list-slice :-1 $(context-values $text)))") inherit-mode(last-message))
@@ -91,7 +91,7 @@ spec:
           image: balabit/syslog-ng:4.8.1
           args: [--no-caps, --stderr, --cfgfile=/config/syslog-ng.conf]
           env: [{ name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }]
-          # Without a probe, a collector would be ready in the moment before it rejects its configuration.
+          # Without a probe, a collector with an invalid configuration would be ready briefly before it exits.
           startupProbe:
             {
               exec: { command: [/usr/sbin/syslog-ng-ctl, stats] },

@@ -8,7 +8,7 @@ kind: ClusterRole
 metadata: { name: "kubelab:addon:prometheus", labels: { kubelab.dev/addon: prometheus } }
 rules:
   - { apiGroups: [""], resources: [nodes, pods], verbs: [list, watch] }
-  # kubelab's kubelets accept no tokens, so their pages are read through the apiserver.
+  # kubelab's kubelets accept no tokens, so their metrics are scraped through the apiserver.
   - { apiGroups: [""], resources: [nodes/proxy], verbs: [get] }
   - { nonResourceURLs: [/metrics], verbs: [get] }
 ---
@@ -84,7 +84,7 @@ data:
           - *node
           - { source_labels: [node], target_label: __metrics_path__, replacement: /api/v1/nodes/$1/proxy/metrics/cadvisor }
 
-      # Pods with the annotations prometheus.io/scrape and prometheus.io/port. They never get the token.
+      # Pods with the annotations prometheus.io/scrape and prometheus.io/port. The service account token is never sent to them.
       - job_name: pods
         kubernetes_sd_configs: [{ role: pod, selectors: [{ role: pod, field: status.phase=Running }] }]
         relabel_configs:

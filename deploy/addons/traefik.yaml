@@ -1,4 +1,4 @@
-# Traefik with the Gateway API: `kubelab addons enable traefik`. With kubectl, apply the Gateway API's definitions before this file
+# Traefik with the Gateway API: `kubelab addons enable traefik`. With kubectl, apply the Gateway API CRDs before this file
 # (docs/addons.md).
 apiVersion: v1
 kind: ServiceAccount
@@ -39,7 +39,7 @@ metadata: { name: traefik, namespace: kube-system, labels: { kubelab.dev/addon: 
 spec:
   type: LoadBalancer
   selector: { app: traefik, kubelab.dev/addon: traefik }
-  # Only root could listen on port 80 of the machine.
+  # Port 80 of the host would require root.
   ports: [{ name: http, port: 8000, targetPort: web }]
 ---
 apiVersion: apps/v1
@@ -85,5 +85,5 @@ kind: Gateway
 metadata: { name: traefik, namespace: kube-system, labels: { kubelab.dev/addon: traefik } }
 spec:
   gatewayClassName: traefik
-  # The port of a listener must be that of an entry point.
+  # A listener's port must match the port of a Traefik entry point.
   listeners: [{ name: web, protocol: HTTP, port: 8000, allowedRoutes: { namespaces: { from: All } } }]

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs the kubelet of a container node-N, and starts it again whenever it ends. Its pods are processes of the same
-# container, so they would end if the container did. SIGTERM ends the kubelet and this script.
+# Runs the kubelet of a container node-N, and restarts it whenever it exits. Its pods are processes of the same
+# container, so they would be killed if the container exited. SIGTERM stops the kubelet and this script.
 # usage: kubelet.sh RUNTIME_FILE COMMAND...        (set-up writes the cluster's runtime to the file)
 set -u
 runtime=${KUBELAB_RUNTIME:-$(cat "$1")} || exit
@@ -28,20 +28,20 @@ END
   fi
   deploy/compose/delegate-cgroups.sh ||
     echo 'This node has no writable cgroup: CPU requests and limits have no effect, and pods cannot read their limits.' >&2
-  # In earlier versions each node had a store of its own. Its images are linked into the shared store.
+  # In earlier versions each node had its own image store. Its images are linked into the shared store.
   if [ -d /data/images/names ]; then
     copy=$(mktemp -d /images/copy.XXXXXX) && cp -a /data/images/blobs /data/images/names "$copy" &&
       cp -aln "$copy/blobs" "$copy/names" /images && rm -rf /data/images
     rm -rf "$copy"
   fi
 elif [ -z "${KUBELAB_RUNTIME:-}" ]; then
-  # Compose cannot read the runtime's file, so it has granted the rights for containers. Processes must not inherit them.
+  # Compose cannot read the runtime's file, so it has granted the privileges for containers. Processes must not inherit them.
   set -- setpriv --no-new-privs --inh-caps=-all --bounding-set=-sys_admin,-sys_ptrace,-sys_chroot "$@"
 fi
 
 child=
 trap '[ -z "$child" ] || { kill -TERM "$child"; wait "$child"; }; exit 0' TERM
-# The delay doubles while the kubelet ends within ten seconds of its start.
+# The delay doubles each time the kubelet exits within ten seconds of starting.
 tenths=1
 while :; do
   started=$(date +%s)

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Runs a component in a container that shares the network of machine-N, for as long as that machine lives.
+# Runs a component in a container that shares the network of machine-N, for as long as that machine runs.
 # usage: on-machine.sh LOCK_FILE COMMAND...        (machine.sh holds the lock)
 #
-# A machine that starts again has a new network, which a container only joins when it starts, too. Docker restarts a
-# container that exits, but gives up if the machine is down at that moment. So when the machine ends, this script ends
+# A restarted machine has a new network namespace, which a container joins only if it restarts too. Docker restarts a
+# container that exits, but gives up if the machine is down at that moment. So when the machine exits, this script kills
 # all other processes of the container, and exits once the machine is back.
 set -u
 lock=$1
@@ -24,7 +24,7 @@ trap 'exit 0' TERM INT
 wait_for_machine
 read -r network <&9
 [ "$network" = "$(readlink /proc/self/ns/net)" ] || exit 1
-# A component that may not set routes waits for one that may.
+# A component without permission to set routes waits until another component has set them.
 tries=0
 until said=$(deploy/close-ranges.sh 2>&1); do
   ! flock --shared --nonblock 9 || { wait_for_machine && exit 1; }

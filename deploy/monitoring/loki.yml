@@ -1,4 +1,4 @@
-# Loki beside docker-compose.yml's containers (profile `monitoring`): one process, with its data in the volume `loki`.
+# Loki for docker-compose.yml (profile `monitoring`): one process, with its data in the volume `loki`.
 # history-0 sends lines to http://loki:3100/otlp/v1/logs. No port is published, and Grafana is the only reader.
 auth_enabled: false
 
@@ -29,7 +29,7 @@ schema_config:
 
 limits_config:
   allow_structured_metadata: true
-  # As long as Prometheus keeps its series.
+  # The same retention as in Prometheus.
   retention_period: 48h
 
 compactor:

@@ -1,4 +1,4 @@
-# Prometheus beside docker-compose.yml's containers (profile `monitoring`). The container `set-up` writes the files with the targets.
+# Prometheus for docker-compose.yml (profile `monitoring`). The `set-up` container writes the target files.
 # It is generated from packages/topology. `kubelab env prometheus` prints a configuration for a Prometheus on your machine.
 global:
   scrape_interval: 5s

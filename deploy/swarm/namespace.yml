@@ -1,4 +1,4 @@
-# The further rights that nodes need to run pods as containers (docs/swarm.md, "Pods as containers").
+# The additional privileges that nodes need to run pods as containers (docs/swarm.md, "Pods as containers").
 # deploy/compose/rights.yml explains each of them.
 version: "3.8"
 

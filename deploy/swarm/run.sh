@@ -1,10 +1,10 @@
 #!/bin/bash
-# Starts components in a container of the Swarm stack. Swarm chooses a container's address when it starts, and has no way to give
-# several containers one network.
+# Starts components in a container of the Swarm stack. Swarm chooses a container's address when it starts, and does not let
+# containers share a network namespace.
 # usage: run.sh PROGRAM FLAG... [-- PROGRAM FLAG...]...
 #
-# OWN_IP in a flag becomes the container's address. The container ends with the first program; the others restart when they end.
-# A path in --kubernetes-version becomes the content of that file.
+# OWN_IP in a flag is replaced by the container's address. The container exits when the first program exits; the others are restarted.
+# A path in --kubernetes-version is replaced by the content of that file.
 set -euo pipefail
 ip=$(hostname -i)
 set -- "${@//OWN_IP/$ip}"

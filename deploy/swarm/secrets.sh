@@ -1,5 +1,5 @@
 #!/bin/sh
-# Creates a Swarm secret kubelab-FILE for each certificate and key that containers need, and for their version. Run it on a manager.
+# Creates a Swarm secret kubelab-FILE for each certificate and key that containers need, and for the Kubernetes version. Run it on a manager.
 # It replaces secrets that exist, which Swarm only allows while no stack uses them.
 # usage: deploy/swarm/secrets.sh DIRECTORY       DIRECTORY is the folder pki that `set-up-containers` wrote.
 set -eu
@@ -9,7 +9,7 @@ if [ ! -f "$directory/ca.crt" ]; then
   exit 1
 fi
 existing=$(docker secret ls --format '{{.Name}}')
-# All containers use ca.crt. It comes first, so that nothing changes if a stack runs.
+# All containers use ca.crt. It is replaced first, so that the script fails without changes if a stack is running.
 if echo "$existing" | grep -qxF kubelab-ca.crt && ! docker secret rm kubelab-ca.crt >/dev/null; then
   echo "remove the stack first (its volumes are kept): docker stack rm kubelab" >&2
   exit 1
@@ -17,7 +17,7 @@ fi
 for file in "$directory"/*; do
   name=$(basename "$file")
   case "$name" in
-    # The keys of the authorities and of the user stay here. Expired certificates are for docker compose only.
+    # The CA keys and the user's key are not distributed. Expired certificates are for docker compose only.
     ca.key | front-proxy-ca.key | admin.* | prometheus.* | *.expired.*) continue ;;
   esac
   if [ "$name" != ca.crt ] && echo "$existing" | grep -qxF "kubelab-$name"; then

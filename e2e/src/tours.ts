@@ -87,7 +87,7 @@ export const tour: readonly Step[] = [
   { command: 'npx kubelab chaos inject partition leader / etcd-raft', prints: /partition/ },
   { command: 'npx kubelab chaos heal', prints: /healed/ },
   { command: 'npx kubelab incidents', prints: /\(the leader\) was killed[\s\S]*partition/ },
-  { command: 'npx kubelab incidents last --save story.html', prints: /story\.html/ },
+  { command: 'npx kubelab incidents last --save incident.html', prints: /incident\.html/ },
   { command: 'npx kubelab logs etcd-raft --grep leader', prints: /etcd-raft-\d.*leader/ },
   { command: 'npx kubelab trace deployment/echo', prints: /controller-manager/ },
   { command: 'npx kubelab trace apply -f examples/web.yaml', prints: /scheduler-\d[\s\S]*node-\d/ },

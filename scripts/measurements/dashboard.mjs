@@ -1,6 +1,6 @@
-// Measures the web page of a running cluster: `node scripts/measure-page.mjs DATA_DIRECTORY
+// Measures the dashboard of a running cluster: `node scripts/measure-page.mjs DATA_DIRECTORY
 // [MESSAGES_PER_SECOND]`. First the size and time of a first load, five times. Then frames per second, and
-// the processor time for each, while the cluster's links seem to carry MESSAGES_PER_SECOND (1000). The page
+// the CPU time for each, while the cluster's links seem to carry MESSAGES_PER_SECOND (1000). The page
 // receives these numbers in the server's format, so the result does not depend on the cluster.
 import { execFileSync } from 'node:child_process';
 import { chromium } from 'playwright-core';

@@ -1,5 +1,5 @@
 // Measures the cluster in a browser tab with Chromium (Linux, after `npm run build`):
-// `node scripts/measure-tab.mjs [ROUNDS]`. It prints the median of each figure. Processor times come from the
+// `node scripts/measure-tab.mjs [ROUNDS]`. It prints the median of each figure. CPU times come from the
 // threads of the tab's process, so a busy machine changes them little.
 import { readdirSync, readFileSync } from 'node:fs';
 import { launchChromium } from '../../e2e/dist/src/browser.js';
@@ -30,19 +30,19 @@ async function measure(browser) {
   const system = await browser.newBrowserCDPSession();
   site.requests.length = 0;
   const { page, readyMs } = await open(browser, '#/start?seed=1');
-  const started = await processorMs(system);
+  const started = await cpuTimesMs(system);
   await page.waitForTimeout(settleMs);
   const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
-  const before = await processorMs(system);
+  const before = await cpuTimesMs(system);
   await page.waitForTimeout(idleMs);
-  const after = await processorMs(system);
+  const after = await cpuTimesMs(system);
   const { moment } = JSON.parse(
     await page.evaluate(() => sessionStorage.getItem(`kubelab-moment:${location.pathname}`)),
   );
   await page.close();
   const later = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
   const replay = await open(browser, `#/?moment=${later.join('~')}`);
-  const replayed = await processorMs(system);
+  const replayed = await cpuTimesMs(system);
   const { undoMs, reloadMs, megabytes } = await undoAndReload(replay.page, system);
   return {
     'kB for the first view, with gzip': bytes / 1_000,
@@ -69,11 +69,11 @@ async function undoAndReload(page, system) {
   }
   // A user who had spent the minutes in this tab would have spares that have caught up.
   for (let busyMs = Number.POSITIVE_INFINITY; busyMs > 400; ) {
-    const before = await processorMs(system);
+    const before = await cpuTimesMs(system);
     await page.waitForTimeout(3_000);
-    busyMs = (await processorMs(system)).worker - before.worker;
+    busyMs = (await cpuTimesMs(system)).worker - before.worker;
   }
-  const { megabytes } = await processorMs(system);
+  const { megabytes } = await cpuTimesMs(system);
   const timed = async (action, result) => {
     const startMs = performance.now();
     await action();
@@ -94,7 +94,7 @@ async function open(browser, hash) {
   return { page, readyMs: await ready.jsonValue() };
 }
 
-async function processorMs(system) {
+async function cpuTimesMs(system) {
   const { processInfo } = await system.send('SystemInfo.getProcessInfo');
   for (const { id, cpuTime } of processInfo.filter(({ type }) => type === 'renderer')) {
     const threads = readdirSync(`/proc/${id}/task`).map((thread) =>

@@ -86,7 +86,7 @@ function readArguments() {
       console.log(usage);
       process.exit(0);
     }
-    if (process.platform !== 'linux') refuse('this needs Linux: it reads processor times from /proc');
+    if (process.platform !== 'linux') refuse('this needs Linux: it reads CPU times from /proc');
     if (positionals.length !== 1 || !areas.has(positionals[0])) refuse('name one area');
     if (!/^[1-9]\d*$/.test(values.sample)) refuse('--sample must be a positive whole number');
     return {

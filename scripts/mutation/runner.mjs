@@ -27,8 +27,8 @@ export class Runner {
   }
 
   /**
-   * Resolves with the `outcome`: passed, failed or stalled. Only processor time can fail a test, so a busy
-   * machine kills no mutant. A test that stops using the processor has stalled, which proves nothing.
+   * Resolves with the `outcome`: passed, failed or stalled. Only CPU time can fail a test, so a busy
+   * machine kills no mutant. A test that stops using the CPU has stalled, which proves nothing.
    */
   async ask(request, cpuSecondsMax = 120) {
     const startSeconds = secondsOfProcess(this.#child.pid);

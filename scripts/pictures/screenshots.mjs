@@ -1,4 +1,4 @@
-// Takes the docs' pictures of the web page: `node scripts/page-pictures.mjs DATA_DIRECTORY [VIEW...]`. The
+// Takes the docs' pictures of the dashboard: `node scripts/page-pictures.mjs DATA_DIRECTORY [VIEW...]`. The
 // cluster must be running; some workloads are created in it. Each view becomes two files,
 // docs/images/page-VIEW-light.webp and -dark.webp. `election` and `exercise` show a cluster in a tab, and
 // need no other. animation.mjs records README's moving picture.

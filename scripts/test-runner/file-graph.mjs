@@ -6,7 +6,7 @@ import { posix } from 'node:path';
 
 const { dirname, join } = posix;
 
-/** Stands for the output of the bundlers: the programs, the web page and the tab's worker. */
+/** Stands for the output of the bundlers: the programs, the dashboard and the tab's worker. */
 export const bundles = '(bundles)';
 const bundledEntry = /^(packages|services|cli|tab)\/.*src\/.*main\.tsx?$|^library\/src\/index\.ts$/;
 const bundledData =

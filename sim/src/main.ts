@@ -37,7 +37,7 @@ Usage: npm run sim -- [--seeds N [--from N] [--jobs N] | --nightly | --seed N | 
   --logs         with --seed: print the members' logs
   --no-shrink    do not look for a shorter schedule
   --page FILE    with --seed: draw a counterexample (HTML)
-  --record FILE  with --seed: write a recording (.gz: compressed) for the web page and kubelab trace replay
+  --record FILE  with --seed: write a recording (.gz: compressed) for the dashboard and kubelab trace replay
   --planted BUG  add a deliberate mistake, or each of them in turn (all), and stop at the first seed that notices it
   -o json        one JSON object per seed
   --cluster      simulate the whole control plane with hollow kubelets and a workload. Takes the flags above except --page

@@ -157,6 +157,6 @@ t.test('inputs that make no sense are refused by the cluster, and a wrong hash i
   const timed = inputs.map((input) => ({ atUs: 0, input }));
   const page = open(t, encodeMoment({ ...site, seed: 1, atUs: 3e6, hash: '00000000', inputs: timed }));
   await page.call('pause');
-  t.match(page.phases.at(-1), { type: 'ready', notice: /not exactly the same/ });
+  t.match(page.phases.at(-1), { type: 'ready', notice: /produced different messages/ });
   t.match(page.output, /node-1 +Ready/);
 });

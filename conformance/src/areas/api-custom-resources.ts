@@ -17,7 +17,7 @@ function setSchema(lab: Lab, openAPIV3Schema: object): Promise<Thing> {
 }
 
 export const customResources: readonly Behaviour[] = [
-  check('a watch tells of custom resources', async (lab) => {
+  check('a watch reports changes to custom resources', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     const watch = await lab.watch('labs');
     await lab.create('labs', { metadata: { name: 'one' } });

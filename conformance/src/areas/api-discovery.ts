@@ -133,7 +133,7 @@ export const discovery: readonly Behaviour[] = [
     expect((await lab.list('podtemplates')).items.length, names.length, 'a list without a limit');
   }),
   check(
-    'an expired chunk comes with a new token',
+    'an expired list continuation returns a new token',
     async (lab) => {
       const names = ['a', 'b', 'c', 'd'];
       for (const name of names)

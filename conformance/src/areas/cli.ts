@@ -208,7 +208,7 @@ export const cli: readonly Behaviour[] = [
     expect(await logs('--since=24h'), 'one\ntwo\n');
   }),
   area(
-    'a guestbook finds its store by name',
+    'a guestbook finds its database by name',
     async (lab) => {
       await startPod(lab, { name: 'store' });
       await untilRunning(lab, 'store');

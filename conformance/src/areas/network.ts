@@ -376,7 +376,7 @@ const dns: readonly Behaviour[] = [
       (text: string) => text.split(ip).length > suffixes.length,
     );
   }),
-  withDns('a Service has its address in DNS', async (lab) => {
+  withDns('DNS resolves a Service to its address', async (lab) => {
     const ip = String(at(await service(lab), 'spec.clusterIP'));
     await resolves(lab, `web.${lab.id}.svc.cluster.local`, new RegExp(ip.replaceAll('.', '\\.')));
   }),

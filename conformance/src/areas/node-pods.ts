@@ -428,7 +428,7 @@ const others: readonly Behaviour[] = [
     expect(Buffer.concat(chunks).toString(), 'container is alive\n');
   }),
   area(
-    'a volume shows the files of an image',
+    'an image volume contains the files of its image',
     async (lab) => {
       const volumes = [{ name: 'lab', image: { reference: busybox, pullPolicy: 'Always' } }];
       expect(await output(lab, ['ls', '/lab'], { container: { volumeMounts }, spec: { volumes } }), /bin/);

@@ -48,7 +48,7 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
   [
     'a file that is not there',
     'steps:\n  - apply: web.yaml\n',
-    /^line 2: apply: the file web.yaml is not there/,
+    /^line 2: apply: the file web.yaml does not exist/,
   ],
   ['a manifest', 'steps:\n  - apply: |\n      kind: Pod\n', /^line 3: apply: a manifest needs apiVersion/],
   [
@@ -268,7 +268,7 @@ t.test('a scenario and its files are read in UTF-16, and errors name the file an
   );
   await t.rejects(
     read('applies-nothing.yaml'),
-    /nothing\.yaml, line 3: apply: the file absent\.yaml is not there/,
+    /nothing\.yaml, line 3: apply: the file absent\.yaml does not exist/,
   );
 });
 

@@ -45,7 +45,7 @@ export class StoreMirror {
 
   /** Returns a store that refuses writes. Its watches report all keys, and cannot begin in the past. */
   reader(): Store {
-    const refuse = () => Promise.reject(new StoreError('unavailable', 'this store can only be read'));
+    const refuse = () => Promise.reject(new StoreError('unavailable', 'this store is read-only'));
     return {
       range: async (request) => this.#server().range({ ...request, serializable: true }, caller),
       status: async () => this.#server().status(caller),

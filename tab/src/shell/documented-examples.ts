@@ -155,6 +155,6 @@ export function documentedExample(task: Task, url: string): Uint8Array {
     throw new KubectlError(
       "this terminal cannot download files. Open the URL in your browser, paste its text into 'edit app.yaml', and use -f app.yaml. 'help urls' lists the examples that are built in.",
     );
-  task.stderr('This terminal cannot download files, so it uses a built-in imitation of this example.\n');
+  task.stderr('This terminal cannot download files, so it uses a built-in substitute for this example.\n');
   return Buffer.from(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [found].flat() }));
 }

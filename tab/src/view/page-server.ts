@@ -147,12 +147,12 @@ export class PageServer {
     if (build !== moment.build) {
       const outcome =
         hash === moment.hash
-          ? 'The cluster is the same.'
-          : 'Its inputs were repeated, but the cluster may differ.';
-      return `This moment is from another version (kubelab ${moment.version}, build ${moment.build}). This site has kubelab ${version}, build ${build}. ${outcome}`;
+          ? 'The replay produced the same cluster.'
+          : 'The inputs were replayed, but the cluster may differ.';
+      return `This link is from another version (kubelab ${moment.version}, build ${moment.build}). This site has kubelab ${version}, build ${build}. ${outcome}`;
     }
     if (!this.#mayReplay || moment.hash === '' || moment.hash === hash) return undefined;
-    return 'The inputs were repeated, but the messages were not exactly the same. The cluster may differ.';
+    return 'The inputs were replayed, but produced different messages. The cluster may differ.';
   }
 
   #enter(phase: Phase): void {

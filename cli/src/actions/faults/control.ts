@@ -63,7 +63,7 @@ export async function control(
       request.action === 'kill' && wait && names.length === 1
         ? await withWaitNotice(
             host,
-            'the state before the kill',
+            "the cluster's current state",
             reportOfKill(host, dataDirectory, known, client, request),
           )
         : undefined;

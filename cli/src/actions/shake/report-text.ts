@@ -51,7 +51,7 @@ function findingLines(finding: Finding, results: readonly PlanResult[]): string[
       'Differences',
       differences.map(({ text }) => text),
     ),
-    ...section('Story', story, story.length),
+    ...section('Timeline', story, story.length),
     ...section("Last lines of the operator's output (use --verbose for all)", excerptOf(output)),
     ...section('Other plans with this result', others),
     ...section('To reproduce', [command]),

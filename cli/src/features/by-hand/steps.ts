@@ -47,7 +47,7 @@ export const steps: readonly Step[] = [
   { title: 'Certificates', due: () => undefined },
   { title: 'The store', due: startDue('etcd-raft-0'), without: 'no object can be stored' },
   { title: 'An apiserver', due: startDue('apiserver-0'), without: 'there is no API' },
-  { title: 'The web page', due: startDue('dashboard-0') },
+  { title: 'The dashboard', due: startDue('dashboard-0') },
   {
     title: 'A Deployment',
     due: ({ objects }) =>

@@ -6,20 +6,20 @@ import { servicesText } from './yaml-text.js';
 const head = `# A kubelab cluster as a Swarm stack on three machines, any one of which may fail. docs/swarm.md is the guide.
 # It is generated from packages/topology by \`npm run generate\`.
 #
-#   KUBELAB_IMAGE            the image, which all three machines have (kubelab/kubelab)
+#   KUBELAB_IMAGE            the image, which must be on all three machines (kubelab/kubelab)
 #   KUBELAB_PORT             the port for kubectl on each machine (6443)
-#   KUBELAB_DASHBOARD_PORT   the port of the web page on machine 1 (6498)
-#   KUBELAB_NET              the first three numbers of the overlay network, as in the certificates (10.0.77)
-#   KUBELAB_RUNTIME          "namespace" makes pods containers, which also needs the file namespace.yml (process)
-#   KUBELAB_HISTORY_MIB      the size of the history on the disk (1024)
-#   KUBELAB_HISTORY_HOURS    the age at which its records are removed (168)
-#   KUBELAB_ELECT_ON_DISCONNECT   with "false", a killed leader is only missed after the election timeout, as in etcd (true)
-#   KUBELAB_TIMINGS               with "kubernetes", all components use Kubernetes' and etcd's time-outs (kubelab)
+#   KUBELAB_DASHBOARD_PORT   the port of the dashboard on machine 1 (6498)
+#   KUBELAB_NET              the first three octets of the overlay network; must match the certificates (10.0.77)
+#   KUBELAB_RUNTIME          "namespace" runs pods as containers, and requires namespace.yml (process)
+#   KUBELAB_HISTORY_MIB      the maximum size of the history on disk, in MiB (1024)
+#   KUBELAB_HISTORY_HOURS    how long history records are kept (168)
+#   KUBELAB_ELECT_ON_DISCONNECT   with "false", a killed leader is detected only after the election timeout, as in etcd (true)
+#   KUBELAB_TIMINGS               with "kubernetes", all components use Kubernetes' and etcd's timeouts (kubelab)
 #   KUBELAB_AUDIT_POLICY          the text of an audit Policy (none)
 #
-# Swarm publishes a port on EVERY network of a machine. docs/swarm.md says how to close them.
+# Swarm publishes a port on EVERY network of a machine. docs/swarm.md explains how to block these ports.
 
-# Older versions of Docker require it.
+# Older versions of Docker require this field.
 version: "3.8"
 
 x-component: &component
@@ -27,7 +27,7 @@ x-component: &component
   init: true
   stop_grace_period: 10s
   networks: [cluster]
-  # A container that forwards would pass packets for pods to its default route (deploy/close-ranges.sh).
+  # With IP forwarding, a container would send packets for pods to its default route (deploy/close-ranges.sh).
   sysctls: { net.ipv4.ip_forward: "0" }
   environment:
     OTEL_EXPORTER_OTLP_ENDPOINT: \${OTEL_EXPORTER_OTLP_ENDPOINT:-}
@@ -40,7 +40,7 @@ x-component: &component
     OTEL_EXPORTER_OTLP_LOGS_HEADERS: \${OTEL_EXPORTER_OTLP_LOGS_HEADERS:-}
     OTEL_EXPORTER_OTLP_LOGS_PROTOCOL: \${OTEL_EXPORTER_OTLP_LOGS_PROTOCOL:-}
     OTEL_LOGS_EXPORTER: \${OTEL_LOGS_EXPORTER:-}
-    # The component keeps files there for the health check.
+    # The component writes its status files here for the health check.
     KUBELAB_HEALTH_DIRECTORY: /run/kubelab
 
 x-deploy: &deploy
@@ -50,13 +50,13 @@ x-deploy: &deploy
   restart_policy: { delay: 1s }
   update_config: { order: stop-first }
 
-# Healthy means that the component runs, not that it is ready. Swarm resolves only the names of healthy tasks, and members of
-# the store need these names to become ready.
+# Healthy means that the component runs, not that it is ready. Swarm resolves only the names of healthy tasks, and etcd
+# members need these names to become ready.
 x-health: &health
   interval: 1s
   # One check watches for five minutes (deploy/healthy.sh).
   timeout: 10m
-  # Swarm kills an unhealthy task, and a slow machine is no reason for that.
+  # Swarm kills an unhealthy task, so allow enough time for a slow machine.
   retries: 1000
   start_period: 300s
 `;
@@ -76,7 +76,7 @@ ${servicesText(swarmServices(shape))}networks:
 
 volumes:
 ${volumes.map((name) => `  ${name}:\n`).join('')}
-# deploy/swarm/secrets.sh creates them.
+# deploy/swarm/secrets.sh creates these secrets.
 secrets:
 ${secrets.map((name) => `  ${name}: { external: true }\n`).join('')}`;
 }

@@ -77,7 +77,7 @@ function serviceOf(deployment: Deployment, container: SwarmContainer): Service {
 
 function commentOf({ components }: SwarmContainer): string[] {
   const [{ index, description }] = components;
-  if (components.length > 1) return [`In one network: ${components.map(({ name }) => name).join(', ')}.`];
+  if (components.length > 1) return [`Contains ${components.map(({ name }) => name).join(', ')}.`];
   return index === 0 ? [description.about] : [];
 }
 

@@ -156,7 +156,7 @@ function run(
   call.signal.addEventListener('abort', end, { once: true });
   if (call.signal.aborted) end();
   queue.overflow = () => {
-    const why = `the watcher is too slow: more than ${queueMax} events wait; begin anew`;
+    const why = `the watcher is too slow: more than ${queueMax} events are pending; start a new watch`;
     queue.finish(encode.error(statusErrors.expired(why)));
   };
   const mark =

@@ -367,7 +367,7 @@ export class StepParser {
   /** `value` is the name of a file, or the text of manifests. */
   #manifests(value: string, at: YamlNode): readonly KubeObject[] {
     const text = isFileName(value) ? this.#files[value] : value;
-    if (text === undefined) throw errorAt(at, `apply: the file ${value} is not there`);
+    if (text === undefined) throw errorAt(at, `apply: the file ${value} does not exist`);
     try {
       return parseManifests(text).map((object) => withNamespace(object, this.#namespace));
     } catch (error) {

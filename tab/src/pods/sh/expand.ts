@@ -8,7 +8,7 @@ import { defaultSeparators, joinPieces, type Piece, piecesToPattern, splitFields
 import type { Command, Modifier, Part, Word } from './syntax.js';
 import { expandTilde } from './tilde.js';
 
-/** What expansions need from the shell. */
+/** The shell state and operations that expansions use. */
 export interface Expansions {
   /** `$1`, `$2`, ... */
   readonly args: readonly string[];

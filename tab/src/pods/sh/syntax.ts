@@ -71,7 +71,7 @@ export type Part = { readonly isQuoted: boolean } & (
   | { readonly kind: 'arithmetic'; readonly expression: Word }
 );
 
-/** What `${...}` does with the value of its variable. */
+/** The operation that `${...}` applies to the value of its variable. */
 export type Modifier =
   | { readonly kind: 'length' }
   /** The operator is `-`, `+`, `=` or `?`, with or without a leading colon. */

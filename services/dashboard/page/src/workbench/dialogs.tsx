@@ -9,7 +9,7 @@ import { attempt, cluster } from './state.js';
 const dialogs = {
   rewind: { title: 'Rewind', Content: Rewind },
   link: { title: 'A link to this moment', Content: Link },
-  anew: { title: 'Start over', Content: Anew },
+  startOver: { title: 'Start over', Content: StartOver },
   about: { title: 'This cluster runs in your browser tab', Content: About },
 };
 
@@ -103,7 +103,7 @@ function Link() {
   );
 }
 
-function Anew() {
+function StartOver() {
   return (
     <>
       <p>

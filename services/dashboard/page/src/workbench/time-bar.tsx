@@ -14,7 +14,7 @@ const icons = {
   step: 'M5 6l9 6-9 6zM18 5v14',
   rewind: 'M12 6l-8 6 8 6zM20 6l-8 6 8 6z',
   link: 'M10 14a4 4 0 0 0 6 0l3-3a4 4 0 0 0-6-6l-1 1m2 4a4 4 0 0 0-6 0l-3 3a4 4 0 0 0 6 6l1-1',
-  anew: 'M19.5 12a7.5 7.5 0 1 1-2.5-5.6M18 3v4h-4',
+  startOver: 'M19.5 12a7.5 7.5 0 1 1-2.5-5.6M18 3v4h-4',
   about: 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18Zm0 8v5m0-8h.01',
 };
 
@@ -81,7 +81,7 @@ export function TimeBar() {
         shortcut="?"
         press={open('about')}
       />
-      <Tool icon={icons.anew} label="Start over" class="button-quiet" press={open('anew')} />
+      <Tool icon={icons.startOver} label="Start over" class="button-quiet" press={open('startOver')} />
       <Tool icon={icons.link} label="Copy a link" shortcut="L" press={open('link')} />
     </section>
   );

@@ -16,7 +16,7 @@ const apply = (manager: string, name = 'v1') =>
           metadata: {name: a}`;
 
 const unfitVersion =
-  "owners of a custom resource in a version that was removed, or that lacks one of the object's fields";
+  "field managers of a custom resource, if their version was removed or lacks one of the object's fields";
 
 export const customApplyScenarios: readonly Scenario[] = [
   {
@@ -89,7 +89,7 @@ export const customApplyScenarios: readonly Scenario[] = [
   {
     name: 'api-custom-apply-updated-entry',
     divergence:
-      "an apply that gives up a map's entry, in which an update through another version owns a field",
+      'an apply that omits a map entry, when an update through another version owns one of its fields',
     run: (session) =>
       script(
         session,

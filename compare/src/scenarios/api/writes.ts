@@ -64,7 +64,7 @@ export const writeScenarios: readonly Scenario[] = [
   },
   {
     name: 'api-slips',
-    divergence: 'slips of kube-apiserver',
+    divergence: 'client errors that kube-apiserver reports as server errors',
     run: (session) =>
       script(
         session,

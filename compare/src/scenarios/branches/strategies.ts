@@ -30,7 +30,7 @@ const autoscalerV1 = 'horizontalpodautoscalers.v1.autoscaling';
 
 export const strategyScenarios: readonly Scenario[] = [
   {
-    divergence: 'the refusal to change a mandatory FlowSchema or priority level',
+    divergence: 'the error for a change to a mandatory FlowSchema or priority level',
     ...scripted(
       'strategy-mandatory-flows',
       `
@@ -76,7 +76,7 @@ export const strategyScenarios: readonly Scenario[] = [
     POST v1/services?dryRun=All quiet {metadata: {name: b}, spec: {type: NodePort, ports: [{port: 1, nodePort: 30044}]}}`,
   ),
   {
-    divergence: 'a Service with a taken `healthCheckNodePort`',
+    divergence: 'a Service whose `healthCheckNodePort` is already allocated',
     ...scripted(
       'strategy-taken-ports',
       `

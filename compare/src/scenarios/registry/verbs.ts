@@ -140,7 +140,7 @@ export const verbScenarios: readonly Scenario[] = [
       DELETE v1/secrets/a {dryRun: All}
       GET v1/secrets?watch=1&timeoutSeconds=1&resourceVersion=a`,
     ),
-    divergence: 'slips of kube-apiserver',
+    divergence: 'client errors that kube-apiserver reports as server errors',
   },
   {
     ...scripted(

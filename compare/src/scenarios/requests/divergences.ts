@@ -13,7 +13,7 @@ export const divergenceScenarios: readonly Scenario[] = [
   },
   {
     name: 'fields-messages',
-    divergence: 'details of refusals',
+    divergence: 'details of validation errors',
     async run(session) {
       await session.create(
         '{apiVersion: v1, kind: PersistentVolume, metadata: {name: a}, spec: {capacity: {}}}',

@@ -58,7 +58,9 @@ export async function expandFields(words: readonly Word[], shell: Expansions): P
       const word = expandTilde(variant, homeFolder(shell), { inValue: variant === original });
       const pieces = await expandPieces(word, shell);
       line = limited(line + joinPieces(pieces));
-      for (const field of splitFields(pieces, shell.get('IFS') ?? defaultSeparators)) {
+      const separators = shell.get('IFS') ?? defaultSeparators;
+      refuseSplitBeforeDollar(pieces, separators);
+      for (const field of splitFields(pieces, separators)) {
         const paths = shell.paths(piecesToPattern(field.pieces));
         fields.push(...(paths.length > 0 ? paths : [joinPieces(field.pieces)]));
         checkArgumentCount(fields.length);
@@ -66,6 +68,17 @@ export async function expandFields(words: readonly Word[], shell: Expansions): P
     }
   }
   return fields;
+}
+
+/** bash does not split the word `$a$`, but POSIX shells do. */
+function refuseSplitBeforeDollar(pieces: readonly Piece[], separators: string): void {
+  let isSplit = false;
+  for (const { kind, text } of pieces) {
+    isSplit ||= kind === 'expanded' && [...separators].some((separator) => text.includes(separator));
+    if (isSplit && kind === 'literal' && text.includes('$')) {
+      throw new UnsupportedError('word splitting before a literal $; quote the word');
+    }
+  }
 }
 
 export async function expandPieces(word: Word, shell: Expansions): Promise<Piece[]> {

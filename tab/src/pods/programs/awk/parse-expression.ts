@@ -12,6 +12,8 @@ import { compileRegex, unescapeString } from './values.js';
 
 const regexLiteral = /\/(\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]\\\n])*\]|[^/\\\n[])*\//y;
 
+const bareAssignment = (place: string) => new UnsupportedError(`an assignment ${place} without parentheses`);
+
 /** Each method parses one level of precedence, from the lowest to the highest. */
 export class ExpressionParser {
   readonly #source: Source;
@@ -87,7 +89,13 @@ export class ExpressionParser {
   #concatenation(): Expression {
     const product = () => this.#leftAssociative(/[*/%](?![=*])/y, () => this.#unary());
     const sum = () => this.#leftAssociative(/\+(?![=+])|-(?![=-])/y, product);
-    return this.#leftAssociative(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y, sum);
+    let left = sum();
+    while (this.#source.has(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y)) {
+      const right = sum();
+      if (right.kind === 'assignment') throw bareAssignment('in a concatenation');
+      left = { kind: 'binary', operator: '', left, right };
+    }
+    return left;
   }
 
   #leftAssociative(operators: RegExp, operand: () => Expression): Expression {
@@ -102,8 +110,11 @@ export class ExpressionParser {
   #unary(): Expression {
     const source = this.#source;
     const operator = source.token(/!|\+(?!\+)|-(?!-)/y);
-    if (operator !== undefined)
-      return { kind: 'unary', operator, operand: source.nested(() => this.#unary()) };
+    if (operator !== undefined) {
+      const operand = source.nested(() => this.#unary());
+      if (operand.kind === 'assignment') throw bareAssignment(`after a unary ${operator}`);
+      return { kind: 'unary', operator, operand };
+    }
     const left = this.#update();
     if (source.has(/\*\*/y)) throw new UnsupportedError('the operator **; use ^');
     if (!source.has(/\^/y)) return left;
@@ -114,6 +125,10 @@ export class ExpressionParser {
   #update(): Expression {
     const source = this.#source;
     const prefix = source.token(/\+\+|--/y);
+    // mawk increments the variable in `$i++`, but POSIX increments the field.
+    if (source.has(/(?=\$[ \t]*[A-Za-z_]\w*[ \t]*(\+\+|--))/y)) {
+      throw new UnsupportedError('++ and -- directly after $NAME; use parentheses');
+    }
     const target = this.#primary();
     if (!isTarget(target)) {
       if (prefix !== undefined) throw source.unexpected();

@@ -63,7 +63,7 @@ class Parser {
     if (digits !== undefined) return { kind: 'line', number: Number(digits) };
     if (!scanner.accept(/\//y)) return undefined;
     const text = this.#regexUntil('/');
-    if (scanner.sees(/[ \t]*M/y)) throw new UnsupportedError('the address flag M');
+    if (scanner.sees(/[ \tI]*M/y)) throw new UnsupportedError('the address flag M');
     return { kind: 'match', pattern: this.#compile(text, scanner.accept(/([ \t]*I)+/y)) };
   }
 

@@ -96,6 +96,14 @@ t.test('pods show their names and states where these fit', async (t) => {
   t.ok(draw(applicationOf(12, 3)).layout.bands.every(({ look }) => look === 'line'));
 });
 
+t.test('pods in one line share the width of their node', async (t) => {
+  const widthWith = (pods: number) =>
+    draw(applicationOf(10, pods), application).layout.bands[0]?.pod.width ?? 0;
+  t.ok(widthWith(3) > widthWith(6));
+  const [band] = draw(applicationOf(10, 6), application).layout.bands;
+  t.ok(2 * widthWith(6) > 0.8 * (band?.machines[0]?.width ?? Number.NaN), 'two pods fill most of a node');
+});
+
 t.test('a Service without a selector shows its endpoints', async (t) => {
   const pods = applicationOf(1, 2).pods.map((pod, at) => ({ ...pod, addresses: [`10.0.0.${at}`] }));
   const services = [{ key: 'default/db', namespace: 'default', selector: [] }];

@@ -68,7 +68,7 @@ export function Histogram(props: {
         <span>{momentText(fromMs)}</span>
         <span>
           {at === undefined
-            ? `${countText(sum)} in all; a bar is ${durationText(bucketMs)}. Drag to select a period`
+            ? `${countText(sum)} in total, ${durationText(bucketMs)} per bar. Drag to select a time range`
             : summary}
         </span>
         <span>{momentText(endOf(histogram))}</span>

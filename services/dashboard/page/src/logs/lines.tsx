@@ -151,7 +151,9 @@ function Details({ line, onClose }: { readonly line: LogLine; readonly onClose: 
         <a href={logsLink({ ...sourceOf(line), ...around })}>Surrounding lines from this source</a>
         <a href={logsLink(around)}>Surrounding lines from all sources</a>
         {traceId === undefined ? null : <a href={logsLink({ traceId })}>All lines of the trace</a>}
-        {namespace === undefined || pod === undefined ? null : <a href={podLink(namespace, pod)}>The pod</a>}
+        {namespace === undefined || pod === undefined ? null : (
+          <a href={podLink(namespace, pod)}>Open the pod</a>
+        )}
       </footer>
     </section>
   );

@@ -77,9 +77,15 @@ const podSizes: Readonly<Record<PodLook, Size>> = {
   full: { width: 190, height: 40 },
   line: { width: 240, height: 26 },
   wide: { width: 130, height: 26 },
-  named: { width: 62, height: 26 },
+  named: { width: 66, height: 26 },
   small: { width: 14, height: 14 },
 };
+/** Pods that fit in one line share its width, within these bounds. The first look that fits is used. */
+const stretchedLooks = [
+  { look: 'line', widthMin: podSizes.line.width, widthMax: 300 },
+  { look: 'wide', widthMin: 112, widthMax: 200 },
+] as const;
+const podGap = 6;
 const machineWidthMin = 2 * (cardWidthMin + padding) + gap;
 
 const gutterOf = ({ rows }: MachineContents) => (rows?.some(({ heads }) => heads > 0) ? gutterWidth : 0);
@@ -176,11 +182,15 @@ function bandShapes(
 
 function podsOf({ heads, containers }: RowShape, cell: { pods: number; width: number; isLarge: boolean }) {
   const large: PodLook[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
-  const inOneLine = (['line', 'wide'] as const).filter(
-    (tried) => cell.pods * stepOf(podSizes[tried]).width <= cell.width - railWidth - 4,
-  );
-  const looks: PodLook[] = [...large, ...inOneLine, heads === 0 ? 'wide' : 'named'];
-  const look = looks.find((tried) => cell.pods <= linesMax * perLine(podSizes[tried], cell.width)) ?? 'small';
+  const fits = (tried: PodLook) => cell.pods <= linesMax * perLine(podSizes[tried], cell.width);
+  const share = Math.floor((cell.width - railWidth - 4) / Math.max(1, cell.pods)) - podGap;
+  const stretched = stretchedLooks.find(({ widthMin }) => share >= widthMin);
+  if (stretched !== undefined && !large.some(fits)) {
+    const { look, widthMax } = stretched;
+    return { look, pod: { ...podSizes[look], width: Math.min(share, widthMax) } };
+  }
+  const looks: PodLook[] = [...large, heads === 0 ? 'wide' : 'named'];
+  const look = looks.find(fits) ?? 'small';
   const { width, height } = podSizes[look];
   return {
     look,
@@ -195,7 +205,7 @@ export function roomAbove({ height }: Pick<Size, 'height'>): number {
 
 function stepOf({ width, height }: Size): Size {
   const isSmall = width === podSizes.small.width;
-  return { width: width + (isSmall ? 3 : 6), height: height + (isSmall ? 3 : roomAbove({ height })) };
+  return { width: width + (isSmall ? 3 : podGap), height: height + (isSmall ? 3 : roomAbove({ height })) };
 }
 
 function perLine(pod: Size, machineWidth: number): number {

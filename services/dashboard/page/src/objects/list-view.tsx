@@ -75,7 +75,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
             ref={search}
             class="input"
             type="search"
-            placeholder="in the rows  /"
+            placeholder="any text (press /)"
             value={words}
             onInput={(event) => setQuery({ q: event.currentTarget.value })}
           />

@@ -193,6 +193,7 @@ export function ToneLegend({ pods }: { readonly pods: readonly PodCell[] }) {
   for (const { tone } of pods) counts.set(tone, (counts.get(tone) ?? 0) + 1);
   return (
     <ul class="o-legend" aria-label="Pods by state">
+      {pods.length === 0 ? null : <li>Pods:</li>}
       {tones
         .filter((tone) => counts.has(tone))
         .map((tone) => (

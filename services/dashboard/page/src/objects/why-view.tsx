@@ -123,7 +123,7 @@ function Decisions({ pod }: { readonly pod: string }) {
         <button type="button" class="button" onClick={() => void askNow().catch(fail)}>
           Try again now
         </button>
-        <a href={`${podLink(pod.split('/')[0] ?? '', pod.split('/')[1] ?? '')}`}>The pod</a>
+        <a href={`${podLink(pod.split('/')[0] ?? '', pod.split('/')[1] ?? '')}`}>Open the pod</a>
       </div>
       {shown === undefined ? (
         <Notice title="The scheduler has no record of this pod">

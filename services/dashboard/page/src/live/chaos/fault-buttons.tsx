@@ -1,7 +1,7 @@
 import './fault-buttons.css';
 import type { Fault, FaultRecord } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { activeFaults, chaosError, chaosMessage, inject, startChaos } from './chaos.js';
 import { OwnFaults } from './own-faults.js';
 
@@ -15,7 +15,7 @@ export function nodeButtons(target: string): FaultButton[] {
   return [
     {
       title: 'Power off',
-      hint: 'the node goes silent without closing its connections; healing boots it',
+      hint: 'the node stops responding without closing its connections, and boots when you heal the fault',
       fault: { kind: 'powerOff', target },
     },
     {
@@ -61,6 +61,10 @@ export function FaultButtons(props: {
 }) {
   const busy = useSignal(false);
   useEffect(startChaos, []);
+  // The result of an earlier command was about another target.
+  useLayoutEffect(() => {
+    chaosMessage.value = '';
+  }, [props.name]);
   const run = async ({ title, fault }: FaultButton) => {
     busy.value = true;
     await inject(fault, `${title} ${props.name}`);

@@ -50,7 +50,7 @@ export function ComponentPanel(props: {
               {look === 'running' ? `ready · ${words}` : words}
             </dd>
             <dt>Memory</dt>
-            <dd class="number">{state.memoryBytes === null ? '–' : bytesText(state.memoryBytes)}</dd>
+            <dd class="number">{state.memoryBytes ? bytesText(state.memoryBytes) : '–'}</dd>
             <dt>Uptime</dt>
             <dd class="number">
               {state.pid === null || state.uptimeMs === null ? '–' : durationText(state.uptimeMs)}

@@ -6,7 +6,11 @@ export function onDemand<Props extends object>(
   load: () => Promise<ComponentType<Props>>,
 ): ComponentType<Props> {
   const loaded = signal<ComponentType<Props>>(() => null);
-  const Failure = () => <p role="alert">Part of the dashboard could not be loaded. Reload the page.</p>;
+  const Failure = () => (
+    <p class="load-failure" role="alert">
+      Part of the dashboard could not be loaded. Reload the page.
+    </p>
+  );
   let isRequested = false;
   return (props: Props) => {
     if (!isRequested)

@@ -214,3 +214,33 @@ t.test(
     t.same([await owners.podAddressLater(ends), owners.podAddress(ends)], ['10.1.2.3', '10.1.2.3']);
   },
 );
+
+t.test('a connection that a fault resets is counted as failed', async (t) => {
+  const server = createServer((socket) => socket.on('error', () => socket.destroy()).resume());
+  await once(server.listen(0, hosts.pod), 'listening');
+  const port = listeningPort(server);
+  const parts = partsOf('kube-proxy');
+  const counter = new ConnectionCounter(world.timers, parts.telemetry.journal);
+  const outcomes: string[] = [];
+  counter.add = (_port, outcome) => void outcomes.push(outcome);
+  const link = {
+    passDatagram: () => true,
+    isClear: () => false,
+    holdMs: () => 0,
+    resets: () => true,
+    delayMs: () => 0,
+    monotonicMs: () => 0,
+    wait: () => ({ cancel: () => undefined }),
+  };
+  const proxy = new TcpProxy({ ...parts, counter, openLink: () => link });
+  t.teardown(() => {
+    proxy.stop();
+    server.close();
+  });
+  proxy.apply([listener(hosts.proxy, port, [{ name: 'web-1', host: hosts.pod, port }])]);
+  await proxy.settled();
+  const client = connect({ host: hosts.proxy, port }).resume();
+  client.write('ask');
+  t.match(await once(client, 'error'), [{ code: 'ECONNRESET' }]);
+  t.strictSame(outcomes, ['failed']);
+});

@@ -166,7 +166,10 @@ export class TcpConnection implements MirroredConnection {
     const client = this.#client;
     const first = this.#options.connected(client, target);
     const isRetried = this.#refused.length > 0 || this.#options.avoidedFailure?.(client) === true;
-    this.#options.settled(isRetried ? 'retried' : 'succeeded', this.#openedMs);
+    const success = isRetried ? 'retried' : 'succeeded';
+    // Under such a fault, the connection is reset before it has carried a request and a response.
+    const isDoomed = this.#link?.resets('toBackend') || this.#link?.resets('toClient');
+    this.#options.settled(isDoomed ? 'failed' : success, this.#openedMs);
     this.#options.mirror?.add(this, backend);
     const toClient = new Direction(this, { way: 'toClient', from: backend, to: client, first });
     const toBackend = new Direction(this, { way: 'toBackend', from: client, to: backend, first: undefined });

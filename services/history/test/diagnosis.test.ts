@@ -93,10 +93,7 @@ t.test('an autoscaler is named only if it controls the scale of zero', async (t)
         status: { conditions: [{ type: 'ScalingActive', status, reason, message: 'no metrics' }] },
       }),
     ]);
-  t.match(
-    await withCondition('True', 'ValidMetricFound'),
-    /^works: HorizontalPodAutoscaler has minReplicas 0/,
-  );
+  t.match(await withCondition('True', 'ValidMetricFound'), /^off: HorizontalPodAutoscaler has minReplicas 0/);
   t.match(
     await withCondition('False', 'FailedGetExternalMetric'),
     /^broken: HorizontalPodAutoscaler .*no metrics/,

@@ -1,7 +1,7 @@
 import type { ConfigMap, EndpointSlice, NetworkPolicy, Pod, Service } from '@kubelab/api';
 import t from 'tap';
 import type { Evidence, Finding } from '../src/diagnosis/contract.js';
-import { diagnoseLostClients } from '../src/diagnosis/denied-dns.js';
+import { diagnoseLostClients, diagnoseNameLookup } from '../src/diagnosis/denied-dns.js';
 import { diagnose } from '../src/diagnosis/diagnose.js';
 import { diagnosePod } from '../src/diagnosis/pod.js';
 import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
@@ -166,4 +166,13 @@ t.test('a running init container is named, even if it is reported as ready', asy
     state: 'waiting',
     links: [{ text: 'is waiting for its init container wait to finish' }],
   });
+});
+
+t.test('a pod without DNS cannot reach a Service, unless it connects by address', async (t) => {
+  const stateOf = async (queryMs: number, succeededMs: number) =>
+    (await diagnoseNameLookup(withoutDns({ createdMs: 0, queryMs, succeededMs }), readyPod(0), 'shop/db'))
+      ?.state;
+  t.equal(await stateOf(nowMs, nowMs), 'broken', 'only other clients are served');
+  t.equal(await stateOf(0, changedMs), 'broken', 'nothing refutes the policy');
+  t.equal(await stateOf(0, nowMs), 'doubtful');
 });

@@ -2,6 +2,7 @@ import {
   actionText,
   type Finding,
   fieldTexts,
+  isProblem,
   nameOf,
   type ObjectChange,
   remedyOf,
@@ -49,9 +50,18 @@ function findingLines(finding: Finding): string[] {
     return `${lead}${nameOf(link)} ${link.text}`;
   });
   if (lastLogLine !== undefined) lines.push(`Last log line: ${lastLogLine}`);
+  if (state !== 'works' && !isProblem(finding)) return [...lines, ...expectedLines(finding)];
   for (const change of changes) lines.push(...changeLines(changeTitle(change, state), change));
   const remedy = remedyOf(state === 'waiting' ? { ...finding, changes: [] } : finding);
   return remedy === undefined ? lines : [...lines, remedy];
+}
+
+function expectedLines({ state, changes }: Finding): string[] {
+  if (state === 'waiting') return ['No problem found so far: this is a normal step of a start or rollout.'];
+  return [
+    'No problem found: the spec asks for this state.',
+    ...changes.flatMap((change) => changeLines('Requested', change)),
+  ];
 }
 
 function changeTitle({ isInferred, isCircumstantial }: ObjectChange, state: Finding['state']): string {

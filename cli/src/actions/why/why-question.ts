@@ -111,13 +111,13 @@ async function targetOf(
   );
 }
 
-/** Adds the cause to a scheduling decision, if the object exists and does not work. */
+/** Adds the cause to a scheduling decision, if the object exists and is not ready. */
 async function printCause(host: CommandHost, dataDirectory: string, target: Target): Promise<void> {
   const { terminal } = host;
   try {
     const diagnosis = await withEvidence(host, dataDirectory, (evidence) => diagnoseObject(evidence, target));
     const isGone = target.kind === 'Pod' && diagnosis.findings[0]?.state === 'off';
-    if (!diagnosis.works && !isGone)
+    if (diagnosis.findings.some(({ state }) => state !== 'works') && !isGone)
       for (const line of ['', ...diagnosisLines(terminal, diagnosis)]) terminal.print(line);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;

@@ -8,6 +8,7 @@ import {
   type Finding,
   get,
   hasOtherController,
+  isProblem,
   lastChange,
   type ObjectChange,
   type Ref,
@@ -15,6 +16,7 @@ import {
   sourceOf,
   type Target,
   type Traffic,
+  withStrandedClients,
   worst,
 } from '@kubelab/history-service/diagnosis';
 import { isOver } from '@kubelab/network-policy';
@@ -25,6 +27,7 @@ import { podsBehind, serviceDisruptions } from './service-disruptions.js';
 
 /** The output of `kubelab why KIND/NAME -o json`. */
 export interface Diagnosis {
+  /** No finding is a problem. An intended state and a normal start are none. */
   readonly works: boolean;
   readonly findings: readonly Finding[];
   /** Only if no change is known as a cause: the latest change of the objects in the findings. */
@@ -39,9 +42,13 @@ export interface Diagnosis {
 /** Combines what the objects show with active faults and failed components. */
 export async function diagnoseObject(evidence: LiveEvidence, target: Target): Promise<Diagnosis> {
   const pods = await podsOf(evidence, target);
-  const ofObjects = (await diagnose(evidence, target)).map((found) => withComponent(evidence, found));
+  const ofObjects = await Promise.all(
+    (await diagnose(evidence, target)).map((found) =>
+      withStrandedClients(evidence, withComponent(evidence, found), { target, pods }),
+    ),
+  );
   const findings = combine(ofObjects, await disruptionsOf(evidence, target, pods));
-  const works = findings.every(({ state }) => state === 'works');
+  const works = !findings.some(isProblem);
   const links = ofObjects.flatMap((found) => found.links);
   const owners =
     target.kind === 'Service' && !works ? await Promise.all(pods.map((pod) => sourceOf(evidence, pod))) : [];
@@ -70,7 +77,7 @@ export async function diagnoseObject(evidence: LiveEvidence, target: Target): Pr
 function combine(ofObjects: readonly Finding[], disruptions: readonly Finding[]): readonly Finding[] {
   if (disruptions.length === 0) return ofObjects;
   const independent = ofObjects.filter(
-    ({ state, isFault, symptom }) => state !== 'works' && !isFault && symptom !== 'unexplained',
+    (found) => isProblem(found) && !found.isFault && found.symptom !== 'unexplained',
   );
   const isCertain = ({ state, changes }: Finding) =>
     state === 'broken' && changes.some(({ isInferred }) => !isInferred);

@@ -1,12 +1,13 @@
-import type { Pod } from '@kubelab/api';
+import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import {
   counted,
-  diagnoseDenial,
-  get,
+  diagnoseNameLookup,
+  type Finding,
   listeningOn,
   nameOf,
   socketsOf,
+  worst,
 } from '@kubelab/history-service/diagnosis';
 import { hasOwnNetwork, isOver } from '@kubelab/network-policy';
 import { kindFailure, nodeDisruption } from './disruptions.js';
@@ -14,6 +15,7 @@ import type { ConnectionAnswer, ConnectionReport } from './explain-connection.js
 import { impactOn, separates } from './fault-scope.js';
 import { clusterNotes } from './notes.js';
 import type { LiveEvidence } from './read-evidence.js';
+import { dnsDisruption } from './service-disruptions.js';
 
 /** A failed attempt counts as the present state for this long. */
 const recentMs = 10_000;
@@ -37,21 +39,37 @@ export async function observeConnection(
     const problem = answer.open ? await obstacleOf(evidence, { from, service }, answer) : undefined;
     answers.push(problem === undefined ? answer : { ...answer, open: false, problem });
   }
-  const clusterIp = (await evidence.list('Service')).find((own) => keyOf(own) === service)?.spec?.clusterIP;
+  const target = (await evidence.list('Service')).find((own) => keyOf(own) === service);
+  const clusterIp = target?.spec?.clusterIP;
   const lacksProxy =
     clusterIp && clusterIp !== 'None' && !evidence.isProxyInKernel && kindFailure(evidence, 'kube-proxy');
-  const dns = await get(evidence, 'Service', { namespace: 'kube-system', name: 'kube-dns' });
-  const denial = from && dns && service ? await diagnoseDenial(evidence, from, dns) : undefined;
+  const lookup = from && target && (await lookupFailure(evidence, from, target));
+  const reasons = (lookup?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`);
+  const lacksName = lookup?.state === 'broken';
+  const obstacles = [
+    ...(lacksProxy ? ['no kube-proxy is running'] : []),
+    ...(lacksName
+      ? [`the name of the Service cannot be resolved, because ${reasons.join(', because ')}`]
+      : []),
+  ];
+  const isReported = lacksName && !lacksProxy && report.problem === undefined;
   return {
     ...report,
-    open: report.open && !lacksProxy && answers.some(({ open }) => open),
-    problem: report.problem ?? (lacksProxy ? 'no kube-proxy is running' : undefined),
+    open: report.open && obstacles.length === 0 && answers.some(({ open }) => open),
+    problem: report.problem ?? obstacles[0],
     answers,
-    notes: [
-      ...(denial?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`),
-      ...clusterNotes(evidence, []),
-    ],
+    notes: [...(isReported ? [] : reasons), ...clusterNotes(evidence, lookup ? [lookup] : [])],
   };
+}
+
+async function lookupFailure(evidence: LiveEvidence, from: Pod, to: Service): Promise<Finding | undefined> {
+  const { dnsPolicy, hostNetwork } = from.spec ?? {};
+  const usesClusterDns =
+    dnsPolicy === 'ClusterFirstWithHostNet' ||
+    (!hostNetwork && dnsPolicy !== 'Default' && dnsPolicy !== 'None');
+  if (!usesClusterDns) return undefined;
+  const causes = [await diagnoseNameLookup(evidence, from, keyOf(to)), dnsDisruption(evidence, to)];
+  return worst(causes.filter((cause) => cause !== undefined));
 }
 
 async function obstacleOf(

@@ -145,7 +145,7 @@ function pathDisruptions(evidence: LiveEvidence, service: Service, isServing: bo
   return found;
 }
 
-function dnsDisruption(evidence: LiveEvidence, { metadata }: Service): Finding | undefined {
+export function dnsDisruption(evidence: LiveEvidence, { metadata }: Service): Finding | undefined {
   const host = `${metadata.name}.${metadata.namespace}.svc.cluster.local.`;
   const record = evidence.faults.find(
     ({ fault }) =>

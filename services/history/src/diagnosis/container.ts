@@ -1,9 +1,10 @@
 import type { Probe } from '@kubelab/api';
 import { blame, type Suspect, weigh } from './blame.js';
 import type { Finding } from './contract.js';
-import { because, conditionOf, finding, refOf, timeOf, warningOf } from './findings.js';
+import { because, conditionOf, expected, finding, refOf, timeOf, warningOf } from './findings.js';
 import { listeningOn } from './listening.js';
 import { diagnoseSettings } from './missing.js';
+import { startMs } from './on-time.js';
 import { targetOf } from './ports.js';
 import { type ContainerCase, explainProgram } from './program-failure.js';
 import { settingsEdits } from './settings.js';
@@ -11,8 +12,6 @@ import { controllerOf } from './workload-state.js';
 
 /** A container that crashes at its start can count as ready for a moment, but not for this long. */
 const steadyMs = 10_000;
-/** A new container may fail its probe for this long after the first try; if the probe is new, for a third. */
-const startMs = 30_000;
 /** A ConfigMap or Secret is suspected if it changed at most this long before the container began to fail. */
 const settingsMs = 300_000;
 const logLineLengthMax = 300;
@@ -136,9 +135,10 @@ async function diagnoseEnd(given: ContainerCase): Promise<Finding> {
 }
 
 async function diagnoseInit(given: ContainerCase, startedMs: number): Promise<Finding> {
-  const { evidence, pod, container } = given;
+  const { evidence, pod, container, status } = given;
   const text = `is waiting for its init container ${container.name} to finish`;
-  if (evidence.nowMs - startedMs <= startMs) return finding('waiting', refOf(pod), text);
+  if (evidence.nowMs - startedMs <= startMs)
+    return expected(finding('waiting', refOf(pod), text), status.restartCount === 0);
   const changes = await blame(evidence, { ...fieldsOf(given, program), creation: 'never', isInferred: true });
   const waiting = finding('waiting', refOf(pod), text, changes);
   return explainProgram(given, waiting, { output: '', sinceMs: startedMs });
@@ -149,8 +149,17 @@ async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<F
   const ref = refOf(pod);
   const isStarting = status.started === false && container.startupProbe !== undefined;
   const warning = await probeWarning(given, isStarting ? /^Startup/ : /^Readiness/);
+  const { initialDelaySeconds = 0, periodSeconds = 10 } = container.readinessProbe ?? {};
+  const firstPeriodMs = (initialDelaySeconds + periodSeconds) * 1_000;
+  const readyUntilMs = timeOf(conditionOf(pod, 'ContainersReady')?.lastTransitionTime);
+  // Both times are rounded down to seconds.
+  const isFirstStart = status.restartCount === 0 && !(readyUntilMs > startedMs + 1_000);
   if (warning === undefined) {
-    const waiting = finding('waiting', ref, `is waiting for its container ${container.name}`);
+    const isOnTime = isStarting || evidence.nowMs - startedMs <= firstPeriodMs + startMs;
+    const waiting = expected(
+      finding('waiting', ref, `is waiting for its container ${container.name}`),
+      isFirstStart && isOnTime,
+    );
     // Init containers often wait for a Service.
     return evidence.nowMs - startedMs > startMs
       ? explainProgram(given, waiting, { output: '', sinceMs: startedMs })
@@ -159,15 +168,14 @@ async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<F
   const text = `is not ready (container ${container.name}): ${warning.message}`;
   const suspect = fieldsOf(given, `${isStarting ? 'startup' : 'readiness'}Probe|ports|${program}`);
   // A startup probe is expected to fail at first. Only a restart shows that its time was not enough.
-  const isExpected = isStarting && status.restartCount === 0;
-  const suspects = isExpected ? [] : [{ ...suspect, isInferred: true }, ...settingsOf(given)];
+  const isWithinBudget = isStarting && status.restartCount === 0;
+  const suspects = isWithinBudget ? [] : [{ ...suspect, isInferred: true }, ...settingsOf(given)];
   const changes = await blame(evidence, ...suspects);
   const isNewProbe = changes.some(
     ({ type, fields }) => type === 'updated' && fields.some(({ field }) => field.includes('Probe')),
   );
-  const { initialDelaySeconds = 0, periodSeconds = 10 } = container.readinessProbe ?? {};
-  const patienceMs = (initialDelaySeconds + periodSeconds) * 1_000 + (isNewProbe ? startMs / 3 : startMs);
-  const wasReady = timeOf(conditionOf(pod, 'ContainersReady')?.lastTransitionTime) > startedMs + steadyMs;
+  const patienceMs = firstPeriodMs + (isNewProbe ? startMs / 3 : startMs);
+  const wasReady = readyUntilMs > startedMs + steadyMs;
   const isLate = isStarting ? status.restartCount > 1 : wasReady || evidence.nowMs - startedMs > patienceMs;
   const state = isLate ? 'broken' : 'waiting';
   const probe = isStarting ? container.startupProbe : container.readinessProbe;
@@ -179,7 +187,10 @@ async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<F
     sockets === ''
       ? finding(state, ref, text, changes)
       : because(ref, text, finding(state, ref, sockets, changes));
-  return explainProgram(given, symptom, { output: `${warning.message} ${sockets}`, sinceMs: startedMs });
+  return explainProgram(given, expected(symptom, isFirstStart && !isLate), {
+    output: `${warning.message} ${sockets}`,
+    sinceMs: startedMs,
+  });
 }
 
 function probeWarning({ evidence, pod, container }: ContainerCase, kind: RegExp) {

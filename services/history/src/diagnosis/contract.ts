@@ -139,8 +139,8 @@ export interface Finding {
   readonly symptom?: 'deniedDns' | 'noPod' | 'noRoute' | 'podsRejected' | 'unexplained' | undefined;
   /** Other connections to the same port succeed. */
   readonly isPartial?: true | undefined;
-  /** An autoscaler has scaled the workload to zero. */
-  readonly isIdle?: true | undefined;
+  /** The cause is no failure: somebody asked for this `off` state, or `waiting` pods are still on time. */
+  readonly isExpected?: true | undefined;
   /** The kind of component that has to act next. */
   readonly waitsFor?: 'scheduler' | 'controller-manager' | undefined;
   /** The last line that a crashed container printed, redacted. */

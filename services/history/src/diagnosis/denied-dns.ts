@@ -3,7 +3,7 @@ import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Evidence, FailedConnection, Finding } from './contract.js';
 import { because, finding, probablyBecause, refOf, timeOf } from './findings.js';
-import { sameMomentMs } from './observed-traffic.js';
+import { sameMomentMs, socketsOf, staleMs } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 
 /** Limit of the pods that are examined at a time. One policy often cuts off many. */
@@ -39,6 +39,34 @@ export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<F
   // The policies of one manifest arrive one by one, so the first queries may be denied by accident.
   if (!hasCutOff || query.timeMs < change.timeMs + sameMomentMs) return undefined;
   return { ...because(refOf(pod), 'cannot resolve names', denial), symptom: 'deniedDns' };
+}
+
+/**
+ * Finds the policy that keeps a pod from resolving the name of `service`. The finding is `doubtful` if the
+ * pod seems to connect by address, and `broken` otherwise.
+ */
+export async function diagnoseNameLookup(
+  evidence: Evidence,
+  pod: Pod,
+  service: string,
+): Promise<Finding | undefined> {
+  const dns = (await evidence.list('Service', 'kube-system')).find(
+    (own) => keyOf(own) === systemServices.dns,
+  );
+  const denial = dns && (await diagnoseDenial(evidence, pod, dns));
+  if (denial === undefined) return undefined;
+  const isRecent = (timeMs = 0) => evidence.nowMs - timeMs < staleMs;
+  const sendsQueries = (await evidence.failedConnections()).some(
+    (failed) => isDeniedQuery(failed) && failed.clientPod === keyOf(pod) && isRecent(failed.timeMs),
+  );
+  const receivesData = (await socketsOf(evidence, pod))?.flows.some(
+    ({ peerService, receivedBytes }) => peerService === service && receivedBytes > 0,
+  );
+  // Short connections leave no socket behind, and their counts do not name the client.
+  const { succeededMs = 0 } = await evidence.traffic(service);
+  const isServing =
+    isRecent(succeededMs) && succeededMs > (denial.changes.at(-1)?.timeMs ?? 0) + sameMomentMs;
+  return { ...denial, state: receivesData || (isServing && !sendsQueries) ? 'doubtful' : 'broken' };
 }
 
 /** Looks for a pod that lost DNS at the moment when connections to the Service stopped. */

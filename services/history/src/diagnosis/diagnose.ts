@@ -35,10 +35,7 @@ export async function diagnose(evidence: Evidence, target: Target): Promise<Find
   if (is('PersistentVolumeClaim', object)) return [await diagnoseClaim(evidence, object)];
   if (is('Node', object)) return [await diagnoseNode(evidence, object)];
   if (is('CronJob', object)) return [await diagnoseCronJob(evidence, object)];
-  if (object !== undefined && isWorkload(object)) {
-    const found = await diagnoseWorkload(evidence, object);
-    return [found.isIdle ? { ...found, state: 'works' } : found];
-  }
+  if (object !== undefined && isWorkload(object)) return [await diagnoseWorkload(evidence, object)];
   return [{ ...(await diagnoseMissing(evidence, target)), state: 'off' }];
 }
 

@@ -51,11 +51,25 @@ export function probablyBecause(symptom: Finding, cause: Finding): Finding {
     ),
     remedy: cause.remedy ?? symptom.remedy,
     fix: cause.fix,
+    isExpected: undefined,
   };
 }
 
+export function expected(found: Finding, isExpected = true): Finding {
+  return { ...found, isExpected: isExpected || undefined };
+}
+
+/** A Service without pods is a problem for its clients, even if the cause is expected. */
+export function isProblem({ state, isExpected, symptom }: Finding): boolean {
+  return state !== 'works' && (!isExpected || symptom === 'noPod');
+}
+
 export function worst(findings: readonly Finding[]): Finding | undefined {
-  return findings.toSorted((a, b) => worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state))[0];
+  return findings.toSorted(
+    (a, b) =>
+      worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state) ||
+      Number(isProblem(b)) - Number(isProblem(a)),
+  )[0];
 }
 
 export async function get<Kind extends keyof Objects>(

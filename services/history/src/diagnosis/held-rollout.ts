@@ -1,6 +1,6 @@
 import type { Pod } from '@kubelab/api';
 import type { Finding } from './contract.js';
-import { finding, refOf } from './findings.js';
+import { expected, finding, refOf } from './findings.js';
 import { argumentsOf } from './words.js';
 import { countsOf, type Workload } from './workload-state.js';
 
@@ -16,7 +16,7 @@ export function diagnoseStrategy(workload: Workload): Finding | undefined {
   const reason = isOnDelete
     ? 'with the strategy OnDelete, a pod is only updated when it is deleted'
     : `its partition excludes the pods with an ordinal below ${partition}`;
-  return finding('off', ref, `has all pods ready, but ${updated} of ${wanted} updated: ${reason}`);
+  return expected(finding('off', ref, `has all pods ready, but ${updated} of ${wanted} updated: ${reason}`));
 }
 
 /** A StatefulSet waits for a broken pod of an earlier template, even if the template has been corrected. */

@@ -7,15 +7,16 @@ export type {
   Ref,
   Traffic,
 } from './contract.js';
-export { diagnoseLostClients } from './denied-dns.js';
+export { diagnoseLostClients, diagnoseNameLookup } from './denied-dns.js';
 export { diagnose, diagnosedKinds, lastChange, type Target } from './diagnose.js';
 export { readyCount, serviceOf } from './endpoints.js';
 export { gatherEvidence, noPast, type Past } from './evidence.js';
-export { because, finding, get, probablyBecause, refOf, worst } from './findings.js';
+export { because, finding, get, isProblem, probablyBecause, refOf, worst } from './findings.js';
 export { listeningOn } from './listening.js';
 export { nodeFailure } from './node.js';
 export { acceptsConnections, respondsToClients, socketsOf, staleMs } from './observed-traffic.js';
 export { diagnoseDenial } from './policies.js';
 export { backendsOf, hasOtherController } from './routes.js';
+export { withStrandedClients } from './stranded-clients.js';
 export { actionText, argumentsOf, counted, fieldTexts, nameOf, remedyOf } from './words.js';
 export { controllerOf, is, selects, sourceOf } from './workload-state.js';

@@ -1,8 +1,9 @@
 import { type KubeObject, type Pod, requiredNodeAffinity, tolerates } from '@kubelab/api';
 import { blame, made, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { because, conditionOf, finding, refOf } from './findings.js';
+import { because, conditionOf, expected, finding, refOf } from './findings.js';
 import { nodeFailure, ownTaints } from './node.js';
+import { isNew } from './on-time.js';
 import { is } from './workload-state.js';
 
 /** Limit of nodes whose edits are read. */
@@ -38,7 +39,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
       await blame(evidence, { ...source, fields: /schedulerName$/, only }),
     );
     const isDefault = reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
-    return isDefault ? { ...found, waitsFor: 'scheduler' } : found;
+    return isDefault ? { ...expected(found, isNew(pod, evidence.nowMs)), waitsFor: 'scheduler' } : found;
   }
   const text = `cannot be scheduled: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
   if (pod.status?.nominatedNodeName) return finding('waiting', ref, text);

@@ -2,9 +2,10 @@ import type { Pod } from '@kubelab/api';
 import { diagnoseClaims } from './claim.js';
 import { diagnoseContainer } from './container.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { because, conditionOf, finding, get, refOf, warningOf, worst } from './findings.js';
+import { because, conditionOf, expected, finding, get, refOf, warningOf, worst } from './findings.js';
 import { diagnoseMissing, diagnoseSettings } from './missing.js';
 import { nodeFailure } from './node.js';
+import { isNew, isTerminatingOnTime } from './on-time.js';
 import { diagnosePlacement } from './placement.js';
 import { controllerOf, isReady, sourceOf } from './workload-state.js';
 
@@ -17,7 +18,11 @@ export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Pr
   const ill = pods
     .filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
     .sort((a, b) => Number(rank(a) < rank(b)) - Number(rank(a) > rank(b)));
-  return worst(await Promise.all(ill.slice(0, podsMax).map((pod) => diagnosePod(evidence, pod))));
+  const examine = async (pod: Pod) => {
+    const found = await diagnosePod(evidence, pod);
+    return found.state === 'waiting' && isTerminatingOnTime(pod, evidence.nowMs) ? expected(found) : found;
+  };
+  return worst(await Promise.all(ill.slice(0, podsMax).map(examine)));
 }
 
 export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding> {
@@ -51,7 +56,10 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
   const needsClaim =
     spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
   if (claim !== undefined && (claim.state === 'broken' || needsClaim))
-    return because(ref, 'is waiting for a volume', claim);
+    return expected(
+      because(ref, 'is waiting for a volume', claim),
+      claim.state === 'waiting' && isNew(pod, evidence.nowMs),
+    );
   return spec?.nodeName ? diagnoseOnNode(evidence, pod, source) : diagnosePlacement(evidence, pod, source);
 }
 
@@ -66,10 +74,11 @@ async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promis
   }
   const ofContainer = worst(found);
   if (ofContainer !== undefined) return ofContainer;
+  const starting = (text: string) => expected(finding('waiting', ref, text), isNew(pod, evidence.nowMs));
   if (pod.status?.phase === 'Running')
-    return finding('waiting', ref, `is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
+    return starting(`is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
   const { message } = (await warningOf(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
-  if (message === undefined) return finding('waiting', ref, `is starting on ${pod.spec?.nodeName}`);
+  if (message === undefined) return starting(`is starting on ${pod.spec?.nodeName}`);
   const settings = await diagnoseSettings(evidence, message, source);
   return settings
     ? because(ref, 'cannot mount a volume', settings)

@@ -2,7 +2,7 @@ import { type KubeObject, labelSelectorText, type Service } from '@kubelab/api';
 import { isOver } from '@kubelab/network-policy';
 import { blame, made, type Suspect } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { finding, refOf, worst } from './findings.js';
+import { expected, finding, refOf, worst } from './findings.js';
 import { diagnoseLostPod } from './lost-pods.js';
 import { diagnosePods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
@@ -25,10 +25,12 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
   if (found !== undefined || pods.some(isSelected))
     return [
       {
-        ...finding(
-          'waiting',
-          ref,
-          'is waiting for the controller-manager to add its pods to an EndpointSlice',
+        ...expected(
+          finding(
+            'waiting',
+            ref,
+            'is waiting for the controller-manager to add its pods to an EndpointSlice',
+          ),
         ),
         waitsFor: 'controller-manager',
       },

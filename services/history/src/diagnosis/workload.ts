@@ -1,8 +1,9 @@
 import type { CronJob, KubeObject, Pod } from '@kubelab/api';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { because, conditionOf, finding, refOf, timeOf, warningOf } from './findings.js';
+import { because, conditionOf, expected, finding, refOf, timeOf, warningOf } from './findings.js';
 import { diagnoseStrategy, withStuckPod } from './held-rollout.js';
+import { isNew } from './on-time.js';
 import { diagnosePods } from './pod.js';
 import { blameRefusal } from './refusal.js';
 import {
@@ -26,18 +27,19 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const { wanted, ready } = countsOf(workload);
   const isJob = ref.kind === 'Job';
   const off = async (text: string, fields: RegExp) =>
-    finding('off', ref, text, await blame(evidence, { ...ref, fields }));
+    expected(finding('off', ref, text, await blame(evidence, { ...ref, fields })));
   if (workload.metadata.deletionTimestamp)
     return finding('off', ref, 'is being deleted', await blame(evidence, deletionOf(ref)));
   if (conditionOf(workload, 'Complete')?.status === 'True') return finding('works', ref, 'has completed');
   if (workload.spec?.suspend === true) return off('is suspended', /^spec.suspend/);
   if (workload.spec?.replicas === 0)
     return (await diagnoseAutoscaled(evidence, workload)) ?? off('is scaled to 0', /^spec.replicas/);
+  const awaitsController = (text: string, isOnTime = true): Finding => ({
+    ...expected(finding('waiting', ref, text), isOnTime),
+    waitsFor: 'controller-manager',
+  });
   if (!isObserved(workload))
-    return {
-      ...finding('waiting', ref, 'has a change that the controller-manager has not observed yet'),
-      waitsFor: 'controller-manager',
-    };
+    return awaitsController('has a change that the controller-manager has not observed yet');
   if (wanted === 0) return off('matches no node', /nodeSelector|nodeAffinity|tolerations/);
   const count = `has ${ready} of ${wanted} pods ready`;
   if (isComplete(workload)) return finding('works', ref, isJob ? 'is running' : count);
@@ -61,14 +63,17 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const text = isJob ? ofJob : isRollingOut(workload) ? `${count}, and its rollout is incomplete` : count;
   const found =
     cause === undefined
-      ? finding('waiting', ref, text)
+      ? awaitsController(
+          text,
+          ready >= wanted || [workload, ...pods].some((own) => isNew(own, evidence.nowMs)),
+        )
       : withStuckPod(because(ref, text, cause), workload, pods);
   if (
     failed?.status === 'True' ||
     conditionOf(workload, 'Progressing')?.reason === 'ProgressDeadlineExceeded'
   )
-    return { ...found, state: 'broken' };
-  return isMakingRoom(found, pods, evidence.nowMs) ? { ...found, state: 'waiting' } : found;
+    return { ...found, state: 'broken', isExpected: undefined, waitsFor: cause?.waitsFor };
+  return isMakingRoom(found, pods, evidence.nowMs) ? expected({ ...found, state: 'waiting' }) : found;
 }
 
 async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promise<Finding | undefined> {
@@ -86,10 +91,7 @@ async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promi
   const cause: Finding =
     status === 'False'
       ? finding('broken', refOf(autoscaler), `cannot scale it up: ${message}`)
-      : {
-          ...finding('off', refOf(autoscaler), 'has minReplicas 0, and adds pods when its metrics rise'),
-          isIdle: true,
-        };
+      : expected(finding('off', refOf(autoscaler), 'has minReplicas 0, and adds pods when its metrics rise'));
   return because(ref, 'is scaled to 0', cause);
 }
 
@@ -152,7 +154,9 @@ async function diagnoseRefusal(
 export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Promise<Finding> {
   const ref = refOf(cronJob);
   if (cronJob.spec?.suspend === true)
-    return finding('off', ref, 'is suspended', await blame(evidence, { ...ref, fields: /^spec.suspend/ }));
+    return expected(
+      finding('off', ref, 'is suspended', await blame(evidence, { ...ref, fields: /^spec.suspend/ })),
+    );
   const jobs = (await evidence.list('Job', ref.namespace))
     .filter(ownedBy([cronJob]))
     .sort((a, b) => timeOf(b.metadata.creationTimestamp) - timeOf(a.metadata.creationTimestamp));

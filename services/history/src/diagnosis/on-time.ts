@@ -1,0 +1,19 @@
+import type { KubeObject, Pod } from '@kubelab/api';
+import { timeOf } from './findings.js';
+
+/**
+ * The time that a pod may take for a step that has no limit of its own: scheduling, volumes and images
+ * together, each init container, or a readiness probe after its first period.
+ */
+export const startMs = 30_000;
+/** The kubelet needs a moment after the grace period to remove a pod. */
+const removalMs = 5_000;
+
+export function isNew({ metadata }: KubeObject, nowMs: number): boolean {
+  return nowMs - timeOf(metadata.creationTimestamp) <= startMs;
+}
+
+/** `deletionTimestamp` is the end of the grace period. */
+export function isTerminatingOnTime({ metadata }: Pod, nowMs: number): boolean {
+  return nowMs <= timeOf(metadata.deletionTimestamp) + removalMs;
+}

@@ -1,0 +1,34 @@
+import type { Pod } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import type { Evidence, Finding } from './contract.js';
+import type { Target } from './diagnose.js';
+import { readyCount } from './endpoints.js';
+import { because, expected, get, refOf, timeOf } from './findings.js';
+import { staleMs } from './observed-traffic.js';
+import { selects } from './workload-state.js';
+
+/**
+ * An expected state of a workload or pod is still a problem if it has left a Service that was in use without
+ * endpoints. `pods` are those of the target.
+ */
+export async function withStrandedClients(
+  evidence: Evidence,
+  found: Finding,
+  { target, pods }: { readonly target: Target; readonly pods: readonly Pod[] },
+): Promise<Finding> {
+  if (!found.isExpected || found.symptom === 'noPod') return found;
+  const object = await get(evidence, target.kind, target);
+  const slices = await evidence.list('EndpointSlice', target.namespace);
+  const sinceMs = Math.min(
+    found.changes.at(-1)?.timeMs ?? evidence.nowMs,
+    ...pods.map(({ metadata }) => timeOf(metadata.creationTimestamp)),
+  );
+  for (const service of await evidence.list('Service', target.namespace)) {
+    if (!selects(service, object) || readyCount(keyOf(service), slices) > 0) continue;
+    const { succeededMs = 0, failedMs = 0 } = await evidence.traffic(keyOf(service));
+    if (Math.max(succeededMs, failedMs) > sinceMs - staleMs) {
+      return because(refOf(service), 'was in use, and has no ready pod', expected(found, false));
+    }
+  }
+  return found;
+}

@@ -264,7 +264,7 @@ for (const seed of seeds)
       );
       t.equal(incident.state, 'resolved');
       t.ok((incident.recoveredMs ?? 0) - incident.startMs > 20_000, 'it recovers after the members are back');
-      t.match(stepOf(incident, 'raft.steppedDown'), { text: /no majority/, causes: [{}, {}] });
+      t.match(stepOf(incident, 'raft.steppedDown'), { text: /majority of members/, causes: [{}, {}] });
       t.ok(stepOf(incident, 'lease.lost') && stepOf(incident, 'raft.committed'));
     });
 

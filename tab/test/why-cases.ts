@@ -48,6 +48,27 @@ const ingress = (className: string) =>
 const client = (name = 'client') =>
   `K run ${name} --image=busybox -- sh -c 'sleep 2; while true; do wget -qO /dev/null web; sleep 1; done'`;
 const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
+const neverStarts = { tcpSocket: { port: 81 }, periodSeconds: 2, failureThreshold: 600 };
+/** Fails at its first attempt in a pod, and succeeds at the second. */
+const job = (backoffLimit: number, restartPolicy: string) =>
+  apply('batch/v1', 'Job', 'web', {
+    spec: {
+      backoffLimit,
+      template: {
+        spec: {
+          restartPolicy,
+          volumes: [{ name: 'data', emptyDir: {} }],
+          containers: [
+            {
+              name: 'main',
+              volumeMounts: [{ name: 'data', mountPath: '/data' }],
+              ...script('test -e /data/tried && exit 0; touch /data/tried; exit 3'),
+            },
+          ],
+        },
+      },
+    },
+  });
 const onlyClient = policy({ ingress: [{ from: [{ podSelector: { matchLabels: { run: 'client' } } }] }] });
 const headless = [
   deployment('web'),
@@ -84,10 +105,71 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     shows: /denied DNS queries.*created NetworkPolicy/s,
     incident: /denied DNS queries/,
   },
+  'client-without-dns': {
+    setUp: [...server, client()],
+    change: [policy({ podSelector: {}, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
+    ask: 'client --to service/web:80',
+    shows: /cannot connect.*cannot be resolved, because .*denied DNS queries/s,
+  },
+  'endless-init': {
+    setUp: [...server, client()],
+    change: [
+      patch('deployment web', {
+        template: { spec: { initContainers: [{ name: 'wait', ...script('sleep 3600') }] } },
+      }),
+    ],
+    ask: 'deployment/web',
+    shows: /was in use, and has no ready pod.*init container wait/s,
+    incident: /init container wait/,
+  },
+  'slow-rollout': {
+    setUp: [...server, client()],
+    change: [
+      patch('deployment web', {
+        strategy: { type: 'RollingUpdate' },
+        template: { spec: { containers: [{ name: 'main', startupProbe: neverStarts }] } },
+      }),
+    ],
+    ask: 'deployment/web',
+    shows: /Startup probe failed.*No problem found so far/s,
+    isHealthy: true,
+  },
+  'scaled-down': {
+    setUp: server,
+    change: ['K scale deployment web --replicas=0'],
+    ask: 'deployment/web',
+    shows: /is scaled to 0.*No problem found.*replicas: 1 -> 0/s,
+    hides: /Cause|To undo/,
+    isHealthy: true,
+  },
+  'retried-job': {
+    setUp: [job(2, 'OnFailure')],
+    ask: 'job/web',
+    shows: /has completed.*1 restart/s,
+    isHealthy: true,
+  },
+  'failed-job': {
+    setUp: [job(0, 'Never')],
+    ask: 'job/web',
+    shows: /has failed.*exit code 3/s,
+    incident: /Job failed-job\/web failed.*exited with code 3/s,
+  },
   dependency: {
     setUp: twoTiers,
     change: ['K scale deployment db --replicas=0'],
     shows: /dependency\/db, which has no ready endpoint.*replicas: 1 -> 0/s,
+  },
+  hang: {
+    setUp: [
+      deployment('web', {
+        ...script('sleep 3600'),
+        readinessProbe: { exec: { command: ['test', '!', '-e', '/tmp/hung'] }, periodSeconds: 2 },
+      }),
+      service('web'),
+    ],
+    change: ['K exec deployment/web -- touch /tmp/hung'],
+    shows: /Readiness probe failed/,
+    incident: /last successful readiness probe, the outage lasted up to/,
   },
   'deleted-dependency': {
     setUp: twoTiers,
@@ -111,7 +193,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: server,
     change: [
       deployment('web', {
-        startupProbe: { tcpSocket: { port: 81 }, periodSeconds: 2, failureThreshold: 600 },
+        startupProbe: neverStarts,
       }),
     ],
     shows: /Startup probe failed/,

@@ -72,6 +72,7 @@ t.test('faults and failed components are named', async (t) => {
     ["pod-partition app=web '*'", 'deployment/web', /because Fault f\d is active: partition/],
     ['pause app=web', 'service/web', /does not respond.*because Fault f\d is active/s],
     ['dns dns --answer none --names web', 'service/web', /cannot be resolved by name/],
+    ['dns dns --answer none --names web', 'client --to service/web:80', /cannot connect.*Fault f\d/s],
   ] as const) {
     await must(`kubelab chaos inject ${fault}`);
     t.match(await sh(`kubelab why ${question}`), { code: 1, output: expected }, fault);

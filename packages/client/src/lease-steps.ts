@@ -71,7 +71,7 @@ export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs:
     kind: 'lease.lost',
     subject: `lease/${name}`,
     targets: [identity],
-    text: `is no longer active: ${isLate ? `it could not renew the Lease ${name}` : 'another one holds its Lease'}`,
+    text: `is no longer active: ${isLate ? `it could not renew the Lease ${name}` : 'another instance holds its Lease'}`,
     causes: [
       { ...failureOf(identity), inferred: true },
       guess('connection.lost', `link/${identity}/apiserver`),

@@ -165,7 +165,7 @@ t.test('a holder restores a deleted Lease, keeps an edited one, and yields to an
   }
   await election.pass(5_000);
   t.equal(calls(), 'GET POST PUT GET POST PUT GET PUT PUT GET');
-  t.match(steps, [{ text: /another one holds/, wait: undefined }]);
+  t.match(steps, [{ text: /another instance holds/, wait: undefined }]);
   await election.pass(16_000);
   t.strictSame(election.terms, ['+a 0', '-a 15', '+a 30'], 'a Lease without a duration lasts 15 s');
 });

@@ -103,6 +103,8 @@ export interface ServiceEffect {
   readonly noPod: readonly Interval[];
   /** Some or all connections failed. */
   readonly failing: readonly Interval[];
+  /** The time between the last successful readiness probe and an outage, which may have begun in it. */
+  readonly possiblyDown?: readonly Interval[] | undefined;
   /** The connections that were counted in these intervals. The kernel handles others, so 0 is not none. */
   readonly failed: number;
   readonly succeeded: number;

@@ -52,6 +52,7 @@ export type InferenceRule =
   | 'pending-election'
   | 'same-failure'
   | 'deposed-leader'
+  | 'missing-controller'
   | 'lost-endpoint'
   | 'disturbed-traffic'
   | 'api-outage'

@@ -37,7 +37,7 @@ function causeTexts({ effect, steps }: Incident): string[] {
     ...(finding === undefined ? [] : [`${finding.instance} ${finding.text}.`]),
     ...(change === undefined
       ? []
-      : [`${isCertain ? 'The change' : 'A change that fits (inferred)'}: ${change.instance} ${change.text}`]),
+      : [`${isCertain ? 'Change' : 'Suspected change (inferred)'}: ${change.instance} ${change.text}`]),
   ];
   return texts.length > 0 ? texts : ['Unknown.'];
 }

@@ -171,6 +171,7 @@ const failureKinds: ReadonlySet<IncidentStep['kind']> = new Set([
   'component.silent',
   'container.unhealthy',
   'container.crashed',
+  'job.failed',
   'raft.majorityLost',
   'app.failing',
 ] as const);

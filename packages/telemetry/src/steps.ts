@@ -74,6 +74,8 @@ export type StepKind =
   | 'container.unhealthy'
   | 'container.crashed'
   | 'container.restarted'
+  // Subject `job/NAMESPACE/NAME`.
+  | 'job.failed'
   // Subject `endpoint/NAMESPACE/SERVICE/POD`.
   | 'endpoint.removed'
   | 'endpoint.added'
@@ -151,6 +153,12 @@ export interface Step {
   readonly pods?: readonly string[] | undefined;
   /** Recovery needs no further step after this one. Example: an evicted bare pod is never replaced. */
   readonly endsHere?: true | undefined;
+  /** The pod belongs to a Job, which may retry it. It opens an incident only through `job.failed`. */
+  readonly isJobAttempt?: true | undefined;
+  /** For a pod that fails its readiness probe: when the last successful probe began. */
+  readonly probePassedMs?: number | undefined;
+  /** For `app.failing`: the kind of component that has to act next. */
+  readonly waitsFor?: string | undefined;
   /** Failures with the same group belong to one incident, as long as they keep coming. */
   readonly group?: string | undefined;
   /** The step or its time was concluded from other observations. */

@@ -195,3 +195,38 @@ t.test('accepted connections soften a stall only if the fault has spared a pod',
   t.match(impact('default/db-0'), /^Service db was down/);
   t.match(impact('default/db-0', 'default/db-1'), /^Service db was degraded/);
 });
+
+t.test('an outage that only a readiness probe has noticed is reported with both bounds', async (t) => {
+  const subject = 'service/default/db';
+  const records = [
+    step(0, 'node-1', 'pod.notReady', { subject: 'pod/default/db-0', probePassedMs: at(-6), endsHere: true }),
+    step(0.1, 'history-0', 'app.failing', { subject }),
+    step(19.1, 'history-0', 'app.recovered', { subject }),
+  ];
+  const service = db({
+    endpoints: [-100, 0.1, 19.1].map((second, index) => ({ timeMs: at(second), ready: (index + 1) % 2 })),
+    backends: [primary, { timeMs: at(0.1), pods: [], nodes: [] }, { ...primary, timeMs: at(19.1) }],
+    connections: traffic(-20, 0),
+  });
+  const { noticed, effect } = report(records, service);
+  t.match(noticed, /^Service db was down for 19\.0 s.* readiness probe, the outage lasted up to 25\.1 s\./);
+  t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: at(-6), toMs: at(0.1) }]);
+  const earlier = report([step(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
+  t.strictSame(earlier.states(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
+  t.match(earlier.noticed, 'Meanwhile, Service db had no ready pod for 19.0 s.');
+});
+
+t.test('a Service that waits for a missing scheduler belongs to the incident of the scheduler', async (t) => {
+  const subject = 'service/default/db';
+  const records = [
+    ...['scheduler-0', 'scheduler-1'].flatMap((name) => [
+      step(0, name, 'component.ended'),
+      step(20, name, 'component.ready'),
+    ]),
+    step(6, 'history-0', 'app.failing', { subject, waitsFor: 'scheduler' }),
+    step(21, 'history-0', 'app.recovered', { subject }),
+  ];
+  const endpoints = [-100, 6, 21].map((second, index) => ({ timeMs: at(second), ready: (index + 1) % 2 }));
+  t.equal(reports(records, db({ endpoints })).length, 1);
+  t.match(report(records, db({ endpoints })).noticed, 'Service db was down for 15.0 s');
+});

@@ -21,7 +21,7 @@ export function slowRequests(
     tracer.step({
       kind: 'api.hung',
       subject: `api/${instance}/${what}`,
-      text: 'waits long for the store',
+      text: 'has a slow request to etcd',
       timeMs,
       untilMs,
     });

@@ -26,7 +26,7 @@ export class Downtime {
   async recordOwnEnd(): Promise<void> {
     if (this.#last.isOrderly) return;
     const { instance } = this.#context.telemetry;
-    const text = 'goes down; components keep their records for it';
+    const text = 'goes down; the components buffer their records until it is back';
     await this.#record(instance, { ...this.unseenEnd(instance), text, timeMs: this.#endMs() });
   }
 
@@ -35,7 +35,7 @@ export class Downtime {
     return {
       kind: 'component.ended',
       subject: `component/${name}`,
-      text: 'has gone down by this time, while history-0 was down',
+      text: 'goes down at this time or earlier, while history-0 is down',
       causes: signalsTo(name),
       earliestMs: this.#last.aliveMs,
       timeMs: foundMs - 1,

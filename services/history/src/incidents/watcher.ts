@@ -84,7 +84,7 @@ export async function watchSources(
     stop: async () => {
       for (const look of looks) look.cancel();
       await watching;
-      await record(self, { kind: 'history.stopped', subject, text: 'stops together with the whole cluster' });
+      await record(self, { kind: 'history.stopped', subject, text: 'stops as part of a cluster shutdown' });
       await run.stop();
     },
   };
@@ -134,15 +134,15 @@ class SourceWatch {
     this.#record({ ...step, machine: this.#deadMachine });
   }
 
-  /** A new process can answer before a single connection has been refused. */
+  /** A new process can respond before a single connection has been refused. */
   restarted(): void {
     if (!this.#isEndRecorded)
-      this.#recordEnd('goes down: its connection is lost, and a new process responds', this.#lostMs);
+      this.#recordEnd('goes down: its connection is lost, and it has restarted', this.#lostMs);
   }
 
   recordMissing(): void {
     this.#isSilenceRecorded = true;
-    const text = 'is missing: history-0 has not reached it since its own start';
+    const text = 'is unreachable: history-0 has not connected to it since history-0 started';
     const causes = [guess('failure', this.#subject)];
     const timeMs = this.#context.telemetry.journal.run;
     this.#record({ kind: 'component.silent', text, causes, timeMs, inferred: true });
@@ -167,7 +167,7 @@ class SourceWatch {
   #lost(how: 'cut' | 'leaving' | 'silent'): void {
     const { world, telemetry } = this.#context;
     this.#state = how;
-    // A silence begins with the ping that gets no answer.
+    // A silence begins with the ping that gets no response.
     this.#lostMs = telemetry.tracer.nowMs() - (how === 'silent' ? limits.silenceMaxMs : 0);
     this.#isEndRecorded = false;
     this.#deadMachine = undefined;

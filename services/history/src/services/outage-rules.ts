@@ -1,10 +1,12 @@
 import type { Finding, Ref, Traffic } from '../diagnosis/contract.js';
-import { keepsFailing, sameMomentMs } from '../diagnosis/observed-traffic.js';
+import { keepsFailing, sameMomentMs, staleMs } from '../diagnosis/observed-traffic.js';
 import { nameOf } from '../diagnosis/words.js';
 import type { Outage } from './outage-steps.js';
 
-/** Pods that are merely on their way have this long. Then a Service without them is an incident, too. */
+/** Pods that are merely on their way have this long, if no client is known to wait for them. */
 const patienceMs = 60_000;
+/** Clients may wait this long for the normal replacement of a pod, as in a rollout with `Recreate`. */
+const replacementMs = 10_000;
 /** A Service that has had no endpoint for this long is not merely flapping. */
 const establishedMs = 10_000;
 
@@ -18,6 +20,8 @@ export interface Circumstances {
   readonly lostMs: number | undefined;
   readonly traffic: Traffic;
   readonly isRollingOut: boolean;
+  /** An earlier finding was a failure of the cluster, whose incident also covers the recovery. */
+  readonly followsFault?: boolean | undefined;
 }
 
 /** Returns undefined if the finding is no incident, or not yet. Pure. */
@@ -42,10 +46,9 @@ export function isEstablished({ finding }: Outage, { nowMs, lostMs }: Circumstan
 
 type Symptom = readonly [text: string, sinceMs: number | undefined] | undefined;
 
-function ofService(
-  { state, symptom, links, changes }: Finding,
-  { nowMs, doubtedMs, lostMs, traffic }: Circumstances,
-): Symptom {
+function ofService(finding: Finding, given: Circumstances): Symptom {
+  const { state, symptom, links, changes } = finding;
+  const { nowMs, doubtedMs, lostMs, traffic } = given;
   const text = links[0]?.text ?? '';
   const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
   const last = changes.at(-1);
@@ -58,12 +61,27 @@ function ofService(
   }
   if (state === 'broken') return [text, lostMs ?? failingMs];
   if (state === 'doubtful') return [text, lostMs === undefined ? failingMs : undefined];
-  if (state === 'waiting')
-    return nowMs - Math.max(doubtedMs, lostMs ?? 0) > patienceMs ? [text, lostMs] : undefined;
+  if (state === 'waiting') {
+    const isOverdue = nowMs - Math.max(doubtedMs, lostMs ?? 0) > patienceMs;
+    return isOverdue || failsClients(finding, given) ? [text, lostMs] : undefined;
+  }
   // Scaling to zero is an outage only for clients. Refused connections cannot always be counted.
   const hadClients = failingMs !== undefined || (traffic.succeededMs ?? 0) > (lostMs ?? nowMs) - sameMomentMs;
   const isDeletion = last?.fields.every(({ field }) => field.endsWith('deletionTimestamp')) ?? true;
   return hadClients && !isDeletion ? [text, lostMs] : undefined;
+}
+
+/** Whether a Service that was serving fails its clients while it waits for pods. */
+function failsClients(
+  { isExpected }: Finding,
+  { nowMs, lostMs, traffic, followsFault }: Circumstances,
+): boolean {
+  const { succeededMs, failures } = traffic;
+  if (followsFault || lostMs === undefined || succeededMs === undefined) return false;
+  // The kernel refuses connections to an empty Service without a count, so steady traffic is evidence too.
+  if (succeededMs <= lostMs - (failures === undefined ? sameMomentMs : staleMs)) return false;
+  // Terminating pods serve until they exit.
+  return (keepsFailing(traffic) && !isExpected) || nowMs - Math.max(lostMs, succeededMs) > replacementMs;
 }
 
 /** Only a change that breaks a route counts. A failing backend is the incident of its Service. */

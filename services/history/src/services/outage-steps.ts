@@ -36,6 +36,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
     title,
     timeMs,
     group: finding.group,
+    waitsFor: finding.waitsFor,
   } as const;
   if (isExercise)
     return [
@@ -55,7 +56,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
     const step: Step = {
       kind: 'app.affected',
       subject: subjectOf(link),
-      text: `finds a ${link.isInferred ? 'probable ' : ''}cause: ${sentence(link)}`,
+      text: `diagnoses${link.isInferred ? ' a probable cause' : ''}: ${sentence(link)}`,
       timeMs,
       causes,
       inferred: true,

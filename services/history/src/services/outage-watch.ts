@@ -68,6 +68,8 @@ interface Doubt {
   told?: Told | undefined;
   /** The incident already says that its recovery is not confirmed. */
   isUnconfirmed?: boolean;
+  /** When a finding was last a failure of the cluster. */
+  faultMs?: number;
   /** The last verdict, and since when it holds. */
   verdict?: { readonly text: string; readonly sinceMs: number } | undefined;
   rollout?: { readonly generation: number; readonly progress: number; readonly isOn: boolean };
@@ -252,7 +254,16 @@ export class OutageWatch {
     const points = this.#parts.endpoints.of(service);
     const lostMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
     const traffic = isService ? await evidence.traffic(service) : this.#trafficOf(target);
-    const given = { target, nowMs, doubtedMs, lostMs, traffic, isRollingOut: doubt.rollout?.isOn === true };
+    if (first.isFault) doubt.faultMs = nowMs;
+    const given = {
+      target,
+      nowMs,
+      doubtedMs,
+      lostMs,
+      traffic,
+      isRollingOut: doubt.rollout?.isOn === true,
+      followsFault: (doubt.faultMs ?? 0) >= (lostMs ?? nowMs),
+    };
     const outages = namespace?.metadata.deletionTimestamp
       ? []
       : findings.flatMap((finding) => outageOf(finding, given) ?? []);

@@ -19,6 +19,8 @@ interface ProbeState {
   readonly counter: ProbeCounter;
   dueMs: number;
   busy: boolean;
+  /** Monotonic time at which the last successful attempt began. */
+  passedMs?: number;
 }
 
 /** The probes of one container run. */
@@ -115,7 +117,9 @@ async function tryProbe(
   state: ProbeState,
 ): Promise<void> {
   const span = state.counter.verdict === true ? undefined : parts.span?.();
+  const startedMs = parts.world.clock.monotonicMs();
   const result = await probeUntilListening(parts, probe, target, state);
+  if (result.ok) state.passedMs = startedMs;
   state.busy = false;
   const before = state.counter.verdict;
   state.counter.take(result.ok);

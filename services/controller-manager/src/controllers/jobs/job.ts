@@ -35,6 +35,7 @@ import {
   withVerdict,
 } from './job-conditions.js';
 import { type LivePods, type PodPlan, planPods } from './job-pods.js';
+import { failureStep } from './job-steps.js';
 
 const thisController = 'kubernetes.io/job-controller';
 const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? thisController) === thisController;
@@ -195,6 +196,8 @@ class JobManager {
       withVerdict({ ...status, active: 0, ready: 0, terminating }, verdict, isFinal, nowMs),
       call,
     );
+    const step = failureStep(job, pods, verdict);
+    if (step !== undefined) this.#context.tracer?.step(step);
     const { failure } = await this.#carryOut(job, settled ? { remove: active } : {}, call);
     await releasePods(this.#context, release, call);
     return failure;

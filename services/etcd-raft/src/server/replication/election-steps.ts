@@ -87,7 +87,7 @@ export class ElectionSteps {
       subject: this.#self(),
       text: isRefused
         ? `finds that the leader ${name} is down: the connection closed, and the next one is refused`
-        : `has heard nothing from the leader ${name} for an election timeout`,
+        : `has not heard from the leader ${name} for an election timeout`,
       causes: [{ ...failureOf(name), inferred: isRefused ? undefined : true }],
       wait: isRefused ? { setting: '--elect-on-disconnect', value: 'true', kubernetes } : this.#timeout(),
     });
@@ -104,7 +104,7 @@ export class ElectionSteps {
       subject: this.#self(),
       text: isOutdated
         ? `learns of term ${this.#term}, and is no longer the leader`
-        : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'no majority answers'}`,
+        : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'a majority of members does not respond'}`,
       causes: suspects.map((name) => ({ ...failureOf(name), inferred: true })),
       endsHere: isOutdated ? true : undefined,
       wait: isOutdated ? undefined : this.#timeout(),
@@ -117,7 +117,7 @@ export class ElectionSteps {
     this.#parts.telemetry.tracer.step({
       kind: 'raft.preCampaign',
       subject,
-      text: `asks the others whether they would elect it in term ${this.#term + 1} (pre-vote)`,
+      text: `asks the other members whether they would elect it in term ${this.#term + 1} (pre-vote)`,
       causes: [this.#leaderLossStep ?? this.#startCause()],
     });
   }

@@ -7,12 +7,15 @@ import { failedPeriod, runsOf } from '../model/samples.js';
 import { forever, type Span, sharedBy, widened, without } from '../model/spans.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
+import { failingProbesIn, unprobedPeriodsOf } from './failing-probes.js';
 import { type Claim, statesFrom, type TargetStates } from './states.js';
 
 export interface MeasuredService extends ServiceAvailability, BackendHealth {
   /** Connection counts, socket observations and client observations. */
   readonly samples: readonly ConnectionCount[];
   readonly ports: readonly TargetStates[];
+  /** All its endpoints were about to be removed because of their readiness probes. */
+  readonly unprobed: readonly Span[];
 }
 
 /** What clients got at all times, whatever the cause. */
@@ -28,6 +31,7 @@ export function measure(model: ClusterModel): Measurements {
   const { services, isProxyInKernel, nowMs } = model.evidence;
   const blindSpots = blindSpotsIn(model);
   const disturbances = podDisturbancesIn(model);
+  const failingProbes = failingProbesIn(model.events);
   const noProxy = isProxyInKernel ? [] : withoutInstance(model, 'kube-proxy');
   const hidden = blindSpots.filter(({ hides }) => hides !== 'api');
   return {
@@ -40,6 +44,7 @@ export function measure(model: ClusterModel): Measurements {
     }),
     services: services.map((service) => {
       const health = backendHealthOf(service, disturbances);
+      const unprobed = unprobedPeriodsOf(service, failingProbes);
       const samples = [...service.connections, ...(service.observations ?? [])];
       const names = [...new Set(samples.flatMap(({ port }) => port || []))];
       // A sample without a port name may concern any port.
@@ -52,11 +57,11 @@ export function measure(model: ClusterModel): Measurements {
           // Clients of a headless Service need no kube-proxy.
           { state: 'down', method: 'components', spans: service.connections.length > 0 ? noProxy : [] },
           { state: 'down', method: 'components', spans: health.stopped },
-          ...sampleClaims(byPort.list(port), { ...health, hidden, nowMs }),
+          ...sampleClaims(byPort.list(port), { ...health, hidden: [...hidden, ...unprobed], nowMs }),
         ];
         return { target: `service/${service.service}`, port, spans: statesFrom(claims) };
       });
-      return { ...service, ...health, samples, ports };
+      return { ...service, ...health, samples, ports, unprobed };
     }),
     blindSpots,
   };

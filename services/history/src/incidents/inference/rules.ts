@@ -85,6 +85,12 @@ export const rules: readonly Rule[] = [
       leader && openerOf(['deposed', nameOf(leader.subject)], ['leaderUnknown', nameOf(leader.subject)]),
   },
   {
+    name: 'missing-controller',
+    appliesTo: (event) => is(event, 'app.failing'),
+    causeOf: ({ waitsFor }, { openerOf }) =>
+      waitsFor === undefined ? undefined : openerOf(['noInstance', waitsFor]),
+  },
+  {
     name: 'lost-endpoint',
     appliesTo: isUnexplainedOutage,
     causeOf: ({ name, timeMs }, { graphs }) =>

@@ -3,7 +3,7 @@ import type { MeasuredService } from '../availability/measure.js';
 import { createEvent, type Event, is, isAbout } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { failedPeriod, runsOf } from '../model/samples.js';
-import { covers, forever, joined, type Span, widened } from '../model/spans.js';
+import { covers, forever, joined, type Span, widened, without } from '../model/spans.js';
 import { detectionMs, inFlightMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { type Progress, threatensTraffic } from './progress.js';
@@ -16,6 +16,8 @@ export interface ServiceImpact {
   readonly failing: readonly Span[];
   /** The union of both. */
   readonly down: readonly Span[];
+  /** Periods just before an outage, in which it may already have begun. */
+  readonly possiblyDown: readonly Span[];
   /** The samples with failures. */
   readonly failures: readonly ConnectionCount[];
   /** New connections that failed, and that succeeded in between. */
@@ -151,12 +153,16 @@ function impactOn(
   );
   const down = joined([...noPod, ...failing], simultaneousMs);
   const endMs = Math.max(...down.map(({ toMs }) => toMs));
+  const leads = measured.unprobed.filter((lead) =>
+    down.some((span) => touch(widened(lead, 0, simultaneousMs), span)),
+  );
   const needsClient = failures.some(({ method }) => method === 'client');
   return {
     measured,
     noPod,
     failing,
     down,
+    possiblyDown: without(leads, down),
     failures,
     failed: failures.filter(isConnection).reduce((sum, { failed }) => sum + failed, 0),
     succeeded: failing

@@ -37,6 +37,7 @@ const roles: Readonly<Partial<Record<StepKind, Role>>> = {
   'component.silent': 'failure',
   'container.unhealthy': 'failure',
   'container.crashed': 'failure',
+  'job.failed': 'failure',
   'machine.ended': 'failure',
   'machine.silent': 'failure',
   'cluster.ended': 'failure',
@@ -52,7 +53,8 @@ const roles: Readonly<Partial<Record<StepKind, Role>>> = {
   'machine.overloaded': 'context',
 };
 
-export function roleOf({ kind, endsHere }: Facts): Role {
+export function roleOf({ kind, endsHere, isJobAttempt }: Facts): Role {
+  if (isJobAttempt) return 'context';
   const role = roles[kind] ?? 'reaction';
   return role === 'symptom' && endsHere === true ? 'reaction' : role;
 }

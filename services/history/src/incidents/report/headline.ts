@@ -32,7 +32,7 @@ const failureVerbs: Readonly<Partial<Record<StepKind, string>>> = {
 
 const descriptions: Readonly<Record<string, string>> = {
   'etcd-raft': 'An etcd member',
-  apiserver: 'An API server',
+  apiserver: 'An apiserver',
   endpoint: 'The API endpoint',
   scheduler: 'A scheduler',
   'controller-manager': 'A controller-manager',

@@ -165,7 +165,7 @@ function pathTexts({ graph, totalFailures, observed }: Assessment, { evidence }:
 }
 
 function serviceOutageText(
-  { measured, down, noPod, failures, failed, succeeded }: ServiceImpact,
+  { measured, down, possiblyDown, noPod, failures, failed, succeeded }: ServiceImpact,
   nowMs: number,
 ): string {
   const operations = failures.reduce(
@@ -190,7 +190,10 @@ function serviceOutageText(
   // Samples at the edges of an outage contain successes too.
   const isDegraded = downMs - totalMs > Math.min(2 * sampleGapMs, totalMs);
   const core = isDegraded && totalMs > sampleGapMs ? `, and down for ${spanText(totalMs)} of that time` : '';
-  return `${name} was ${isDegraded ? 'degraded' : 'down'} for ${durationText(down, nowMs)}${core}: ${findings.join(', ')}`;
+  const text = `${name} was ${isDegraded ? 'degraded' : 'down'} for ${durationText(down, nowMs)}${core}: ${findings.join(', ')}`;
+  const unknownMs = lengthOf(possiblyDown, nowMs);
+  if (unknownMs < 2 * simultaneousMs) return text;
+  return `${text}. Counted from the last successful readiness probe, the outage lasted up to ${spanText(downMs + unknownMs)}`;
 }
 
 /** Describes the broken objects whose traffic is not measured. */
@@ -227,11 +230,16 @@ function otherServices({ graph, services, observed }: Assessment, nowMs: number)
     return isNews ? ['empty'] : [];
   });
   const failing = joined(byVerdict.list('failing').flatMap(({ outages }) => outages));
+  const [longest = [], ...shorter] = byVerdict
+    .list('empty')
+    .map(({ outages }) => outages)
+    .sort((a, b) => lengthOf(b, nowMs) - lengthOf(a, nowMs));
+  const emptyFor = `${shorter.length > 0 ? 'up to ' : ''}${durationText(longest, nowMs)}`;
   const say = (verdict: string, sentence: (names: string) => string) =>
     byVerdict.has(verdict) && sentence(servicesText(byVerdict.list(verdict).map(({ service }) => service)));
   return {
     failures: [
-      say('empty', (names) => `Meanwhile, ${names} had no ready pod`),
+      say('empty', (names) => `Meanwhile, ${names} had no ready pod for ${emptyFor}`),
       say('failing', (names) => `Meanwhile, requests to ${names} failed for ${durationText(failing, nowMs)}`),
     ],
     rest: [

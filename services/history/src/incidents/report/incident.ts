@@ -77,10 +77,11 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'fa
       .map((span) => ({ server: span.server, ...intervalOf(span) })),
     services: services
       .slice(0, servicesMax)
-      .map(({ measured, noPod, failing, failed, succeeded, isRecoveryObserved }) => ({
+      .map(({ measured, noPod, failing, possiblyDown, failed, succeeded, isRecoveryObserved }) => ({
         service: measured.service,
         noPod: kept(noPod),
         failing: kept(failing),
+        possiblyDown: possiblyDown.length > 0 ? kept(possiblyDown) : undefined,
         failed,
         succeeded,
         isRecoveryObserved,

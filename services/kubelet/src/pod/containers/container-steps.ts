@@ -47,6 +47,7 @@ export class ContainerSteps {
       text: `stops container ${container.name} of pod ${keyOf(pod)}: its ${kind} probe has failed ${failureThreshold} times in a row`,
       causes: isLoop ? [{ kind: 'container.restarted', subject, withinMs: loopMs }] : [],
       wait: isLoop ? wait : undefined,
+      isJobAttempt: isOfJob(pod) || undefined,
       group: groupOf(pod),
     });
   }
@@ -74,6 +75,7 @@ export class ContainerSteps {
       causes: causesOfEnd(target, run, isFinal),
       timeMs: Math.max(tracer.nowMs() - agoMs, own.startMs ?? 0),
       group: groupOf(pod),
+      isJobAttempt: isOfJob(pod) || undefined,
       endsHere: isFinal ? true : undefined,
       trace,
     });
@@ -107,7 +109,7 @@ export class ContainerSteps {
 
 /** Records a change of the condition Ready that the kubelet has written at `timeMs`. */
 export function recordReadiness(
-  tracer: Tracer | undefined,
+  { tracer, clock }: { readonly tracer: Tracer | undefined; readonly clock: Clock },
   { pod, memory }: Pick<Target, 'pod' | 'memory'>,
   status: PodStatus,
   timeMs: number | undefined,
@@ -124,13 +126,28 @@ export function recordReadiness(
   if (!memory.wroteReady) {
     const causes = [{ kind: 'container.crashed', subject, withinMs: 10_000 } as const];
     const text = `reports that pod ${keyOf(pod)} is not ready`;
-    tracer?.step({ kind: 'pod.notReady', ...step, text, causes, endsHere: true });
+    const probePassedMs = tracer && lastPassMs(memory, { tracer, clock });
+    tracer?.step({ kind: 'pod.notReady', ...step, text, causes, probePassedMs, endsHere: true });
     return;
   }
   const causes = [memory.lastStart ?? ({ kind: 'pod.notReady', subject } as const)];
   const wait = memory.lastStart === undefined ? undefined : probeWait(pod);
   memory.lastStart = undefined;
   tracer?.step({ kind: 'pod.ready', ...step, text: `reports that pod ${keyOf(pod)} is ready`, causes, wait });
+}
+
+/** Returns when a readiness probe that is failing now last passed, by the tracer's clock. */
+function lastPassMs(
+  { containers }: PodMemory,
+  { tracer, clock }: { readonly tracer: Tracer; readonly clock: Clock },
+): number | undefined {
+  const times = [...containers.values()].flatMap(({ run }) => {
+    const { counter, passedMs = [] } = run?.counters.get('readiness') ?? {};
+    return counter?.verdict === false ? passedMs : [];
+  });
+  return times.length === 0
+    ? undefined
+    : Math.round(tracer.nowMs() - clock.monotonicMs() + Math.min(...times));
 }
 
 function causesOfEnd({ pod, own }: Target, run: ContainerStatus, isFinal: boolean): StepCause[] {
@@ -167,6 +184,10 @@ function backOffWait(delayMs: number): StepWait {
     value: secondsText(delayMs),
     kubernetes: '10 s, doubled up to 300 s',
   };
+}
+
+function isOfJob({ metadata }: Pod): boolean {
+  return metadata.ownerReferences?.find(({ controller }) => controller === true)?.kind === 'Job';
 }
 
 /** The pods of one owner crash for the same reason, so they share an incident. */

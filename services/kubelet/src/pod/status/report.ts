@@ -70,7 +70,7 @@ export class StatusReporter {
       const updated = await client
         .for<Pod>(podKind)
         .patch(target, 'strategic', patch, { trace: memory.trace, ...limit });
-      recordReadiness(tracer, { pod, memory }, status, timeMs);
+      recordReadiness({ tracer, clock: world.clock }, { pod, memory }, status, timeMs);
       memory.written = text;
       memory.writtenVersion = updated.metadata.resourceVersion;
     } catch (error) {

@@ -1,0 +1,29 @@
+import type { Job, Pod } from '@kubelab/api';
+import { keyOf, podSubject } from '@kubelab/client';
+import type { Step } from '@kubelab/telemetry';
+import type { Verdict } from './job-conditions.js';
+
+/** Limit of the failed pods that a step names. The newest are kept. */
+const causesMax = 3;
+
+/** Returns the incident step for a Job that has just failed after failures of its pods. */
+export function failureStep(job: Job, pods: readonly Pod[], { type, reason }: Verdict): Step | undefined {
+  const isKnown = job.status?.conditions?.some((known) => known.type === 'FailureTarget');
+  const createdMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
+  const failed = pods.filter(hasFailed).sort((a, b) => createdMs(b) - createdMs(a));
+  if (type !== 'FailureTarget' || isKnown || failed.length === 0) return undefined;
+  return {
+    kind: 'job.failed',
+    subject: `job/${keyOf(job)}`,
+    text: `marks Job ${keyOf(job)} as failed (${reason})`,
+    title: `Job ${keyOf(job)} failed (${reason})`,
+    causes: failed
+      .slice(0, causesMax)
+      .map((pod) => ({ kind: 'container.crashed', subject: podSubject(pod) })),
+  };
+}
+
+function hasFailed({ status = {} }: Pod): boolean {
+  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  return containers.some(({ state, lastState }) => (state?.terminated ?? lastState?.terminated)?.exitCode);
+}

@@ -1,0 +1,39 @@
+import type { ServiceAvailability } from '@kubelab/history/availability';
+import { type Event, is } from '../model/events.js';
+import { Multimap } from '../model/multimap.js';
+import { joined, type Span, sharedBy } from '../model/spans.js';
+import { sampleGapMs } from '../model/tolerances.js';
+
+/*
+ * A pod stays an endpoint until its readiness probe has failed several times. Its kernel accepts connections
+ * meanwhile, so nobody knows whether clients were served.
+ */
+
+/** Returns, by pod, the periods from the last successful probe until the pod was reported as not ready. */
+export function failingProbesIn(events: readonly Event[]): Multimap<string, Span> {
+  const byPod = new Multimap<string, Span>();
+  for (const event of events) {
+    if (is(event, 'pod.notReady') && event.probePassedMs !== undefined) {
+      byPod.add(event.name, { fromMs: event.probePassedMs, toMs: event.timeMs });
+    }
+  }
+  return byPod;
+}
+
+/** Returns the periods in which no ready endpoint of a Service is known to have passed its probe. */
+export function unprobedPeriodsOf(
+  { backends = [] }: ServiceAvailability,
+  byPod: Multimap<string, Span>,
+): Span[] {
+  const periods = backends.slice(1).flatMap(({ timeMs: toMs }, index) => {
+    const { timeMs: fromMs = toMs, pods = [] } = backends[index] ?? {};
+    // The endpoint is removed a moment after the report.
+    const ofPod = (pod: string) =>
+      byPod
+        .list(pod)
+        .filter((span) => span.fromMs < toMs && toMs - span.toMs < sampleGapMs)
+        .map((span) => ({ fromMs: Math.max(fromMs, span.fromMs), toMs }));
+    return sharedBy(pods.map(ofPod));
+  });
+  return joined(periods);
+}

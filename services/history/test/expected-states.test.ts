@@ -1,0 +1,129 @@
+import type { KubeObject } from '@kubelab/api';
+import t from 'tap';
+import type { Finding, Traffic } from '../src/diagnosis/contract.js';
+import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
+import { isProblem } from '../src/diagnosis/findings.js';
+import { withStrandedClients } from '../src/diagnosis/stranded-clients.js';
+import { type Circumstances, outageOf } from '../src/services/outage-rules.js';
+import { evidenceOf } from './diagnosis-evidence.js';
+
+const nowMs = 600_000;
+const ago = (seconds: number) => new Date(nowMs - seconds * 1_000).toISOString();
+const labels = { app: 'web' };
+const metadata = { namespace: 'shop', name: 'web', uid: 'owner', creationTimestamp: ago(500) };
+const object = (kind: string, fields: object): KubeObject => ({
+  apiVersion: 'v1',
+  kind,
+  metadata,
+  ...fields,
+});
+const workload = (kind: string, spec: object, status: object = {}) =>
+  object(kind, { spec: { template: { metadata: { labels } }, ...spec }, status });
+const service = object('Service', { spec: { selector: labels, ports: [] } });
+const statefulSet = workload('StatefulSet', { replicas: 2 });
+
+/** Returns a pod whose only container was started with it, and is not ready. */
+function podOf(name: string, ageSeconds: number, more: { container?: object; status?: object } = {}) {
+  const state = { running: { startedAt: ago(ageSeconds) } };
+  return object('Pod', {
+    metadata: {
+      ...metadata,
+      name,
+      uid: name,
+      labels,
+      creationTimestamp: ago(ageSeconds),
+      ownerReferences: [{ kind: 'StatefulSet', name: 'web', uid: 'owner', controller: true }],
+    },
+    spec: { nodeName: 'web', containers: [{ name: 'main', ...more.container }] },
+    status: {
+      phase: 'Running',
+      containerStatuses: [{ name: 'main', started: false, restartCount: 0, state, ...more.status }],
+    },
+  });
+}
+
+const node = object('Node', { status: { conditions: [{ type: 'Ready', status: 'True' }] } });
+const warning = (message: string) =>
+  object('Event', { involvedObject: { uid: 'a' }, reason: 'Unhealthy', message });
+
+async function findingOf(kind: Target['kind'], objects: readonly KubeObject[], traffic: Traffic = {}) {
+  const evidence = evidenceOf([node, ...objects], { nowMs, traffic: async () => traffic });
+  const target = { ...metadata, kind };
+  const [found] = await diagnose(evidence, target);
+  if (found === undefined) throw new Error('there is no finding');
+  return withStrandedClients(evidence, found, { target, pods: [] });
+}
+
+t.test('a state that the spec asks for is explained, but is no problem', async (t) => {
+  const partition = { replicas: 2, updateStrategy: { rollingUpdate: { partition: 1 } } };
+  for (const [kind, spec, status, text] of [
+    ['Deployment', { replicas: 0 }, {}, 'is scaled to 0'],
+    ['Deployment', { paused: true }, { readyReplicas: 1 }, 'is paused'],
+    ['Job', { suspend: true }, {}, 'is suspended'],
+    ['CronJob', { suspend: true }, {}, 'is suspended'],
+    ['DaemonSet', {}, { desiredNumberScheduled: 0 }, 'matches no node'],
+    ['StatefulSet', partition, { readyReplicas: 2, updatedReplicas: 1 }, 'its partition excludes'],
+  ] as const) {
+    const found = await findingOf(kind, [workload(kind, spec, status)]);
+    t.match(found, { state: 'off', links: [{ text }] }, `${kind} ${text}`);
+    t.notOk(isProblem(found));
+  }
+  t.ok(isProblem(await findingOf('Deployment', [])), 'a missing object is a problem');
+});
+
+t.test('a start is no problem while every pod is on time', async (t) => {
+  const container = { startupProbe: {} };
+  const [startup, readiness] = [warning('Startup probe failed'), warning('Readiness probe failed')];
+  for (const [title, objects, expected] of [
+    ['a new container', [podOf('a', 5)], false],
+    ['a failing readiness probe at first', [podOf('a', 20), readiness], false],
+    ['a failing readiness probe later', [podOf('a', 50), readiness], true],
+    ['a long startup probe', [podOf('a', 200, { container }), startup], false],
+    ['a restart', [podOf('a', 5, { container, status: { restartCount: 1 } }), startup], true],
+    ['one new pod, and one that is late', [podOf('a', 5), podOf('b', 100)], true],
+    ['no pod for a long time', [], true],
+  ] as const) {
+    t.equal(isProblem(await findingOf('StatefulSet', [statefulSet, ...objects])), expected, title);
+  }
+});
+
+t.test('an expected state is a problem for clients', async (t) => {
+  const objects = [workload('Deployment', { replicas: 0 }), service];
+  t.ok(isProblem(await findingOf('Service', objects)));
+  t.ok(isProblem(await findingOf('Deployment', objects, { succeededMs: nowMs - 5_000 })));
+  t.notOk(isProblem(await findingOf('Deployment', objects, { succeededMs: nowMs - 300_000 })));
+});
+
+t.test('a Service that waits for pods is an incident as soon as its clients suffer', async (t) => {
+  const starting = await findingOf('Service', [service, statefulSet, podOf('a', 2)]);
+  const stuck = await findingOf('Service', [service, statefulSet, podOf('a', 100)]);
+  const isReported = (
+    found: Finding,
+    seconds: number,
+    traffic: (lostMs: number) => Traffic,
+    more: Partial<Circumstances> = {},
+  ) => {
+    const lostMs = nowMs - seconds * 1_000;
+    const target = { ...metadata, kind: 'Service' };
+    const given = { target, nowMs, doubtedMs: lostMs, lostMs, traffic: traffic(lostMs), isRollingOut: false };
+    return outageOf(found, { ...given, ...more })?.sinceMs === lostMs;
+  };
+  const steady = (lostMs: number) => ({ succeededMs: lostMs });
+  const refused = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });
+  const failing = (lostMs: number) => ({ ...steady(lostMs), ...refused(lostMs) });
+  t.ok(isReported(stuck, 3, failing));
+  t.notOk(isReported(starting, 8, failing), 'a normal replacement');
+  t.ok(isReported(starting, 11, failing));
+  t.ok(isReported(starting, 11, steady), 'the kernel refuses connections without a count');
+  t.notOk(
+    isReported(starting, 30, () => steady(nowMs)),
+    'a terminating pod is still serving',
+  );
+  t.notOk(isReported(starting, 30, refused), 'it has not served since the cluster started');
+  t.notOk(isReported(starting, 30, failing, { followsFault: true }), 'the fault has its own incident');
+  t.notOk(
+    isReported(stuck, 30, () => ({})),
+    'no clients',
+  );
+  t.ok(isReported(stuck, 61, () => ({})));
+});

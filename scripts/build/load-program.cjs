@@ -6,8 +6,33 @@
 // V8 refuses compiled code unless all its flags are the same as when the code was made. That includes the
 // code of Node.js' own modules, which is made without flags. The heap has its size by now, so this flag can
 // return to its default, before any of those modules is loaded.
-if (process.execArgv.some((flag) => flag.startsWith('--max-semi-space-size=')))
-  require('node:v8').setFlagsFromString('--max-semi-space-size=0');
+const givenFlag = (name) => process.execArgv.find((flag) => flag.startsWith(`--${name}=`));
+const setFlag = (flag) => require('node:v8').setFlagsFromString(flag);
+if (givenFlag('max-semi-space-size') !== undefined) setFlag('--max-semi-space-size=0');
+
+// V8 reads this flag after each garbage collection. It is off until the start has loaded Node.js' modules.
+const growthFlag = givenFlag('heap-growing-percent');
+const defaultGrowthFlag = '--heap-growing-percent=0';
+const limitGrowthAfterMs = 2_000;
+let limitsGrowth = false;
+if (growthFlag !== undefined) {
+  setFlag(defaultGrowthFlag);
+  setTimeout(() => {
+    limitsGrowth = true;
+    setFlag(growthFlag);
+  }, limitGrowthAfterMs).unref();
+}
+
+/** Runs work that reads or writes compiled code. */
+function withDefaultFlags(work) {
+  if (!limitsGrowth) return work();
+  setFlag(defaultGrowthFlag);
+  try {
+    return work();
+  } finally {
+    setFlag(growthFlag);
+  }
+}
 
 const {
   accessSync,
@@ -57,7 +82,7 @@ function keep(script, path, { provisional }) {
   const own = `${path}.${process.pid}`;
   try {
     accessSync(dirname(path), modes.W_OK);
-    const code = script.createCachedData();
+    const code = withDefaultFlags(() => script.createCachedData());
     const trailer = Buffer.alloc(trailerBytes, provisional ? 1 : 0);
     trailer.writeUInt32LE(checksumOf(code));
     writeFileSync(own, Buffer.concat([code, trailer]), { mode: 0o644 });
@@ -78,11 +103,13 @@ process.once('exit', () => {
 function compiled(path, text) {
   const cache = `${path}.cache`;
   const kept = readIfWhole(cache);
-  const script = new Script(`(function (exports, require, module, __filename, __dirname) { ${text}\n})`, {
+  const source = `(function (exports, require, module, __filename, __dirname) { ${text}\n})`;
+  const options = {
     filename: pathToFileURL(path).href,
     cachedData: kept?.code,
     importModuleDynamically: constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
-  });
+  };
+  const script = withDefaultFlags(() => new Script(source, options));
   const isMissing = kept === undefined || script.cachedDataRejected === true;
   const keepProvisional = () => keep(script, cache, { provisional: true });
   if (isMissing) atExit.add(keepProvisional);

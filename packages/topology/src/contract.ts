@@ -242,6 +242,11 @@ export interface ProcessSettings {
    * the default.
    */
   readonly semiSpaceMiB?: number;
+  /**
+   * How far the heap may outgrow its live objects before V8 collects the garbage. V8's default is up to 300%,
+   * which suits small heaps: a lower value costs CPU time under load.
+   */
+  readonly heapGrowthPercent?: number;
   /** Variables for glibc's malloc, which override the defaults that all components get. */
   readonly allocator?: Readonly<Record<string, string>>;
   /** It connects to servers outside of the cluster, so it needs the public certificate authorities. */

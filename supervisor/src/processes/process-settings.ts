@@ -18,8 +18,11 @@ export function ownAllocatorSettings(kind: ComponentKind): Readonly<Record<strin
 
 /** The arguments for Node.js that limit a component's memory. They come before the program's name. */
 export function memoryFlags(kind: ComponentKind): readonly string[] {
-  const semiSpace = descriptionOf(kind).process?.semiSpaceMiB;
-  return semiSpace === undefined ? [] : [`--max-semi-space-size=${semiSpace}`];
+  const { semiSpaceMiB, heapGrowthPercent } = descriptionOf(kind).process ?? {};
+  return [
+    ...(semiSpaceMiB === undefined ? [] : [`--max-semi-space-size=${semiSpaceMiB}`]),
+    ...(heapGrowthPercent === undefined ? [] : [`--heap-growing-percent=${heapGrowthPercent}`]),
+  ];
 }
 
 /**

@@ -61,6 +61,7 @@ export const apiserver = describe({
   }),
   process: {
     semiSpaceMiB: 4,
+    heapGrowthPercent: 50,
     // More arenas keep the large, short-lived allocations of V8's compiler from fragmenting the main arena.
     allocator: { MALLOC_ARENA_MAX: '8' },
     // The apiserver calls webhooks.

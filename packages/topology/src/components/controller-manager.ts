@@ -21,7 +21,7 @@ export const controllerManager = describe({
     'local-volume-dir': site.settings.volumeDirectory,
     ...programFlags(site),
   }),
-  process: { semiSpaceMiB: 4 },
+  process: { semiSpaceMiB: 4, heapGrowthPercent: 50 },
   container: { address: 40, firstMachine: 2 },
   page: { zone: 'controllers', task: 'runs controllers', colour: 'magenta' },
 });

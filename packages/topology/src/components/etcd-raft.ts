@@ -25,6 +25,7 @@ export const etcdRaft = describe({
   }),
   process: {
     semiSpaceMiB: 4,
+    heapGrowthPercent: 50,
     // glibc puts large blocks into the free top of its heap if they fit, even above its mmap threshold. The
     // store holds such blocks for a long time, so the heap would keep growing. Less padding avoids that, and
     // costs a few per cent of CPU time.

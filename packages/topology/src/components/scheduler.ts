@@ -17,7 +17,7 @@ export const scheduler = describe({
     config: site.settings.schedulerConfig,
     ...programFlags(site),
   }),
-  process: { semiSpaceMiB: 4 },
+  process: { semiSpaceMiB: 4, heapGrowthPercent: 50 },
   container: { address: 50, firstMachine: 3 },
   page: { zone: 'schedulers', task: 'chooses nodes', colour: 'green' },
 });

@@ -9,6 +9,8 @@ const windowBytesMax = 16 * 2 ** 20;
  * at a compacted revision, as in Kubernetes.
  */
 const oldWindowBytesMax = 2 ** 20;
+/** Maximum for the windows of all kinds together, because users can define any number of kinds. */
+const allWindowsBytesMax = 32 * 2 ** 20;
 
 /** A change of one object. `previous` is undefined for a creation, `current` for a deletion. */
 export interface CacheEvent {
@@ -23,6 +25,12 @@ export class EventWindow {
   #events: CacheEvent[] = [];
   #bytes = 0;
   #from = 0;
+
+  /** Drops the oldest events of the largest windows until all windows fit into their common budget. */
+  static fitIntoBudget(windows: readonly EventWindow[]): void {
+    while (windows.reduce((bytes, window) => bytes + window.#bytes, 0) > allWindowsBytesMax)
+      windows.reduce((largest, window) => (window.#bytes > largest.#bytes ? window : largest)).#dropQuarter();
+  }
 
   /** The window contains all events after this revision. */
   get from(): number {
@@ -51,8 +59,7 @@ export class EventWindow {
   add(event: CacheEvent): void {
     this.#events.push(event);
     this.#bytes += bytesHeldBy(event);
-    if (this.#events.length <= windowEventsMax && this.#bytes <= windowBytesMax) return;
-    this.#dropOldest(Math.ceil(this.#events.length / 4));
+    if (this.#events.length > windowEventsMax || this.#bytes > windowBytesMax) this.#dropQuarter();
   }
 
   /** Drops events up to `revision` until the rest fits into `oldWindowBytesMax`. */
@@ -65,6 +72,10 @@ export class EventWindow {
       count += 1;
     }
     if (count > 0) this.#dropOldest(count);
+  }
+
+  #dropQuarter(): void {
+    this.#dropOldest(Math.ceil(this.#events.length / 4));
   }
 
   #dropOldest(count: number): void {

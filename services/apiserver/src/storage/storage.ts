@@ -119,7 +119,10 @@ export class Storage {
   start(): void {
     for (const kind of readByServer) this.cache(kind).start();
     this.#feed.start();
-    this.#packing = this.#world.timers.setInterval(() => packColdObjects(this.#caches.values()), packEveryMs);
+    this.#packing = this.#world.timers.setInterval(() => {
+      WatchCache.fitIntoBudget(this.#caches.values());
+      packColdObjects(this.#caches.values());
+    }, packEveryMs);
   }
 
   /**

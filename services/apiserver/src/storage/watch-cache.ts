@@ -86,6 +86,11 @@ export class WatchCache implements FeedListener {
     this.#waiters = new RevisionWaiters(parts.world, parts.feed, this);
   }
 
+  /** Limits the memory that the recent events of all these caches use together. */
+  static fitIntoBudget(caches: Iterable<WatchCache>): void {
+    EventWindow.fitIntoBudget(Array.from(caches, (cache) => cache.#window));
+  }
+
   get loaded(): boolean {
     return this.#loaded;
   }

@@ -1,0 +1,36 @@
+import { configMapKind } from '@kubelab/api';
+import t from 'tap';
+import { EventWindow } from '../../src/storage/event-window.js';
+import { StoredObject } from '../../src/storage/stored-object.js';
+
+const mebibyte = new Uint8Array(2 ** 20);
+
+/** Returns a window with one event of 1 MiB for each revision from 1 to `count`. */
+function windowOf(count: number): EventWindow {
+  const window = new EventWindow();
+  for (let revision = 1; revision <= count; revision += 1) {
+    const revisions = { createRevision: revision, modRevision: revision, version: 1 };
+    const kv = { key: Buffer.from(`/${revision}`), value: mebibyte, lease: 0n, ...revisions };
+    const current = new StoredObject(configMapKind, kv, mebibyte);
+    window.add({ revision, current, previous: undefined, trace: undefined });
+  }
+  return window;
+}
+
+t.test('windows that fit into the common budget keep their events', async (t) => {
+  const windows = [16, 16].map(windowOf);
+  EventWindow.fitIntoBudget(windows);
+  t.same(
+    windows.map(({ from }) => from),
+    [0, 0],
+  );
+});
+
+t.test('many busy kinds share the budget, and a quiet kind keeps its events', async (t) => {
+  const quiet = windowOf(1);
+  const busy = Array.from({ length: 8 }, () => windowOf(12));
+  EventWindow.fitIntoBudget([quiet, ...busy]);
+  t.equal(quiet.events.length, 1);
+  t.equal(busy.flatMap(({ events }) => events).length, 31);
+  for (const { from, events } of busy) t.equal(events[0]?.revision, from + 1);
+});

@@ -1,6 +1,6 @@
 import type { Sample, Usage } from './usage.js';
 
-type Phases = Readonly<Record<'fresh' | 'middle' | 'end' | 'idle', Sample>>;
+type Phases = Readonly<Record<'fresh' | 'middle' | 'threeQuarters' | 'end' | 'idle', Sample>>;
 
 const mib = (bytes: number | undefined) => (bytes === undefined ? '' : (bytes / 2 ** 20).toFixed(1));
 const row = (name: string, cells: readonly string[]) =>
@@ -28,13 +28,16 @@ export class SteadyReport {
   }
 
   summary(phases: Phases, about: { readonly machine: string; readonly commit: string }): void {
-    const { fresh, middle, end, idle } = phases;
-    const growths = [...end].map(([name, usage]) => row(name, growthOf(middle.get(name), usage)));
+    const { fresh, middle, threeQuarters, end, idle } = phases;
+    const growthSince = (title: string, earlier: Sample) => [
+      row(title, ['proportional', 'anonymous']),
+      ...[...end].map(([name, usage]) => row(name, growthOf(earlier.get(name), usage))),
+      '',
+    ];
     const total = end.get('all');
     this.#print({ ...about, ...phases }, [
-      row('growth in the second half', ['proportional', 'anonymous']),
-      ...growths,
-      '',
+      ...growthSince('growth in the second half', middle),
+      ...growthSince('growth in the last quarter', threeQuarters),
       row('MiB at the end of the work', [mib(total?.proportionalBytes), mib(total?.anonymousBytes)]),
       row('idle, above the new cluster', growthOf(fresh.get('all'), idle.get('all'))),
       `${about.machine}, commit ${about.commit}`,

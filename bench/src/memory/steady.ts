@@ -1,12 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { TestCluster } from '@kubelab/e2e';
+import { roundMs, SteadyWork } from '@kubelab/sim/steady-work';
+import { createRealWorld } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import { machine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { SteadyReport } from './steady-report.js';
-import { SteadyWork } from './steady-work.js';
 import { diskBytes, meanOf, type Sample, usageSampler } from './usage.js';
 
-const roundMs = 9_000;
+/** Writes 50 lines a second. */
+const loggerProgram = `let line = 0;
+  setInterval(() => { for (let at = 0; at < 5; at++) console.log(String(line++).padEnd(99, ' x')); }, 100);`;
 /** Time for the garbage of the start to be collected. */
 const settleMs = 60_000;
 const idleMs = 300_000;
@@ -35,16 +39,27 @@ export async function benchSteadyWork({ root, seconds, json }: Options): Promise
     const sample = usageSampler(processes);
     await sleep(settleMs);
     const fresh = await show('new', [await sample()]);
-    const work = new SteadyWork(await cluster.connect(), processes);
+    const work = new SteadyWork({
+      world: createRealWorld({ host: 'bench' }),
+      client: await cluster.connect(),
+      logger: { name: 'main', image: 'kubelab/node', args: ['-e', loggerProgram] },
+      killLeader: () => killLeader(processes),
+    });
     await work.begin();
-    const { middle, end } = await runRounds({ work, sample, show }, seconds * 1000);
+    const phases = await runRounds({ work, sample, show }, seconds * 1000);
     await work.end();
     await sleep(idleMs);
     const idle = await show('after five idle minutes', [await sample()]);
-    report.summary({ fresh, middle, end, idle }, machine(root));
+    report.summary({ fresh, ...phases, idle }, machine(root));
   } finally {
     await cluster.remove();
   }
+}
+
+async function killLeader(cluster: TestCluster): Promise<void> {
+  const { pid } = await cluster.withRole('etcd-raft', 'leader');
+  if (pid === null) throw new Error('the leader has no process');
+  process.kill(pid, 'SIGKILL');
 }
 
 interface Parts {
@@ -53,7 +68,7 @@ interface Parts {
   readonly show: (when: string, samples: readonly Sample[]) => Promise<unknown>;
 }
 
-/** Counts rounds that fail or take too long, and goes on. Returns the usage at half time and at the end. */
+/** Counts rounds that fail or take too long, and goes on. Returns the usage at three times of the run. */
 async function runRounds({ work, sample, show }: Parts, durationMs: number) {
   const startMs = performance.now();
   const passedMs = () => performance.now() - startMs;
@@ -84,6 +99,7 @@ async function runRounds({ work, sample, show }: Parts, durationMs: number) {
   const spanMs = Math.max(durationMs * meanShare, 3 * roundMs);
   return {
     middle: meanOf(between((durationMs - spanMs) / 2, (durationMs + spanMs) / 2)),
+    threeQuarters: meanOf(between(0.75 * durationMs - spanMs, 0.75 * durationMs)),
     end: meanOf(between(durationMs - spanMs)),
   };
 }

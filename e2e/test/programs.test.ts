@@ -90,3 +90,14 @@ t.test('a program is bundled again when one of its own modules changes', async (
   const own = ['services/kubelet/src/main.ts', 'packages/world/src/world.ts'];
   for (const module of own) t.ok(modules.includes(module), module);
 });
+
+t.test('the benchmarks do not load tap, which would stop them after 30 s', async (t) => {
+  const { status, stderr } = spawnSync(process.execPath, [join(root, 'bench/dist/src/main.js'), '--help'], {
+    env: { ...process.env, NODE_DEBUG: 'esm' },
+    encoding: 'utf8',
+    maxBuffer: 2 ** 28,
+  });
+  t.equal(status, 0);
+  t.ok(stderr.includes('bench/dist/src/against.js'), 'Node.js lists the modules that it loads');
+  t.notOk(stderr.includes('node_modules/tap/'));
+});

@@ -2,7 +2,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { missingPrograms } from '@kubelab/world/needs';
+import { missingPrograms } from '@kubelab/world/missing-programs';
 import { writeAppImage } from './app-image.js';
 import { writeOciLayout } from './oci-layout.js';
 

@@ -1,6 +1,5 @@
 import type { Route } from 'playwright-core';
 import t, { type Test } from 'tap';
-import { isBrief } from '../src/brief.js';
 import { type DashboardPage, openDashboard } from '../src/browser.js';
 import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
@@ -11,7 +10,7 @@ import { until } from '../src/run.js';
  */
 const cluster = testCluster({ port: 18_043, nodes: 1 });
 const patience = { timeoutMs: 60_000 };
-const crowd = isBrief ? 300 : 1_000;
+const crowd = 1_000;
 
 let dashboard: DashboardPage | undefined;
 t.teardown(async () => {

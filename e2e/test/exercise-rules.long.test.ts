@@ -1,7 +1,6 @@
 import type { ExerciseList } from '@kubelab/chaos';
 import { shell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
-import { isBrief } from '../src/brief.js';
 import { courseText, mustType, type TypeLine, tryRepairs } from '../src/course.js';
 
 /** Other repairs, clean-up, permissions and a teacher's file, in the simulated cluster of a tab. */
@@ -19,23 +18,9 @@ function startOwn(...steps: readonly string[]) {
 }
 
 const { exercises }: ExerciseList = JSON.parse(await must('kubelab exercise list -o json'));
-/** The checks of these use the conditions that are hardest to get right. */
-const sample = [
-  'never-starts',
-  'after-the-audit',
-  'no-answer',
-  'forbidden',
-  'other-cluster',
-  'fixed-but-failing',
-  'bad-release',
-  'never-ready',
-  'half-the-pods',
-  'unwelcome',
-];
 
 for (const { name, runsInTab } of exercises)
-  if (isBrief ? sample.includes(name) : runsInTab)
-    t.test(`right and wrong repairs of ${name}`, options, (t) => tryRepairs(t, type, name));
+  if (runsInTab) t.test(`right and wrong repairs of ${name}`, options, (t) => tryRepairs(t, type, name));
 
 t.test('an exercise can be ended without a repair', options, async (t) => {
   const nodes = "kubectl get nodes -o 'jsonpath={.items[*].spec}{.items[*].metadata.labels}'";

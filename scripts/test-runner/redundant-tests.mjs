@@ -1,17 +1,21 @@
 // @ts-check
 // The long tests that only `.ci/run --all` runs, because other tests cover most of their subject.
 const redundant = [
-  // Repetitions with other versions of kubectl, other OCI runtimes, or etcd.
-  /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd|kubectl-etcd)\.long/,
+  // Repetitions with other versions of kubectl, other container runtimes, or etcd.
+  /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|cri|etcd|kubectl-etcd)\.long/,
   /^conformance\/.*\.long/,
   // The course and the labs also run in virtual time.
   /^e2e\/test\/(outage-labs|(exercises-level|chapters)-\d)\.long/,
   // The Compose test has these faults and changes too.
-  /^e2e\/test\/(kills|chaos-objects|reshape|disruption)\.long/,
+  /^e2e\/test\/(kills|chaos|chaos-objects|reshape|disruption)\.long/,
   // e2e/systems runs applications, and starts clusters without forwarding or privileges.
   /^e2e\/test\/(applications|machines)\.long/,
-  // In this order, these overlap with own-components, backup, central-logs and dashboard.
-  /^e2e\/test\/(real-apiserver|etcdctl-snapshot|logs|usage-and-raft-views)\.long/,
+  // real-kubelet also combines kubelab's components with those of Kubernetes.
+  /^e2e\/test\/(real-apiserver|own-components)\.long/,
+  // In this order, these overlap with backup, etcdctl, central-logs, labs and exercises.
+  /^e2e\/test\/(etcdctl-snapshot|etcdctl-compared|logs|labs-in-tab|exercise-rules)\.long/,
+  // dashboard, dashboard-layout and tab open the same views in a browser.
+  /^e2e\/test\/(usage-and-raft-views|dashboard-objects|topology|first-steps)\.long/,
   // The controller's own tests cover its decisions.
   /^e2e\/test\/autoscaling\.long/,
   // fault-contract has a sample of these faults, and the engine's tests kill it in virtual time.

@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { type Connection, createSimulation, type Simulation, type TlsMaterial } from '../src/index.js';
 
@@ -201,4 +203,24 @@ t.test('child processes end by signal or by themselves, but not after a power cu
     await new Promise<void>((resolve) => simulation.schedule(5, resolve));
     t.equal(await simulation.world('a').processes.reference(later.pid), undefined);
   });
+});
+
+t.test('a connection that a client keeps does not keep a crashed server in memory', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const listening = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
+  const serve = async () => {
+    const handlers = { message: () => {}, drain: () => {}, close: () => {} };
+    await simulation.world('b').network.listen({ ...listening, accept: (end) => end.start(handlers) });
+    return new WeakRef(handlers);
+  };
+  const server = await drive(simulation, serve);
+  const { network } = simulation.world('a');
+  const client = await drive(simulation, () => network.connect({ ...listening, timeoutMs: 1000 }));
+  simulation.crash('b');
+  await soon(simulation, 1000);
+  await new Promise(setImmediate);
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc')();
+  t.equal(server.deref(), undefined);
+  t.equal(client.remote, 'b');
 });

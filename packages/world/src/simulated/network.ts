@@ -46,6 +46,8 @@ const retryMs = 20;
 interface HostListener {
   readonly options: ListenOptions;
   readonly host: string;
+  /** Connections refer to this instead of the listener, whose options keep its whole process in memory. */
+  readonly id: symbol;
   open: boolean;
 }
 
@@ -145,7 +147,7 @@ export class SimulatedNetwork {
     await this.#kernel.delayOn(host, 0.05);
     if (this.#listeners.has(keyOf(address)))
       throw new NetworkError('addressInUse', `${host}:${port} is in use`);
-    const listener: HostListener = { options, host, open: true };
+    const listener: HostListener = { options, host, id: Symbol(), open: true };
     this.#listeners.set(keyOf(address), listener);
     return {
       address,
@@ -153,7 +155,7 @@ export class SimulatedNetwork {
         listener.open = false;
         if (this.#listeners.get(keyOf(address)) === listener) this.#listeners.delete(keyOf(address));
         for (const pipe of [...this.#pipes])
-          if (pipe.listener === listener) pipe.server.close(1001, 'the listener closed');
+          if (pipe.listenerId === listener.id) pipe.server.close(1001, 'the listener closed');
       },
     };
   }
@@ -173,12 +175,12 @@ interface Party {
 class Pipe {
   readonly client: End;
   readonly server: End;
-  readonly listener: HostListener;
+  readonly listenerId: symbol;
 
   constructor(kernel: Kernel, network: SimulatedNetwork, client: Party, listener: HostListener) {
     const { tls, messageBytesMax } = listener.options;
     const server = { host: listener.host, identity: tls.identity, messageBytesMax };
-    this.listener = listener;
+    this.listenerId = listener.id;
     this.client = new End(kernel, network, this, client, server);
     this.server = new End(kernel, network, this, server, client);
   }
@@ -352,6 +354,7 @@ class End implements Connection {
   vanish(): void {
     this.#closed = { code: 1006, reason: '' };
     this.#closeReported = true;
+    this.#handlers = undefined;
     this.#network.drop(this.#pipe);
   }
 
@@ -367,5 +370,7 @@ class End implements Connection {
     if (this.#closeReported || this.#closed === undefined) return;
     this.#closeReported = true;
     this.#handlers?.close(this.#closed.code, this.#closed.reason);
+    // The other host may keep its end for long, for example in the stack trace of an error.
+    this.#handlers = undefined;
   }
 }

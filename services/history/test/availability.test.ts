@@ -230,3 +230,15 @@ t.test('a Service that waits for a missing scheduler belongs to the incident of 
   t.equal(reports(records, db({ endpoints })).length, 1);
   t.match(report(records, db({ endpoints })).noticed, 'Service db was down for 15.0 s');
 });
+
+t.test('an endpoint that was replaced does not explain a later outage', async (t) => {
+  const causes = [{ kind: 'fault.injected', subject: 'fault/f1' }] as const;
+  const endpoint = { subject: 'endpoint/default/db/db-0', causes };
+  const loss = [
+    ...fault({ targets: ['scheduler-0'] }),
+    step(1, 'controller-manager-0', 'endpoint.removed', endpoint),
+    step(20, 'history-0', 'app.failing', { subject: 'service/default/db' }),
+  ];
+  t.equal(reports(loss).length, 1);
+  t.equal(reports([...loss, step(5, 'controller-manager-0', 'endpoint.added', endpoint)]).length, 2);
+});

@@ -95,7 +95,12 @@ export const rules: readonly Rule[] = [
     appliesTo: isUnexplainedOutage,
     causeOf: ({ name, timeMs }, { graphs }) =>
       graphs
-        .flatMap((graph) => graph.eventsAbout(name))
+        .flatMap((graph) => {
+          const events = graph.eventsAbout(name);
+          // A loss that was repaired before the outage does not explain it.
+          const repair = events.findLastIndex((own) => is(own, 'endpoint.added') && own.timeMs < timeMs);
+          return events.slice(repair + 1);
+        })
         .findLast((other) => is(other, 'endpoint.removed') && timeMs - other.timeMs < expiryMs),
   },
   {

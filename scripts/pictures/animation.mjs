@@ -1,6 +1,6 @@
-// Records README's moving picture, docs/images/failover.webp: `node scripts/page-film.mjs`, after `npm run
+// Records the README animation, docs/images/failover.webp: `node scripts/page-film.mjs`, after `npm run
 // build`. It needs img2webp (Debian: webp). The cluster runs in a tab, in slow motion, and each frame lasts as
-// long as it did on the cluster's clock. So the picture plays in real time, however busy this machine was.
+// long as it did on the cluster's clock. So the animation plays in real time, even if this machine was busy.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,12 +20,14 @@ const browser = await launchChromium();
 const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, colorScheme: 'dark' });
 page.setDefaultTimeout(300_000);
 const press = (name) => page.getByRole('button', { name }).dispatchEvent('click');
+const readyPods = () => page.locator('.pod-ready').evaluateAll((pods) => pods.map((pod) => pod.dataset.pod));
 const frames = [];
 try {
   await page.goto(`${site.url}#/start/2?seed=1`);
   await page.locator('.command:enabled').first().waitFor();
   await press('kubectl create');
   await page.locator('.pod-ready').nth(2).waitFor();
+  const firstPods = await readyPods();
   await press(/^Hide$/);
   await press('Close the guide');
   await page.getByLabel('Speed').selectOption('0.1');
@@ -35,7 +37,7 @@ try {
   await page.locator('[data-component=node-1]').dispatchEvent('click');
   await press('Kill the whole node');
   await press('Close the details');
-  await record(async () => (await page.locator('.pod-ready[data-replaces]').count()) > 0);
+  await record(async () => (await readyPods()).some((uid) => !firstPods.includes(uid)));
   await record((ms) => ms > 3_000);
   execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frames.flat(), '-o', output]);
 } finally {

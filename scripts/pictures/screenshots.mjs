@@ -1,7 +1,7 @@
 // Takes the docs' pictures of the dashboard: `node scripts/page-pictures.mjs DATA_DIRECTORY [VIEW...]`. The
 // cluster must be running; some workloads are created in it. Each view becomes two files,
 // docs/images/page-VIEW-light.webp and -dark.webp. `election` and `exercise` show a cluster in a tab, and
-// need no other. animation.mjs records README's moving picture.
+// need no other. animation.mjs records the README animation.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -99,7 +99,7 @@ const views = {
       '.uplot',
     )(page);
   },
-  search: open('#/logs?namespace=default', 'h1'),
+  search: open('#/logs?namespace=default', '.l-bars'),
   raft: async (page) => {
     await open('#/raft', '.raft-leader')(page);
     kubelab(['kill', 'leader']);
@@ -119,7 +119,7 @@ const views = {
     if ((await page.locator('.fault-active').count()) > 0) return;
     await page.locator('.fault-kinds').getByRole('button', { name: 'Link' }).click();
     await page.getByLabel('Delay').fill('40');
-    await page.getByRole('button', { name: 'Break the link' }).click();
+    await page.locator('.fault-submit').click();
     await page.locator('.fault-active').waitFor();
     await page.waitForTimeout(8_000);
   },

@@ -1,16 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { TestCluster } from '@kubelab/e2e';
-import { roundMs, SteadyWork } from '@kubelab/sim/steady-work';
-import { createRealWorld } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import { machine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { SteadyReport } from './steady-report.js';
+import { SteadyWork } from './steady-work.js';
 import { diskBytes, meanOf, type Sample, usageSampler } from './usage.js';
 
-/** Writes 50 lines a second. */
-const loggerProgram = `let line = 0;
-  setInterval(() => { for (let at = 0; at < 5; at++) console.log(String(line++).padEnd(99, ' x')); }, 100);`;
+const roundMs = 9_000;
 /** Time for the garbage of the start to be collected. */
 const settleMs = 60_000;
 const idleMs = 300_000;
@@ -39,12 +35,7 @@ export async function benchSteadyWork({ root, seconds, json }: Options): Promise
     const sample = usageSampler(processes);
     await sleep(settleMs);
     const fresh = await show('new', [await sample()]);
-    const work = new SteadyWork({
-      world: createRealWorld({ host: 'bench' }),
-      client: await cluster.connect(),
-      logger: { name: 'main', image: 'kubelab/node', args: ['-e', loggerProgram] },
-      killLeader: () => killLeader(processes),
-    });
+    const work = new SteadyWork(await cluster.connect(), processes);
     await work.begin();
     const phases = await runRounds({ work, sample, show }, seconds * 1000);
     await work.end();
@@ -54,12 +45,6 @@ export async function benchSteadyWork({ root, seconds, json }: Options): Promise
   } finally {
     await cluster.remove();
   }
-}
-
-async function killLeader(cluster: TestCluster): Promise<void> {
-  const { pid } = await cluster.withRole('etcd-raft', 'leader');
-  if (pid === null) throw new Error('the leader has no process');
-  process.kill(pid, 'SIGKILL');
 }
 
 interface Parts {

@@ -1,0 +1,88 @@
+import {
+  type Deployment,
+  deploymentKind,
+  type Job,
+  knownKind,
+  namespaceKind,
+  type Pod,
+  podKind,
+} from '@kubelab/api';
+import type { Client } from '@kubelab/client';
+import { type TestCluster, until } from '@kubelab/e2e';
+import { podTimes } from '../workloads/pod-times.js';
+
+const jobKind = knownKind('batch', 'v1', 'Job');
+const web = { namespace: 'default', name: 'web' };
+const logger = { namespace: 'default', name: 'logger' };
+const replicas = 3;
+const roundsPerKill = 10;
+const waiting = { timeoutMs: 60_000, everyMs: 500 };
+/** Writes 50 lines a second. */
+const loggerProgram = `let line = 0;
+  setInterval(() => { for (let at = 0; at < 5; at++) console.log(String(line++).padEnd(99, ' x')); }, 100);`;
+
+/** A small workload that replaces its objects all the time, while their number stays the same. */
+export class SteadyWork {
+  readonly #client: Client;
+  readonly #cluster: TestCluster;
+
+  constructor(client: Client, cluster: TestCluster) {
+    this.#client = client;
+    this.#cluster = cluster;
+  }
+
+  async begin(): Promise<void> {
+    const containers = [{ name: 'main', image: 'kubelab/node', args: ['-e', loggerProgram] }];
+    const spec = { containers, terminationGracePeriodSeconds: 1 };
+    await this.#client.for<Pod>(podKind).create({ apiVersion: 'v1', kind: 'Pod', metadata: logger, spec });
+    await podTimes(this.#client, { name: web.name, pods: replicas, probed: false });
+  }
+
+  /** Restarts the Deployment and runs a Job. Every tenth round ends by killing the store's leader. */
+  async round(number: number): Promise<void> {
+    for (const result of await Promise.allSettled([this.#restart(), this.#runJob(`round-${number}`)]))
+      if (result.status === 'rejected') throw result.reason;
+    if (number % roundsPerKill !== 0) return;
+    const { pid } = await this.#cluster.withRole('etcd-raft', 'leader');
+    if (pid === null) throw new Error('the leader has no process');
+    process.kill(pid, 'SIGKILL');
+  }
+
+  async end(): Promise<void> {
+    await this.#client.for(podKind).delete(logger);
+    await this.#client.for(deploymentKind).delete(web);
+  }
+
+  async #restart(): Promise<void> {
+    const deployments = this.#client.for<Deployment>(deploymentKind);
+    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
+    await deployments.patch(web, 'merge', { spec: { template: { metadata: { annotations } } } });
+    const isRolledOut = async () => {
+      const { metadata, status } = await deployments.get(web.namespace, web.name);
+      const counts = [status?.replicas, status?.updatedReplicas, status?.availableReplicas];
+      return (
+        status?.observedGeneration === metadata.generation && counts.every((count) => count === replicas)
+      );
+    };
+    await until('the Deployment is restarted', isRolledOut, waiting);
+  }
+
+  async #runJob(namespace: string): Promise<void> {
+    const namespaces = this.#client.for(namespaceKind);
+    const jobs = this.#client.for<Job>(jobKind);
+    const containers = [{ name: 'main', image: 'busybox', command: ['echo', 'done'] }];
+    await namespaces.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+    try {
+      await jobs.create({
+        apiVersion: 'batch/v1',
+        kind: 'Job',
+        metadata: { namespace, name: 'job' },
+        spec: { template: { spec: { containers, restartPolicy: 'Never' } } },
+      });
+      const hasSucceeded = async () => (await jobs.get(namespace, 'job')).status?.succeeded === 1;
+      await until('the Job has succeeded', hasSucceeded, waiting);
+    } finally {
+      await namespaces.delete({ name: namespace });
+    }
+  }
+}

@@ -50,7 +50,7 @@ export async function joinCommand(
       );
     if (cluster.containers !== true && cluster.runtime !== 'namespace')
       terminal.progress(
-        `warning: with --runtime process, pods and Services have loopback addresses. The new node's pods will run, but cannot reach any Service, including the API and DNS. Unless you started this cluster as root, prevent connections to them from leaving this machine: sudo ip route replace unreachable ${site.joinedRange}`,
+        `warning: with --runtime process, pods and Services have loopback addresses. The new node's pods will run, but cannot reach any Service, including the API and DNS. Unless you started this cluster as root, keep traffic for the new node's pods from leaving this machine: sudo ip route replace unreachable ${site.joinedRange}`,
       );
     const { items: nodes } = await client.for<Node>(nodeKind).list();
     const steps = joinSteps(site, { token, caPem: tls.caPem, nodes });

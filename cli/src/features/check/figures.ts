@@ -119,7 +119,7 @@ export function reportLines(report: CheckReport): string[] {
     `faults        ${kinds.length === 0 ? 'none' : kinds.join(', ')}`,
     `unavailable   ${(silence.ms / 1000).toFixed(2)} s at most without any response (${silence.during})`,
     `checked       ${number(checked.register)} register, ${number(checked.set)} set, ${number(checked.txn)} transaction operations; ${number(checked.reads)} reads against the history; ` +
-      `${checked.leases} leases; ${number(checked.watchEvents)} events of ${checked.watches} watches; ${number(checked.configurations)} configurations`,
+      `${checked.leases} leases; ${number(checked.watchEvents)} events from ${checked.watches} watches; ${number(checked.configurations)} search states`,
     ...verdictLines(report),
   ];
 }
@@ -136,7 +136,7 @@ function verdictLines(report: CheckReport): string[] {
     );
   else lines.push('linearizable: every property held');
   if (notMended.length > 0)
-    lines.push('', `could not be repaired; run these commands: ${notMended.join('; ')}`);
+    lines.push('', `some faults could not be repaired; run these commands: ${notMended.join('; ')}`);
   return lines;
 }
 

@@ -9,8 +9,11 @@ import { admin, pick, type TestServer } from '../harness.js';
  */
 const factor = Number(process.env.KUBELAB_FUZZ_RUNS ?? '1');
 const givenSeed = process.env.KUBELAB_FUZZ_SEED ?? (factor === 1 ? '1' : undefined);
-/** Limit for the processor time of one request, because all other requests have to wait meanwhile. */
-const stallMs = 1_000;
+/**
+ * Limit for the CPU time of one request, because all other requests have to wait meanwhile. The largest
+ * bodies take over a second on a slow machine, and a quadratic algorithm would take far longer.
+ */
+const stallMs = 3_000;
 
 export interface Sent {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';

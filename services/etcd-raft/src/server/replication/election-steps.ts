@@ -97,6 +97,10 @@ export class ElectionSteps {
     const { tracer, instance } = this.#parts.telemetry;
     const { raft, nameOf, disk } = this.#parts;
     const suspects = isOutdated || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
+    // A candidate that was paused during its campaign can depose a healthy leader much later.
+    const campaigns = (isOutdated ? membersOf(raft.configuration) : []).map(
+      (id): StepCause => ({ kind: 'raft.campaign', subject: this.#ballot(this.#term, id), otherwise: true }),
+    );
     this.#firstIndex = undefined;
     this.#leaderLossStep = { kind: 'raft.steppedDown', subject: this.#self() };
     tracer.step({
@@ -105,7 +109,7 @@ export class ElectionSteps {
       text: isOutdated
         ? `learns of term ${this.#term}, and is no longer the leader`
         : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'a majority of members does not respond'}`,
-      causes: suspects.map((name) => ({ ...failureOf(name), inferred: true })),
+      causes: [...suspects.map((name): StepCause => ({ ...failureOf(name), inferred: true })), ...campaigns],
       endsHere: isOutdated ? true : undefined,
       wait: isOutdated ? undefined : this.#timeout(),
     });

@@ -121,6 +121,10 @@ t.test('the outage of a primary lasts from the loss of its node until the switch
   t.match(noticed, /^Service db was down for 27\.0 s/);
   t.strictSame(notes, ['Service db switched to db-1 after 27.0 s.']);
   t.match(steps.at(-1), { kind: 'service.switched', isMain: true, causes: [{ rule: 'switchover' }] });
+  const created = step(25, 'controller-manager-0', 'pod.created', { subject: 'pod/default/db-1' });
+  const replaced = report([step(0, 'supervisor', 'command.given', kill), created], db({ backends }));
+  t.match(replaced.noticed, /^Service db was down for 27\.0 s/);
+  t.notOk(replaced.notes?.length, 'a pod that a rollout has created is not a switchover');
 });
 
 t.test('the API is down until its endpoint reaches a ready apiserver', async (t) => {
@@ -213,7 +217,7 @@ t.test('an outage that only a readiness probe has noticed is reported with both 
   t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: at(-6), toMs: at(0.1) }]);
   const earlier = report([step(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
   t.strictSame(earlier.states(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
-  t.match(earlier.noticed, 'Meanwhile, Service db had no ready pod for 19.0 s.');
+  t.match(earlier.noticed, 'Not attributed to this incident: Service db had no ready pod for 19.0 s.');
 });
 
 t.test('a Service that waits for a missing scheduler belongs to the incident of the scheduler', async (t) => {

@@ -5,6 +5,7 @@ import { during, spansIn, type TargetStates } from '../availability/states.js';
 import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
 import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
+import { Multimap } from '../model/multimap.js';
 import { isOneOf } from '../model/names.js';
 import { clipped, covers, forever, joined, overlap, type Span } from '../model/spans.js';
 import { detectionMs, reactionMs, sampleGapMs, simultaneousMs, timeoutsMs } from '../model/tolerances.js';
@@ -59,6 +60,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
   const serviceImpacts = attributeServiceOutages(measurements.services, {
     ...incidents,
     progress: progresses,
+    creations: Multimap.of(model.events, (event) => (is(event, 'pod.created') ? [event.name] : [])),
     nowMs,
   });
   return [...progresses].map(([graph, progress]) => {

@@ -25,12 +25,14 @@ export interface ServiceImpact {
   readonly succeeded: number;
   /** A success was observed after the outage. */
   readonly isRecoveryObserved: boolean;
-  /** The Service recovered by switching to pods that the incident did not create or restart. */
+  /** The Service recovered by switching to pods that were already running. */
   readonly switchover: Event | undefined;
 }
 
 interface Context extends Incidents {
   readonly progress: ReadonlyMap<IncidentGraph, Progress>;
+  /** The events `pod.created` by pod, including those that belong to no incident. */
+  readonly creations: Multimap<string, Event>;
   readonly nowMs: number;
 }
 
@@ -62,7 +64,7 @@ export function attributeServiceOutages(
     for (const graph of new Set([...byOwner.keys(), ...podless.map((span) => span.graph)])) {
       if (graph === undefined) continue;
       const own = { podless: podless.filter((span) => span.graph === graph), failures: byOwner.list(graph) };
-      impacts.add(graph, impactOn(measured, graph, { ...own, nowMs: context.nowMs }));
+      impacts.add(graph, impactOn(measured, graph, { ...context, ...own }));
     }
   }
   return impacts;
@@ -130,8 +132,9 @@ function impactOn(
   {
     podless,
     failures,
+    creations,
     nowMs,
-  }: { podless: readonly Span[]; failures: readonly ConnectionCount[]; nowMs: number },
+  }: Context & { podless: readonly Span[]; failures: readonly ConnectionCount[] },
 ): ServiceImpact {
   const failing = runsOf(failures.map(failedPeriod), nowMs);
   const failedPorts = new Set(failures.map(({ port }) => port || undefined));
@@ -172,7 +175,10 @@ function impactOn(
     isRecoveryObserved: successes.some(
       ({ toMs, method }) => toMs >= endMs && (method === 'client' || !needsClient),
     ),
-    switchover: switchoverIn({ fromMs: graph.startMs, toMs: endMs + sampleGapMs }, measured, graph),
+    switchover: switchoverIn({ fromMs: graph.startMs, toMs: endMs + sampleGapMs }, measured, {
+      graph,
+      creations,
+    }),
   };
 }
 
@@ -180,7 +186,7 @@ function impactOn(
 function switchoverIn(
   outage: Span,
   { service, backends = [] }: MeasuredService,
-  graph: IncidentGraph,
+  { graph, creations }: Pick<Context, 'creations'> & { graph: IncidentGraph },
 ): Event | undefined {
   const before = backends.findLast(({ timeMs }) => timeMs < outage.fromMs)?.pods ?? [];
   const after = backends.find(
@@ -189,7 +195,8 @@ function switchoverIn(
   );
   if (before.length === 0 || after === undefined || graph.has('app.changed')) return undefined;
   const { timeMs, pods } = after;
-  if (graph.events('pod.created', 'pod.ready').some(({ name }) => pods.includes(name))) return undefined;
+  const isNew = pods.flatMap((pod) => creations.list(pod)).some((event) => covers(outage, event.timeMs));
+  if (isNew || graph.events('pod.ready').some(({ name }) => pods.includes(name))) return undefined;
   return createEvent({
     kind: 'service.switched',
     instance: 'history-0',

@@ -36,6 +36,8 @@ const totalFailureEffects: Readonly<Record<string, string>> = {
   'controller-manager': 'No pod could be replaced',
 };
 
+const unattributed = (outage: string) => `Not attributed to this incident: ${outage}`;
+
 /** Says what could not be observed, then what failed, and last what is known to have worked. */
 export function impactText(assessment: Assessment, model: ClusterModel): string {
   const { graph, api, services, failedChecks, observed } = assessment;
@@ -122,7 +124,7 @@ function apiStateText(assessment: Assessment, model: ClusterModel): string {
   if (servers.length > 0) return `API writes stalled ${listText(servers)}`;
   const down = joined(spansIn(observed.api, 'down'));
   if (down.length > 0) {
-    return `Meanwhile, API writes stalled for ${durationText(down, model.evidence.nowMs)} (not counted for this incident)`;
+    return unattributed(`API writes stalled for ${durationText(down, model.evidence.nowMs)}`);
   }
   if (spansIn(observed.api, 'not-observed').length > 0) return 'The impact on API clients was not observed';
   const failed = graph
@@ -239,8 +241,10 @@ function otherServices({ graph, services, observed }: Assessment, nowMs: number)
     byVerdict.has(verdict) && sentence(servicesText(byVerdict.list(verdict).map(({ service }) => service)));
   return {
     failures: [
-      say('empty', (names) => `Meanwhile, ${names} had no ready pod for ${emptyFor}`),
-      say('failing', (names) => `Meanwhile, requests to ${names} failed for ${durationText(failing, nowMs)}`),
+      say('empty', (names) => unattributed(`${names} had no ready pod for ${emptyFor}`)),
+      say('failing', (names) =>
+        unattributed(`requests to ${names} failed for ${durationText(failing, nowMs)}`),
+      ),
     ],
     rest: [
       say('unknown', (names) => `The impact on ${names} was not observed`),

@@ -1,8 +1,9 @@
 // Builds the cluster and copies only the files that its containers need to a folder: `node
 // scripts/build/image.mjs OUT`. The Dockerfile copies this folder to /kubelab.
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { root } from '../prepare.mjs';
 import { importSource } from './sources.mjs';
 
@@ -28,18 +29,20 @@ const nativePackage = 'lmdb';
 const unused = /\/lmdb\/(dependencies|src)$|\.map$|\.d\.c?ts$|\/node_modules\/\.bin$|\.musl\.node$/;
 
 await import('./cluster.mjs');
-await import('./tab.mjs');
-for (const path of [...filesOf(files), ...more]) copy(path);
+const { componentKinds } = await importSource('packages/topology/src/index.ts');
+const cachedPrograms = [...componentKinds, 'kubelab'];
+await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
+const caches = filesOf(cachedPrograms.map((name) => `dist/${name}/*.cache`));
+for (const path of [...filesOf(files), ...more, ...caches]) copy(path);
 for (const path of packagesOf(nativePackage))
   cpSync(join(root, path), join(out, path), { recursive: true, filter: (source) => !unused.test(source) });
-// Otherwise each new container would compile its whole program (load-program.cjs).
-const { componentKinds } = await importSource('packages/topology/src/index.ts');
-for (const name of [...componentKinds, 'kubelab']) {
-  execFileSync(process.execPath, [`dist/${name}.mjs`, '--help'], { cwd: root });
-  for (const path of filesOf([`dist/${name}/*.cache`])) copy(path);
-}
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
 writeFileSync(join(out, 'start'), containerStart(), { mode: 0o755 });
+
+/** Otherwise each new container would compile its whole program (load-program.cjs). */
+function writeCodeCache(name) {
+  return promisify(execFile)(process.execPath, [`dist/${name}.mjs`, '--help'], { cwd: root });
+}
 
 /**
  * A checkout from Windows or from a zip file may have CRLF, which shells do not read, and may lack file

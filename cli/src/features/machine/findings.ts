@@ -84,7 +84,7 @@ function runtimeFindings({ working, failures }: ContainerFacts): Finding[] {
   return [
     no(
       subject,
-      'only the built-in launcher works, which does not support some pod settings',
+      "only kubelab's built-in runtime works, and it does not support all pod settings",
       ...failed,
       installOciRuntime,
     ),

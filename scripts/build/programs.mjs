@@ -184,6 +184,17 @@ async function build(name) {
   recordInputs(modulesFile(name), loaded);
 }
 
+/** Rolldown uses several threads for each bundle. More bundles at once double its memory, and gain no time. */
+const concurrentBundles = 3;
+
+async function buildAll(names) {
+  const waiting = names.values();
+  const work = async () => {
+    for (const name of waiting) await build(name);
+  };
+  await Promise.all(Array.from({ length: concurrentBundles }, work));
+}
+
 function modulesFile(name) {
   return join(output, `${name}.modules`);
 }
@@ -217,6 +228,6 @@ for (const name of stale.flatMap(programsIn)) {
   for (const file of [`${name}.modules`, name, `${name}.mjs.lines`, `${name}.mjs.map`])
     rmSync(join(output, file), { recursive: true, force: true });
 }
-await Promise.all(stale.map(build));
+await buildAll(stale);
 const bundled = bundles.flatMap((name) => recordedInputs(modulesFile(name)));
 writeFileSync(join(output, licensesFile), licensesOf(bundled));

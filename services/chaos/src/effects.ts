@@ -105,5 +105,5 @@ function targets(target: string, field: string, { names, leader, active }: Surro
   }
   const found = names.filter((name) => name === target || (kindOf(name) === target && !isObserver(name)));
   if (found.length > 0) return found;
-  throw new FaultError(`fault.${field}`, `there is no ${target}; there are ${names.join(', ')}`);
+  throw new FaultError(`fault.${field}`, `there is no ${target}; the components are ${names.join(', ')}`);
 }

@@ -133,7 +133,10 @@ export class ChaosEngine {
     const { origin, reason, object, ignoredFlags = [] } = options;
     const fault = readFault(value);
     if ([...this.#entries.values()].filter(isActive).length >= activeMax)
-      throw new WireError('resourceExhausted', `${activeMax} faults are active: heal some`);
+      throw new WireError(
+        'resourceExhausted',
+        `${activeMax} faults are active, which is the limit; heal some first`,
+      );
     const { effects, selected, ...resolved } = await resolveFault(this.#parts, fault);
     const ignored = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
     const warnings = [...ignored, ...resolved.warnings];
@@ -313,7 +316,7 @@ export class ChaosEngine {
     const changed = unfinished.flatMap((entry) => reshaped(entry, calls.names) ?? []);
     for (const entry of changed) {
       const { id, text } = entry.record;
-      log.info({ id, fault: text }, 'components of the fault were added or removed');
+      log.info({ id, fault: text }, 'components affected by the fault were added or removed');
       this.#entries.set(id, entry);
     }
     return changed.length > 0;

@@ -146,7 +146,7 @@ export class FaultController {
         if (!(error instanceof ApiError)) throw error;
         telemetry.log.debug(
           { error: error.message },
-          'the CustomResourceDefinition for faults could not be created; it is retried',
+          'the CustomResourceDefinition for faults could not be created; retrying',
         );
         await world.timers.sleep(retryMs);
       }

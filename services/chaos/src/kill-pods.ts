@@ -24,7 +24,7 @@ export async function killPods(
             .map((pod) => pod.metadata.name ?? '');
     const chosen = draw(world, names, count);
     if (chosen.length === 0)
-      throw new WireError('notFound', `no pod of ${namespace} has the labels ${selector}`);
+      throw new WireError('notFound', `no pod in namespace ${namespace} has the labels ${selector}`);
     const killed: string[] = [];
     for (const pod of chosen) {
       try {

@@ -23,7 +23,7 @@ void runComponent({
   },
   start: (world, config, flags) => {
     const [supervisor, ...more] = flags.supervisor;
-    if (more.length > 0) throw new FlagError('--supervisor is one address');
+    if (more.length > 0) throw new FlagError('--supervisor accepts only one address');
     return startChaos(world, {
       ...config,
       supervisor,

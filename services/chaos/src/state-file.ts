@@ -59,7 +59,7 @@ export class StateFile {
     } catch (error) {
       if (error instanceof DiskError && error.code === 'notFound') return emptyState;
       if (!(error instanceof DamagedDocumentError)) throw error;
-      const advice = 'remove it, and restart components that are still broken';
+      const advice = 'remove it, and restart any components that still have faults';
       throw new Error(`${this.#path} is not a valid chaos state file (${error.message}); ${advice}`);
     }
   }

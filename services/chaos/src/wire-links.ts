@@ -15,12 +15,17 @@ function calls(client: string, server: string): boolean {
 export function whyNotLinked(from: string, to: string): string {
   const pair = `${from} and ${to}`;
   for (const end of [from, to]) {
-    if (isObserver(end)) return `the links of ${end} cannot have faults, because it is needed to heal them`;
+    if (isObserver(end))
+      return `the links of ${end} cannot have faults, because ${end} is needed to heal faults`;
     if (kindOf(end) === 'endpoint')
       return `${end} forwards raw HTTPS traffic, which link faults do not affect: kill, pause or stop ${end}, or the apiserver behind it`;
   }
   const kinds = [kindOf(from), kindOf(to)];
   if (kinds.every((kind) => kind === 'kube-proxy' || kind === 'kubelet' || kind === 'load-balancer'))
-    return `${pair} exchange pod traffic, which link faults do not affect: use partition with --whole-node, podPartition or podDelay, kill pods, or pause, stop or kill either`;
+    return (
+      `${pair} exchange pod traffic, which link faults do not affect: ` +
+      'use partition with --whole-node, podPartition or podDelay, kill pods, ' +
+      'or pause, stop or kill either component'
+    );
   return `${pair} do not talk to each other: components talk to apiservers, apiservers to etcd-raft members and to nodes`;
 }

@@ -105,7 +105,7 @@ t.test('a link fault with * affects all linked components except those that heal
 
 t.test('impossible faults are refused with an alternative', async (t) => {
   const rows: readonly (readonly [object, RegExp])[] = [
-    [{ kind: 'kill', target: 'etcd-raft-7' }, /no etcd-raft-7; there are etcd-raft-0/],
+    [{ kind: 'kill', target: 'etcd-raft-7' }, /no etcd-raft-7; the components are etcd-raft-0/],
     [{ kind: 'pause', target: 'chaos-0' }, /heals the faults.*killed or restarted/],
     [{ kind: 'clock', target: 'chaos-0', skew: '1s' }, /heals the faults/],
     [

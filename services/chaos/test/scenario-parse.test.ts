@@ -12,11 +12,15 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
   ['no map', '- a\n', /^line 1: a scenario is a map with the fields title, goal, look, steps/],
   ['no steps', 'title: a\nsteps: []\n', /^line 2: steps must be a list/],
   ['an unknown field', 'title: a\nstep: []\n', /^line 2: a scenario has no field 'step'/],
-  ['an unknown step', 'steps:\n  - sleep: 1s\n  - slep: 1s\n', /^line 3: a step is one of .*; this has slep/],
+  [
+    'an unknown step',
+    'steps:\n  - sleep: 1s\n  - slep: 1s\n',
+    /^line 3: a step is one of .*; this step has slep/,
+  ],
   [
     'two actions in one step',
     'steps:\n  - sleep: 1s\n    wait: ready\n',
-    /^line 2: a step does one thing, not wait and sleep/,
+    /^line 2: a step must have only one action, not wait and sleep/,
   ],
   [
     'an extra field',
@@ -79,7 +83,7 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
   ['a long sleep', 'steps:\n  - sleep: 99999h\n', /^line 2: a duration must be at most 576h$/],
   ['a long wait', 'steps:\n  - wait: ready within 577h\n', /^line 2: a duration must be at most 576h$/],
   ['deep nesting', `title: a\nsteps: ${'['.repeat(50_000)}`, /^line 2: nested deeper than 100 levels$/],
-  ['two documents', 'steps: [sleep: 1s]\n---\nsteps: []\n', /^line 3: a scenario is one YAML document/],
+  ['two documents', 'steps: [sleep: 1s]\n---\nsteps: []\n', /^line 3: a scenario must be one YAML document/],
   ['a repeated key', 'steps:\r\n  - sleep: 1s\r\n    sleep: 2s\r\n', /^line 3: key "sleep" already set/],
   ['YAML', 'steps:\n  - sleep: [1s\n', /^line \d: /],
 ];

@@ -5,19 +5,23 @@ import { startHistory } from './start.js';
 
 void runComponent({
   component: 'history',
-  about: 'Keeps the incidents, logs, changes of objects, traces and usage of a cluster.',
+  about: 'Stores the incidents, logs, object changes, traces and resource usage of a cluster.',
   example: '--components etcd-raft-0=127.0.0.1:6464 --apiserver 127.0.0.1:6454 --data-dir data',
   flags: {
     components: { kind: 'members', changes: true, description: 'all other components: NAME=HOST:PORT,...' },
     apiserver: {
       kind: 'addresses',
       changes: true,
-      description: "the apiservers' wire addresses, to check permissions",
+      description: 'internal RPC addresses of the apiservers, used to check permissions',
     },
-    'data-dir': { kind: 'path', description: 'folder of the history' },
+    'data-dir': { kind: 'path', description: 'directory where the history is stored' },
     compose: { kind: 'boolean', description: 'the cluster runs in docker compose' },
-    'proxy-mode': { kind: 'string', description: 'that of the kube-proxies', default: 'userspace' },
-    'max-size': { kind: 'int', description: 'size of the folder in MiB', default: `${historyMiB.usual}` },
+    'proxy-mode': { kind: 'string', description: 'the mode that kube-proxy runs in', default: 'userspace' },
+    'max-size': {
+      kind: 'int',
+      description: 'maximum size of the data directory in MiB',
+      default: `${historyMiB.usual}`,
+    },
     'max-age': {
       kind: 'int',
       description: 'hours after which records are removed',

@@ -63,7 +63,7 @@ export function readerOf(api: ApiTransport, peer: Identity, as: unknown): Reader
 
 function impersonated(peer: Identity, as: unknown): Identity {
   if (peer.commonName !== impersonator)
-    throw new WireError('permissionDenied', `${peer.commonName} may not ask in the name of others`);
+    throw new WireError('permissionDenied', `${peer.commonName} may not impersonate other users`);
   const { commonName, organizations } = isObject(as) ? as : {};
   if (typeof commonName === 'string' && Array.isArray(organizations))
     return { commonName, organizations: organizations.map(String) };

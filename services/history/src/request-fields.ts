@@ -10,7 +10,7 @@ const textLengthMax = 4_096;
 export function textIn(fields: Fields, name: string): string | undefined {
   const value = fields[name] ?? undefined;
   if (value === undefined || (typeof value === 'string' && value.length <= textLengthMax)) return value;
-  throw new WireError('invalidArgument', `'${name}' must be a text of at most ${textLengthMax} characters`);
+  throw new WireError('invalidArgument', `'${name}' must be a string of at most ${textLengthMax} characters`);
 }
 
 /** Returns an optional number of a request, from 0 to `max`. Throws WireError for other values. */

@@ -114,7 +114,9 @@ function historyService(api: ApiTransport, started: readonly Keeper[]): WireServ
 }
 
 function keepStatus({ folder, gaps, sources, telemetry: { metrics } }: KeeperContext): Keeper {
-  const size = metrics.gauge('kubelab_history_bytes', 'The size of each part on the disk.', ['part']);
+  const size = metrics.gauge('kubelab_history_bytes', 'Disk space used by each part of the history.', [
+    'part',
+  ]);
   metrics.collect(() => {
     for (const { name, bytes } of folder.status()) size.set({ part: name }, bytes);
   });

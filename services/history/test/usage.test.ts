@@ -174,7 +174,7 @@ t.test('queries need the permissions of metrics.k8s.io, and invalid ones are ref
     { ...pods, verb: 'get', namespace: 'shop', name: 'db' },
     { ...pods, verb: 'list', namespace: undefined },
     { ...pods, resource: 'nodes', verb: 'list', namespace: undefined },
-    'the figures of components',
+    'the resource usage of components',
   ]);
   for (const wrong of [{ scope: 'x' }, { limit: 51 }, { limit: 0 }, { top: 'constructor' }, { untilMs: 1 }])
     await t.rejects(ask(wrong), { code: 'invalidArgument' }, JSON.stringify(wrong));

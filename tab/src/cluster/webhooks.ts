@@ -6,7 +6,7 @@ import { asFailure, ConnectError } from '../pods/network/contract.js';
 export function webhookCaller(client: NetworkClient): NonNullable<ApiserverConfig['callWebhook']> {
   return async ({ url, connectTo, timeoutMs }, body) => {
     if (connectTo === undefined)
-      throw new Error('a cluster in a browser tab calls only webhooks behind its Services');
+      throw new Error('a cluster in a browser tab can call a webhook only through a Service, not by URL');
     const { host, pathname: path } = new URL(url);
     const response = await client
       .request(connectTo, { method: 'POST', path, headers: { host }, body }, { timeoutMs })

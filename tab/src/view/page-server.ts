@@ -148,11 +148,11 @@ export class PageServer {
       const outcome =
         hash === moment.hash
           ? 'The replay produced the same cluster.'
-          : 'The inputs were replayed, but the cluster may differ.';
+          : 'The recorded actions were replayed, but the cluster may differ from the original.';
       return `This link is from another version (kubelab ${moment.version}, build ${moment.build}). This site has kubelab ${version}, build ${build}. ${outcome}`;
     }
     if (!this.#mayReplay || moment.hash === '' || moment.hash === hash) return undefined;
-    return 'The inputs were replayed, but produced different messages. The cluster may differ.';
+    return 'Replaying the recorded actions produced different messages. The cluster may differ.';
   }
 
   #enter(phase: Phase): void {

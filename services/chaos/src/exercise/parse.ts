@@ -81,7 +81,7 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
   )
     throw errorAt(
       node,
-      'store, certificate, temporary patches and incident fields are allowed only in scenarios',
+      'store steps, certificate steps, temporary patches and incident fields are allowed only in scenarios',
     );
   if (step.do === 'expect') refuseVerdict(step.expectation.condition, node);
   return step;
@@ -110,7 +110,8 @@ function namespaceOf({ apiVersion, kind, metadata }: KubeObject, step: Step): st
     return namespace;
   throw errorAt(
     step,
-    `${kind} ${name}: an exercise applies only built-in kinds, in the namespaces exercise and exercise-NAME, which are created for it`,
+    `${kind} ${name}: an exercise applies only built-in kinds, ` +
+      "in the namespaces 'exercise' and 'exercise-NAME', which kubelab creates",
   );
 }
 

@@ -20,7 +20,10 @@ export async function incidentOfFault(
     return await incidentAbout(ask, `fault/${faultId}`);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    context.telemetry.log.warn({ id: faultId, error }, 'the report lacks the incident');
+    context.telemetry.log.warn(
+      { id: faultId, error },
+      'the incident could not be loaded for the fault report',
+    );
     return undefined;
   } finally {
     await client.close();

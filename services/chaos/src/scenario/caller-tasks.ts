@@ -22,7 +22,8 @@ export class CallerTasks<Task> {
     this.#count += 1;
     const id = `t${this.#count}`;
     const result = new Promise<string | undefined>((resolve) => this.#waiting.set(id, { task, resolve }));
-    const giveUp = () => this.#waiting.get(id)?.resolve('the caller did not respond');
+    const giveUp = () =>
+      this.#waiting.get(id)?.resolve('the client that started the scenario did not respond');
     const timer = this.#world.timers.setTimeout(giveUp, taskMsMax);
     signal.addEventListener('abort', giveUp);
     announce(id);

@@ -108,7 +108,7 @@ function hitsMeet({ comparison, value }: Condition & { is: 'hits' }, fault: Faul
   if (fault?.hits === undefined)
     return {
       holds: false,
-      saw: 'the last fault must be of the kind api, podPartition or podDelay',
+      saw: 'hits are counted only if the last fault is of the kind api, podPartition or podDelay',
       isFinal: true,
     };
   return { holds: compare(fault.hits, comparison, value), saw: `hits of ${fault.id}: ${fault.hits}` };

@@ -29,7 +29,7 @@ export function textsOf(map: YamlMap, field: string): string[] {
 export function onlyFields(map: YamlMap, known: readonly string[], what: string): void {
   for (const [name, field] of map.fields)
     if (!known.includes(name))
-      throw errorAt(field, `${what} has no field '${name}'; it has ${known.join(', ')}`);
+      throw errorAt(field, `${what} has no field '${name}'; valid fields are ${known.join(', ')}`);
 }
 
 export function errorAt({ line }: { readonly line: number }, message: string): ScenarioError {
@@ -41,7 +41,7 @@ export function itemsOf(map: YamlMap, field: string, itemsMax: number): readonly
   const node = fieldOf(map, field);
   if (node?.is !== 'list' || node.items.length === 0) throw errorAt(node ?? map, `${field} must be a list`);
   if (node.items.length > itemsMax)
-    throw errorAt(node, `${field}: at most ${itemsMax}, not ${node.items.length}`);
+    throw errorAt(node, `${field}: at most ${itemsMax} items are allowed, not ${node.items.length}`);
   return node.items;
 }
 

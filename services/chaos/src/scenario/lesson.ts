@@ -38,6 +38,6 @@ export function lessonOf(step: YamlMap): Pick<Step, 'lesson'> {
 export function incidentOf(step: YamlMap): Pick<Step, 'incident'> {
   const [role, second] = incidentRoles.filter((name) => step.fields.has(name));
   if (second !== undefined)
-    throw errorAt(step, `a step is either the ${role} or the ${second} of an incident`);
+    throw errorAt(step, `a step cannot have both of the fields ${role} and ${second}`);
   return role === undefined ? {} : { incident: { role, text: requiredText(step, role) } };
 }

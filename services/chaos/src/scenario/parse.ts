@@ -135,7 +135,7 @@ function isFileName(value: unknown): value is `${string}.${string}` {
 export function topOf(text: string): YamlMap {
   const [top, second] = documentsOf(text);
   if (second !== undefined)
-    throw new ScenarioError(second.line, 'a scenario is one YAML document, and a second one begins here');
+    throw new ScenarioError(second.line, 'a scenario must be one YAML document, but a second begins here');
   if (top?.is !== 'map')
     throw new ScenarioError(
       top?.line ?? 1,
@@ -174,9 +174,9 @@ export class StepParser {
     const [kind] = given;
     if (kind === undefined) {
       const names = [...node.fields.keys()].join(', ');
-      throw errorAt(node, `a step is one of ${stepKinds.join(', ')}; this has ${names || 'nothing'}`);
+      throw errorAt(node, `a step is one of ${stepKinds.join(', ')}; this step has ${names || 'nothing'}`);
     }
-    if (given.length > 1) throw errorAt(node, `a step does one thing, not ${given.join(' and ')}`);
+    if (given.length > 1) throw errorAt(node, `a step must have only one action, not ${given.join(' and ')}`);
     onlyFields(node, [kind, ...(furtherFields[kind] ?? []), 'lesson', ...incidentRoles], `a step '${kind}'`);
     const at = fieldOf(node, kind) ?? node;
     return { line: node.line, ...this.#stepOf(kind, node, at), ...lessonOf(node), ...incidentOf(node) };

@@ -61,7 +61,7 @@ export function builtInKindOf(object: KubeObject) {
   const info = findKind({ group, version, kind: object.kind });
   if (info !== undefined) return info;
   throw new StepFailure(
-    `a scenario cannot apply a ${object.kind} of ${object.apiVersion}: only built-in kinds`,
+    `a scenario cannot apply a ${object.kind} of ${object.apiVersion}: only built-in kinds are supported`,
   );
 }
 

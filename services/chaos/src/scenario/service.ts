@@ -128,7 +128,7 @@ async function readScenario(head: unknown, labs: Labs): Promise<Scenario> {
       const found = await labs.read(lab);
       if (found === undefined) {
         const names = (await labs.list()).map(({ name }) => name).join(', ');
-        throw new WireError('notFound', `there is no lab '${lab}'; there are: ${names || 'none'}`);
+        throw new WireError('notFound', `there is no lab '${lab}'; available labs: ${names || 'none'}`);
       }
       return found;
     }

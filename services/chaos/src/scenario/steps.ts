@@ -134,7 +134,10 @@ export class StepRunner {
         if (nowMs - heldSinceMs >= forMs) return saw;
       } else {
         if (heldSinceMs !== undefined && forMs > 0)
-          throw new StepFailure(`it held for ${Math.round(nowMs - heldSinceMs)} ms; then: ${saw}`, saw);
+          throw new StepFailure(
+            `the condition held for ${Math.round(nowMs - heldSinceMs)} ms; then: ${saw}`,
+            saw,
+          );
         heldSinceMs = undefined;
         if (isFinal || nowMs - startedMs >= withinMs) {
           const waited = withinMs > 0 && !isFinal ? ` after ${Math.round(nowMs - startedMs)} ms` : '';

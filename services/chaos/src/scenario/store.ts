@@ -53,6 +53,6 @@ export async function restoreQuota({ calls }: ScenarioParts): Promise<void> {
     throw new WireError('unavailable', 'no etcd member can clear the alarm');
   if (silent.length > 0)
     throw new StepFailure(
-      `no response from ${silent.join(' and ')}; a member gets its quota back when it restarts`,
+      `no response from ${silent.join(' and ')}; restarting a member restores its original quota`,
     );
 }

@@ -128,7 +128,7 @@ export class WatchLedger {
     if (position === undefined) return;
     if (resourceVersion < position.completeTo) {
       this.#backwards += 1;
-      this.#note(`${watch} had a bookmark at ${resourceVersion} after ${position.completeTo}`);
+      this.#note(`${watch} had a bookmark at ${resourceVersion} after reaching ${position.completeTo}`);
     }
     position.completeTo = Math.max(position.completeTo, resourceVersion);
     this.#settle();

@@ -12,14 +12,14 @@ export function limitIn(fields: Fields, max: number): number {
 export function revisionIn(fields: Fields, name: string): number {
   const value = fields[name];
   if (typeof value === 'number' && Number.isSafeInteger(value) && value > 0) return value;
-  throw new WireError('invalidArgument', `'${name}' must be a revision of the store`);
+  throw new WireError('invalidArgument', `'${name}' must be an etcd revision (a positive integer)`);
 }
 
 export function textsIn(fields: Fields, name: string, countMax: number): string[] {
   const value = fields[name] ?? [];
   if (Array.isArray(value) && value.length <= countMax && value.every((item) => typeof item === 'string'))
     return value;
-  throw new WireError('invalidArgument', `'${name}' must be a list of at most ${countMax} texts`);
+  throw new WireError('invalidArgument', `'${name}' must be a list of at most ${countMax} strings`);
 }
 
 export function positionText({ segment, bytes }: Position): string {
@@ -31,5 +31,5 @@ export function positionIn(fields: Fields): Position | undefined {
   if (text === undefined) return undefined;
   const [, segment, bytes] = /^(\d{1,10}):(\d{1,10})$/.exec(text) ?? [];
   if (segment !== undefined) return { segment: Number(segment), bytes: Number(bytes) };
-  throw new WireError('invalidArgument', "'after' must be the position of an earlier answer");
+  throw new WireError('invalidArgument', "'after' must be a position from an earlier response");
 }

@@ -21,7 +21,7 @@ export const noPast = {
 
 export function kindNamed(name: string): KindInfo {
   const kind = findResourceByName(name.toLowerCase());
-  if (kind === undefined) throw new Error(`${name} is no built-in kind`);
+  if (kind === undefined) throw new Error(`${name} is not a built-in kind`);
   return kind;
 }
 

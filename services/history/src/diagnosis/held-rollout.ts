@@ -34,6 +34,8 @@ export function withStuckPod(
     labels?.['controller-revision-hash'] === status?.updateRevision
       ? 'Then'
       : 'The template has changed since. If it is correct now,';
-  const advice = `${lead} delete the pod, because a StatefulSet waits for it: 'kubectl delete ${argumentsOf(link)}'.`;
+  const advice =
+    `${lead} delete the pod, because it blocks the StatefulSet's rollout: ` +
+    `'kubectl delete ${argumentsOf(link)}'.`;
   return { ...found, remedy: [advice, found.remedy].filter(Boolean).join(' ') };
 }

@@ -145,7 +145,7 @@ async function diagnoseTrafficPolicy({
   );
   if (!hadNoEndpoint) return undefined;
   const ref = refOf(service);
-  const text = `has ${field} Local, and clients connect through a node that runs none of its pods`;
+  const text = `has ${field} set to Local, and clients connect through a node that runs none of its pods`;
   return finding(
     'broken',
     ref,

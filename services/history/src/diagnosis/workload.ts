@@ -90,7 +90,7 @@ async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promi
   if (reason === 'ScalingDisabled') return undefined;
   const cause: Finding =
     status === 'False'
-      ? finding('broken', refOf(autoscaler), `cannot scale it up: ${message}`)
+      ? finding('broken', refOf(autoscaler), `cannot scale up the workload: ${message}`)
       : expected(finding('off', refOf(autoscaler), 'has minReplicas 0, and adds pods when its metrics rise'));
   return because(ref, 'is scaled to 0', cause);
 }

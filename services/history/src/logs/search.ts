@@ -113,12 +113,12 @@ function pageIn(fields: Question['fields'], store: LogStore): { after?: Place[];
   if (position !== undefined) {
     const after = placesOf(store, position);
     if (after !== undefined) return { after };
-    throw new WireError('invalidArgument', `'after' must be the 'position' of an earlier answer`);
+    throw new WireError('invalidArgument', `'after' must be the 'position' value of an earlier response`);
   }
   if (older === undefined) return {};
   const [timeMs, order = 0, start = 0] = numbersOf(older, 3) ?? [];
   if (timeMs !== undefined) return { before: [timeMs, order, start] };
-  throw new WireError('invalidArgument', `'before' must be the 'older' of an earlier answer`);
+  throw new WireError('invalidArgument', `'before' must be the 'older' value of an earlier response`);
 }
 
 function histogramIn(fields: Question['fields'], nowMs: number): Histogram | undefined {

@@ -23,7 +23,7 @@ function checkFormat(file: string, data: Uint8Array): void {
   } catch (error) {
     if (!(error instanceof DamagedDocumentError)) throw error;
     throw new Error(
-      `${file} is damaged (${error.message}); delete it, and the history is read as format ${format}`,
+      `${file} is damaged (${error.message}); if you delete it, the history is read as format ${format}`,
       { cause: error },
     );
   }
@@ -74,7 +74,7 @@ export class DataFolder {
   async attempt(write: () => Promise<void>): Promise<boolean> {
     try {
       await write();
-      if (this.problem !== undefined) this.#log.info({}, 'the history is written again');
+      if (this.problem !== undefined) this.#log.info({}, 'the history can be written again');
       this.problem = undefined;
       return true;
     } catch (error) {

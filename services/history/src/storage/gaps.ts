@@ -15,7 +15,7 @@ export class Gaps {
 
   private constructor(log: SegmentLog, metrics: Metrics) {
     this.#log = log;
-    const help = 'Records that their source dropped before they were stored.';
+    const help = 'Number of records that components dropped before the records could be stored.';
     this.#dropped = metrics.counter('kubelab_history_dropped_records_total', help, ['lane']);
   }
 

@@ -198,7 +198,8 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   async #begin(): Promise<DiskFile> {
     const { disk, clock } = this.#world;
     if ((await disk.freeBytes(this.#directory)) < reserveBytes) {
-      const message = `less than ${reserveBytes / 2 ** 20} MiB are free on the disk, which are left to the store`;
+      const message =
+        `less than ${reserveBytes / 2 ** 20} MiB are free on the disk; ` + 'this space is reserved for etcd';
       throw new DiskError('noSpace', this.#directory, message);
     }
     const segment = emptySegment(this.#nextNumber);

@@ -27,7 +27,7 @@ export async function keepUsage({
 function selectionIn(fields: Question['fields']): Selection {
   const scope = choiceIn(fields, 'scope', usageScopes);
   if (scope === undefined)
-    throw new WireError('invalidArgument', `'scope' is one of ${usageScopes.join(', ')}`);
+    throw new WireError('invalidArgument', `'scope' must be one of ${usageScopes.join(', ')}`);
   const limit = numberIn(fields, 'limit', seriesMax) ?? limitDefault;
   if (limit < 1 || !Number.isInteger(limit))
     throw new WireError('invalidArgument', `'limit' must be a whole number from 1 to ${seriesMax}`);
@@ -51,12 +51,12 @@ function choiceIn<T extends string>(
   const text = textIn(fields, name);
   const choice = choices.find((known) => known === text);
   if (text === undefined || choice !== undefined) return choice;
-  throw new WireError('invalidArgument', `'${name}' is one of ${choices.join(', ')}`);
+  throw new WireError('invalidArgument', `'${name}' must be one of ${choices.join(', ')}`);
 }
 
 /** Requires the same permissions as `kubectl top`. */
 async function authorize(reader: Reader, { scope, name, namespace }: Selection): Promise<void> {
-  if (scope === 'components') return reader.requireOperator('the figures of components');
+  if (scope === 'components') return reader.requireOperator('the resource usage of components');
   const isSingle = name !== undefined && (scope === 'nodes' || namespace !== undefined);
   const subject = { group: 'metrics.k8s.io', resource: scope, namespace };
   await reader.require(isSingle ? { ...subject, verb: 'get', name } : { ...subject, verb: 'list' });

@@ -102,7 +102,7 @@ export const openPort =
   (port: number): Program =>
   (task) => {
     listen(task, port, {});
-    task.stdout(`ready for connections on port ${port} (simulated, without its protocol)\n`);
+    task.stdout(`ready for connections on port ${port} (simulated; queries are not supported)\n`);
     return untilTerminated(task);
   };
 

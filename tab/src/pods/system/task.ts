@@ -137,7 +137,7 @@ export async function* inputOf(task: Task, names: readonly string[]): AsyncGener
 }
 
 export function containerOf({ system }: Task): ContainerControl {
-  if (system.container === undefined) throw new ProgramError('this works only in a pod');
+  if (system.container === undefined) throw new ProgramError('this command works only in a pod');
   return system.container;
 }
 

@@ -127,7 +127,7 @@ export const configVerbs: readonly TabVerb[] = [
   changing('rename-context', 'NAME NEW_NAME', [], (config, kubectl) => {
     const [old = '', name] = kubectl.args.words;
     if (name === undefined || config.entries('context').has(name))
-      throw kubectl.usageError('an unused NEW_NAME is required');
+      throw kubectl.usageError('NEW_NAME is required, and must not be an existing context');
     config.set('context', name, existing(config, 'context', old));
     config.set('context', old, undefined);
     if (config.current === old) config.fields['current-context'] = name;

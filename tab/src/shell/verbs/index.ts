@@ -9,7 +9,8 @@ const completion: TabVerb = {
   name: 'completion',
   usage: 'SHELL',
   flags: [],
-  run: async (kubectl) => kubectl.print('# This terminal completes kubectl without a script.'),
+  run: async (kubectl) =>
+    kubectl.print('# Tab completion is built into this terminal, so no script is needed.'),
 };
 
 const dump: TabVerb = {
@@ -25,7 +26,7 @@ const dump: TabVerb = {
       '--output=json',
       ...kubectl.args.given,
     ]);
-    kubectl.warn('In a tab, the dump is one list of objects, without logs.');
+    kubectl.warn('In a browser tab, the dump is one list of objects, without logs.');
     if (exitCode !== 0) throw new KubectlError('', { prefix: '', exitCode });
   },
 };

@@ -31,7 +31,7 @@ export function Histogram(props: {
         class="l-bars"
         role="slider"
         tabIndex={0}
-        aria-label="Lines over time. Enter selects the period, and Shift with an arrow extends it"
+        aria-label="Log lines over time. Enter selects a time range, and Shift+Arrow extends the range"
         aria-valuemin={0}
         aria-valuemax={counts.length - 1}
         aria-valuenow={at ?? last}

@@ -165,7 +165,7 @@ function Rows(props: {
         <span class="number">{rows.length === total ? total : `${rows.length} of ${total}`}</span>{' '}
         {kind.resource}
         {feed.items.overflow > 0
-          ? `; ${feed.items.overflow} more are not shown: choose a namespace or labels`
+          ? `; ${feed.items.overflow} more are not shown: filter by namespace or labels`
           : ''}
       </p>
       {rows.length === 0 ? (

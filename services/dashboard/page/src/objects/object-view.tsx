@@ -158,7 +158,7 @@ function DeleteDialog(props: { readonly place: Place; readonly uid: unknown; rea
         </select>
       </label>
       {error instanceof ApiError && error.code === 409 ? (
-        <p class="muted">Another object has this name now. Close this dialog and check it again.</p>
+        <p class="muted">Another object has this name now. Close this dialog and review that object.</p>
       ) : null}
     </Dialog>
   );

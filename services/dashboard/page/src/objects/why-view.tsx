@@ -195,7 +195,7 @@ function DecisionCard({
           cluster has {nodes}.
         </span>
         {message === '' ? null : <p>{message}</p>}
-        {nominatedNode === undefined ? null : <p>Pods on {nominatedNode} are deleted to make room for it.</p>}
+        {nominatedNode === undefined ? null : <p>Pods on {nominatedNode} are preempted to make room.</p>}
       </div>
       <Matrix decision={decision} />
     </>
@@ -271,7 +271,7 @@ function Cell({ cell, best }: { readonly cell: MatrixCell; readonly best: number
       </td>
     );
   return (
-    <td class="number o-cell-score" title={`${cell.score} points, ${cell.weighted} with its weight`}>
+    <td class="number o-cell-score" title={`Score ${cell.score}, weighted score ${cell.weighted}`}>
       <span
         class="o-score"
         style={{ width: `${Math.round((cell.weighted / best) * 100)}%` }}

@@ -47,7 +47,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
   if (charts.length === 0)
     return (
       <Notice title="There are no samples">
-        Nothing that matches was measured from {period}. Samples are taken every 10 s.
+        No matching usage data was recorded from {period}. Samples are taken every 10 s.
       </Notice>
     );
   return (

@@ -126,7 +126,7 @@ function NoMessage() {
       <div class="stepper-words">
         <strong>{isPaused.value ? 'No matching message is in flight.' : 'The cluster is running.'}</strong>
         <p>
-          “Next message” stops at the next one.
+          “Next message” runs the cluster until the next matching message.
           {isAboutElections ? ' An election begins when the leader fails.' : ''}
         </p>
       </div>

@@ -47,7 +47,7 @@ export function Terminal() {
         }}
       >
         <p class="muted">
-          Try “kubectl get pods” or “help”. Tab completes, ↑ repeats, Ctrl+C stops, Esc leaves.
+          Try “kubectl get pods” or “help”. Tab: complete, ↑: history, Ctrl+C: interrupt, Esc: leave.
         </p>
         {transcript.value.map(({ id, line, output, code }) => (
           <div class="transcript-run" key={id} data-code={code}>

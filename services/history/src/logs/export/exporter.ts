@@ -111,7 +111,7 @@ class Exporter {
       return lines.length > 0 && positionOf(places) !== ends;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      telemetry.log.warn({ error }, 'the logs cannot be read for their export; this is retried');
+      telemetry.log.warn({ error }, 'the logs could not be read for export; retrying');
       await this.#sleep(backoffMaxMs);
       return true;
     }
@@ -134,8 +134,7 @@ class Exporter {
         }
         return true;
       }
-      if (!stopping.aborted)
-        this.#fail(answer.problem, 'the OTLP receiver takes no logs; they wait until it does');
+      if (!stopping.aborted) this.#fail(answer.problem, 'the OTLP receiver is not accepting logs; retrying');
       const jitteredMs = backoffMs * (0.5 + world.random.next() / 2);
       await this.#sleep(Math.min(retryAfterMaxMs, answer.retryAfterMs ?? jitteredMs));
     }

@@ -60,7 +60,8 @@ export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] 
               <span class="visually-hidden">
                 {status === undefined
                   ? 'no response'
-                  : `log to ${status.lastIndex}, committed to ${status.commitIndex}, applied to ${status.appliedIndex}`}
+                  : `last index ${status.lastIndex}, commit index ${status.commitIndex}, ` +
+                    `applied index ${status.appliedIndex}`}
               </span>
             </div>
           );

@@ -37,7 +37,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier }: RaftPanelPro
       <>
         {title === undefined ? null : <Head title={title} moments={[]} />}
         <Notice title="No etcd member has responded yet">
-          The dashboard polls them five times a second.
+          The dashboard polls each member five times a second.
         </Notice>
       </>
     );

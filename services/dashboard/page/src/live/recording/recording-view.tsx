@@ -89,7 +89,7 @@ export default function RecordingView() {
       )}
       {now === undefined ? (
         <Notice title={busy.value ? 'Reading …' : 'Drop a recording here'}>
-          <code>kubelab trace record FILE</code> records a running cluster. A failing seed of{' '}
+          <code>kubelab trace record FILE</code> records a running cluster. A failed run of{' '}
           <code>npm run sim</code> writes a recording, too. The file stays in your browser.
         </Notice>
       ) : (

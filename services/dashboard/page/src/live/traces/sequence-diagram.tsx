@@ -86,7 +86,7 @@ export function SequenceDiagram(props: {
         </ol>
       </div>
       {arrows.length > arrowsMax ? (
-        <p class="muted tree-more">{arrows.length - arrowsMax} more; the causal tree shows all.</p>
+        <p class="muted tree-more">{arrows.length - arrowsMax} more messages are in the causal tree.</p>
       ) : null}
     </div>
   );

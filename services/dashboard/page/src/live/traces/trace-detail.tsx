@@ -74,7 +74,7 @@ const depths: readonly {
     of: (nodes) => mainPath(essential(nodes)),
   },
   { id: 'steps', title: 'All steps', hint: 'All effects', of: essential },
-  { id: 'all', title: 'Every span', hint: 'Also Raft, admission and Events', of: (nodes) => nodes },
+  { id: 'all', title: 'Every span', hint: 'Includes Raft, admission and Events', of: (nodes) => nodes },
 ];
 
 export function TraceDetail({ traceId }: { readonly traceId: string }) {
@@ -139,7 +139,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
       {answer.value === undefined && error.value === '' ? <div class="loading" aria-busy="true" /> : null}
       {answer.value !== undefined && spans.length === 0 ? (
         <Notice title="This trace is not available">
-          It was not sampled, or it is older than the history. Its log lines may still be there.
+          The trace was not sampled, or it has expired. Its log lines may still be available.
         </Notice>
       ) : null}
       {spans.length === 0 ? null : (

@@ -138,7 +138,7 @@ function PairText({ pair: { before, after }, whole }: { readonly pair: Pair; rea
     <>
       {before === undefined ? (
         <p class="o-note">
-          The earlier state is missing. It is older than the history, or its apiserver did not report it.
+          The earlier state is missing. It predates the stored history, or the apiserver did not report it.
         </p>
       ) : null}
       {after === undefined ? <p class="o-note">The later state is missing.</p> : null}

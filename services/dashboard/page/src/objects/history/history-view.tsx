@@ -112,7 +112,7 @@ function Travel({ scope }: { readonly scope: ChangeQuery }) {
       {reach}
       {asked !== 0 && asked < change.revision ? (
         <p class="o-banner" role="status">
-          Revision {asked} is older than these changes. This is the oldest of them.
+          Revision {asked} is older than the listed changes. The oldest listed change is shown.
         </p>
       ) : null}
       <Slider

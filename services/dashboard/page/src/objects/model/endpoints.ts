@@ -33,7 +33,8 @@ export function serviceFacts({ spec = {} }: Service): string[] {
     clusterIP === 'None' ? 'Headless: clients connect to the pods directly.' : `${type} at ${clusterIP}.`,
     ...ports.map(
       ({ port, protocol, targetPort, nodePort }) =>
-        `Port ${port}/${protocol}${nodePort ? ` (node port ${nodePort})` : ''} leads to ${targetPort}.`,
+        `Port ${port}/${protocol}${nodePort ? ` (node port ${nodePort})` : ''} ` +
+        `forwards to target port ${targetPort}.`,
     ),
     labels.length === 0 ? 'It has no selector.' : `It selects pods with ${labels.join(', ')}.`,
   ];

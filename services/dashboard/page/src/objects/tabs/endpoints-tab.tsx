@@ -63,7 +63,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
                 {node === undefined ? '' : ` on ${node}`}
               </span>
               {reached.length === 0 ? null : (
-                <span class="muted number" title="Its share of the latest connections">
+                <span class="muted number" title="This endpoint's share of recent connections">
                   got {reached.filter((own) => own === target).length} of {reached.length}
                 </span>
               )}

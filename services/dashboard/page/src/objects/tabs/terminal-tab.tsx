@@ -67,7 +67,7 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
       </form>
       {isRunning ? null : (
         <Notice title="The container is not running">
-          A command needs a running container: this pod is {String(status.phase)}.
+          Commands need a running container. The pod's phase is {String(status.phase)}.
         </Notice>
       )}
       {isRunning && run === undefined ? (

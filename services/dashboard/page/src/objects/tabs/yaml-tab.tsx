@@ -161,7 +161,7 @@ function Editor(props: {
               <p class="o-note">
                 {isChecked
                   ? 'The apiserver accepts the change. The difference:'
-                  : 'You have edited the text since then: check it again.'}
+                  : 'You edited the YAML after the last check. Check it again.'}
               </p>
               <DiffText before={comparable(latest)} after={comparable(answer.after)} />
             </>

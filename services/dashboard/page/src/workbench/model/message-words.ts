@@ -12,13 +12,14 @@ function voteWords({ from, to, kind, raft }: PendingMessage): readonly [string, 
     case 'PreVote':
       return [
         `${from} asks ${to}: would you vote for me in term ${term}?`,
-        'It has not heard from the leader. A pre-vote does not increase the term, so an isolated member cannot disrupt the cluster.',
+        `${from} has not heard from the leader. A pre-vote does not increase the term, ` +
+          'so an isolated member cannot disrupt the cluster.',
       ];
     case 'PreVoteReply':
       return rejected
         ? [
             `${from} would not vote for ${to}.`,
-            'It has recently heard from a leader, or it has a newer log or term.',
+            `${from} has recently heard from a leader, or it has a newer log or term.`,
           ]
         : [
             `${from} would vote for ${to}.`,
@@ -33,7 +34,7 @@ function voteWords({ from, to, kind, raft }: PendingMessage): readonly [string, 
       return rejected
         ? [
             `${from} refuses to vote for ${to}.`,
-            'It has voted for another member in this term, or it has a newer log or term.',
+            `${from} has voted for another member in this term, or it has a newer log or term.`,
           ]
         : [
             `${from} votes for ${to} in term ${term}.`,
@@ -52,17 +53,17 @@ function logWords({ from, to, kind, raft }: PendingMessage): readonly [string, s
       return entries === 0
         ? [
             `The leader ${from} compares its log with that of ${to}.`,
-            'It looks for the last entry that both have.',
+            'The leader looks for the last entry that both logs share.',
           ]
         : [
             `The leader ${from} sends ${to} ${entries === 1 ? 'an entry' : `${entries} entries`} of its log.`,
-            'Every write is an entry. A new leader begins its term with an empty one.',
+            'Every write is a log entry. A new leader begins its term with an empty entry.',
           ];
     case 'AppendEntriesReply':
       return rejected
         ? [
             `${from} rejects the entries from ${to}.`,
-            'It lacks the entry before them, or it knows a newer term.',
+            `${from} is missing the preceding log entry, or it has a newer term.`,
           ]
         : [
             `${from} tells ${to} that it has stored the entries.`,
@@ -86,12 +87,12 @@ function logWords({ from, to, kind, raft }: PendingMessage): readonly [string, s
     case 'ReadIndex':
       return [
         `${from} asks ${to} how far the log is committed.`,
-        'It is serving a read, and must not return stale data.',
+        `${from} is serving a read, and must not return stale data.`,
       ];
     case 'ReadIndexReply':
       return [
         `${from} tells ${to} which entry a read must wait for.`,
-        'A majority has confirmed that it is still the leader.',
+        `A majority has confirmed that ${from} is still the leader.`,
       ];
     case 'TimeoutNow':
       return [

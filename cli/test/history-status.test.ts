@@ -20,7 +20,7 @@ t.test('each part has its size, its limit and its oldest record', async (t) => {
     'logs   1.5 MiB   512 MiB   2026-01-01T12:00:00Z',
     'gaps   0 B       16 KiB    -',
     '',
-    'The oldest records are removed when their share of the disk is full, or after 8 hours.',
+    'The oldest records are removed when a part reaches its size limit, or after 8 hours.',
     'No records were dropped.',
   ]);
 });

@@ -92,6 +92,6 @@ t.test('in containers, URLs have the published ports', async (t) => {
     'shop   Ingress        80/TCP    http://127.0.0.1:51080/cart (Host: shop.test)',
     'shop   Ingress        443/TCP   https://127.0.0.1:51443/cart (Host: shop.test)',
     '',
-    "<none>: the port needs a published NodePort. See the Events in 'kubectl describe service'.",
+    "<none>: a URL needs a NodePort published on the host. See the Events in 'kubectl describe service'.",
   ]);
 });

@@ -24,7 +24,7 @@ t.test('a new cluster is the newest; an existing one stays, or goes up', async (
   t.same(choose('1.36'), kubernetesVersion);
   t.same(notes, [
     'note: upgrading Kubernetes from 1.34 to 1.36',
-    'note: this cluster keeps lenient validation; only a new cluster can be strict',
+    'note: this cluster keeps lenient validation; strict validation needs a new cluster',
   ]);
   t.throws(
     () => choose('1.35', { kubernetesVersion }),

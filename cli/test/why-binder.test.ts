@@ -53,7 +53,7 @@ t.test('without the history, managedFields or the Event name the scheduler', asy
 
 t.test('a pod counts as assigned by its author only if the author wrote spec.nodeName', async (t) => {
   const author = { ...creator, fieldsV1: nodeName };
-  t.match(binderText({ pod: podWith(author), events: [], changes: [] }), 'names its node node-2 itself');
+  t.match(binderText({ pod: podWith(author), events: [], changes: [] }), 'was assigned directly to node-2');
   t.equal(
     binderText({ pod: podWith(creator), events: [], changes: 'history-0 does not answer' }),
     'pod lab/web is on node-2, but it is not known who put it there: history-0 does not answer',

@@ -23,6 +23,6 @@ export function emptyServiceLines(services: readonly string[]): string[] {
     return `Service ${service} has no ready endpoint: 'kubelab why ${argumentsOf({ kind: 'Service', namespace, name })}'`;
   });
   return services.length > linesMax
-    ? [...lines, `${services.length - linesMax} more Services have none`]
+    ? [...lines, `${services.length - linesMax} more Services have no ready endpoint`]
     : lines;
 }

@@ -21,7 +21,7 @@ export const addAddons: AddCommand = (program, host, data) => {
     .description('run Prometheus, Grafana, a log collector or Traefik as pods in kube-system');
   addons
     .command('list')
-    .description('list the add-ons, their state, and whether they have been tested')
+    .description('list the add-ons, their state, and whether each has been tested with kubelab')
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab addons list', 'kubelab addons list -o json'))
     .action(async ({ output }: { readonly output: 'table' | 'json' }) => {

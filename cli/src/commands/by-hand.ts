@@ -41,7 +41,7 @@ export const addByHand: AddCommand = (program, host, data, withCode) => {
     .command('static')
     .description('run control plane components as static pods on node-1')
     .argument('[name...]')
-    .option('--all', 'all etcd members, apiservers, controller-managers and schedulers', false)
+    .option('--all', 'select all etcd members, apiservers, controller-managers and schedulers', false)
     .addHelpText('after', inGuide('static scheduler-0', 'static --all'))
     .action(async (names: string[], { all }: { all: boolean }) => {
       if (all === names.length > 0) throw new UsageError('specify components, or use --all', 2);

@@ -14,7 +14,9 @@ type InjectOptions = FaultOptions & EngineOptions & Output & { readonly reason?:
 export const addChaos: AddCommand<ActionHost> = (program, host, data, withCode) => {
   const command = program.command('chaos').description('inject, list and heal faults in the running cluster');
   addInject(command, host, data);
-  withEngineOptions(command.command('list').description('list active and past faults, with their hit counts'))
+  withEngineOptions(
+    command.command('list').description('list active and past faults, and how often each took effect'),
+  )
     .addOption(outputOption('table'))
     .action(async (options: EngineOptions & Output) => {
       const { chaosList } = host.actions ?? (await import('../actions/faults/chaos.js'));
@@ -58,10 +60,10 @@ function addInject(command: Command, host: ActionHost, data: () => string): void
   const lines = commands.flatMap((part) => part.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
   const inject = command
     .command('inject')
-    .description(`${kinds.slice(0, -1).join(', ')} or ${kinds.at(-1)} (docs/chaos.md)`)
+    .description(`inject a fault: ${kinds.slice(0, -1).join(', ')} or ${kinds.at(-1)} (docs/chaos.md)`)
     .argument(
       '<what...>',
-      'the fault kind, then its targets: an instance, a component kind, leader, active scheduler, pod/db-0, role=primary, node-of/role=primary or zone=a. The api kind takes an effect instead: fail, lose-answer, delay, hold-watch, lag-watch or stale-list',
+      'the fault kind, then its targets: a component (etcd-raft-0), a component kind (apiserver), leader, active scheduler, pods (pod/db-0, role=primary) or nodes (node-of/role=primary, zone=a). An api fault takes an effect instead of targets: fail, lose-answer, delay, hold-watch, lag-watch or stale-list',
     )
     .option('--duration <time>', 'heal the fault after this time, such as 500ms, 30s or 5m');
   for (const [flags, help, value] of commands.flatMap(({ options = [] }) => options)) {

@@ -32,13 +32,17 @@ export const addCheck: AddCommand = (program, host, data, withCode) => {
         .argParser(faultList)
         .default([...faultKinds], 'all'),
     )
-    .option('--clients <n>', 'number of clients that use all etcd members', wholeNumber, 6)
+    .option('--clients <n>', 'number of concurrent clients that send requests to etcd', wholeNumber, 6)
     .option(
       '--seed <n>',
       'random seed for faults and operations (default: a new seed, which is printed)',
       wholeNumber,
     )
-    .option('--picture <file>', 'file to write the counterexample diagram to', 'counterexample.html')
+    .option(
+      '--picture <file>',
+      'HTML file for the diagram of a violation, if one is found',
+      'counterexample.html',
+    )
     .addOption(outputOption('text'))
     .addHelpText(
       'after',

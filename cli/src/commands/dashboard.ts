@@ -8,7 +8,11 @@ export const addDashboard: AddCommand = (program, host, data) => {
     .description('print a one-time sign-in link for the dashboard')
     .option('--open', 'open the link in your browser', false)
     .option('--kubeconfig <file>', 'kubeconfig of a remote cluster')
-    .option('--port <port>', "HTTPS port of that cluster's dashboard; HTTP uses the next port", wholeNumber)
+    .option(
+      '--port <port>',
+      "HTTPS port of the remote cluster's dashboard; HTTP uses this port + 1",
+      wholeNumber,
+    )
     .action(async (options: DashboardOptions) => {
       const { dashboard } = await import('../actions/access/dashboard.js');
       await dashboard(host, data(), options);

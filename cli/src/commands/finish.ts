@@ -4,7 +4,7 @@ import { examples } from '../flags/help.js';
 export const addFinish: AddCommand = (program, host, data, withCode) => {
   program
     .command('finish')
-    .description('finish an add, remove or replace that was interrupted')
+    .description("complete an interrupted 'kubelab add', 'remove' or 'replace' command")
     .addHelpText('after', examples('kubelab finish'))
     .action(async () => {
       const { finishChanges } = await import('../actions/reshape/change.js');

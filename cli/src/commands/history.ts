@@ -5,7 +5,9 @@ import { examples, outputOption } from '../flags/help.js';
 export const addHistory: AddCommand<ActionHost> = (program, host, data) => {
   program
     .command('history')
-    .description('show what history-0 has stored and what it dropped')
+    .description(
+      'show disk usage and dropped records of history-0, which stores logs, traces and object changes',
+    )
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab history', 'kubelab history -o json | jq .gaps'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {

@@ -7,12 +7,12 @@ import { examples, outputOption } from '../flags/help.js';
 export const addIncidents: AddCommand<ActionHost> = (program, host, data) => {
   program
     .command('incidents')
-    .description("list incidents, or show one incident's timeline and cause")
+    .description("list incidents (failures that kubelab detected), or show one incident's timeline and cause")
     .argument('[id]', "incident number, or 'last'", incidentId)
-    .option('--all', 'also show steps that repeat for many pods', false)
+    .option('--all', 'also show timeline entries that repeat for many pods', false)
     .option(
       '-f, --follow',
-      'print new steps until the cluster recovers; without an ID, wait for the next incident',
+      'print new timeline entries until the cluster recovers; without an ID, wait for the next incident',
       false,
     )
     .option('--save <file>', 'save the incident report as a standalone HTML file')

@@ -5,7 +5,7 @@ import { examples } from '../flags/help.js';
 import { targetsIn } from '../flags/targets.js';
 
 const descriptions = {
-  kill: 'kill a component with SIGKILL; the supervisor restarts it',
+  kill: 'kill a component with SIGKILL; it is restarted automatically',
   pause: 'pause a component with SIGSTOP: its connections stay open, but it stops responding',
   resume: 'resume a paused component',
   restart: 'stop a component and start it again',
@@ -28,7 +28,7 @@ function controlCommand(action: keyof typeof descriptions): AddCommand<ActionHos
       .description(descriptions[action])
       .argument(
         '[component...]',
-        'an instance (etcd-raft-0, node-1), a kind (apiserver), leader, or active scheduler',
+        "a component's name (node-1) or kind (apiserver), 'leader' (of etcd), or 'active scheduler'",
       )
       .option(
         '--whole-node',

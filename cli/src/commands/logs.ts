@@ -15,7 +15,7 @@ export const addLogs: AddCommand<ActionHost> = (program, host, data) => {
     )
     .option(
       '-n, --namespace <name>',
-      "only pods in this namespace (default with a target: kubectl's current namespace)",
+      "only pods in this namespace (default if a target is given: kubectl's current namespace)",
     )
     .addOption(new Option('-A, --all-namespaces', 'pods in all namespaces').conflicts('namespace'))
     .option('-c, --container <name>', 'only this container')

@@ -5,7 +5,7 @@ export const addMetrics: AddCommand<ActionHost> = (program, host, data) => {
   program
     .command('metrics')
     .description("print a component's metrics in Prometheus' text format")
-    .argument('<component>', 'scheduler-0, controller-manager-1, apiserver-0, node-1')
+    .argument('<component>', 'component name, such as scheduler-0, controller-manager-1, apiserver-0, node-1')
     .action(async (name: string) => {
       const { metrics } = host.actions ?? (await import('../actions/metrics/metrics.js'));
       await metrics(host, data(), name);

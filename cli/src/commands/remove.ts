@@ -6,7 +6,10 @@ export const addRemove: AddCommand = (program, host, data, withCode) => {
   program
     .command('remove')
     .description('remove a component and its data; a node is drained first')
-    .argument('<component>', 'node-3, etcd-raft-3, apiserver-2, scheduler-1, controller-manager-1')
+    .argument(
+      '<component>',
+      'component name, such as node-3, etcd-raft-3, apiserver-2, scheduler-1, controller-manager-1',
+    )
     .option(
       '--force',
       'remove a node even if that loses pods or violates a PodDisruptionBudget; deletes its local volumes',

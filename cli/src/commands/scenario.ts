@@ -12,7 +12,9 @@ export const scenarioCommands =
   (program, host, data, withCode) => {
     const scenario = program
       .command('scenario')
-      .description('run a built-in lab or your own scenario: a sequence of faults and expectations');
+      .description(
+        'run a scenario (a sequence of faults and expected results): a built-in lab or your own file',
+      );
     const run = withEngineOptions(scenario.command('run'))
       .description('run a lab or a scenario file; exits with 1 if an expectation is not met')
       .argument('<file-or-lab>', "scenario file, or name of a lab (see 'kubelab scenario list')")
@@ -39,7 +41,7 @@ export const scenarioCommands =
       );
     if (runWithTests !== undefined) addFailoverOptions(run);
     withEngineOptions(scenario.command('list'))
-      .description('list the labs (examples/labs)')
+      .description('list the labs, which are the built-in scenarios in examples/labs')
       .addOption(outputOption('text'))
       .action(async (options: EngineOptions & { output: 'text' | 'json' }) => {
         const { listLabs } = host.actions ?? (await import('../actions/faults/scenario.js'));

@@ -23,7 +23,11 @@ export const addShake: AddCommand = (program, host, _data, withCode) => {
       '<command...>',
       'command that runs the operator; KUBECONFIG is set, and {kubeconfig}, {webhook-port} and {webhook-cert-dir} are substituted',
     )
-    .option('--budget <time>', 'do not start new fault plans after this time (default: 10m)', duration)
+    .option(
+      '--budget <time>',
+      'time after which no new fault plan (a test run with one fault) starts (default: 10m)',
+      duration,
+    )
     .option(
       '--jobs <n>',
       'number of fault plans to run in parallel',
@@ -31,8 +35,8 @@ export const addShake: AddCommand = (program, host, _data, withCode) => {
       1,
     )
     .option('--kinds <list>', `run only these kinds of fault plans, from ${planKinds.join(',')}`, kindList)
-    .option('--plan <plan>', 'run only this fault plan, by its name in a report; can be repeated', planList)
-    .option('--steps <list>', 'run only these steps, such as 1,3', (text: string) =>
+    .option('--plan <plan>', 'run only this fault plan, named as in the report; can be repeated', planList)
+    .option('--steps <list>', 'run only these steps of the scenario, such as 1,3', (text: string) =>
       text.split(',').map(wholeNumber),
     )
     .option('--no-shrink', 'do not try to reproduce findings with fewer steps')
@@ -43,12 +47,12 @@ export const addShake: AddCommand = (program, host, _data, withCode) => {
     )
     .option(
       '--quiet-time <time>',
-      'idle time after which a step ends if the state is as expected (default: 200ms)',
+      'how long the operator must be idle before a step with the expected state ends (default: 200ms)',
       shortTime,
     )
     .option(
       '--patience <time>',
-      'idle time after which an unexpected state is reported (default: 3s)',
+      'how long the operator must be idle before an unexpected state is reported (default: 3s)',
       shortTime,
     )
     .option(

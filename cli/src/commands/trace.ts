@@ -31,7 +31,7 @@ export const addTrace: AddCommand<ActionHost> = (program, host, data, withCode) 
   const command = program
     .command('trace')
     .description('show messages between components, or the history of the object KIND/NAME')
-    .argument('[object]', 'an object, such as deployment/web: shows each change, who made it and why')
+    .argument('[object]', 'show each change to this object (such as deployment/web), who made it and why')
     .option('-f, --follow', 'show new messages until Ctrl-C', false)
     .option(
       '--bodies',
@@ -89,7 +89,7 @@ export const addTrace: AddCommand<ActionHost> = (program, host, data, withCode) 
 const addApply: AddCommand<ActionHost> = (command, host, data, withCode) => {
   command
     .command('apply')
-    .description('apply manifests, wait until they are ready, and show what each component did')
+    .description('apply manifests, wait until the objects are ready, and show what each component did')
     .requiredOption('-f, --filename <file>', 'manifest file; - reads standard input')
     .option('--timeout <seconds>', 'how long to wait', wholeNumber, 60)
     .option(
@@ -127,7 +127,7 @@ const addRecording: AddCommand = (command, host, data, withCode) => {
   command
     .command('record')
     .description(
-      "record the cluster's messages, states, spans and faults to a file (compressed if it ends in .gz)",
+      'record component messages, Raft states, spans and faults to a file (compressed if named *.gz)',
     )
     .argument('<file>', 'file to write; holds up to 100 MiB of text')
     .option('--duration <time>', 'how long to record, such as 60s or 5m (default: until Ctrl-C)', duration)
@@ -139,7 +139,7 @@ const addRecording: AddCommand = (command, host, data, withCode) => {
     });
   command
     .command('replay')
-    .description('replay a recording; state changes are included unless you filter')
+    .description('print the messages in a recording; without a filter, also print state changes')
     .argument('<file>', "a file from 'trace record' or 'npm run sim -- --seed N --record FILE'")
     .option('--speed <factor>', '2x is twice the original speed; max prints without pauses', speed, 1)
     .option('--from <component>', 'only messages from this component (a name or a kind)')

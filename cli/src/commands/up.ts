@@ -41,7 +41,7 @@ export function addUp(
     .option('--config <file>', 'a YAML file that describes the whole cluster (docs/reshape.md)')
     .option(
       '--without <kind>',
-      `omit a component until you run 'kubelab add KIND'; can be repeated: ${optionalKinds.join(', ')}`,
+      `omit a component (${optionalKinds.join(', ')}) until you run 'kubelab add KIND'; can be repeated`,
       (text: string, before: readonly string[] = []) => [...before, ...text.split(',')],
     )
     .option('--hollow-nodes <n>', 'number of extra simulated nodes, whose pods run no processes', wholeNumber)
@@ -54,7 +54,7 @@ export function addUp(
     .addOption(
       new Option(
         '--oci-runtime <name>',
-        'OCI runtime to use for this start (default: the first one that works)',
+        'OCI runtime to use until the cluster stops (default: the first one that works)',
       ).choices(ociRuntimeNames),
     )
     .addOption(
@@ -80,7 +80,7 @@ export function addUp(
     )
     .option(
       '--audit-policy-file <file>',
-      'audit Policy; enables an audit log on each apiserver (none disables it)',
+      "audit policy file, which enables an audit log on each apiserver; 'none' disables the log",
     )
     .option('--scheduler-config <file>', 'KubeSchedulerConfiguration file for the schedulers')
     .option(

@@ -16,12 +16,16 @@ interface VerdictFlags extends EngineOptions {
 export const addVerdict: AddCommand<ActionHost> = (program, host, data, withCode) => {
   withEngineOptions(program.command('verdict'))
     .description(
-      'check the guarantees of etcd, watches and controllers in the running cluster; exits with 1 on a violation, or 2 if inconclusive',
+      'check that etcd is linearizable, watches miss no events and controllers converge in the running cluster; exits with 1 on a violation, or 2 if inconclusive',
     )
-    .argument('[action]', 'start or stop (default: print the results so far)', action)
+    .argument('[action]', 'start or stop the background checks (default: print the results so far)', action)
     .option('-f, --follow', 'print new results until a guarantee is violated', false)
-    .option('--clients <n>', 'number of etcd clients, in addition to one for each member', wholeNumber)
-    .option('--picture <file>', 'file to write the counterexample diagram to', 'counterexample.html')
+    .option('--clients <n>', 'number of test clients, in addition to one client per etcd member', wholeNumber)
+    .option(
+      '--picture <file>',
+      'HTML file for the diagram of a violation, if one is found',
+      'counterexample.html',
+    )
     .addOption(outputOption('text'))
     .addHelpText(
       'after',

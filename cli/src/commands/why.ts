@@ -11,13 +11,15 @@ interface WhyCommandOptions extends Omit<WhyQuestion, 'object' | 'namespace'> {
 export const addWhy: AddCommand<ActionHost> = (program, host, data, withCode) => {
   program
     .command('why')
-    .description('explain why an object is not working, where a pod was scheduled, or whether it can connect')
+    .description(
+      "explain why an object is not working, how a pod's node was chosen, or if a pod can reach a target",
+    )
     .argument(
       '[object]',
       'KIND/NAME of a Service, Ingress, workload, pod, PVC or node; for a pod, NAME or NAMESPACE/NAME also shows the scheduling decision',
     )
     .option('--to <target>', 'explain connections to pod/NAME:PORT, service/NAME:PORT or ADDRESS:PORT')
-    .option('--to-namespace <namespace>', "namespace of the target (default: the pod's)")
+    .option('--to-namespace <namespace>', "namespace of the target (default: the source pod's namespace)")
     .option(
       '-f, --file <manifest>',
       'explain a pod or workload that does not exist yet (- reads standard input)',

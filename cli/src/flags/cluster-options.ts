@@ -36,6 +36,6 @@ export function addClusterFlags(command: Command): Command {
       new Option('--log-level <level>', "print the cluster's log to standard error").choices(logLevels),
     )
     .option('--directory <dir>', "where to create the cluster's temporary directory")
-    .option('--image-directory <dir>', 'images available to the nodes from --nodes')
+    .option('--image-directory <dir>', 'directory with images for the nodes that --nodes creates')
     .option('--ready-timeout <time>', 'timeout for the cluster to become ready (default: 30s)', duration);
 }

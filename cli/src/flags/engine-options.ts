@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 
 export function withEngineOptions(command: Command): Command {
   return command
-    .option('--engine <address>', 'HOST:PORT of chaos-0, for a remote cluster', address)
+    .option('--engine <address>', "HOST:PORT of a remote cluster's fault injector (chaos-0)", address)
     .option('--kubeconfig <file>', 'kubeconfig of the remote cluster');
 }
 

@@ -20,7 +20,7 @@ export function recordRestart(tracer: Tracer | undefined, name: string, delayMs:
   const wait = {
     setting: "the supervisor's back-off",
     value: secondsText(delayMs),
-    kubernetes: 'a static pod starts at once, then after 10 s',
+    kubernetes: 'a static pod restarts at once the first time, then after 10 s',
   };
   const causes = [{ kind: 'component.exited', subject } as const];
   tracer?.step({ kind: 'component.restarted', subject, text: `starts ${name} again`, causes, wait });

@@ -142,7 +142,9 @@ function remove(cluster: ClusterOptions, kind: string, { action, name }: Change 
   const scaling = scalingOf(kind);
   if (scaling === undefined) {
     const words = scalableKinds.map(({ word }) => `${word}s`).join(', ');
-    throw new UsageError(`only ${words} can be removed; 'kubelab stop ${name}' keeps ${name} down`);
+    throw new UsageError(
+      `only ${words} can be removed; 'kubelab stop ${name}' stops ${name} without removing it`,
+    );
   }
   const staying = namesIn(cluster, kind).filter(
     (other) => other !== name && cluster.own?.[other]?.phase === undefined,

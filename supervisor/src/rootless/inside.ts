@@ -21,7 +21,8 @@ import { ServicePublisher } from './publisher.js';
  */
 export async function runInside(host: SupervisorHost, dataDirectory: string): Promise<void> {
   const channel = channelToParent();
-  if (channel === undefined) throw new UsageError("'kubelab up --runtime namespace' starts this command", 2);
+  if (channel === undefined)
+    throw new UsageError("this command is internal; only 'kubelab up --runtime namespace' starts it", 2);
   const { world } = host;
   const known = await knownCluster(world, dataDirectory);
   if (known === undefined) throw new UsageError(`there is no cluster in ${dataDirectory}`);

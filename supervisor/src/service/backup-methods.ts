@@ -32,7 +32,10 @@ export function withSettledMembers<T extends Shaped>(cluster: T): T {
 
 function requireAdministrator({ organizations, commonName }: Parameters<UnaryHandler>[1]['peer']): void {
   if (!organizations.includes(groups.masters))
-    throw new WireError('permissionDenied', `only administrators can restore; this is ${commonName}`);
+    throw new WireError(
+      'permissionDenied',
+      `only administrators can restore; the request came from ${commonName}`,
+    );
 }
 
 export function restoreMethods(tracer: Tracer, cluster: Supervised): Record<string, UnaryHandler> {

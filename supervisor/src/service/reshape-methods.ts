@@ -28,5 +28,8 @@ function changeOf(head: unknown): Change {
   if (action === 'add' && known !== undefined) return { action, kind: known, own: ownSettings(own) };
   if (action === 'remove' && typeof name === 'string') return { action, name, force: force === true };
   if (action === 'replace' && typeof name === 'string') return { action, name };
-  throw new WireError('invalidArgument', 'a change adds a kind, or removes or replaces a name');
+  throw new WireError(
+    'invalidArgument',
+    'a change must be add with a component kind, or remove or replace with a component name',
+  );
 }

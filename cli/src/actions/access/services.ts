@@ -87,6 +87,6 @@ export function urlLines(urls: readonly ServiceUrl[], withNamespace: boolean): s
   return [
     ...lines,
     '',
-    "<none>: the port needs a published NodePort. See the Events in 'kubectl describe service'.",
+    "<none>: a URL needs a NodePort published on the host. See the Events in 'kubectl describe service'.",
   ];
 }

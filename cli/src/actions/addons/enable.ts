@@ -67,6 +67,6 @@ async function urlOrHint(
   });
   return (
     url ??
-    `only inside the cluster so far; see 'kubectl describe service -n ${addonNamespace} -l ${options.labelSelector}'`
+    `reachable only inside the cluster so far; see 'kubectl describe service -n ${addonNamespace} -l ${options.labelSelector}'`
   );
 }

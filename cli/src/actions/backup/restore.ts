@@ -89,7 +89,7 @@ async function restoreInto(
 function lockForRestore(host: CommandHost, dataDirectory: string) {
   return lockCluster(host, dataDirectory, {
     holder: "'kubelab restore'",
-    advice: 'Try again once that has started or exited',
+    advice: 'Try again once that process has finished starting or has exited',
   });
 }
 

@@ -17,7 +17,7 @@ export async function binding(host: CommandHost, directory: string): Promise<voi
   if (pod === undefined)
     throw new UsageError(
       items.length === 0
-        ? "there are no pods; they need a Deployment and the controller-manager. Run 'kubelab by-hand check' for the next step"
+        ? "there are no pods; create a Deployment and start the controller-manager. Run 'kubelab by-hand check' for the next step"
         : 'every pod already has a node',
     );
   const text = readableYaml({

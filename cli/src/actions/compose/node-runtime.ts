@@ -22,7 +22,7 @@ export async function chooseRuntime(
     );
   if (!chosen && runtime === 'process' && nodesFolder !== undefined)
     terminal.print(
-      'pods still run as processes, as they did before in these volumes; set KUBELAB_RUNTIME=namespace to run them as containers',
+      'pods still run as processes, because the existing Docker volumes were set up that way; set KUBELAB_RUNTIME=namespace to run them as containers',
     );
   return runtime;
 }

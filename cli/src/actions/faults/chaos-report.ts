@@ -70,7 +70,7 @@ async function killAfter(
     );
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    host.terminal.progress(`a later kill would be missing here: ${error.message}`);
+    host.terminal.progress(`cannot check for a more recent 'kubelab kill': ${error.message}`);
     return undefined;
   }
 }

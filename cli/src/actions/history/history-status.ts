@@ -31,7 +31,7 @@ export function statusLines(terminal: Terminal, status: HistoryStatus): string[]
   const lines = [
     ...table(terminal, ['PART', 'SIZE', 'LIMIT', 'OLDEST RECORD'], rows),
     '',
-    `The oldest records are removed when their share of the disk is full, or after ${hours} ${hours === 1 ? 'hour' : 'hours'}.`,
+    `The oldest records are removed when a part reaches its size limit, or after ${hours} ${hours === 1 ? 'hour' : 'hours'}.`,
     ...gapLines(terminal, gaps),
   ];
   if (unreached.length > 0)

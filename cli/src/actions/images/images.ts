@@ -84,7 +84,7 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
   const own = `images/${familiarName(name).replace(/[:@].*$/, '')}`;
   if (await shadowsPulledImage(world, `${host.root}/${own}`))
     terminal.progress(
-      `pods use the image in ${own} of this installation instead, because it takes precedence`,
+      `pods will not use the pulled image, because ${own} of this kubelab installation takes precedence`,
     );
 }
 

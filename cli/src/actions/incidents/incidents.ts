@@ -61,7 +61,7 @@ async function list({ terminal }: CommandHost, history: HistoryClient, output: s
   for (const line of listLines(terminal, answer.incidents)) terminal.print(line);
   if (answer.incidents.some(({ id }, index) => id !== index + 1)) {
     terminal.progress(
-      'IDs follow the order of detection; a missing incident was merged into another, withdrawn or has expired',
+      'IDs follow the order of detection; an ID is missing if its incident was merged into another, was withdrawn or has expired',
     );
   }
   terminal.progress("'kubelab incidents last' or 'kubelab incidents ID' shows the report of an incident");

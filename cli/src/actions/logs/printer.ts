@@ -47,7 +47,7 @@ export class LogPrinter {
     const source = `${line.namespace}/${line.pod}/${line.container} ${line.stream}`;
     if (this.#open !== undefined && this.#open !== source) {
       this.#waiting += '\n';
-      this.note(`the line of ${this.#open} continues later`);
+      this.note(`the last line from ${this.#open} is incomplete and continues later`);
     }
     this.#open = this.#format === 'raw' && line.partial ? source : undefined;
     this.#waiting += `${this.#textOf(line)}${this.#open === undefined ? '\n' : ''}`;

@@ -71,7 +71,7 @@ export function reportLines(report: Report): string[] {
   const notRun = having('notRun');
   const parts = [
     ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...findingLines(finding, plans)]),
-    section('Varies without faults, so its value is not compared', report.varying),
+    section('Not compared, because the values vary even without faults', report.varying),
     section(
       'The fault never fired',
       having('notFired').map(({ plan }) => plan),

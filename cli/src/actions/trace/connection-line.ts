@@ -41,7 +41,7 @@ export function connectionLine(terminal: Terminal, { timeMs, connection }: Conne
     remarkOn(connection),
     found && `${found.server} resolved ${found.name}`,
     policy?.endsWith('allows it') && policy,
-    skipped > 0 && `${skipped} earlier ones were not recorded`,
+    skipped > 0 && `${skipped} earlier connections were not recorded`,
   ].filter(Boolean);
   const duration = durationMs < 1_000 ? `${durationMs} ms` : `${(durationMs / 1_000).toFixed(1)} s`;
   return [

@@ -38,7 +38,7 @@ export async function traceObject(
     if (!(error instanceof NoHistoryError) || !(await isStoreUp(host, cluster))) throw error;
     terminal.progress(withCommands(error.message));
     terminal.progress(
-      'Without it, only revisions from the last few minutes are available, and some have no timestamp.',
+      'Without history-0, only the last few minutes of revisions are available, some without a timestamp.',
     );
     return storyOf({ host, cluster, options, history: undefined });
   });

@@ -35,7 +35,8 @@ export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string
       ...changeLines(works ? 'Last change' : 'Last change (may be unrelated)', lastChange).map(printable),
     );
   lines.push(...noteLines(notes));
-  if (withoutHistory !== undefined) lines.push(`Changes and connections cannot be read: ${withoutHistory}`);
+  if (withoutHistory !== undefined)
+    lines.push(`The history of changes and connections cannot be read: ${withoutHistory}`);
   return lines;
 }
 

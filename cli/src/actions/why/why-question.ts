@@ -28,7 +28,7 @@ export async function answerWhy(
   const { object, to, toNamespace, namespace, output, file } = question;
   const { terminal } = host;
   if (object === undefined && to !== undefined)
-    throw new UsageError('name the pod that connects: kubelab why POD --to TARGET', 2);
+    throw new UsageError('specify the source pod: kubelab why POD --to TARGET', 2);
   if (object === undefined || (file !== undefined && to === undefined))
     return why(host, dataDirectory, { ...question, pod: object });
   const destination = to === undefined ? undefined : parseTarget(to);
@@ -41,7 +41,7 @@ export async function answerWhy(
   const addCause = async (about: Target) => output === 'text' && printCause(host, dataDirectory, about);
   if (destination !== undefined || target?.kind === 'Ingress') {
     if (source.kind !== 'Pod' && source.kind !== 'Ingress')
-      throw new UsageError('--to needs the pod that connects, or an Ingress', 2);
+      throw new UsageError('--to needs a pod or an Ingress as the source of the connection', 2);
     const subject: Target | undefined =
       destination === undefined || destination.kind === 'address'
         ? undefined
@@ -107,7 +107,7 @@ async function targetOf(
   const kind = diagnosedKinds.find((known) => known === info.kind);
   if (kind !== undefined) return { kind, namespace: info.namespaced ? namespace : '', name };
   throw new UsageError(
-    `why explains Services, Ingresses, workloads, pods, PVCs and nodes; 'kubelab trace ${object}' shows the changes of any object`,
+    `'kubelab why' explains Services, Ingresses, workloads, pods, PVCs and nodes; 'kubelab trace ${object}' shows the changes of any object`,
   );
 }
 

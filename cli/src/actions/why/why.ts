@@ -23,7 +23,7 @@ export interface WhyOptions {
  */
 export async function why(host: CommandHost, dataDirectory: string, options: WhyOptions): Promise<number> {
   if ((options.pod === undefined) === (options.file === undefined))
-    throw new UsageError('name a pod, or a manifest with -f', 2);
+    throw new UsageError('specify a pod, or a manifest with -f', 2);
   const cluster = { dataDirectory, ...(await clusterOf(host, dataDirectory)) };
   const records =
     options.file === undefined

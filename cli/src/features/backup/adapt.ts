@@ -43,7 +43,7 @@ export function adapt(keys: Keys, target: Target): string[] {
   const hasOtherCa = adaptAuthority(keys, target);
   return [
     ...(hasOtherCa
-      ? ['a different CA, so certificates and tokens from the backed-up cluster are not valid here']
+      ? ['this cluster has a different CA, so the original certificates and tokens are not valid here']
       : []),
     ...adaptServices(keys, target),
     ...adaptNodes(keys, target, hasOtherCa),

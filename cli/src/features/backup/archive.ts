@@ -183,7 +183,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
     const volume = part.path.split('/', 2).join('/');
     if (current?.volume !== volume) {
       if (!isVolumePath(volume) || spans.has(volume))
-        throw new TarError(`${shown(part.path)} is out of place`);
+        throw new TarError(`${shown(part.path)} is at an unexpected position in the archive`);
       if (spans.size >= volumesMax) throw new TarError(`it has more than ${volumesMax} volumes`);
       current = { volume, span: { from, to: from }, order: new EntryOrder(volume) };
       spans.set(volume, current.span);

@@ -105,7 +105,9 @@ export class Calls {
 function failure(name: string, error: unknown): unknown {
   if (!(error instanceof WireError)) return error;
   const advice =
-    error.code === 'unimplemented' ? `. It runs an older kubelab, or is from an older compose file` : '';
+    error.code === 'unimplemented'
+      ? `. This component runs an older kubelab version, or was created from an older Compose file`
+      : '';
   return new CallFailed(`${name}: ${error.message}${advice}`);
 }
 

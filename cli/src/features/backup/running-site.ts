@@ -132,7 +132,7 @@ export class RunningSite implements Site {
     this.#awaited = [...apiservers, ...elected, ...(endsPods ? this.#nodes : [])];
     await Promise.all([
       this.#control('restart', restarted, {
-        text: 'restarts the components that remember the old state',
+        text: 'restarts the components that have cached the old state',
       }),
       endsPods && this.#endPods(),
       this.#hasContainers &&
@@ -147,7 +147,7 @@ export class RunningSite implements Site {
     if (after !== before) await this.#changeVersion(after);
     const members = Object.keys(storeMembers(this.#known.cluster));
     await this.#control(this.#hasContainers ? 'restart' : 'start', members, {
-      text: 'starts the members of the restored store',
+      text: 'starts the restored etcd members',
     });
     await onEach(members, (name) =>
       this.#untilStatus(
@@ -199,7 +199,7 @@ export class RunningSite implements Site {
   async #endPods(): Promise<void> {
     const nodes = this.#nodes;
     await this.#control('stop', nodes, {
-      text: 'ends all pods, to replace the data of volumes',
+      text: 'stops all pods to replace the data of volumes',
       wholeNode: true,
     });
     await this.#control('start', nodes, { text: 'starts the kubelets again' });

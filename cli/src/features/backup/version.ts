@@ -35,7 +35,8 @@ export function versionNotes({ saved, before, after }: Minors): string[] {
   if (saved < after) return [`the objects are upgraded from Kubernetes 1.${saved} to 1.${after}`];
   if (after === before) return [];
   return [
-    `this cluster gets the backup's Kubernetes 1.${saved}; ${versionVariable}=1.${before} upgrades it later`,
+    `this cluster switches to the backup's Kubernetes 1.${saved}; ` +
+      `to upgrade it later, set ${versionVariable}=1.${before}`,
   ];
 }
 

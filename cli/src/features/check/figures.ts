@@ -132,7 +132,7 @@ function verdictLines(report: CheckReport): string[] {
     if (picture !== undefined) lines.push('', `picture: ${picture}`);
   } else if (undecided.length > 0)
     lines.push(
-      `undecided: the search gave up on ${undecided.slice(0, 5).join(', ')}; no violation was found`,
+      `undecided: the checker gave up on ${undecided.slice(0, 5).join(', ')}; no violation was found`,
     );
   else lines.push('linearizable: every property held');
   if (notMended.length > 0)

@@ -47,7 +47,7 @@ export async function requireReady(supervisor: SupervisorClient): Promise<void> 
     .map((component) => component.name);
   if (down.length > 0)
     throw new UsageError(
-      `${down.join(' and ')} not ready: a check needs all members ('kubelab status' shows them)`,
+      `${down.join(' and ')} not ready: 'kubelab check' needs all etcd members ('kubelab status' shows them)`,
     );
 }
 

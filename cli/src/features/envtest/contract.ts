@@ -40,7 +40,7 @@ export const apiserverFlags = {
   'etcd-compaction-interval': { description: 'compaction interval (default 5m0s); 0 disables compaction' },
   'bind-address': { description: 'address for HTTPS (default 127.0.0.1)' },
   'secure-port': { description: 'port for HTTPS (default 6443)' },
-  'advertise-address': { description: 'IPv4 address behind the Service kubernetes (default 127.0.0.1)' },
+  'advertise-address': { description: 'IPv4 endpoint address of the kubernetes Service (default 127.0.0.1)' },
   'cert-dir': { description: 'directory with apiserver.crt and apiserver.key' },
   'tls-cert-file': { description: 'replaces apiserver.crt' },
   'tls-private-key-file': { description: 'replaces apiserver.key' },

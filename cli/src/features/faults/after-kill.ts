@@ -107,7 +107,7 @@ async function startProbe(
   });
   const probe = new WriteProbe(store, host.world);
   if (!(await probe.start())) {
-    host.terminal.progress('etcd accepted no write before the kill, so the report omits writes');
+    host.terminal.progress('etcd accepted no write before the kill, so the report has no write statistics');
     await store.close();
     return undefined;
   }

@@ -63,7 +63,7 @@ function refuseApiOptions(options: FaultOptions): void {
   for (const [name, value] of Object.entries(options)) {
     const flag = `--${hyphenated(name)}`;
     if (value === undefined || !apiFlags.includes(flag)) continue;
-    const hint = name === 'namespace' ? '; write pods as NAMESPACE/NAME or NAMESPACE/SELECTOR' : '';
+    const hint = name === 'namespace' ? '; specify pods as NAMESPACE/NAME or NAMESPACE/SELECTOR' : '';
     throw new UsageError(`${flag} is only for api faults${hint}`, 2);
   }
 }

@@ -14,7 +14,7 @@ export async function nextIncident(host: Host, history: HistoryClient): Promise<
   const { incidents: before } = await history.ask<IncidentList>('incidents');
   const ongoing = before.findLast(({ state }) => state === 'ongoing');
   if (ongoing !== undefined) return ongoing.id;
-  host.terminal.progress('waiting for the next failure; Ctrl-C ends it');
+  host.terminal.progress('waiting for the next failure; press Ctrl-C to stop');
   const latest = before.at(-1);
   for (;;) {
     const { incidents } = await askAfterPause<IncidentList>(host, history, 'incidents', {

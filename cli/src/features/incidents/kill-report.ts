@@ -66,7 +66,7 @@ function reportOf(incident: Incident, kill: IncidentStep): KillReport {
         back ? [backText(victim, seconds(back.timeMs - kill.timeMs))] : [],
       ),
       ...incident.open.map((text) => `still open: ${text}`),
-      'writes, watches and requests are only measured for faults',
+      "writes, watches and requests are only measured for faults from 'kubelab chaos inject'",
       referenceText(incident),
     ],
   };

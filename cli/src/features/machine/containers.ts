@@ -43,7 +43,7 @@ export async function findContainers(
 }
 
 function adviceFor(wanted: OciRuntimeName | undefined, installed: readonly OciRuntimeName[]): string {
-  if (wanted !== undefined) return 'without --oci-runtime, the other runtimes are tried';
+  if (wanted !== undefined) return 'omit --oci-runtime to try the other runtimes';
   const disk = 'try a directory on another disk with --data DIR';
   return installed.length === 1 ? `${installOciRuntime}, or ${disk}` : `${disk}, or update crun and runc`;
 }

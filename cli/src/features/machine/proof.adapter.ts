@@ -115,7 +115,7 @@ export async function proveInside(
   options: { readonly ociRuntime: OciRuntimeName; readonly terminal: boolean },
 ): Promise<void> {
   if (process.send === undefined)
-    throw new UsageError("'kubelab up' and 'kubelab doctor' start this command", 2);
+    throw new UsageError("this command is internal; only 'kubelab up' and 'kubelab doctor' start it", 2);
   // The parent also closes the channel on a timeout.
   process.once('disconnect', () => process.exit(0));
   process.umask(0o022); // As in the kubelet.

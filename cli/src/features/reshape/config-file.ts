@@ -65,7 +65,7 @@ export function clusterConfigOf(root: YamlNode, folder: string): ClusterConfig {
     if (!optionalKinds.some((optional) => optional === kind))
       throw mistake(item, `only ${optionalKinds.join(', ')} can be omitted, not '${kind}'`);
     if ((instances[kind]?.length ?? 0) > 0)
-      throw mistake(item, `the file also asks for instances of ${kind}`);
+      throw mistake(item, `the file also asks for instances of ${kind}, so it cannot be omitted`);
     return kind;
   });
   const options = [...fields]

@@ -85,7 +85,9 @@ export async function dockerStepsFor(
       "a Swarm stack has a fixed set of components; add and remove work only with 'kubelab up' and Docker Compose",
     );
   if (env.KUBELAB_STEPS === undefined)
-    throw new UsageError("Docker has to create and remove containers for this, so run it with './kubelab'");
+    throw new UsageError(
+      "this command has to create and remove Docker containers, so run it with './kubelab'",
+    );
   const file = shapeIn(env, fileShapeVariable);
   if (file === undefined)
     throw new UsageError(

@@ -38,6 +38,6 @@ export function chooseVersion(
   // A lenient cluster stays lenient, because its stored templates must still be able to create pods.
   const isStrict = wanted.isStrict && before.kubernetesVersion?.isStrict === true;
   if (wanted.isStrict && !isStrict)
-    printNote('note: this cluster keeps lenient validation; only a new cluster can be strict');
+    printNote('note: this cluster keeps lenient validation; strict validation needs a new cluster');
   return { ...wanted, isStrict };
 }

@@ -173,10 +173,13 @@ class Search {
       patienceFactor: confirmationFactor,
     });
     if (!first.hasFired && second.differences.length === 0) return withoutDifference(second);
-    if (!first.hasFired) return ['inconclusive', `it differed before the fault: ${difference.text}`];
+    if (!first.hasFired) return ['inconclusive', `the state differed before the fault: ${difference.text}`];
     const differences = second.hasFired ? commonDifferences(first.differences, second.differences) : [];
     if (differences.length > 0) return this.#differs(plan, { ...second, differences });
-    return ['inconclusive', `it differed once, but not when retried with a longer wait: ${difference.text}`];
+    return [
+      'inconclusive',
+      `the state differed once, but not when retried with a longer wait: ${difference.text}`,
+    ];
   }
 
   #differs(plan: Plan, run: Run): [Outcome, reason: string] {
@@ -196,7 +199,7 @@ class Search {
     const needed = [0, shortest.run.lastStep, ...stepsOfPlan(plan)];
     for (const omitted of steps.filter((step) => !needed.includes(step)).reverse()) {
       if (!this.#hasTime(1)) {
-        this.#tools.progress(`No time is left to shorten '${planText(plan)}'`);
+        this.#tools.progress(`No time is left to reproduce '${planText(plan)}' with fewer steps`);
         return;
       }
       this.#tools.progress(`Trying '${planText(plan)}' without step ${omitted}`);
@@ -236,7 +239,9 @@ class Search {
 }
 
 function withoutDifference({ hasFired }: Run): [Outcome, reason: string] {
-  return hasFired ? ['passed', ''] : ['notFired', 'the request or event of the plan did not occur'];
+  return hasFired
+    ? ['passed', '']
+    : ['notFired', 'the request or event that triggers the fault did not occur'];
 }
 
 function failedRun({ runs }: Baseline): Run | undefined {

@@ -31,7 +31,7 @@ export function noDecision(name: string, pod: DecisionsAnswer['pod']): string {
   const [namespace] = name.split('/');
   if (pod === null)
     return `there is no pod ${name}; \`kubelab kubectl get pods -n ${namespace}\` lists those that exist`;
-  return `no decision was made about pod ${name} yet: it waits for the scheduler "${pod.scheduler}"`;
+  return `pod ${name} has no scheduling decision yet: it waits for the scheduler "${pod.scheduler}"`;
 }
 
 export async function whatIfDecision(

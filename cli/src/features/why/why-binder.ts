@@ -69,10 +69,10 @@ export function binderText({ pod, events, changes }: BindingEvidence): string {
   });
   if (owner?.subresource === 'binding') return `${bound} by ${owner.manager}, according to its managedFields`;
   if (owner !== undefined)
-    return `pod ${namespace}/${name} names its node ${node} itself (${owner.manager} wrote spec.nodeName), so no scheduler was asked`;
+    return `pod ${namespace}/${name} was assigned directly to ${node} (${owner.manager} wrote spec.nodeName), so no scheduler was asked`;
   const event = events.find(({ involvedObject }) => involvedObject?.uid === uid);
   const reporter = event?.reportingComponent || event?.source?.component;
   if (reporter) return `${bound} by ${reporter}, according to its Event Scheduled`;
-  const lack = typeof changes === 'string' ? changes : 'the history has no record of that';
+  const lack = typeof changes === 'string' ? changes : 'the history has no record of the binding';
   return `pod ${namespace}/${name} is on ${node}, but it is not known who put it there: ${lack}`;
 }

@@ -92,7 +92,7 @@ function classProblem(
   if (controller === ingressControllerName) return undefined;
   return controller === undefined
     ? `there is no IngressClass "${name}", so no ingress controller serves the Ingress`
-    : `the Ingress belongs to another controller, ${controller}: ask about its pod instead`;
+    : `the Ingress belongs to another controller, ${controller}: run 'kubelab why' on its pod`;
 }
 
 function targetsOf(ingress: Ingress): Target[] {

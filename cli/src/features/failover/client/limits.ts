@@ -23,7 +23,7 @@ const measures: Readonly<Record<LimitName, Measure>> = {
     label: 'p99 latency',
     read: ({ latencyP99Ms }) => latencyP99Ms,
     format: humanDuration,
-    missing: 'no successful operation has ms=',
+    missing: "the client printed no 'kubelab ok' line with ms=NUMBER",
   },
   recovery: {
     label: 'time to recover',

@@ -84,7 +84,7 @@ export class CaseRun {
         client.pod.status?.reason === 'DeadlineExceeded' ? client.endMs : undefined,
       );
       if (failure !== undefined)
-        this.#findings.notes.push(`Incidents lack some of the client's operations: ${failure}`);
+        this.#findings.notes.push(`Incident reports lack some of the client's operations: ${failure}`);
       await client.remove();
     }
   }
@@ -129,7 +129,7 @@ export class CaseRun {
     const service = await findService(session, pod);
     if (service === undefined)
       this.#findings.notes.push(
-        "Incidents do not use the client's operations; name its Service in client.service.",
+        "Incident reports do not use the client's operations; set client.service to the Service it calls.",
       );
     else this.#evidence = new EvidenceFeed(session, log.operations, service, this.#nowMs() - healthyMs);
   }

@@ -27,7 +27,7 @@ export async function withIncidents(
     if (!(error instanceof UsageError)) throw error;
     return {
       ...result,
-      notes: [...result.notes, `Incidents and proxy retries are unknown: ${error.message}`],
+      notes: [...result.notes, `Incidents and kube-proxy retries could not be read: ${error.message}`],
     };
   }
 }

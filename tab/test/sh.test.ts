@@ -38,6 +38,8 @@ const scripts = [
   'echo "open',
   'if true; then echo a',
   'echo a | | cat',
+  'echo a | tr a',
+  'echo a | tr -d a b',
 ];
 
 t.test("scripts have the output and the exit code that this machine's sh gives", async (t) => {
@@ -111,6 +113,8 @@ t.test('features outside of the subset are refused by name', async (t) => {
     ['echo $((1 << 2))', "'<<' in arithmetic"],
     ["echo abc | sed 's/.*/\\U&/'", 'the escape \\U'],
     ["a='x y'; echo $a$", 'word splitting before a literal $; quote the word'],
+    [`echo \${a:1"}`, `'"}' in \${...}`],
+    [`echo \${a:$?:1}`, `$? as the offset in \${NAME:OFFSET:LENGTH}`],
     ['echo a | sed G', 'the command G'],
     ['echo a | sed /a/IMp', 'the address flag M'],
     ["awk 'BEGIN { -y = 0 }'", 'an assignment after a unary - without parentheses'],

@@ -36,7 +36,12 @@ function charactersOf(set = ''): string[] {
 const tr: Program = async (task, args) => {
   const options = new Options(args, 'd s c');
   const [from, to] = [charactersOf(options.words[0]), charactersOf(options.words[1])];
-  if (from.length === 0) throw new ProgramError('usage: tr [-cds] SET [SET]');
+  const setsMin = options.has('d') === options.has('s') ? 2 : 1;
+  const setsMax = options.has('d') ? setsMin : 2;
+  if (from.length === 0 || options.words.length < setsMin || options.words.length > setsMax)
+    throw new ProgramError(
+      'usage: tr [-cs] SET1 SET2, tr [-c] -d SET, tr [-c] -s SET, or tr [-c] -ds SET1 SET2',
+    );
   const squeezed = new Set(to.length > 0 ? to : from);
   let last = '';
   const translated = (character: string) => {

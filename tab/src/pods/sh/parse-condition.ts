@@ -1,5 +1,5 @@
 import { UnsupportedError } from '../system/errors.js';
-import type { WordParser } from './parse-word.js';
+import { endOfWord, type WordParser } from './parse-word.js';
 import type { Source } from './source.js';
 import { type Condition, type Part, unquotedText, type Word } from './syntax.js';
 
@@ -34,6 +34,7 @@ export function parseCondition(source: Source, words: WordParser): Condition {
   };
   const condition = alternatives();
   source.expect(']]');
+  if (!source.sees(endOfWord)) throw source.unexpected();
   return condition;
 }
 

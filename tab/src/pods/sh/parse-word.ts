@@ -169,11 +169,13 @@ export class WordParser {
     const operator = source.take(/:?[-+=?]|##?|%%?|\/\/?|:(?!\})/y);
     if (operator === undefined) return undefined;
     if (operator === ':') {
-      const offset = this.#quotedParts(/[:}]/y, /\\\n/y);
+      // bash takes the ? of $? for the start of a conditional expression.
+      source.refuse([[/[^:}]*\$\?:/y, '$? as the offset in ${NAME:OFFSET:LENGTH}']]);
+      const offset = this.#quotedParts(/["':}]|\\[^\n]/y, /\\\n/y);
       return {
         kind: 'substring',
         offset,
-        length: source.accept(/:/y) ? this.#quotedParts(/\}/y, /\\\n/y) : undefined,
+        length: source.accept(/:/y) ? this.#quotedParts(/["'}]|\\[^\n]/y, /\\\n/y) : undefined,
       };
     }
     if (/^[#%]/.test(operator)) return { kind: 'trim', operator, pattern: this.unquoted(/\}/y) };

@@ -20,7 +20,7 @@ export function listLines({ exercises, solved, open }: ExerciseList): string[] {
         `${level}`,
         topic,
         states.join(',') || '-',
-        runsInTab ? title : `${title} (not in a tab)`,
+        runsInTab ? title : `${title} (not available in a browser tab)`,
       ];
     },
   );

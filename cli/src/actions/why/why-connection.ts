@@ -50,7 +50,7 @@ export function connectionLines(terminal: Terminal, report: ConnectionReport): s
   if (answers.length > answersMax) lines.push(`  and ${answers.length - answersMax} more endpoints`);
   for (const node of unfiltered)
     lines.push(
-      `  ${node} does not filter packets between pods, so this works here, but other clusters block it`,
+      `  ${node} does not filter packets between pods, so this works here, but not where policies are enforced`,
     );
   return [...lines, ...noteLines(report.notes ?? [])];
 }

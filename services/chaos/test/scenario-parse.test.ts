@@ -284,7 +284,7 @@ t.test('mistakes in the steps of outages are reported with their line', async (t
     ['wait: leader changes', /needs the live verdict/],
     ['wait: service web works', /write 'service .{0,120}$/],
     ['wait: deployment web sets A to (', /not a condition/],
-    ['{ sleep: 1s, change: a, symptom: b }', /either the change or the symptom/],
+    ['{ sleep: 1s, change: a, symptom: b }', /both of the fields change and symptom/],
     ['{ sleep: 1s, lesson: { explain: a, view: //example.com } }', /view must be a path/],
   ] as const)
     t.throws(() => parseScenario(`verdict: false\nsteps:\n  - ${step}\n`), message, step);

@@ -201,6 +201,20 @@ for (const seed of seeds)
       t.equal((await scene.incidents()).at(-1)?.state, 'resolved');
     });
 
+    await t.test('history-0 is disconnected', async (t) => {
+      const incidents = await play(t, scene, async () => {
+        scene.isolate('history-0');
+        await scene.pass(10);
+        simulation.network.heal();
+        await scene.pass(15);
+      });
+      t.match(only(t, incidents), {
+        title: 'history-0 stopped responding',
+        state: 'resolved',
+        effect: { noticed: /^Not fully observed/ },
+      });
+    });
+
     await t.test('a node is cut off, while history-0 and then the controller-manager end', async (t) => {
       const active = scene.active('controller-manager');
       const incidents = await play(t, scene, async () => {

@@ -97,6 +97,14 @@ t.test('a paused load balancer makes published Services unreachable', async (t) 
   t.strictSame(states('load-balancer'), ['down 0', 'not-observed 8']);
 });
 
+t.test('a disconnected load balancer is down from the middle of the possible period', async (t) => {
+  const silence = step(1.5, 'load-balancer-0', 'component.silent', { earliestMs: at(0), inferred: true });
+  const { startMs } = report([silence, step(10, 'load-balancer-0', 'component.answering')], db(), {
+    components: [...components, 'load-balancer-0'],
+  });
+  t.equal(startMs, at(0.75));
+});
+
 t.test('a frozen pod is down, although the kernel accepts its connections', async (t) => {
   const service = db({ connections: traffic(-5, 40) });
   t.match(report(pause('node-1'), service).noticed, /through node-1 hung .* Service db was down for 8\.0 s/);

@@ -5,6 +5,7 @@ import type { KeeperContext, Source } from '../keeper.js';
 import { Downtime, type RecordStep } from './downtime.js';
 import { takeOverRun } from './last-run.js';
 import { guess, signalsTo } from './model/guesses.js';
+import { OwnIsolation } from './own-isolation.js';
 import { recordReshapes } from './reshapes.js';
 
 /** Silence is recorded after this time, in which history-0 finds out whether it is cut off itself. */
@@ -49,10 +50,11 @@ export async function watchSources(
   const downtime = new Downtime(context, run.lastRun, record);
   await downtime.recordOwnEnd();
   const reshaped = await recordReshapes(context, record, awaited);
+  const isolation = new OwnIsolation(self, record);
   const watches = new Set<SourceWatch>();
   const watching = sources.each(async (source) => {
     if (source.name === self) return;
-    const watch = new SourceWatch(context, source, record);
+    const watch = new SourceWatch(context, source, { record, isolation });
     watches.add(watch);
     const adding = reshaped(source.name, 'added');
     await aborted(source.over);
@@ -94,6 +96,7 @@ class SourceWatch {
   readonly #context: KeeperContext;
   readonly #source: Source;
   readonly #record: (step: Omit<Step, 'subject'>) => void;
+  readonly #isolation: OwnIsolation;
   readonly #subject: string;
   #state: 'unknown' | 'connected' | 'cut' | 'leaving' | 'silent' | 'ended' = 'unknown';
   #lostMs = 0;
@@ -104,8 +107,13 @@ class SourceWatch {
   #confirming: Timer | undefined;
   readonly stop: () => void;
 
-  constructor(context: KeeperContext, source: Source, record: RecordStep) {
+  constructor(
+    context: KeeperContext,
+    source: Source,
+    { record, isolation }: { record: RecordStep; isolation: OwnIsolation },
+  ) {
     this.#context = context;
+    this.#isolation = isolation;
     this.#source = source;
     this.#subject = `component/${source.name}`;
     this.#record = (step) => void record(source.name, { ...step, subject: this.#subject });
@@ -150,6 +158,7 @@ class SourceWatch {
 
   #opened(): void {
     this.#confirming?.cancel();
+    this.#isolation.end();
     // An earlier run of history-0 may have recorded a silence.
     if (this.#state === 'unknown')
       this.#record({ kind: 'component.answering', text: 'responds to history-0' });
@@ -179,7 +188,10 @@ class SourceWatch {
     const others = sources
       .list()
       .filter(({ name }) => name !== telemetry.instance && name !== this.#source.name);
-    if (others.length > 0 && !others.some(({ client }) => client.connected)) return;
+    if (others.length > 0 && !others.some(({ client }) => client.connected)) {
+      this.#isolation.begin(this.#lostMs);
+      return;
+    }
     this.#isSilenceRecorded = true;
     this.#record({
       kind: 'component.silent',

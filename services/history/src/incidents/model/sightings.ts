@@ -98,7 +98,12 @@ function datedSilence(silence: Event, witnesses: readonly Event[]): Event {
   const earliestMs = Math.max(silence.earliestMs, near.findLast(provesContact)?.timeMs ?? 0);
   const suspicion = near.find((witness) => suspects(witness) && witness.timeMs >= earliestMs);
   const latestMs = suspicion?.timeMs ?? silence.latestMs;
-  const timeMs = Math.min(latestMs, Math.max(silence.timeMs, (earliestMs + latestMs) / 2));
+  const middleMs = (earliestMs + latestMs) / 2;
+  // history-0 reports the latest possible time, which keeps consecutive failures apart. But the outage of
+  // these components is not measured otherwise, and the middle halves its largest error.
+  const isOnlyEvidence =
+    isOneOf(silence.name, 'load-balancer', 'dns') && near.length === 0 && silence.untilMs === undefined;
+  const timeMs = isOnlyEvidence ? middleMs : Math.min(latestMs, Math.max(silence.timeMs, middleMs));
   return { ...silence, earliestMs, timeMs, latestMs };
 }
 

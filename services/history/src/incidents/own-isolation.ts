@@ -1,0 +1,44 @@
+import { limits } from '@kubelab/wire';
+import type { RecordStep } from './downtime.js';
+import { guess } from './model/guesses.js';
+
+/** Records the periods in which history-0 reaches no component, as a failure of history-0 itself. */
+export class OwnIsolation {
+  readonly #self: string;
+  readonly #record: RecordStep;
+  #isRecorded = false;
+
+  constructor(self: string, record: RecordStep) {
+    this.#self = self;
+    this.#record = record;
+  }
+
+  /** `lostMs` is the time of the first ping that got no response. */
+  begin(lostMs: number): void {
+    if (this.#isRecorded) return;
+    this.#isRecorded = true;
+    const subject = `component/${this.#self}`;
+    void this.#record(this.#self, {
+      kind: 'component.silent',
+      subject,
+      text: 'cannot reach any other component, so it is probably disconnected from the network',
+      causes: [guess('failure', subject)],
+      timeMs: lostMs,
+      earliestMs: lostMs - limits.quietMs,
+      inferred: true,
+    });
+  }
+
+  /** Call it whenever a connection to a component opens. */
+  end(): void {
+    if (!this.#isRecorded) return;
+    this.#isRecorded = false;
+    const subject = `component/${this.#self}`;
+    void this.#record(this.#self, {
+      kind: 'component.answering',
+      subject,
+      text: 'reaches other components again',
+      causes: [guess('component.silent', subject)],
+    });
+  }
+}

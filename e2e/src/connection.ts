@@ -63,6 +63,8 @@ export class Refusal extends Error {
 /** Longer than the apiserver's own limit of one minute, so that its answer arrives first. */
 const requestLimitMs = 70_000;
 const connectionsMax = 64;
+/** The apiserver closes idle connections after a minute, which would fail a request sent at that moment. */
+const idleMs = 30_000;
 
 /** The client of compare and conformance: HTTPS with the current context of a kubeconfig. */
 export class Connection {
@@ -83,7 +85,7 @@ export class Connection {
     this.server = server;
     this.tls = tls;
     this.headers = headers;
-    this.#agent = new Agent({ ...tls, keepAlive: true, maxSockets: connectionsMax });
+    this.#agent = new Agent({ ...tls, keepAlive: true, maxSockets: connectionsMax, timeout: idleMs });
     this.#watchAgent = new Agent(tls);
   }
 

@@ -4,7 +4,6 @@ import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, shown } from '../match.js';
 import { exec, logOf, output, startPod, storePod, untilRunning } from '../pods.js';
-import { busybox } from '../samples.js';
 import type { Thing } from '../thing.js';
 import { checkStatus, condition } from '../verbs.js';
 
@@ -430,10 +429,14 @@ const others: readonly Behaviour[] = [
   area(
     'an image volume contains the files of its image',
     async (lab) => {
-      const volumes = [{ name: 'lab', image: { reference: busybox, pullPolicy: 'Always' } }];
-      expect(await output(lab, ['ls', '/lab'], { container: { volumeMounts }, spec: { volumes } }), /bin/);
+      // kubelab's built-in image contains only image.json, but it needs no registry.
+      const isKubelab = (await lab.connection.call('GET', '/version')).text.includes('+kubelab');
+      const reference = isKubelab ? 'pause' : 'registry.k8s.io/pause:3.10';
+      const volumes = [{ name: 'lab', image: { reference } }];
+      const files = await output(lab, ['ls', '/lab'], { container: { volumeMounts }, spec: { volumes } });
+      expect(files, /^(pause|image\.json)$/m);
     },
-    { needs: ['nodes'], since: 36 },
+    { needs: ['nodes', 'isolated containers'], since: 36 },
   ),
 ];
 

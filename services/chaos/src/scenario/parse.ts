@@ -269,7 +269,7 @@ export class StepParser {
       bytes: amount('kibibytes') * 1024,
       times: amount('times'),
       untilFull: choice(at, 'untilFull', [false, true]),
-      text: `rewrite ConfigMap ${value.configMap} of ${amount('kibibytes')} KiB`,
+      text: `overwrite ConfigMap ${value.configMap} with ${amount('kibibytes')} KiB`,
     };
   }
 

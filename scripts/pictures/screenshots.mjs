@@ -117,7 +117,7 @@ const views = {
     if (await start.isVisible()) await start.click();
     await page.getByText('Services respond').waitFor();
     if ((await page.locator('.fault-active').count()) > 0) return;
-    await page.locator('.fault-kinds').getByRole('button', { name: 'Link' }).click();
+    await page.locator('.fault-kinds').getByRole('button', { name: 'Link', exact: true }).click();
     await page.getByLabel('Delay').fill('40');
     await page.locator('.fault-submit').click();
     await page.locator('.fault-active').waitFor();

@@ -1,6 +1,6 @@
 import type { Pod, ResourceRequirements } from '@kubelab/api';
 import type { StepCause } from '@kubelab/telemetry';
-import { type ProbeRun, resumedRun } from '../probes/prober.js';
+import { type ProbeRun, type ProberDependencies, resumedRun } from '../probes/prober.js';
 import type { Image } from '../runtime/process/images.js';
 import type { PodTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
@@ -76,6 +76,7 @@ export interface ContainerMemory {
   /** The image volumes that are ready for the next start. */
   pulledVolumes?: readonly string[] | undefined;
   run?: ProbeRun | undefined;
+  probeTicksMs?: ProberDependencies['ticksMs'];
   /** The resources that the container runs with (KEP-1287). */
   actuated?: Pick<ResourceRequirements, 'limits' | 'requests'>;
   /** The same for the pod's own resources (KEP-5419). */

@@ -15,11 +15,14 @@ const retryMinMs = 10;
 /** The retry delay grows slowly, so that it adds only about a tenth to a server's startup time. */
 const retryGrowth = 1.2;
 
+/** The average time from a container's start to the next relist of Kubernetes' kubelet. */
+const relistDelayMs = 500;
+
 /**
  * Kubernetes runs an extra readiness probe whenever it syncs an unready pod. That happens at the first relist
- * after a container's start, on average after half a second, and usually again at the next relist.
+ * after a container's start, and usually again at the next one.
  */
-const earlyReadinessDelaysMs = [500, 1_000];
+const earlyReadinessDelaysMs = [relistDelayMs, 1_000];
 
 interface ProbeState {
   readonly counter: ProbeCounter;
@@ -50,6 +53,8 @@ export interface ProberDependencies {
   readonly world: World;
   readonly runtime: ContainerRuntime;
   readonly probeClient?: ProbeClient;
+  /** The monotonic time of each probe's last attempt, in any run of the container. */
+  readonly ticksMs: Map<ProbeKind, number>;
   readonly unhealthy: (message: string) => void;
   /**
    * Starts a span for an attempt of a probe that is not passing. The span ends only if the verdict changes.
@@ -78,12 +83,13 @@ export function runProbes(dependencies: ProberDependencies, target: HookTarget, 
     container.startupProbe === undefined || run.counters.get('startup')?.counter.verdict === true;
   let waitMs = Number.POSITIVE_INFINITY;
   for (const [kind, probe] of probesOf(container)) {
-    const state = run.counters.get(kind) ?? initialState(dependencies.world, kind, probe, nowMs);
+    const state = run.counters.get(kind) ?? initialState(dependencies, kind, probe, nowMs);
     run.counters.set(kind, state);
     if (kind === 'startup' ? state.counter.verdict === true : !hasStartedUp) continue;
     if (kind !== 'readiness' && state.counter.verdict === false) return { failed: kind, probe };
     if (!state.busy && state.dueMs <= nowMs) {
       state.busy = true;
+      dependencies.ticksMs.set(kind, nowMs);
       state.dueMs = nowMs + (state.earlyDelaysMs?.shift() ?? periodMsOf(probe));
       void tryProbe(dependencies, kind, probe, target, state);
     }
@@ -94,17 +100,30 @@ export function runProbes(dependencies: ProberDependencies, target: HookTarget, 
 
 const periodMsOf = (probe: Probe): number => (probe.periodSeconds ?? 10) * 1000;
 
-function initialState(world: World, kind: ProbeKind, probe: Probe, nowMs: number): ProbeState {
-  const [firstMs = 0, ...earlyDelaysMs] = firstDelaysMs(world, kind, probe);
+function initialState(
+  { world, ticksMs }: ProberDependencies,
+  kind: ProbeKind,
+  probe: Probe,
+  nowMs: number,
+): ProbeState {
+  const sinceTickMs = nowMs - (ticksMs.get(kind) ?? nowMs);
+  const [firstMs = 0, ...earlyDelaysMs] = firstDelaysMs(world, kind, probe, sinceTickMs);
   return { counter: new ProbeCounter(probe), dueMs: nowMs + firstMs, earlyDelaysMs, busy: false };
 }
 
-function firstDelaysMs({ isStrict }: World, kind: ProbeKind, probe: Probe): readonly number[] {
+function firstDelaysMs(
+  { isStrict }: World,
+  kind: ProbeKind,
+  probe: Probe,
+  sinceTickMs: number,
+): readonly number[] {
   const initialDelayMs = (probe.initialDelaySeconds ?? 0) * 1000;
   if (!isStrict) return [initialDelayMs];
   if (kind === 'readiness' && initialDelayMs === 0) return earlyReadinessDelaysMs;
-  // Kubernetes' ticker starts before the container, and skips the ticks within the initial delay.
-  return [Math.max(1, Math.ceil(initialDelayMs / periodMsOf(probe))) * periodMsOf(probe)];
+  // Kubernetes' ticker starts before the first container, and continues across restarts. It skips the ticks
+  // within the initial delay, and those before the relist that finds the new container.
+  const ticks = Math.ceil((sinceTickMs + Math.max(initialDelayMs, relistDelayMs)) / periodMsOf(probe));
+  return [ticks * periodMsOf(probe) - sinceTickMs];
 }
 
 /**

@@ -23,6 +23,23 @@ t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
   kubelet.stop();
 });
 
+t.test('a liveness probe keeps its schedule when the container restarts', async (t) => {
+  const kubelet = virtualKubelet(undefined, undefined, true);
+  const probedMs: number[] = [];
+  kubelet.runtime.ExecSync = async () => {
+    probedMs.push(kubelet.simulation.nowMs);
+    return { exitCode: 1, output: '', timedOut: false };
+  };
+  const livenessProbe = { exec: { command: ['live'] } };
+  const lifecycle = { preStop: { sleep: { seconds: 5 } } };
+  kubelet.add('web', { containers: [{ name: 'a', image: 'web', livenessProbe, lifecycle }] });
+  await kubelet.pass(62_000);
+  t.equal(kubelet.pod('web')?.status?.containerStatuses?.[0]?.restartCount, 1);
+  const seconds = probedMs.map((atMs) => Math.round((atMs - (probedMs[0] ?? 0)) / 1_000));
+  t.strictSame(seconds, [0, 10, 20, 30, 40, 50]);
+  kubelet.stop();
+});
+
 t.test('each node has a separate directory for a new hostPath', async (t) => {
   const root = t.testdir({ existing: {} });
   const separate = await separateHostPath(`${root}/data`, 'DirectoryOrCreate', `${root}/node-1`);

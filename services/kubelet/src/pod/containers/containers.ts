@@ -330,8 +330,10 @@ export class ContainerManager {
     const { queue, stopper } = this.#dependencies;
     const { pod, container, own, sandbox } = target;
     if (own.run?.id !== run.id) own.run = { id: run.id, counters: new Map() };
+    own.probeTicksMs ??= new Map();
     const dependencies = {
       ...this.#dependencies,
+      ticksMs: own.probeTicksMs,
       unhealthy: (message: string) => this.#event(target, 'Warning', 'Unhealthy', message),
       span: () => this.#span('probe', target),
       changed: (trace?: Traceparent) => queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),

@@ -14,3 +14,9 @@ t.test('the reference has subcommands, flags and examples, but nothing that the 
   t.match(page, '\n  kubelab chaos heal f3\n');
   t.notMatch(page, /set-up-containers|--prepared/);
 });
+
+t.test('a group of flags that two commands share is described once', async (t) => {
+  const page = commandReference();
+  t.equal(page.match(/^\| `--crds <path>` /gm)?.length, 1);
+  t.match(page, /^These flags work as for \[`kubelab test`\]\(#kubelab-test\): .*`--crds <path>`/m);
+});

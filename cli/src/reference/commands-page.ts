@@ -7,29 +7,36 @@ const introduction = `# Commands
 This page lists all commands of \`kubelab\` with their arguments and flags. \`kubelab COMMAND --help\` prints the same information.
 In a checkout, run \`npx --no kubelab\`, or \`./kubelab\` with [docker compose](../tasks/compose.md#commands).
 \`npm start -- FLAGS\` runs \`kubelab up FLAGS\`.
-A command with invalid arguments exits with code 2. The components have [their own flags](../architecture.md#components).`;
+See also [which command answers which question](../start/choosing-a-command.md), and the [exit codes](exit-codes.md).
+The components have [their own flags](../architecture.md#components).`;
+
+/** A command refers to an earlier one if they have at least this many identical flags. */
+const sharedFlagsMin = 4;
+
+/** The rows of the flag tables that are already on the page, by command, such as `kubelab test`. */
+type FlagTables = Map<string, readonly string[][]>;
 
 /**
  * Returns docs/reference/commands.md. The program is unusable afterwards, because its output is redirected.
  */
 export function commandsPage(program: Command): string {
   const help = program.createHelp();
-  const overview = subcommands(help, program).map((command) => [
-    `[\`${command.name()}\`](#kubelab-${command.name()})`,
-    markdown(command.description()),
-  ]);
+  const links = subcommands(help, program).map(
+    (command) => `[\`${command.name()}\`](#kubelab-${command.name()})`,
+  );
+  const tables: FlagTables = new Map();
   const blocks = [
     introduction,
-    ...table(['command', 'purpose'], overview),
+    links.join(',\n'),
     '## Global flags',
     ...table(['flag', 'meaning'], flagRows(help, program)),
-    ...subcommands(help, program).flatMap((command) => section(help, command, [program.name()])),
+    ...subcommands(help, program).flatMap((command) => section(help, command, [program.name()], tables)),
   ];
   return `${blocks.join('\n\n')}\n`;
 }
 
 /** Returns the Markdown blocks of a command, followed by those of its subcommands. */
-function section(help: Help, command: Command, parents: readonly string[]): string[] {
+function section(help: Help, command: Command, parents: readonly string[], tables: FlagTables): string[] {
   const path = [...parents, command.name()];
   const argumentRows = help
     .visibleArguments(command)
@@ -41,9 +48,24 @@ function section(help: Help, command: Command, parents: readonly string[]): stri
     `${markdown(description.charAt(0).toUpperCase() + description.slice(1))}.`,
     fenced([help.commandUsage(command), notes].join('\n\n').trimEnd()),
     ...table(['argument', 'meaning'], argumentRows),
-    ...table(['flag', 'meaning'], flagRows(help, command)),
-    ...subcommands(help, command).flatMap((subcommand) => section(help, subcommand, path)),
+    ...flagBlocks(path.join(' '), flagRows(help, command), tables),
+    ...subcommands(help, command).flatMap((subcommand) => section(help, subcommand, path, tables)),
   ];
+}
+
+/** Describes a command's flags, or links to an earlier table for a shared group. Adds to `tables`. */
+function flagBlocks(command: string, rows: readonly string[][], tables: FlagTables): string[] {
+  const references: string[] = [];
+  let remaining = rows;
+  for (const [earlier, described] of tables) {
+    const shared = remaining.filter((row) => described.some((other) => other.join() === row.join()));
+    if (shared.length < sharedFlagsMin) continue;
+    remaining = remaining.filter((row) => !shared.includes(row));
+    const link = `[\`${earlier}\`](#${earlier.replaceAll(' ', '-')})`;
+    references.push(`These flags work as for ${link}: ${shared.map(([flag]) => flag).join(', ')}.`);
+  }
+  tables.set(command, remaining);
+  return [...table(['flag', 'meaning'], remaining), ...references];
 }
 
 function subcommands(help: Help, command: Command): Command[] {

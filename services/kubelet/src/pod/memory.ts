@@ -84,6 +84,8 @@ export interface ContainerMemory {
   resizeError?: string | undefined;
   /** For container-steps.ts: the ids of the last run that failed a probe, and of the last that crashed. */
   unhealthyRun?: string;
+  /** The time of the last exit that the back-off has considered. */
+  lastExitMs?: number;
   crashedRun?: string;
   /** The time of the call that started the latest run, by the tracer's clock. */
   startMs?: number | undefined;

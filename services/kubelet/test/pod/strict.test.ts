@@ -37,6 +37,11 @@ t.test('a liveness probe keeps its schedule when the container restarts', async 
   t.equal(kubelet.pod('web')?.status?.containerStatuses?.[0]?.restartCount, 1);
   const seconds = probedMs.map((atMs) => Math.round((atMs - (probedMs[0] ?? 0)) / 1_000));
   t.strictSame(seconds, [0, 10, 20, 30, 40, 50]);
+  const status = () => kubelet.pod('web')?.status?.containerStatuses?.[0];
+  await kubelet.pass(66_000);
+  t.equal(status()?.restartCount, 4, 'a restart does not wait while the back-off is shorter than a run');
+  await kubelet.pass(60_000);
+  t.strictSame([status()?.restartCount, status()?.state?.waiting?.reason], [4, 'CrashLoopBackOff']);
   kubelet.stop();
 });
 

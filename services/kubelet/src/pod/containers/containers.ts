@@ -127,8 +127,11 @@ export class ContainerManager {
     const key = `${sandbox.uid}/${container.name}`;
     const heldMs = run.annotations?.[backoffAnnotation];
     backoff.restore(key, heldMs === undefined ? undefined : Number(heldMs), run.createdAtMs);
-    if (run.interrupted === true) return 0;
-    const remainingMs = backoff.remainingMs(key, run.finishedAtMs, world.clock.nowMs());
+    // Kubernetes kills and restarts an unhealthy container in one sync, which knows only the previous exit.
+    const exitMs = world.isStrict && own.unhealthyRun === run.id ? own.lastExitMs : run.finishedAtMs;
+    own.lastExitMs = run.finishedAtMs;
+    if (run.interrupted === true || exitMs === undefined) return 0;
+    const remainingMs = backoff.remainingMs(key, exitMs, world.clock.nowMs());
     if (remainingMs <= 0) {
       backoff.next(key, world.clock.nowMs());
       return 0;

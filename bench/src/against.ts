@@ -70,12 +70,12 @@ export async function benchAgainst(options: Options): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-against-'));
   try {
     cloneCommit({ root, commit, folder });
-    const ours: Metrics[] = [];
-    const theirs: Metrics[] = [];
+    const currentResults: Metrics[] = [];
+    const baselineResults: Metrics[] = [];
     for (const prepare of chosen) {
       const sides = [
-        { measure: await prepare(root, options), results: ours },
-        { measure: await prepare(folder, options), results: theirs },
+        { measure: await prepare(root, options), results: currentResults },
+        { measure: await prepare(folder, options), results: baselineResults },
       ];
       for (let round = 0; round < rounds; round += 1) {
         for (const { measure, results } of sides.reverse()) {
@@ -83,9 +83,9 @@ export async function benchAgainst(options: Options): Promise<void> {
         }
       }
     }
-    const rows = [...(ours[0]?.keys() ?? [])].map((title) => {
+    const rows = [...(currentResults[0]?.keys() ?? [])].map((title) => {
       const column = (results: Metrics[]) => results.map((metrics) => metrics.get(title) ?? Number.NaN);
-      return { title, ours: column(ours), theirs: column(theirs) };
+      return { title, ours: column(currentResults), theirs: column(baselineResults) };
     });
     const result = { ...machine(root), against: machine(folder).commit, rows };
     process.stdout.write(`${json ? JSON.stringify(result) : table(result)}\n`);

@@ -60,19 +60,25 @@ t.test('the next step follows the last finished step; only required steps count 
   ]);
 });
 
-t.test('the check names a component that is down, silent or not ready, and a port in use', async (t) => {
-  const about = (state: Partial<ComponentFacts>) =>
-    problemsOf(facts({ ...base, 'apiserver-0': state })).join('\n');
-  t.equal(about(up), '');
-  t.match(
-    about({ ...down, lastError: 'no space' }),
-    /^apiserver-0 is not running \(no space\).*start apiserver-0'$/,
-  );
-  t.match(about({ ...up, answer: undefined }), /^apiserver-0 is running but not responding/);
-  t.match(about({ ...up, answer: { ready: false, role: '' } }), /is not ready.*log apiserver-0'$/);
-  t.match(about({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
-  t.match(problemsOf(facts({ ...base, 'apiserver-0': { ...down, isStatic: true } })).join(), /start node-1'/);
-});
+t.test(
+  'the check names a component that is down, unresponsive or not ready, and a port in use',
+  async (t) => {
+    const about = (state: Partial<ComponentFacts>) =>
+      problemsOf(facts({ ...base, 'apiserver-0': state })).join('\n');
+    t.equal(about(up), '');
+    t.match(
+      about({ ...down, lastError: 'no space' }),
+      /^apiserver-0 is not running \(no space\).*start apiserver-0'$/,
+    );
+    t.match(about({ ...up, answer: undefined }), /^apiserver-0 is running but not responding/);
+    t.match(about({ ...up, answer: { ready: false, role: '' } }), /is not ready.*log apiserver-0'$/);
+    t.match(about({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
+    t.match(
+      problemsOf(facts({ ...base, 'apiserver-0': { ...down, isStatic: true } })).join(),
+      /start node-1'/,
+    );
+  },
+);
 
 t.test('a learner does not count for the quorum, and a promoted member does', async (t) => {
   t.equal(
@@ -127,19 +133,19 @@ t.test('each defect of a certificate is named', async (t) => {
     await ensurePki(world, folder, [wanted, { ...wanted, name: 'b', hosts: ['b'] }]);
     return new Map(readdirSync(folder).map((name) => [name, readFileSync(`${folder}/${name}`, 'utf8')]));
   };
-  const [own, foreign] = [await filesOf(`${directory}/own`), await filesOf(`${directory}/foreign`)];
+  const [valid, foreign] = [await filesOf(`${directory}/own`), await filesOf(`${directory}/foreign`)];
   const nowMs = world.clock.nowMs();
   const replaced = (file: string, text = '') =>
-    certificateDefect(new Map([...own, [file, text]]), wanted, nowMs);
-  t.equal(certificateDefect(own, wanted, nowMs), undefined);
-  t.match(certificateDefect(own, { ...wanted, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
-  t.match(certificateDefect(own, { ...wanted, commonName: 'bob' }, nowMs), /ann instead of bob/);
-  t.match(certificateDefect(own, { ...wanted, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
-  t.match(certificateDefect(own, wanted, nowMs + 400 * 86_400_000), /expired at/);
+    certificateDefect(new Map([...valid, [file, text]]), wanted, nowMs);
+  t.equal(certificateDefect(valid, wanted, nowMs), undefined);
+  t.match(certificateDefect(valid, { ...wanted, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
+  t.match(certificateDefect(valid, { ...wanted, commonName: 'bob' }, nowMs), /ann instead of bob/);
+  t.match(certificateDefect(valid, { ...wanted, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
+  t.match(certificateDefect(valid, wanted, nowMs + 400 * 86_400_000), /expired at/);
   t.match(replaced('a.crt', 'text'), /is not a certificate/);
   t.match(replaced('a.crt', foreign.get('a.crt')), /not signed by the cluster's CA/);
-  t.match(replaced('a.crt', own.get('b.crt')), /not valid for the host a/);
-  t.match(replaced('a.key', own.get('b.key')), /is not the key/);
+  t.match(replaced('a.crt', valid.get('b.crt')), /not valid for the host a/);
+  t.match(replaced('a.key', valid.get('b.key')), /is not the key/);
 });
 
 t.test("only processes of a component's program with a certificate of this folder are found", async (t) => {

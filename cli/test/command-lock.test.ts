@@ -28,8 +28,8 @@ function setUp(of: KnownCluster) {
   const address = supervisorAddress(containers.cluster);
   const [context, supervisor] = [contextOf('cli'), contextOf(address.host)];
   const lines: string[] = [];
-  const say = (line: string) => void lines.push(line);
-  const terminal = { print: say, progress: say, write: () => {}, colour: false };
+  const record = (line: string) => void lines.push(line);
+  const terminal = { print: record, progress: record, write: () => {}, colour: false };
   const host = { world: context.world, terminal, wireContext: () => context };
   return {
     lines,
@@ -38,8 +38,8 @@ function setUp(of: KnownCluster) {
       serveWire(supervisor, { address, tls, services: [service] }),
     command: (command: string, waitMs: number, work?: (lock: CommandLock) => Promise<unknown>) =>
       withCommandLock(host, { of, command, waitMs }, async (lock) => work?.(lock)).then(
-        () => say(`${command} done`),
-        (error: Error) => say(error.message),
+        () => record(`${command} done`),
+        (error: Error) => record(error.message),
       ),
     run: (work: () => Promise<unknown>) =>
       Promise.all([

@@ -45,7 +45,7 @@ async function known(directory: string): Promise<KnownCluster> {
 }
 
 const processes = { port: 7443, nodes: 0, hollowNodes: 0, dataDirectory: out, startedAtMs: 1 };
-const ownFiles = () =>
+const clusterFiles = () =>
   ['cluster.json', 'kubeconfig', 'pki/ca.crt', 'pki/admin.key'].map((file) =>
     readFileSync(join(out, file), 'utf8'),
   );
@@ -55,7 +55,7 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
   await writeCluster(world, processes);
   await world.disk.writeFileAtomic(join(out, 'supervisor.pid'), '1\n');
   const lock = await world.disk.lock(out, { holder: 'the test', waitMs: 0 });
-  const before = ownFiles();
+  const before = clusterFiles();
   const numbers = ['--port=26443', '--port-prefix=2', '--published=6497=27000'];
   const setUp = () =>
     kubelab(
@@ -67,11 +67,11 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
       `--kubeconfig=${out}/kubeconfig`,
     );
   await setUp();
-  t.same(ownFiles(), before);
+  t.same(clusterFiles(), before);
   await lock.release();
   await setUp();
   t.match(
-    ownFiles(),
+    clusterFiles(),
     [before[0], 'https://127.0.0.1:26443', before[2], before[3]],
     'once the lock is free, set-up replaces the kubeconfig',
   );
@@ -155,8 +155,11 @@ t.test('if no container runs, the error says how to start the containers', async
   const server = await serveWire(context, { address: local(0), tls: (await known(out)).tls, services: [] });
   t.teardown(() => server.close(0));
   // Every port leads to a server of another cluster.
-  const usual = Array.from({ length: portSpan }, (_, offset) => [defaultPort + offset, server.address.port]);
-  const published = { prefix: '', ports: Object.fromEntries(usual), address: '127.0.0.1' };
+  const defaultPorts = Array.from({ length: portSpan }, (_, offset) => [
+    defaultPort + offset,
+    server.address.port,
+  ]);
+  const published = { prefix: '', ports: Object.fromEntries(defaultPorts), address: '127.0.0.1' };
   await writeCluster(world, { ...cluster, published, startedAtMs: 4 });
   await Promise.all(
     ['status', 'dashboard'].map((command) =>

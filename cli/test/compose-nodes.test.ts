@@ -27,7 +27,7 @@ const servicesOf = (text: string): Record<string, Service> =>
   parse(text, { merge: true, maxAliasCount: -1 }).services;
 const services = servicesOf(composeFile({ nodes: 3 }));
 
-t.test('only nodes that run containers get more rights than Docker grants by default', async (t) => {
+t.test('only nodes that run containers get more privileges than Docker grants by default', async (t) => {
   const { process: forProcesses } = servicesOf(readFileSync(join(root, 'deploy/compose/rights.yml'), 'utf8'));
   t.same(Object.keys(forProcesses ?? {}), ['security_opt']);
   for (const [name, service] of Object.entries(services)) {
@@ -56,7 +56,7 @@ t.test("each container in a machine's network watches that machine", async (t) =
   }
 });
 
-t.test('a kubelet that ends is started again, with growing delays, until SIGTERM', async (t) => {
+t.test('a kubelet that exits is started again, with growing delays, until SIGTERM', async (t) => {
   // The first two runs fail. The third one waits for the signal.
   const kubelet = `echo run >>runs; [ "$(wc -l <runs)" -gt 2 ] || exit 3
 trap 'echo stopped >&2; exit' TERM; echo "runs with $1" >&2; while :; do sleep 0.05; done`;
@@ -75,7 +75,7 @@ trap 'echo stopped >&2; exit' TERM; echo "runs with $1" >&2; while :; do sleep 0
   t.same(await closed, [0, null]);
 });
 
-t.test('a node without the rights for containers says what to do', async (t) => {
+t.test('a node without the privileges for containers says what to do', async (t) => {
   const folder = t.testdir({
     runtime: 'namespace\n',
     services: { kubelet: { assets: { 'preflight.sh': 'echo the capability SYS_ADMIN' } } },

@@ -28,7 +28,7 @@ import { dockerStepsFor } from '../src/features/reconfigure/docker-steps.js';
 const world = createRealWorld({ host: 'test' });
 const file = { nodes: 2, members: 3 };
 const published = { prefix: '2', ports: {}, address: '127.0.0.1', folder: './.kubelab' };
-const usual: ClusterOptions = {
+const defaults: ClusterOptions = {
   ...file,
   port: 6443,
   hollowNodes: 0,
@@ -42,8 +42,8 @@ const remove = (name: string): Change => ({ action: 'remove', name, force: false
 
 function after(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
   return changes.reduce((before, change) => {
-    const begun = begin(before, change);
-    return begun.names.reduce(finish, begun.cluster);
+    const started = begin(before, change);
+    return started.names.reduce(finish, started.cluster);
   }, cluster);
 }
 
@@ -56,7 +56,7 @@ t.test('no change alters a service that stays, so Compose recreates none', async
     ...['kubelet', 'etcd-raft', 'apiserver', 'scheduler', 'controller-manager'].map((kind) => add(kind)),
     ...['node-1', 'etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-2'].map(remove),
   ];
-  let cluster = usual;
+  let cluster = defaults;
   for (const change of changes) {
     const before = servicesOf(cluster);
     const stages = [begin(cluster, change).cluster, after(cluster, change)];
@@ -70,8 +70,8 @@ t.test('no change alters a service that stays, so Compose recreates none', async
   }
 });
 
-t.test('the shape file adds services, and keeps removed ones for Docker to delete', async (t) => {
-  const grown = after(usual, add('kubelet', { cpu: '1' }), add('etcd-raft'));
+t.test('the topology file adds services, and keeps removed ones for Docker to delete', async (t) => {
+  const grown = after(defaults, add('kubelet', { cpu: '1' }), add('etcd-raft'));
   const first = topologyFile(file, grown, servicesIn(file, ''));
   const { services, volumes } = parsed(first);
   t.same(Object.keys(services), [
@@ -95,7 +95,7 @@ t.test('the shape file adds services, and keeps removed ones for Docker to delet
 
 t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {
   const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
-  const cluster = after(usual, remove('scheduler-1'), add('scheduler', { program }));
+  const cluster = after(defaults, remove('scheduler-1'), add('scheduler', { program }));
   const { command, volumes } = parsed(topologyFile(file, cluster, servicesIn(file, ''))).services[
     'scheduler-1'
   ];
@@ -112,20 +112,20 @@ t.test(".env gets a COMPOSE_FILE line that keeps the user's compose files", asyn
   const topologyPath = `.compose/shape\${KUBELAB_PORT_PREFIX:-}.yml`;
   const line = (text: string, separator = ':', more: readonly string[] = []) =>
     /^COMPOSE_FILE=(.*)/m.exec(envAddition(text, separator, ['docker-compose.yml', ...more]))?.[1];
-  const own = `COMPOSE_FILE=docker-compose.yml:${topologyPath}\n`;
+  const generatedLine = `COMPOSE_FILE=docker-compose.yml:${topologyPath}\n`;
   t.equal(line(''), `docker-compose.yml:${topologyPath}`);
-  t.equal(line(own), undefined);
+  t.equal(line(generatedLine), undefined);
   t.equal(
-    line(own, ':', ['docker-compose.override.yml']),
+    line(generatedLine, ':', ['docker-compose.override.yml']),
     `docker-compose.yml:${topologyPath}:docker-compose.override.yml`,
   );
   t.equal(
-    line(`${own}COMPOSE_FILE="large.yml;my file.yml"\r\n`, ';'),
+    line(`${generatedLine}COMPOSE_FILE="large.yml;my file.yml"\r\n`, ';'),
     `large.yml;${topologyPath};my file.yml`,
   );
   t.equal(line('export COMPOSE_FILE=large.yml # mine'), `large.yml:${topologyPath}`);
   t.equal(
-    line(`${own}KUBELAB_PORT_PREFIX=2\n`),
+    line(`${generatedLine}KUBELAB_PORT_PREFIX=2\n`),
     `docker-compose.yml:${topologyPath}`,
     'repeated below the prefix',
   );
@@ -168,7 +168,7 @@ t.test(
       await Promise.all([once(child, 'exit'), release()]);
       t.same(readdirSync(data), ['.erased', 'started'], 'the member starts without data');
     };
-    const small = { ...usual, nodes: 1, members: 1, dataDirectory: folder };
+    const small = { ...defaults, nodes: 1, members: 1, dataDirectory: folder };
     await writeCluster(world, small);
     await machinery.apply(begin(small, add('etcd-raft')).cluster);
     t.match(readFileSync(`${keys}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
@@ -187,11 +187,11 @@ t.test(
   },
 );
 
-t.test('new volumes start with the last shape; a file cannot change existing members', async (t) => {
+t.test('new volumes start with the last topology; a file cannot change existing members', async (t) => {
   const state = t.testdir({ old: {} });
   const text = topologyFile(
     file,
-    after(usual, add('etcd-raft'), remove('etcd-raft-0')),
+    after(defaults, add('etcd-raft'), remove('etcd-raft-0')),
     servicesIn(file, ''),
   );
   const env = parsed(text).services['set-up'].environment;
@@ -200,7 +200,7 @@ t.test('new volumes start with the last shape; a file cannot change existing mem
     numbers: { 'etcd-raft': [1, 2, 3] },
     own: undefined,
   });
-  await writeCluster(world, { ...usual, dataDirectory: `${state}/old` });
+  await writeCluster(world, { ...defaults, dataDirectory: `${state}/old` });
   t.match(await chooseInstances({ world, env }, `${state}/old`, { nodes: 4 }), {
     nodes: 4,
     numbers: undefined,
@@ -225,7 +225,7 @@ async function tools(t: Test, variables: object = {}) {
   };
   mkdirSync(`${places.machineCopy}/pki`, { recursive: true });
   writeFileSync(`${places.machineCopy}/pki/ca.crt`, tls.caPem);
-  const cluster = { ...usual, dataDirectory: `${root}/state` };
+  const cluster = { ...defaults, dataDirectory: `${root}/state` };
   await writeCluster(world, cluster);
   const printed: string[] = [];
   const print = (line: string) => void printed.push(line);
@@ -327,7 +327,7 @@ t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is u
 
 t.test('a Swarm stack is refused', async (t) => {
   const host = { world, env: {}, terminal: (await tools(t)).terminal };
-  const cluster = { ...usual, published: { ...published, folder: undefined } };
+  const cluster = { ...defaults, published: { ...published, folder: undefined } };
   await t.rejects(dockerStepsFor(host, { cluster, tls }), /a Swarm stack has a fixed set of components/);
 });
 

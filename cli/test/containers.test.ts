@@ -65,7 +65,7 @@ t.test('incompatible node settings are refused', async (t) => {
   await t.resolves(run('namespace'));
 });
 
-t.test('the link to the page of a published cluster is HTTPS by default', async (t) => {
+t.test('the dashboard link of a published cluster is HTTPS by default', async (t) => {
   const pem = (name: string) => readFileSync(at(`state/pki/${name}`));
   const tls = { cert: pem('dashboard-0.crt'), key: pem('dashboard-0.key') };
   const server = createServer(tls, (_request, response) => void response.end('{"token":"once"}'));

@@ -14,11 +14,13 @@ t.test('each change of an incident is reported once', async (t) => {
     subjects: [],
     stepCount: 1,
   };
-  const told = (change: Partial<IncidentSummary>) => news.linesOf({ ...incident, ...change });
-  t.same(told({}), ['Incident 1: dns-0 ended']);
-  t.same(told({ id: 2 }), ['Incident 2: dns-0 ended']);
-  t.same(told({ remedies: ['Down for 900 ms: start it.'] }), ['Incident 1: Down for 900 ms: start it.']);
-  t.same(told({ remedies: ['Down for 1.9 s: start it.'] }), []);
-  t.match(told({ state: 'resolved' }), [/has recovered/, /kubelab incidents 1/]);
-  t.same(told({ state: 'resolved' }), []);
+  const linesAfter = (change: Partial<IncidentSummary>) => news.linesOf({ ...incident, ...change });
+  t.same(linesAfter({}), ['Incident 1: dns-0 ended']);
+  t.same(linesAfter({ id: 2 }), ['Incident 2: dns-0 ended']);
+  t.same(linesAfter({ remedies: ['Down for 900 ms: start it.'] }), [
+    'Incident 1: Down for 900 ms: start it.',
+  ]);
+  t.same(linesAfter({ remedies: ['Down for 1.9 s: start it.'] }), []);
+  t.match(linesAfter({ state: 'resolved' }), [/has recovered/, /kubelab incidents 1/]);
+  t.same(linesAfter({ state: 'resolved' }), []);
 });

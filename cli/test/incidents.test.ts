@@ -136,25 +136,25 @@ t.test("kill's report has the times of the incident, and not those of an earlier
   let known = incidentOf(kill);
   const queryHistory = historyOf(() => [known]);
   let elapsedMs = 0;
-  const look = (earlierMs: number) =>
+  const observe = (earlierMs: number) =>
     lookAtIncident(queryHistory, { victim: 'etcd-raft-2', earlierMs, elapsedMs: () => elapsedMs })();
-  t.same(await look(0), {
+  t.same(await observe(0), {
     succession: 'etcd-raft-0 leads after 0.09 s',
     back: 'etcd-raft-2 was started again and is ready after 1.5 s',
     source: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
   });
   const earlierMs = await lastEndMs(queryHistory, 'etcd-raft-2');
-  t.same(await look(earlierMs), { source: 'history-0 has not recorded the kill yet' });
+  t.same(await observe(earlierMs), { source: 'history-0 has not recorded the kill yet' });
   elapsedMs = 6_000;
-  await t.rejects(look(earlierMs), { message: 'history-0 has not recorded the kill' });
+  await t.rejects(observe(earlierMs), { message: 'history-0 has not recorded the kill' });
   known = incidentOf([
     ...kill,
     [2_000, 'etcd-raft-2', 'component.ended', victim, 'ends'],
     [2_400, 'etcd-raft-1', 'raft.elected', 'term/5', 'leads in term 5', 5],
   ]);
-  t.match(await look(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', back: undefined });
+  t.match(await observe(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', back: undefined });
   known = { ...known, isStale: true };
-  await t.rejects(look(earlierMs), { message: 'history-0 cannot store new steps' });
+  await t.rejects(observe(earlierMs), { message: 'history-0 cannot store new steps' });
 });
 
 t.test("without history-0, kill's report has upper bounds", async (t) => {
@@ -162,12 +162,16 @@ t.test("without history-0, kill's report has upper bounds", async (t) => {
     ({ name, role, pid, kind: 'scheduler', ready: true }) as ComponentStatus;
   const killed = status('scheduler-0', 'active', 1);
   let components = [killed, status('scheduler-1', 'standby', 2)];
-  const look = lookAtStatus({ status: async () => ({ components }) }, killed, () => 700);
-  t.match(await look(), { succession: undefined, back: undefined, source: /^these times come from polling/ });
+  const observe = lookAtStatus({ status: async () => ({ components }) }, killed, () => 700);
+  t.match(await observe(), {
+    succession: undefined,
+    back: undefined,
+    source: /^these times come from polling/,
+  });
   components.push({ ...status('history-0', '', 4), kind: 'history' });
-  t.match(await look(), { source: /history-0 could not report/ });
+  t.match(await observe(), { source: /history-0 could not report/ });
   components = [status('scheduler-0', 'standby', 3), status('scheduler-1', 'active', 2)];
-  t.match(await look(), {
+  t.match(await observe(), {
     succession: 'scheduler-1 is active after at most 0.7 s',
     back: /ready after at most/,
   });

@@ -4,7 +4,7 @@ import t from 'tap';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
-t.test('the package asks for the versions of Node.js that its bundler needs', async (t) => {
+t.test('the package requires the versions of Node.js that its bundler needs', async (t) => {
   const { packages } = JSON.parse(read('package-lock.json'));
   t.same(JSON.parse(read('package.json')).engines, packages['node_modules/rolldown'].engines);
 });

@@ -21,7 +21,7 @@ import { addContext, currentContext, removeContext } from '../src/features/kubec
 import { mergeKubeconfig, unmergeKubeconfig } from '../src/features/kubeconfig/merged.js';
 
 const entry = { name: 'kubelab', cluster: { server: 'https://127.0.0.1:6443' }, user: { token: 'x' } };
-const theirs = `# work
+const userKubeconfig = `# work
 apiVersion: v1
 kind: Config
 clusters:
@@ -38,14 +38,17 @@ extensions: [{name: mine, extension: 7}]
 `;
 
 t.test('the context is added, selected and removed again', async (t) => {
-  const merged = addContext(theirs, entry);
+  const merged = addContext(userKubeconfig, entry);
   t.equal(currentContext(merged), 'kubelab');
   t.match(merged, /# work.*name: prod # careful.*extension: 7/s);
   t.equal(addContext(merged, entry), merged, 'adding the context again changes nothing');
   const removed = removeContext(merged, { name: 'kubelab', authority: undefined, previous: 'prod' });
-  t.same(parseYaml(removed ?? ''), parseYaml(theirs));
-  t.equal(removeContext(theirs, { name: 'kubelab', authority: undefined, previous: undefined }), undefined);
-  const without = removeContext(addContext(theirs, entry), {
+  t.same(parseYaml(removed ?? ''), parseYaml(userKubeconfig));
+  t.equal(
+    removeContext(userKubeconfig, { name: 'kubelab', authority: undefined, previous: undefined }),
+    undefined,
+  );
+  const without = removeContext(addContext(userKubeconfig, entry), {
     name: 'kubelab',
     authority: undefined,
     previous: 'gone',
@@ -71,14 +74,14 @@ t.test('the kubeconfig is changed under the lock of kubectl, and keeps its mode 
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const world = createRealWorld({ host: 'test' });
   const [real, link] = [join(directory, 'real'), join(directory, 'config')];
-  writeFileSync(real, theirs);
+  writeFileSync(real, userKubeconfig);
   chmodSync(real, 0o640);
   symlinkSync(real, link);
   await changeKubeconfig(world, link, { change: (text) => addContext(text, entry), backup: true });
   t.equal(currentContext(readFileSync(real, 'utf8')), 'kubelab');
   t.ok(lstatSync(link).isSymbolicLink());
   t.equal(statSync(real).mode & 0o777, 0o640);
-  t.equal(readFileSync(`${real}.before-kubelab`, 'utf8'), theirs);
+  t.equal(readFileSync(`${real}.before-kubelab`, 'utf8'), userKubeconfig);
   const before = readFileSync(real, 'utf8');
   await t.rejects(
     changeKubeconfig(world, link, { change: () => addContext('a: [', entry), backup: true }),
@@ -105,15 +108,15 @@ t.test(
       progress: (line: string) => void warnings.push(line),
     };
     const path = join(home, 'config');
-    writeFileSync(path, theirs);
+    writeFileSync(path, userKubeconfig);
     chmodSync(path, 0o644);
     const checkout = (name: string, port: number) => {
       const dataDirectory = join(home, name, '.kubelab');
       mkdirSync(dataDirectory, { recursive: true });
       const pem = { caPem: `CA of ${name}`, certPem: 'certificate', keyPem: 'key' };
       const names = { clusterName: 'kubelab', userName: 'kubernetes-admin' };
-      const own = kubeconfig({ server: `https://127.0.0.1:${port}`, ...pem, ...names });
-      writeFileSync(join(dataDirectory, 'kubeconfig'), own);
+      const clusterKubeconfig = kubeconfig({ server: `https://127.0.0.1:${port}`, ...pem, ...names });
+      writeFileSync(join(dataDirectory, 'kubeconfig'), clusterKubeconfig);
       const resolvePath = (relative: string) => relative;
       const env = { KUBECONFIG: path };
       const host = { world, dataDirectory, env, resolvePath, terminal: { ...terminal, colour: false } };
@@ -152,7 +155,7 @@ t.test(
     await third.unmerge();
     await second.unmerge();
     t.same(parseYaml(readFileSync(path, 'utf8')), {
-      ...propertiesOf(parseYaml(theirs)),
+      ...propertiesOf(parseYaml(userKubeconfig)),
       'current-context': '',
     });
   },

@@ -8,20 +8,20 @@ import {
   withClusterFlag,
 } from '../src/cluster/data-directory.js';
 
-const usual = '/home/ann/shop/.kubelab';
+const defaultDirectory = '/home/ann/shop/.kubelab';
 
 t.test('a named cluster has its folder next to the default one', async (t) => {
-  t.equal(namedDataDirectory(usual, 'a'), '/home/ann/shop/.kubelab-a');
-  t.equal(clusterNameOf(usual, '/home/ann/shop/.kubelab-a'), 'a');
-  for (const other of [usual, '/home/ann/.kubelab-a', '/home/ann/shop/.kubelab-A/x'])
-    t.equal(clusterNameOf(usual, other), undefined, other);
+  t.equal(namedDataDirectory(defaultDirectory, 'a'), '/home/ann/shop/.kubelab-a');
+  t.equal(clusterNameOf(defaultDirectory, '/home/ann/shop/.kubelab-a'), 'a');
+  for (const other of [defaultDirectory, '/home/ann/.kubelab-a', '/home/ann/shop/.kubelab-A/x'])
+    t.equal(clusterNameOf(defaultDirectory, other), undefined, other);
   for (const bad of ['', 'A', '../x', '-a', 'a-', 'a b']) t.notOk(isClusterName(bad), bad);
 });
 
 t.test('the commands in messages select the same cluster', async (t) => {
   const message = "to undo: 'kubelab resume node-1'; 'kubelab --data /x down' ends it; kubelab is ready";
-  const withFlag = (directory: string) => withClusterFlag(message, clusterFlag(usual, directory));
-  t.equal(withFlag(usual), message);
+  const withFlag = (directory: string) => withClusterFlag(message, clusterFlag(defaultDirectory, directory));
+  t.equal(withFlag(defaultDirectory), message);
   t.match(
     withFlag('/home/ann/shop/.kubelab-a'),
     "'kubelab --name a resume node-1'; 'kubelab --data /x down'",

@@ -13,7 +13,7 @@ function outcomeOf(program: string): string {
   return `${stdout}${signal ?? status}`;
 }
 
-t.test('a command cleans up, however it is told to exit', async (t) => {
+t.test('a command cleans up after each termination signal', async (t) => {
   // These two write a core file.
   for (const signal of endingSignals.filter((name) => name !== 'SIGQUIT' && name !== 'SIGXCPU'))
     t.equal(outcomeOf(`await send('${signal}')`), `clean ${signal}`);

@@ -69,7 +69,7 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
   t.equal((await ended).code, 41);
 });
 
-t.test('--keep prints a link that signs in to the page of the cluster', async (t) => {
+t.test('--keep prints a link that signs in to the dashboard', async (t) => {
   const { child, printed, ended } = run(t, [...light, '--keep', '--', 'sh', '-c', 'exit 3']);
   const link = new URL(await printed('stderr', /http:\S+(?=\n)/));
   const login = await fetch(link, { redirect: 'manual' });

@@ -77,7 +77,10 @@ export async function install(
     more: { objectSelector: { matchLabels: { marker: name } } },
   };
   const webhooks = [...hooks, marker].map((hook) => webhook(lab, hook));
-  const made = await lab.create(`${kind}webhookconfigurations`, { metadata: { name, labels }, webhooks });
+  const configuration = await lab.create(`${kind}webhookconfigurations`, {
+    metadata: { name, labels },
+    webhooks,
+  });
   await lab.wait(async () => {
     const metadata = { name: 'marker', labels: { marker: name } };
     await lab
@@ -85,7 +88,7 @@ export async function install(
       .catch(() => undefined);
     return wasCalled ? undefined : 'is not asked';
   }, 'the webhook');
-  return made;
+  return configuration;
 }
 
 export function configMap(lab: Lab, name: string, data: object = { sent: 'yes' }): Promise<Thing> {
@@ -97,10 +100,10 @@ export async function untilAdmittedWith(lab: Lab, data: object): Promise<void> {
   let count = 0;
   await lab.wait(async () => {
     count += 1;
-    const made = await configMap(lab, `try-${count}`);
+    const created = await configMap(lab, `try-${count}`);
     const wrong = Object.entries(data).find(
-      ([key, value]) => at(made.data, key) !== (value === absent ? undefined : value),
+      ([key, value]) => at(created.data, key) !== (value === absent ? undefined : value),
     );
-    return wrong === undefined ? undefined : `data.${wrong[0]} is ${at(made.data, wrong[0])}`;
+    return wrong === undefined ? undefined : `data.${wrong[0]} is ${at(created.data, wrong[0])}`;
   }, 'a new ConfigMap');
 }

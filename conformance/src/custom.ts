@@ -54,14 +54,14 @@ export async function define(
   { plural = 'labs', ...spec }: { readonly plural?: string; readonly [field: string]: unknown } = {},
 ): Promise<Thing> {
   const draft = definition(lab, versions, spec, plural);
-  const made = await lab.create('customresourcedefinitions', draft);
-  await established(lab, made.metadata.name);
+  const crd = await lab.create('customresourcedefinitions', draft);
+  await established(lab, crd.metadata.name);
   use(lab, versions[0]?.name ?? 'v1', plural);
   await lab.wait(async () => {
     const { code } = await lab.call('GET', lab.path(plural));
     return code === 200 ? undefined : `answers ${code}`;
   }, plural);
-  return made;
+  return crd;
 }
 
 /** The lab's methods use this version of its custom resource from now on. */

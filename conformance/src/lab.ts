@@ -34,7 +34,7 @@ export class Lab {
   readonly connection: Connection;
   readonly webhooks: WebhookServer;
   readonly #undo: (() => Promise<unknown>)[] = [];
-  readonly #own = new Map<string, Resource>();
+  readonly #customResources = new Map<string, Resource>();
   #account: Promise<unknown> | undefined;
 
   constructor({ connection, webhooks }: Pick<Lab, 'connection' | 'webhooks'>, id: string) {
@@ -62,7 +62,7 @@ export class Lab {
 
   /** Makes a custom resource known to the other methods. */
   know(resource: Resource): void {
-    this.#own.set(resource.plural, resource);
+    this.#customResources.set(resource.plural, resource);
   }
 
   request(method: string, path: string, call?: Call): Promise<unknown> {
@@ -88,12 +88,12 @@ export class Lab {
     const { metadata = {}, ...rest } = draft;
     const name = metadata.generateName === undefined ? { name: this.id } : {};
     const body = { apiVersion, kind, metadata: { ...name, ...metadata }, ...rest };
-    const made = thing(
+    const created = thing(
       await this.request('POST', this.path(plural, undefined, place), { body, query: place.query }),
     );
     if (!namespaced && place.query?.dryRun === undefined)
-      this.later(() => this.call('DELETE', this.path(plural, made.metadata.name)));
-    return made;
+      this.later(() => this.call('DELETE', this.path(plural, created.metadata.name)));
+    return created;
   }
 
   async read(plural: string, name = this.id, place: Place = {}): Promise<Thing> {
@@ -252,7 +252,7 @@ export class Lab {
   }
 
   #resource(plural: string): Resource {
-    return this.#own.get(plural) ?? resourceOf(plural);
+    return this.#customResources.get(plural) ?? resourceOf(plural);
   }
 
   /** Pods are refused until their namespace has its service account. */

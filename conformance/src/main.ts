@@ -100,9 +100,10 @@ if (chosen.length === 0) wrong(`no check has ${positionals.join(' or ')} in its 
 
 const startedMs = performance.now();
 const kubeconfig = values.kubeconfig ?? process.env.KUBECONFIG;
-const isOwn = kubeconfig === undefined || kubeconfig === '';
+const startsClusters = kubeconfig === undefined || kubeconfig === '';
 if (values.kubernetes) process.exitCode = await withKubernetes(checkKubernetes);
-else process.exitCode = finish(isOwn ? await onOwnClusters() : await check(kubeconfig, chosen));
+else
+  process.exitCode = finish(startsClusters ? await onTemporaryClusters() : await check(kubeconfig, chosen));
 
 function recorded(): Outcome[] {
   return existsSync(record) ? readRecord(readFileSync(record, 'utf8')) : [];
@@ -123,7 +124,7 @@ function wantsContainers({ area, needs }: Behaviour): boolean {
 }
 
 /** Runs checks on a cluster with containers if they want one, and the rest on a cluster in this process. */
-async function onOwnClusters(): Promise<Result> {
+async function onTemporaryClusters(): Promise<Result> {
   const first = await inContainers(chosen.filter(wantsContainers));
   const rest = chosen.filter((behaviour) => sameIn(first, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });

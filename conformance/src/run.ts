@@ -77,9 +77,9 @@ async function runOne(
   const lab = new Lab(servers, id);
   const stop = new AbortController();
   const isLater = since > facts.minor;
-  const ownLimitMs = isLater ? Math.min(limitMs, newerVersionLimitMs) : limitMs;
-  const limit = sleep(ownLimitMs, undefined, { signal: stop.signal }).then(() => {
-    throw new Error(`timed out after ${ownLimitMs / 1000} s`);
+  const checkLimitMs = isLater ? Math.min(limitMs, newerVersionLimitMs) : limitMs;
+  const limit = sleep(checkLimitMs, undefined, { signal: stop.signal }).then(() => {
+    throw new Error(`timed out after ${checkLimitMs / 1000} s`);
   });
   try {
     await Promise.race([lab.begin().then(() => run(lab)), limit]);

@@ -36,7 +36,7 @@ const csi = { driver: 'lab.example.com', volumeHandle: 'lab' };
  * Other kinds come from e2e/src/samples. The samples of the first three would claim addresses and a host's
  * folder in a cluster with nodes, and the compared version of Kubernetes does not serve the rest.
  */
-const ownDrafts: Readonly<Record<string, Sample['draft']>> = {
+const customDrafts: Readonly<Record<string, Sample['draft']>> = {
   services: () => ({ spec: { ports: [{ port: 80 }], selector: { app: 'none' } } }),
   nodes: () => ({ spec: { unschedulable: true, taints: [{ key: 'no-kubelet', effect: 'NoSchedule' }] } }),
   persistentvolumes: () => ({
@@ -99,5 +99,5 @@ const changes: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>> = {
 export function sample(plural: string): Sample {
   const { apiVersion, kind } = resourceOf(plural);
   const shared = ({ id }: Lab) => ({ ...validObject(`${apiVersion} ${kind}`, id), immutable: undefined });
-  return { plural, draft: ownDrafts[plural] ?? shared, ...changes[plural] };
+  return { plural, draft: customDrafts[plural] ?? shared, ...changes[plural] };
 }

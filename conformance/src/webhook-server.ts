@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { type HttpsServer, send, serve } from '@kubelab/e2e/https-server';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 
-/** Answers the JSON of a request with JSON. */
+/** Maps the JSON body of a request to the JSON body of its response. */
 export type Handler = (body: unknown) => unknown | Promise<unknown>;
 
 /** For `clientConfig` of a webhook. */

@@ -51,7 +51,7 @@ async function run(context: Program, raw: readonly string[], errors: KubectlErro
     if (words[0] === 'options') return context.terminal.print(['Global flags:', ...commonFlags].join('\n  '));
     throw unknownCommand(context, words);
   }
-  const advice = `'${ownName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
+  const advice = `'${programName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
   const verbArgs = words.slice(verb.name.split(' ').length);
   const args = new Arguments([...verbArgs, ...rest], [...verb.flags, ...commonFlags], advice);
   if (wantsHelp || args.has('help')) return context.terminal.print(helpFor(context, verb));
@@ -77,7 +77,7 @@ function leadingWords(raw: readonly string[]): { words: string[]; rest: string[]
   return { words, rest: [...moved, ...rest] };
 }
 
-function ownName({ command }: KubectlContext): string {
+function programName({ command }: KubectlContext): string {
   return command === undefined ? 'kubectl' : `${command} kubectl`;
 }
 
@@ -105,14 +105,16 @@ function help(context: Program, group: string): string {
       ? 'The built-in kubectl supports these commands:\n'
       : `kubectl is not on your PATH, so '${context.command} kubectl' runs the built-in kubectl. It supports these commands:\n`,
     ...columns(rows).map((line) => line.trimEnd()),
-    `\n'${ownName(context)} COMMAND --help' lists the flags of a command.`,
+    `\n'${programName(context)} COMMAND --help' lists the flags of a command.`,
     stockKubectlHint(context),
   ].join('\n');
 }
 
 function helpFor(context: Program, verb: Verb): string {
   const related = context.verbs.filter((other) => other === verb || other.name.startsWith(`${verb.name} `));
-  const usages = related.map((other) => `  ${ownName(context)} ${titleOf(other)} ${other.usage}`.trimEnd());
+  const usages = related.map((other) =>
+    `  ${programName(context)} ${titleOf(other)} ${other.usage}`.trimEnd(),
+  );
   return [
     'Usage:',
     ...usages,

@@ -73,15 +73,15 @@ async function kindOf(session: Session, { apiVersion, kind, metadata }: KubeObje
 }
 
 function withNamespace(session: Session, { kind, object }: Found): KubeObject {
-  const { namespace: own, ...metadata } = object.metadata;
+  const { namespace: declared, ...metadata } = object.metadata;
   if (!kind.namespaced) return { ...object, metadata };
   if (session.args.has('all-namespaces')) {
-    if (own) return object;
+    if (declared) return object;
     throw new RefusedError(
       `--all-namespaces for ${kind.kind} "${metadata.name}", whose manifest has no namespace`,
     );
   }
-  const namespace = own || session.namespace;
+  const namespace = declared || session.namespace;
   if (session.args.text('namespace') && namespace !== session.namespace)
     throw new KubectlError(
       `the namespace from the provided object "${namespace}" does not match the namespace "${session.namespace}". You must pass '--namespace=${namespace}' to perform this operation.`,

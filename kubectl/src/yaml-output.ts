@@ -60,8 +60,8 @@ function scalar(text: string, indent: string, column: number): string {
   if (unprintable.test(text) || (hasLines && / (\n|$)/.test(text)) || isOtherType(text))
     return folded(doubleQuoted(text).split(/(?<! |^") (?!"$)/), indent, column);
   if (hasLines) {
-    const ending = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';
-    return `|${/^[ \n]/.test(text) ? '2' : ''}${ending}\n${text.replace(/\n$/, '').replace(/^(?=.)/gm, indent)}`;
+    const chomp = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';
+    return `|${/^[ \n]/.test(text) ? '2' : ''}${chomp}\n${text.replace(/\n$/, '').replace(/^(?=.)/gm, indent)}`;
   }
   if (!looksLikeSyntax.test(text)) return folded(text.split(/(?<! ) (?! )/), indent, column);
   return folded(`'${text.replaceAll("'", "''")}'`.split(/(?<! |^') (?! |'$)/), indent, column);

@@ -37,7 +37,7 @@ const defaultTolerationSeconds = 5;
 /** Changes the apiserver beyond the public options, so that it can stand in for kube-apiserver. */
 export interface Adaptation {
   readonly tokenKeys?: ServiceAccountKeys;
-  configure(usual: ApiserverConfig): ApiserverConfig;
+  configure(defaults: ApiserverConfig): ApiserverConfig;
   /** The cluster closes the store. */
   openStore?(world: World, config: ApiserverConfig): Promise<Store>;
 }
@@ -211,7 +211,7 @@ async function startApi(
     subnet.kubernetesService,
   ]);
   const secureListen = { host, port: options.port };
-  const usual: ApiserverConfig = {
+  const defaults: ApiserverConfig = {
     ...componentOf('apiserver', name, tls),
     secureListen,
     advertise: secureListen,
@@ -219,7 +219,7 @@ async function startApi(
     defaultTolerationSeconds,
     tokens: defaultTokenConfig(starting.tokenKeys),
   };
-  const config = adaptation?.configure(usual) ?? usual;
+  const config = adaptation?.configure(defaults) ?? defaults;
   const store = (await adaptation?.openStore?.(world, config)) ?? openSoloStore(world, config.telemetry);
   const apiserver = await serveApiserver(world, config, store).catch(async (error: unknown) => {
     await store.close();

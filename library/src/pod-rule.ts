@@ -25,7 +25,7 @@ export interface PodRule {
   readonly runDuration?: string;
   /** The container exits with this code, by default after 1 s. In a Deployment this is a crash loop. */
   readonly exitCode?: number;
-  /** The container ends with code 137 and the reason OOMKilled, by default after 1 s. */
+  /** The container exits with code 137 and the reason OOMKilled, by default after 1 s. */
   readonly oomKilled?: boolean;
   /** The container fails only in this number of initial runs. */
   readonly failures?: number;

@@ -52,9 +52,9 @@ function call(
   });
 }
 
-async function eventually<T>(what: string, look: () => Promise<T | undefined>): Promise<T> {
+async function eventually<T>(what: string, check: () => Promise<T | undefined>): Promise<T> {
   for (let attempt = 0; attempt < 500; attempt += 1) {
-    const found = await look();
+    const found = await check();
     if (found !== undefined) return found;
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
@@ -144,8 +144,8 @@ t.test('many embedded clusters are independent', async (t) => {
   t.teardown(() => Promise.all(clusters.map((cluster) => cluster.stop())));
   t.equal(new Set(clusters.map(({ url }) => url)).size, 4);
   for (const [index, cluster] of clusters.entries()) {
-    const made = await call(cluster, 'POST', '/api/v1/namespaces', { metadata: { name: `of-${index}` } });
-    t.equal(made.code, 201);
+    const created = await call(cluster, 'POST', '/api/v1/namespaces', { metadata: { name: `of-${index}` } });
+    t.equal(created.code, 201);
   }
   for (const cluster of clusters)
     t.equal(
@@ -191,13 +191,13 @@ t.test('without controllers, a Deployment has no effect', async (t) => {
   t.strictSame(items((await call(cluster, 'GET', '/apis/apps/v1/replicasets')).body), []);
 });
 
-t.test('a node runs pods; stop() ends their processes', async (t) => {
+t.test('a node runs pods; stop() kills their processes', async (t) => {
   const before = held();
   const cluster = await startCluster({ nodes: 1, name: 'noded' });
   t.teardown(() => cluster.stop());
   const folder = join(cluster.kubeconfig.path, '..');
-  const made = await call(cluster, 'POST', pods, { ...template, metadata: { name: 'p' } });
-  t.equal(made.code, 201, JSON.stringify(made.body));
+  const created = await call(cluster, 'POST', pods, { ...template, metadata: { name: 'p' } });
+  t.equal(created.code, 201, JSON.stringify(created.body));
   await eventually('running', async () => {
     const { body } = await call(cluster, 'GET', `${pods}/p`);
     return JSON.stringify(body).includes('"phase":"Running"') ? true : undefined;

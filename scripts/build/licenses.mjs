@@ -29,7 +29,7 @@ function read(folder) {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const files = readdirSync(folder).filter((file) => texts.test(file));
   if (files.length === 0) throw new Error(`${name} ${version} has no licence text and cannot be bundled`);
-  // Vite's text includes licences of packages that are only in Vite itself, not in the page.
+  // Vite's text includes licences of packages that are only in Vite itself, not in the dashboard.
   const text = files.map(
     (file) => readFileSync(join(folder, file), 'utf8').split('\n# Licenses of bundled')[0],
   );

@@ -37,7 +37,7 @@ const ranks = [
 ];
 
 /**
- * The folders of a program in their order: a folder may import those before it. Files beside the folders put
+ * The folders of a program in their order: a folder may import those before it. Files next to the folders put
  * everything together, and may import all of them, unless `.` gives them an earlier place.
  */
 const layers = {
@@ -177,9 +177,9 @@ function checkImports(place, name, lines) {
     if (target === null) return;
     const imported = target[2] === undefined ? placeOf(target[1]) : 'library';
     if (imported === place || name.includes('/test/')) return;
-    const mine = rank(place);
-    const theirs = rank(imported);
-    if (theirs < mine) return;
+    const importerRank = rank(place);
+    const importedRank = rank(imported);
+    if (importedRank < importerRank) return;
     report(name, index + 1, `imports ${imported}: imports go down only (docs/architecture.md)`);
   });
 }
@@ -191,11 +191,12 @@ function checkLayers(name, lines) {
     const [folder, inner] = relative(source, path).split('/');
     return [...folders, '.'].indexOf(inner === undefined ? '.' : folder);
   };
-  const mine = layerOf(name);
-  if (mine < 0) report(name, 1, 'is in a folder that has no place in `layers` of scripts/checks/rules.mjs');
+  const importerLayer = layerOf(name);
+  if (importerLayer < 0)
+    report(name, 1, 'is in a folder that has no place in `layers` of scripts/checks/rules.mjs');
   lines.forEach((line, index) => {
     const [, target] = /(?:from |import\()'(\.[^']+)'/.exec(line) ?? [];
-    if (target === undefined || layerOf(join(dirname(name), target)) <= mine) return;
+    if (target === undefined || layerOf(join(dirname(name), target)) <= importerLayer) return;
     report(
       name,
       index + 1,

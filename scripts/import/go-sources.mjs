@@ -33,10 +33,10 @@ export function readSources(folder, commits) {
   return sources;
 }
 
-function addFile({ structs, aliases, groups }, own, text) {
+function addFile({ structs, aliases, groups }, packagePath, text) {
   const group = /^const GroupName = "(.*)"/m.exec(text)?.[1];
-  if (group !== undefined) groups.set(own, group);
-  const qualify = qualifier(own, text);
+  if (group !== undefined) groups.set(packagePath, group);
+  const qualify = qualifier(packagePath, text);
   let markers = [];
   let struct;
   for (const line of text.split('\n')) {
@@ -46,8 +46,8 @@ function addFile({ structs, aliases, groups }, own, text) {
     const [, name, type] = /^type (\w+) (?:= )?([^\s{]+)/.exec(line) ?? [];
     if (type === 'struct') {
       struct = { markers, fields: [] };
-      structs.set(`${own}.${name}`, struct);
-    } else if (name !== undefined) aliases.set(`${own}.${name}`, qualify(type));
+      structs.set(`${packagePath}.${name}`, struct);
+    } else if (name !== undefined) aliases.set(`${packagePath}.${name}`, qualify(type));
     else if (line.includes('`') && !unstableField.test(line))
       struct?.fields.push(parseField(line, markers, qualify));
     if (line.endsWith('}')) struct = undefined;
@@ -56,13 +56,16 @@ function addFile({ structs, aliases, groups }, own, text) {
 }
 
 /** Returns a function that gives a type of the file its full name, and writes `{}T` for a map. */
-function qualifier(own, text) {
+function qualifier(packagePath, text) {
   const lines = [...text.matchAll(/^(?:import |\t)(\w+ )?"(k8s\.io\/.*?(\w+))"/gm)];
   const imports = new Map(lines.map(([, alias, path, last]) => [alias?.trim() ?? last, dotted(path)]));
   return (type) =>
     type
       .replace(/map\[[\w.]+\]/g, '{}')
-      .replace(/(?:(\w+)\.)?\b([A-Z]\w*)$/, (_, alias, name) => `${imports.get(alias) ?? own}.${name}`);
+      .replace(
+        /(?:(\w+)\.)?\b([A-Z]\w*)$/,
+        (_, alias, name) => `${imports.get(alias) ?? packagePath}.${name}`,
+      );
 }
 
 function parseField(line, markers, qualify) {

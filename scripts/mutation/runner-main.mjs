@@ -1,4 +1,4 @@
-// Loads test files without running them, then runs single tests on request (runner.mjs). Each answer lists
+// Loads test files without running them, then runs single tests on request (runner.mjs). Each response lists
 // the mutants whose expressions were reached.
 import { register } from 'node:module';
 import t from 'tap';

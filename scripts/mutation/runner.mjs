@@ -49,7 +49,7 @@ export class Runner {
     return { cpuSeconds: usedSeconds(), ...result };
   }
 
-  /** Ends the process and its children. A pending request gets `outcome`. */
+  /** Kills the process and its children. A pending request gets `outcome`. */
   stop(outcome) {
     if (this.isAlive) sendSignal(-this.#child.pid, 'SIGKILL');
     this.isAlive = false;

@@ -325,7 +325,7 @@ export class SimulatedStore {
       this.note(`${name} refuses to start: ${messageOf(error)}`);
       return;
     }
-    if (isDiskTrouble(error) || isUnreachable(error)) {
+    if (isDiskFailure(error) || isUnreachable(error)) {
       this.#simulation.schedule(restartRetryMs, () => {
         if (this.isServing(name) || !this.#simulation.isUp(name) || !this.#members.has(name)) return;
         this.crash(name);
@@ -351,7 +351,7 @@ function directoryOf({ joined }: Member): string {
   return `/data/${joined}`;
 }
 
-function isDiskTrouble(error: unknown): boolean {
+function isDiskFailure(error: unknown): boolean {
   if (error instanceof DiskError) return true;
   return (
     error instanceof Error &&

@@ -28,7 +28,7 @@ const finishMs = 10_000;
 const settleMs = 25_000;
 const compareEveryMs = 400;
 /** Interval of the checks whether all members have reached the same state. */
-const lookEveryMs = 20;
+const checkEveryMs = 20;
 const prefix = 'key/';
 const deadlineMs = 3_000;
 const shortDeadlineMs = 150;
@@ -278,7 +278,7 @@ class Run {
     let lookedAtMs = 0;
     const level = () => {
       if (behind().length > 0) return false;
-      if (this.#simulation.nowMs - lookedAtMs < lookEveryMs) return false;
+      if (this.#simulation.nowMs - lookedAtMs < checkEveryMs) return false;
       lookedAtMs = this.#simulation.nowMs;
       return this.#store.areEqual();
     };

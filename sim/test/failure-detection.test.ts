@@ -135,7 +135,7 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
   }
 });
 
-t.test('an observer that was blocked for minutes considers nobody dead', async (t) => {
+t.test('an observer that was blocked for minutes considers no component dead', async (t) => {
   for (const name of managers) scene.simulation.pause(name);
   await scene.pass(100);
   for (const name of managers) scene.simulation.resume(name);
@@ -160,8 +160,11 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
   await scene.pass(20);
   const second = scene.active;
   scene.simulation.pause(second);
-  const silent = await scene.secondsUntil('the standby leads', () => scene.cluster.role(first) === 'active');
-  t.ok(silent > 10 && silent <= 20, `paused: after ${silent} s`);
+  const pausedSeconds = await scene.secondsUntil(
+    'the standby leads',
+    () => scene.cluster.role(first) === 'active',
+  );
+  t.ok(pausedSeconds > 10 && pausedSeconds <= 20, `paused: after ${pausedSeconds} s`);
   scene.simulation.resume(second);
   await scene.pass(5);
   t.not(scene.cluster.role(second), 'active', 'the resumed leader steps down');

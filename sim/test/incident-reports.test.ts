@@ -33,7 +33,7 @@ function compare(
     'every step happened, and at the reported time',
   );
   // A kubelet reports an evicted pod as not ready when it stops the pod. That is not a separate fact.
-  const isNews = (fact: Fact) =>
+  const isReportable = (fact: Fact) =>
     fact.kind !== 'pod.notReady' ||
     !scene.facts.some(
       ({ kind, subject, timeMs }) =>
@@ -45,7 +45,7 @@ function compare(
         isSame(step, fact) || (step.inferred && step.kind === fact.kind && step.subject === fact.subject),
     );
   t.same(
-    facts.filter((fact) => isNews(fact) && !hasStep(fact)),
+    facts.filter((fact) => isReportable(fact) && !hasStep(fact)),
     [],
     'no step is missing',
   );

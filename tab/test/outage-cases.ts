@@ -1,4 +1,6 @@
-/** Each case has a namespace of its name, with the application below. `K` stands for `kubectl -n NAME`. */
+/**
+ * Each case has a namespace with the same name, with the application below. `K` stands for `kubectl -n NAME`.
+ */
 export interface OutageCase {
   readonly change: string;
   /** The argument of `why`. Default: service/web. */

@@ -87,7 +87,7 @@ t.test('openssl makes passwords, and certificates that OpenSSL accepts', async (
   t.match(await simulated('openssl rand -hex 999999999'), { status: 1, stderr: /from 1 to 100000/ });
 });
 
-t.test('scripts beyond the limits end with a message', async (t) => {
+t.test('scripts beyond the limits fail with a message', async (t) => {
   const cases = [
     [`echo ${'$('.repeat(100)}`, /nested at most 32 deep/],
     ['a=x; while true; do a=$a$a; done', /limit of 1048576 characters/],

@@ -1,6 +1,6 @@
 import { apply, patch } from './outage-cases.js';
 
-/** Each case has a namespace of its name. `K` stands for `kubectl -n NAME`. */
+/** Each case has a namespace with the same name. `K` stands for `kubectl -n NAME`. */
 interface WhyCase {
   readonly setUp: readonly string[];
   readonly change?: readonly string[];

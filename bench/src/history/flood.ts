@@ -83,7 +83,7 @@ async function quietDelaysMs(history: History, seconds: number): Promise<number[
 
 async function readBack(history: History, start: string, written: number) {
   let [position, stored, outOfOrder, last] = [start, 0, 0, -1];
-  for (let silentMs = 0; last < written - 1 && silentMs < silenceMaxMs; await sleep(pollMs)) {
+  for (let idleMs = 0; last < written - 1 && idleMs < silenceMaxMs; await sleep(pollMs)) {
     const response = await history.logs({ pod: 'flood', after: position, limit: 10_000 });
     for (const { text } of response.lines) {
       const number = Number.parseInt(text, 10);
@@ -92,7 +92,7 @@ async function readBack(history: History, start: string, written: number) {
     }
     stored += response.lines.length;
     position = response.position;
-    silentMs = response.lines.length === 0 ? silentMs + pollMs : 0;
+    idleMs = response.lines.length === 0 ? idleMs + pollMs : 0;
   }
   return { stored, outOfOrder };
 }

@@ -116,10 +116,10 @@ async function measureRow(
 async function slice(cluster: ApiCluster, side: Side, { call, calls }: Row): Promise<void> {
   const startMs = performance.now();
   const startCpuMs = cluster.totalCpuMs();
-  let begun = 0;
+  let started = 0;
   const client = async () => {
-    while (begun < calls) {
-      begun += 1;
+    while (started < calls) {
+      started += 1;
       const traceparent = side.traceparent();
       await call(cluster, traceparent === undefined ? {} : { traceparent });
     }
@@ -137,11 +137,11 @@ function traceparentOf(flags: '00' | '01'): string {
 type Headers = Readonly<Record<string, string>>;
 
 const path = '/api/v1/namespaces/default/configmaps';
-let made = 0;
+let createdCount = 0;
 
 async function createConfigMap(cluster: ApiCluster, headers: Headers): Promise<void> {
-  made += 1;
-  const metadata = { name: `c-${made}` };
+  createdCount += 1;
+  const metadata = { name: `c-${createdCount}` };
   const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { a: 'b' } };
   expectCode((await cluster.call('POST', path, body, headers)).code, 201);
 }

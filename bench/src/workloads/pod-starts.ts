@@ -23,7 +23,7 @@ export interface StartedNode {
 }
 
 export interface PodStarts {
-  /** From creating a Deployment of one pod until its server has answered a probe, and it is Ready. */
+  /** From creating a Deployment of one pod until its server has passed a probe, and it is Ready. */
   readonly oneReadyMs: number;
   /** The same without a probe, like a Deployment of `kubectl create deployment`. */
   readonly oneStartedMs: number;

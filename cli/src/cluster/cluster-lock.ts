@@ -3,7 +3,7 @@ import { DiskError, type FolderLock } from '@kubelab/world';
 import type { CommandHost } from '../host/command-host.js';
 
 /** How long to wait for a process that holds the lock and is about to exit. */
-const endingMs = 1_000;
+const exitWaitMs = 1_000;
 
 /**
  * Locks a cluster's data directory. A running cluster holds the lock, and so does every command that changes
@@ -17,7 +17,7 @@ export async function lockCluster(
   {
     holder,
     advice,
-    waitMs = endingMs,
+    waitMs = exitWaitMs,
   }: { readonly holder: string; readonly advice: string; readonly waitMs?: number },
 ): Promise<FolderLock> {
   try {

@@ -1,5 +1,5 @@
 /**
- * The lock that lets only one command at a time change or back up a cluster. It ends with its process. Faults
+ * The lock that lets only one command at a time change or back up a cluster. A process exit frees it. Faults
  * do not take it, so they can be injected meanwhile.
  *
  * For a cluster of processes it is a lock on a folder. The command line of docker compose shares no folder

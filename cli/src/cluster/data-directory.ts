@@ -65,7 +65,7 @@ export function clusterFlag(defaultDirectory: string, dataDirectory: string): st
 export function withClusterFlag(message: string, flag: string, command?: string): string {
   return message.replaceAll(
     /(['`])(kubelab) (?!--(?:data|name)\b)(?=[a-z])/g,
-    (_whole, quote: string, usual: string) => `${quote}${command ?? usual}${flag} `,
+    (_whole, quote: string, defaultCommand: string) => `${quote}${command ?? defaultCommand}${flag} `,
   );
 }
 

@@ -1,9 +1,9 @@
 import { oldestVersion, parseVersion, versionRange } from '@kubelab/api/version';
 import { InvalidArgumentError, Option } from 'commander';
 
-/** `usual` describes the default. */
-export function versionOption(usual = `1.${oldestVersion.minor}`): Option {
-  return new Option('--kubernetes-version <version>', `${versionRange} (default: ${usual})`).argParser(
+/** `defaultText` describes the default. */
+export function versionOption(defaultText = `1.${oldestVersion.minor}`): Option {
+  return new Option('--kubernetes-version <version>', `${versionRange} (default: ${defaultText})`).argParser(
     (text) => {
       if (parseVersion(text) === undefined)
         throw new InvalidArgumentError(`expected a version from ${versionRange}.`);

@@ -5,7 +5,7 @@ import { UsageError } from '@kubelab/terminal';
 export const mountPoint = '/work';
 
 /** The container's own directories that arguments may name: the cluster's data, ./.kubelab, the examples. */
-const containerOwnPath = /^\/(state|out|kubelab|dev\/stdin|dev\/stdout)(\/|$)/;
+const containerLocalPath = /^\/(state|out|kubelab|dev\/stdin|dev\/stdout)(\/|$)/;
 
 export interface SharedDirectory {
   /** The mounted directory as the user's machine names it: `/home/ada/kubelab` or `C:/Users/ada/kubelab`. */
@@ -32,7 +32,7 @@ export function sharedPath({ shared, workingDirectory }: SharedDirectory, given:
   if (folded(onMachine).startsWith(folded(shared)))
     return posix.relative(workingDirectory, posix.join(mountPoint, onMachine.slice(shared.length))) || '.';
   const inContainer = posix.resolve(workingDirectory, typed);
-  if (containerOwnPath.test(inContainer)) return inContainer;
+  if (containerLocalPath.test(inContainer)) return inContainer;
   throw new UsageError(
     `cannot access '${given}': this command runs in a container that sees only ${shared}. Run it in a directory that contains the file, or pipe the file in and pass - as its name`,
   );

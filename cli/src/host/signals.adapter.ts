@@ -38,7 +38,7 @@ let interruptedAtMs: number | undefined;
 /** Adds a handler. Returns a function that removes it. */
 export const onInterrupt = (handler: Listener): (() => void) => register(handlers, handler);
 
-/** Runs `work`. If the process ends before that has settled, it calls `cleanUp`, which cannot wait. */
+/** Runs `work`. If the process exits before that has settled, it calls `cleanUp`, which cannot wait. */
 export async function withCleanUp<T>(cleanUp: Listener, work: () => Promise<T>): Promise<T> {
   const remove = register(cleanUps, cleanUp);
   try {

@@ -53,11 +53,11 @@ export const customResources: readonly Behaviour[] = [
     for (const plural of plurals) {
       const draft = definition(lab, [{ name: 'v1' }], {}, plural);
       const group = plural === 'cups' ? 'stays' : 'goes';
-      const made = await lab.create(definitions, {
+      const crd = await lab.create(definitions, {
         ...draft,
         metadata: { ...draft.metadata, labels: { lab: lab.id, group } },
       });
-      await established(lab, made.metadata.name);
+      await established(lab, crd.metadata.name);
     }
     const labelSelector = `lab=${lab.id},group=goes`;
     expect((await lab.list(definitions, { labelSelector })).items, [{}, {}]);
@@ -124,7 +124,7 @@ export const strictness: readonly Behaviour[] = [
   check('strict apply refuses an unknown field', async (lab) => {
     await define(lab, [{ name: 'v1', schema: object({ size: { type: 'integer' } }) }]);
     const request = applied(lab, 'one', { size: 1, unknownField: 'a' });
-    // Kubernetes answers 500 without a reason.
+    // Kubernetes returns 500 without a reason.
     const isRefusal = (code: unknown) => code === 400 || code === 500;
     await lab.refused(isRefusal, /\.unknownField: field not declared in schema/, request);
   }),

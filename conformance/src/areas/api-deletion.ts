@@ -15,12 +15,12 @@ function exactly(count: number) {
 }
 
 async function controller(lab: Lab, name = 'web', replicas = 2): Promise<Thing> {
-  const made = await lab.create('replicationcontrollers', {
+  const created = await lab.create('replicationcontrollers', {
     metadata: { name },
     spec: { replicas, selector: { app: name }, template: template(name, unplaced) },
   });
   await lab.untilList('pods', `app=${name}`, exactly(replicas));
-  return made;
+  return created;
 }
 
 async function deployment(lab: Lab): Promise<void> {

@@ -55,17 +55,17 @@ async function untilExplained(lab: Lab, path: string, words: readonly RegExp[]):
 
 export const openapi: readonly Behaviour[] = [
   check('OpenAPI loses a version that is no longer served', async (lab) => {
-    const made = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
+    const crd = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
     const patch = [{ op: 'replace', path: '/spec/versions/1/served', value: false }];
-    await lab.patch('customresourcedefinitions', made.metadata.name, patch, { type: 'json' });
+    await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     await untilPublished(lab, ['v1.Lab'], ['v2.Lab']);
   }),
   check('OpenAPI follows the new name of a version', async (lab) => {
-    const made = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
+    const crd = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
     const patch = [{ op: 'replace', path: '/spec/versions/1/name', value: 'v3' }];
-    await lab.patch('customresourcedefinitions', made.metadata.name, patch, { type: 'json' });
+    await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     await untilPublished(lab, ['v1.Lab', 'v3.Lab'], ['v2.Lab']);
   }),
   check(

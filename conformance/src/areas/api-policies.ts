@@ -44,9 +44,9 @@ async function checkMutation(lab: Lab, expression: string, pattern: object): Pro
   await bind(lab, 'mutating', { reinvocationPolicy: 'Never', mutations: [mutation] });
   await lab.wait(
     async () => {
-      const made = await lab.create('deployments', deployment('web', 1), { query: { dryRun: 'All' } });
+      const created = await lab.create('deployments', deployment('web', 1), { query: { dryRun: 'All' } });
       try {
-        expect(made, pattern);
+        expect(created, pattern);
         return undefined;
       } catch (error) {
         return String(error);

@@ -51,10 +51,10 @@ async function scopes(lab: Lab, [first, second]: [string, string], pods: [Draft,
   await Promise.all([untilUsed(lab, { pods: '0' }, 'first'), untilUsed(lab, { pods: '0' }, 'second')]);
   const names = ['first', 'second'];
   for (const [index, pod] of pods.entries()) {
-    const made = await lab.create('pods', pod);
+    const created = await lab.create('pods', pod);
     await untilUsed(lab, { pods: '1' }, names[index]);
     await untilUsed(lab, { pods: '0' }, names[1 - index]);
-    await lab.remove('pods', made.metadata.name);
+    await lab.remove('pods', created.metadata.name);
     await untilUsed(lab, { pods: '0' }, names[index]);
   }
 }

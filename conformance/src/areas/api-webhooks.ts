@@ -220,7 +220,7 @@ const changes: readonly Behaviour[] = [
     expect(await lab.create('labs', {}), { hooked: 'yes' });
   }),
   check('webhooks change custom resources of an older storage version', async (lab) => {
-    const made = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
+    const crd = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await lab.create('labs', { metadata: { name: 'old' } });
     const resources = [`${groupOf(lab)}/v1/labs`, `${groupOf(lab)}/v2/labs`];
     const operations = ['CREATE', 'UPDATE'];
@@ -231,7 +231,7 @@ const changes: readonly Behaviour[] = [
       value,
     });
     const patch = [storage(0, false), storage(1, true)];
-    await lab.patch('customresourcedefinitions', made.metadata.name, patch, { type: 'json' });
+    await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     expect(await lab.patch('labs', 'old', { size: 1 }), { size: 1, hooked: 'yes' });
     use(lab, 'v2');
     expect(await lab.read('labs', 'old'), { apiVersion: `${groupOf(lab)}/v2`, size: 1, hooked: 'yes' });
@@ -299,7 +299,7 @@ const conversions: readonly Behaviour[] = [
     expect(await lab.read('labs'), { apiVersion: `${groupOf(lab)}/v2`, spec: { size: 'big' }, size: absent });
   }),
   check('a list of both stored versions is converted by a webhook', async (lab) => {
-    const made = await define(lab, twoVersions(), { conversion: conversion(lab) });
+    const crd = await define(lab, twoVersions(), { conversion: conversion(lab) });
     await lab.create('labs', { metadata: { name: 'one' }, size: 'one' });
     const storage = (index: number, value: boolean) => ({
       op: 'replace',
@@ -307,7 +307,7 @@ const conversions: readonly Behaviour[] = [
       value,
     });
     const patch = [storage(0, false), storage(1, true)];
-    await lab.patch('customresourcedefinitions', made.metadata.name, patch, { type: 'json' });
+    await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     use(lab, 'v2');
     await lab.create('labs', { metadata: { name: 'two' }, spec: { size: 'two' } });
     expect((await lab.list('labs')).items, [{ spec: { size: 'one' } }, { spec: { size: 'two' } }]);

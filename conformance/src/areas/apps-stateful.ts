@@ -205,8 +205,12 @@ const serving = (['replicasets', 'replicationcontrollers'] as const).map((plural
       const { spec } = await startServer(lab, 'model', { app: 'model' });
       const container = propertiesOf(valueAt(spec, 'containers', 0));
       const env = [{ name: 'NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }];
-      const { volumeMounts: _, ...own } = container;
-      const draft = workload('web', { replicas: 2 }, { containers: [{ ...own, name: 'main', env }] });
+      const { volumeMounts: _, ...withoutMounts } = container;
+      const draft = workload(
+        'web',
+        { replicas: 2 },
+        { containers: [{ ...withoutMounts, name: 'main', env }] },
+      );
       const selector = plural === 'replicasets' ? {} : { selector: { app: 'web' } };
       await lab.create(plural, {
         metadata: { name: 'web' },

@@ -97,8 +97,10 @@ export const auth: readonly Behaviour[] = [
       const choice = (automountServiceAccountToken?: boolean) =>
         automountServiceAccountToken === undefined ? {} : { automountServiceAccountToken };
       await lab.create('serviceaccounts', { metadata: { name }, ...choice(account) });
-      const made = await storePod(lab, { name, spec: { serviceAccountName: name, ...choice(pod) } });
-      const hasToken = JSON.stringify(at(made, 'spec.containers.0.volumeMounts') ?? []).includes(tokenFolder);
+      const created = await storePod(lab, { name, spec: { serviceAccountName: name, ...choice(pod) } });
+      const hasToken = JSON.stringify(at(created, 'spec.containers.0.volumeMounts') ?? []).includes(
+        tokenFolder,
+      );
       expect(hasToken, isMounted, `account ${account}, pod ${pod}`);
     }
   }),

@@ -91,10 +91,10 @@ export const cli: readonly Behaviour[] = [
     await describes(lab, ['namespace', lab.id], [/Labels:/, /Status:\s+Active/]);
   }),
   check('kubectl diff shows another image', async (lab) => {
-    const made = await storePod(lab);
-    const container = propertiesOf(valueAt(made.spec, 'containers', 0));
+    const created = await storePod(lab);
+    const container = propertiesOf(valueAt(created.spec, 'containers', 0));
     const { apiVersion, kind } = { apiVersion: 'v1', kind: 'Pod' };
-    const spec = { ...propertiesOf(made.spec), containers: [{ ...container, image: 'busybox:other' }] };
+    const spec = { ...propertiesOf(created.spec), containers: [{ ...container, image: 'busybox:other' }] };
     const { code, stdout } = await kubectl(lab, ['diff', '-f', '-'], {
       apiVersion,
       kind,

@@ -10,7 +10,7 @@ const onNodes = (title: string, run: (lab: Lab) => Promise<void>) => area(title,
 
 const node = { image: 'node:22-alpine', command: undefined };
 
-/** Answers datagrams with the name of the pod. */
+/** Responds to datagrams with the name of the pod. */
 const echo = `const socket = require('dgram').createSocket('udp4');
 socket.on('message', (_, from) => socket.send(process.env.NAME, from.port, from.address));
 socket.bind(8080, process.env.POD_IP, () => console.log('listens'));`;
@@ -22,7 +22,7 @@ async function startEcho(lab: Lab, name: string, spec: object, port: object = {}
   return untilRunning(lab, name);
 }
 
-/** Sends datagrams from a pod until one is answered, and returns the answer; without one, `nothing`. */
+/** Sends datagrams from a pod until one gets a response. Returns that response, or else `nothing`. */
 async function datagramResponse(lab: Lab, client: string, to: string, spec: object = {}): Promise<string> {
   const script = `const [host, port] = process.argv[1].split(':');
 const socket = require('dgram').createSocket('udp4');
@@ -96,7 +96,7 @@ async function twoProtocols(lab: Lab): Promise<void> {
     port: 80,
     targetPort: 8_080,
   });
-  const made = await service(lab, { selector: { app: 'both' }, ports: [port('TCP'), port('UDP')] });
+  const created = await service(lab, { selector: { app: 'both' }, ports: [port('TCP'), port('UDP')] });
   await startPod(lab, {
     name: 'both',
     container: {
@@ -106,7 +106,7 @@ async function twoProtocols(lab: Lab): Promise<void> {
     },
   });
   await untilRunning(lab, 'both');
-  const to = `${at(made, 'spec.clusterIP')}:80`;
+  const to = `${at(created, 'spec.clusterIP')}:80`;
   const [datagram] = await Promise.all([
     datagramResponse(lab, 'first-client', to),
     responds(lab, `http://${to}/`, /^both/, 'second-client'),
@@ -120,7 +120,7 @@ async function twoProtocols(lab: Lab): Promise<void> {
 
 async function namedPorts(lab: Lab): Promise<void> {
   const ports = ['one', 'two'].map((name, index) => ({ name, port: 80 + index, targetPort: name }));
-  const made = await service(lab, { selector: { side: 'server' }, ports });
+  const created = await service(lab, { selector: { side: 'server' }, ports });
   const start = (name: string, port: string, containerPort: number) =>
     startServer(lab, name, { side: 'server' }, {}, { name: port, containerPort });
   const pods = await Promise.all([start('first', 'one', 8_080), start('second', 'two', 8_081)]);
@@ -129,7 +129,7 @@ async function namedPorts(lab: Lab): Promise<void> {
     including({ addresses: [{ ip }], ports: [{ name, port }] });
   await endpointsOf(lab, subset(first, 'one', 8_080));
   await endpointsOf(lab, subset(second, 'two', 8_081));
-  const ip = at(made, 'spec.clusterIP');
+  const ip = at(created, 'spec.clusterIP');
   await Promise.all([
     responds(lab, `http://${ip}:80/`, /^first 8080/, 'first-client'),
     responds(lab, `http://${ip}:81/`, /^second 8081/, 'second-client'),
@@ -140,7 +140,7 @@ async function namedPorts(lab: Lab): Promise<void> {
 
 /** Sends requests to the node port of each node, and checks sessionAffinity there. */
 async function nodePorts(lab: Lab): Promise<void> {
-  const made = await service(lab, {
+  const created = await service(lab, {
     type: 'NodePort',
     selector: { app: 'web' },
     sessionAffinity: 'ClientIP',
@@ -148,7 +148,7 @@ async function nodePorts(lab: Lab): Promise<void> {
   });
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
   await endpointsOf(lab, [{ addresses: [{}, {}] }]);
-  const port = at(made, 'spec.ports.0.nodePort');
+  const port = at(created, 'spec.ports.0.nodePort');
   const nodes = await readyNodes(lab);
   const requested = nodes
     .slice(0, 3)

@@ -36,7 +36,7 @@ const ports = [
 /** Returns the two default ports, or a single port with the fields of `port` if that is given. */
 const portsWith = (port?: object) => (port === undefined ? ports : [{ containerPort: 8_080, ...port }]);
 
-/** Starts a pod that answers HTTP with its name, the port, the method, the path and the body. */
+/** Starts a pod that responds to HTTP with its name, the port, the method, the path and the body. */
 export async function startServer(
   lab: Lab,
   name = 'web',
@@ -60,7 +60,7 @@ export async function startServer(
   return untilRunning(lab, name);
 }
 
-/** Waits until a pod gets an answer like `wanted` from an address. */
+/** Waits until a pod gets a response like `wanted` from an address. */
 export async function responds(
   lab: Lab,
   url: string,
@@ -187,11 +187,11 @@ async function slicesByHand(lab: Lab, names: readonly [string, string]): Promise
     { name: 'one', port: 80, targetPort: 8_080 },
     { name: 'two', port: 81, targetPort: 8_081 },
   ];
-  const made = await service(lab, { ports: servicePorts });
+  const created = await service(lab, { ports: servicePorts });
   const [first, second = first] = addresses;
   await lab.create('endpointslices', manualSlice('one', first, 8_080));
   await lab.create('endpointslices', manualSlice('two', second, 8_081));
-  const ip = at(made, 'spec.clusterIP');
+  const ip = at(created, 'spec.clusterIP');
   await Promise.all([
     responds(lab, `http://${ip}:80/`, new RegExp(`^${names[0]} 8080`), 'first-client'),
     responds(lab, `http://${ip}:81/`, new RegExp(`^${names[1]} 8081`), 'second-client'),
@@ -255,8 +255,11 @@ const traffic: readonly Behaviour[] = [
     );
   }),
   onNodes('a Service leads to its pods while they come and go', async (lab) => {
-    const made = await service(lab, { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8_080 }] });
-    const url = `http://${at(made, 'spec.clusterIP')}/`;
+    const created = await service(lab, {
+      selector: { app: 'web' },
+      ports: [{ port: 80, targetPort: 8_080 }],
+    });
+    const url = `http://${at(created, 'spec.clusterIP')}/`;
     await startServer(lab, 'one');
     await responds(lab, url, /^one /, 'first-client');
     await startServer(lab, 'two');
@@ -269,7 +272,7 @@ const traffic: readonly Behaviour[] = [
   }),
 ];
 
-/** Sends twelve requests from one pod to a Service with two pods, and returns the names that answered. */
+/** Sends twelve requests from one pod to a Service with two pods, and returns the names that responded. */
 export async function respondingNames(lab: Lab, address: unknown, name: string): Promise<Set<string>> {
   const script = `(async () => { for (let count = 0; count < 12; count += 1)
   console.log((await (await fetch(process.argv[1], { headers: { connection: 'close' } })).text()).split(' ')[0]); })()`;

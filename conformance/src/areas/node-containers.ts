@@ -274,9 +274,9 @@ async function initFails(lab: Lab, restartPolicy: string, status: object): Promi
 const initContainers: readonly Behaviour[] = [
   ...(['Always', 'Never'] as const).map((restartPolicy) =>
     check(`init containers run in order with restartPolicy ${restartPolicy}`, async (lab) => {
-      const own = restartPolicy === 'Always' ? idleContainer : shell('true');
+      const mainContainer = restartPolicy === 'Always' ? idleContainer : shell('true');
       const spec = { restartPolicy, initContainers: [init('first', 'true'), init('second', 'true')] };
-      await startPod(lab, { container: own, spec });
+      await startPod(lab, { container: mainContainer, spec });
       const done = { state: { terminated: { exitCode: 0 } } };
       const phase = restartPolicy === 'Always' ? 'Running' : 'Succeeded';
       const pod = await lab.until('pods', 'pod', { status: { phase, initContainerStatuses: [done, done] } });

@@ -121,8 +121,8 @@ const runtimeClasses: readonly Behaviour[] = [
           ...(overhead === undefined ? {} : { overhead }),
         });
         await lab.sleep(500);
-        const made = await startPod(lab, { spec: { runtimeClassName: lab.id } });
-        expect(made, { spec: { overhead: overhead?.podFixed ?? absent } });
+        const created = await startPod(lab, { spec: { runtimeClassName: lab.id } });
+        expect(created, { spec: { overhead: overhead?.podFixed ?? absent } });
         await lab.until('pods', 'pod', { spec: { nodeName: /./ } });
       },
     ),
@@ -215,7 +215,7 @@ const webWithStartupProbe = (probe: object, script: string) => ({
 const respondsWith = (code: number) =>
   `require('http').createServer((q, a) => { a.statusCode = ${code}; a.end() }).listen(8080)`;
 
-/** Answers every call with a `HealthCheckResponse` that says SERVING (grpc.health.v1). */
+/** Responds to every call with a `HealthCheckResponse` that says SERVING (grpc.health.v1). */
 const grpcServer = `require('http2').createServer().on('stream', (stream) => {
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
   stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
@@ -404,8 +404,8 @@ const resizes: readonly Behaviour[] = [
     'a pod has resources of its own',
     async (lab) => {
       const amounts = { cpu: '100m', memory: '64Mi' };
-      const made = await storePod(lab, { spec: { resources: { requests: amounts, limits: amounts } } });
-      expect(made, { status: { qosClass: 'Guaranteed' } });
+      const created = await storePod(lab, { spec: { resources: { requests: amounts, limits: amounts } } });
+      expect(created, { status: { qosClass: 'Guaranteed' } });
     },
     { since: 38 },
   ),

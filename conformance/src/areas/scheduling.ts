@@ -13,7 +13,7 @@ const unschedulable = {
  * Creates a Node without a kubelet for the lab's pods alone, so that no other pod is disturbed. It stays
  * Ready until the node monitor grace period expires.
  */
-async function ownNode(lab: Lab, amounts: Record<string, string> = {}): Promise<void> {
+async function createTestNode(lab: Lab, amounts: Record<string, string> = {}): Promise<void> {
   await lab.create('nodes', {
     metadata: { labels: { lab: lab.id } },
     spec: { taints: [{ key: 'lab', value: lab.id, effect: 'NoSchedule' }] },
@@ -24,8 +24,8 @@ async function ownNode(lab: Lab, amounts: Record<string, string> = {}): Promise<
   const allocatable = { cpu: '4', memory: '8Gi', pods: '20', ...amounts };
   const status = { capacity: allocatable, allocatable, conditions: [ready] };
   await lab.patch('nodes', lab.id, { status }, { sub: 'status', type: 'strategic' });
-  const onlyOwn = (taints: unknown) => Array.isArray(taints) && taints.length === 1;
-  await lab.until('nodes', lab.id, { spec: { taints: onlyOwn } });
+  const hasOnlyTestTaint = (taints: unknown) => Array.isArray(taints) && taints.length === 1;
+  await lab.until('nodes', lab.id, { spec: { taints: hasOnlyTestTaint } });
 }
 
 /** The fields that place a pod on the lab's own node. */
@@ -59,7 +59,7 @@ async function preempts(
   namespace = lab.id,
   finalizers: string[] = [],
 ): Promise<void> {
-  await ownNode(lab);
+  await createTestNode(lab);
   lab.later(() => lab.patch('pods', 'low', { metadata: { finalizers: null } }));
   const low = { priorityClassName: await priorityClass(lab, 1) };
   const middle = { priorityClassName: await priorityClass(lab, 100) };
@@ -121,14 +121,14 @@ export const scheduling: readonly Behaviour[] = [
     }, 'a pod within the new range');
   }),
   check('a pod that asks for too much stays Pending', async (lab) => {
-    await ownNode(lab);
+    await createTestNode(lab);
     await startPod(lab, { name: 'first', container: cpu('3'), spec: place(lab) });
     await lab.until('pods', 'first', scheduled);
     await startPod(lab, { name: 'second', container: cpu('2'), spec: place(lab) });
     await lab.until('pods', 'second', unschedulable);
   }),
   check('a nodeSelector finds its node', async (lab) => {
-    await ownNode(lab);
+    await createTestNode(lab);
     await startPod(lab, { spec: place(lab) });
     await lab.until('pods', 'pod', { spec: { nodeName: lab.id } });
   }),
@@ -137,7 +137,7 @@ export const scheduling: readonly Behaviour[] = [
     await lab.until('pods', 'pod', unschedulable);
   }),
   check('a hostPort without a hostIP conflicts with the same port on 127.0.0.1', async (lab) => {
-    await ownNode(lab);
+    await createTestNode(lab);
     await startPod(lab, { name: 'first', container: hostPort(), spec: place(lab) });
     await lab.until('pods', 'first', scheduled);
     await startPod(lab, { name: 'second', container: hostPort('127.0.0.1'), spec: place(lab) });
@@ -145,7 +145,7 @@ export const scheduling: readonly Behaviour[] = [
   }),
   check('preemption evicts no more pods than needed', async (lab) => {
     const resourceName = 'example.com/place';
-    await ownNode(lab, { [resourceName]: '5' });
+    await createTestNode(lab, { [resourceName]: '5' });
     const requesting = (count: string) => ({
       resources: { requests: { [resourceName]: count }, limits: { [resourceName]: count } },
     });

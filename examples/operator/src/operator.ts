@@ -113,12 +113,12 @@ export class SiteOperator {
 
   #follow<T extends V1ConfigMap | V1Deployment>(informer: Informer<T>): void {
     for (const event of ['add', 'update', 'delete'] as const)
-      informer.on(event, (object) => this.#look(object));
+      informer.on(event, (object) => this.#enqueue(object));
     informer.on('error', () => this.#retryLater(() => void informer.start()));
   }
 
   /** Queues a site for a check. A Deployment has the same name as its site. */
-  #look(object: V1ConfigMap | V1Deployment): void {
+  #enqueue(object: V1ConfigMap | V1Deployment): void {
     this.#queue.add(object.metadata?.name ?? '');
     this.#working ??= this.#work().finally(() => {
       this.#working = undefined;
@@ -133,7 +133,7 @@ export class SiteOperator {
         await this.#reconcile(name);
       } catch (error) {
         if (!(error instanceof ApiException)) throw error;
-        this.#retryLater(() => this.#look({ metadata: { name } }));
+        this.#retryLater(() => this.#enqueue({ metadata: { name } }));
       }
     }
   }

@@ -25,10 +25,10 @@ function clientConfig(kubeconfig: Kubeconfig): KubeConfig {
   return config;
 }
 
-/** Repeats `look` until it returns a value, because the cluster's controllers work in the background. */
-async function eventually<T>(what: string, look: () => Promise<T | undefined>): Promise<T> {
+/** Repeats `check` until it returns a value, because the cluster's controllers work in the background. */
+async function eventually<T>(what: string, check: () => Promise<T | undefined>): Promise<T> {
   for (let attempt = 0; attempt < 500; attempt += 1) {
-    const found = await look();
+    const found = await check();
     if (found !== undefined) return found;
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
@@ -165,7 +165,7 @@ describe('the operator, in a cluster', () => {
     });
   });
 
-  test('what somebody else changed is put right', async () => {
+  test('the operator reverts changes by other clients', async () => {
     await core.createNamespacedConfigMap({ namespace, body: site('shop') });
     await eventually('a deployment', () => deployment('shop'));
     await apps.patchNamespacedDeployment({
@@ -180,7 +180,7 @@ describe('the operator, in a cluster', () => {
     });
   });
 
-  test('a site that asks for nonsense is told so, and is mended', async () => {
+  test('an invalid site reports its error, and recovers once it is fixed', async () => {
     const annotations = { [replicasAnnotation]: 'lots' };
     const metadata = { name: 'odd', labels: { [siteLabel]: 'true' }, annotations };
     await core.createNamespacedConfigMap({ namespace, body: site('odd', { metadata }) });

@@ -81,10 +81,10 @@ export class Resource<T extends KubeObject = KubeObject> {
 
   async #call<R>(method: string, path: string, body?: object): Promise<R | undefined> {
     const response = await this.#send(method, path, body);
-    const [code, answer] = [response.statusCode ?? 500, await text(response)];
+    const [code, responseBody] = [response.statusCode ?? 500, await text(response)];
     if (code === 404) return undefined;
-    if (code >= 400) throw new Error(JSON.parse(answer).message);
-    return JSON.parse(answer);
+    if (code >= 400) throw new Error(JSON.parse(responseBody).message);
+    return JSON.parse(responseBody);
   }
 
   #send(method: string, path: string, body?: object): Promise<IncomingMessage> {

@@ -70,7 +70,7 @@ export interface ComponentFaults {
  * Members of this group may use the debug service, which every component serves
  * together with its own services:
  * - unary `debug.status`: {} -> { name, component, pid, role, ready, uptimeMs, startTime, memoryBytes },
- *   and the name of a `program` that runs in the component's place, with its `lastError` once it has ended
+ *   and the name of a `program` that runs in the component's place, with its `lastError` once it has exited
  * - unary `debug.ready`: {} -> boolean, for health checks; every certificate of the cluster may call it
  * - stream `debug.messages`: { follow? } -> heads are arrays of MessageRecord: first the latest ones, then,
  *   unless `follow` is false, new ones in batches every 50 ms. messages-feed.ts describes `contentsOf`

@@ -45,7 +45,7 @@ async function takeDirectory({ disk }: World, directory: string, name: string) {
   }
 }
 
-/** Creates an error that tells a person how to solve the problem. */
+/** Creates an error that tells the user how to solve the problem. */
 export function dataDirectoryError(directory: string, error: DiskError): Error {
   return new Error(`data directory ${directory} cannot be used: ${hint(error)}`, { cause: error });
 }

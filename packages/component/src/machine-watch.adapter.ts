@@ -22,7 +22,7 @@ export function watchingMachines(network: Network, directory: string): Network {
       if (!/^(machine-\d+|\d[\d.]+)$/.test(host) || !existsSync(path)) return network.connect(options);
       const life = openLife(path);
       try {
-        return endingWith(life, await network.connect(options));
+        return closingWith(life, await network.connect(options));
       } catch (error) {
         life.destroy();
         throw error;
@@ -45,7 +45,7 @@ function openLife(path: string): Socket {
   }
 }
 
-function endingWith(life: Socket, connection: Connection): Connection {
+function closingWith(life: Socket, connection: Connection): Connection {
   const start = (handlers: ConnectionHandlers) => {
     let isClosed = false;
     const close = (code: number, reason: string) => {

@@ -5,7 +5,7 @@ import type { Feed } from './follow.js';
 import { journalMethod } from './journal-service.js';
 
 /** Messages of the debug service itself are omitted. */
-const ownMethods = new Set([
+const monitoringMethods = new Set([
   'debug.messages',
   'debug.status',
   'debug.ready',
@@ -14,7 +14,7 @@ const ownMethods = new Set([
   journalMethod,
 ]);
 
-const isForeign = ({ kind }: CapturedRecord) => !ownMethods.has(kind.split(' ', 1)[0] ?? '');
+const isForeign = ({ kind }: CapturedRecord) => !monitoringMethods.has(kind.split(' ', 1)[0] ?? '');
 
 /**
  * The response to `debug.messages { asLog: true, kind? }`. With `kind`, it has the matching messages, the

@@ -121,15 +121,15 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
     return;
   }
   try {
-    const common = parseFlags(commonFlags, ownArgs(args, specs, commonFlags));
+    const common = parseFlags(commonFlags, selectArgs(args, specs, commonFlags));
     const path = common['peers-file'];
     const implied =
       readBehaviour(common).timings === 'kubernetes' ? (definition.kubernetesTimings ?? []) : [];
-    const own = [...implied, ...ownArgs(args, specs, definition.flags)];
+    const componentArgs = [...implied, ...selectArgs(args, specs, definition.flags)];
     const known = [...Object.keys(definition.flags), 'kubernetes-version'];
     const fromFile = () => (path === '' ? undefined : readPeersFile(path, known));
     const readVersion = () => versionOf(fromFile()?.['kubernetes-version'] ?? common['kubernetes-version']);
-    const readFlags = () => parseFlags(definition.flags, own, fromFile());
+    const readFlags = () => parseFlags(definition.flags, componentArgs, fromFile());
     await run(definition, common, readFlags, readVersion);
   } catch (error) {
     if (!(error instanceof FlagError)) throw error;
@@ -153,19 +153,19 @@ function versionOf(text: string): KubernetesVersion {
 }
 
 /** With docker compose, an upgrade changes only the file of peers. Docker starts the component again. */
-function stopForUpgrade({ log }: Telemetry, own: KubernetesVersion, wanted: KubernetesVersion): void {
-  if (versionText(own) === versionText(wanted)) return;
+function stopForUpgrade({ log }: Telemetry, current: KubernetesVersion, wanted: KubernetesVersion): void {
+  if (versionText(current) === versionText(wanted)) return;
   log.info({ version: versionText(wanted) }, 'the version of Kubernetes has changed');
   process.kill(process.pid, 'SIGTERM');
 }
 
 /** Selects the arguments of the flags in `wanted`, and checks that all flags are known. */
-function ownArgs(
+function selectArgs(
   args: readonly string[],
   all: Readonly<Record<string, FlagSpec>>,
   wanted: Readonly<Record<string, FlagSpec>>,
 ): string[] {
-  const own: string[] = [];
+  const selected: string[] = [];
   for (let index = 0; index < args.length; index += 1) {
     const argument = args[index] ?? '';
     const [flag = '', inline] = argument.split(/=(.*)/s, 2);
@@ -175,10 +175,10 @@ function ownArgs(
     const takesNext = inline === undefined && spec.kind !== 'boolean';
     const parts = takesNext ? [argument, args[index + 1] ?? ''] : [argument];
     if (takesNext && args[index + 1] === undefined) throw new FlagError(`--${name} needs a value`);
-    if (name in wanted) own.push(...parts);
+    if (name in wanted) selected.push(...parts);
     if (takesNext) index += 1;
   }
-  return own;
+  return selected;
 }
 
 /** Returns the destination of a log without a file. Undefined stands for JSON lines on standard output. */
@@ -233,7 +233,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   let health: HealthFiles | undefined;
   try {
     const isStandalone = common['cert-file'] === '' && 'program' in definition.flags;
-    const tls = isStandalone ? noCertificate : await loadOwnTls(world, telemetry, common);
+    const tls = isStandalone ? noCertificate : await loadComponentTls(world, telemetry, common);
     const files = { ca: common['ca-file'], cert: common['cert-file'], key: common['key-file'] };
     const self = selfControlService({
       context: { world, telemetry, links: createLinks() },
@@ -306,7 +306,7 @@ function followPeers(path: string, { log }: Telemetry, update: () => readonly st
 
 const noCertificate = { caPem: '', certPem: '', keyPem: '', identity: { commonName: '', organizations: [] } };
 
-async function loadOwnTls(world: World, telemetry: Telemetry, common: Flags<typeof commonFlags>) {
+async function loadComponentTls(world: World, telemetry: Telemetry, common: Flags<typeof commonFlags>) {
   const tls = await loadTls(world, {
     caFile: common['ca-file'],
     certFile: common['cert-file'],
@@ -343,7 +343,7 @@ function cannotStart(
   process.exit(1);
 }
 
-/** After a broken invariant the state is unknown, so the process ends, and its supervisor restarts it. */
+/** After a broken invariant the state is unknown, so the process exits, and its supervisor restarts it. */
 function logAndExit(telemetry: Telemetry, what: string, error: unknown): void {
   telemetry.log.error({ error }, what);
   process.stderr.write(

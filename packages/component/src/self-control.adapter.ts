@@ -10,7 +10,7 @@ import { type RunningComponent, requireOperator } from './contract.js';
 /** A stopped or paused component listens on its own port plus this offset for the request to continue. */
 export const holdPortOffset = 10_000;
 /**
- * A pause ends by itself after this time, in case nobody is left to end it. For a
+ * A pause ends by itself after this time, in case no resume request arrives. For a
  * longer pause, repeat the request.
  */
 export const sleepMsMax = 600_000;
@@ -42,7 +42,7 @@ export interface SelfControlOptions {
  *   wholeNode, a kubelet's pods end too. For the other requests that it accepts, see stop().
  * - pause: a helper process (sleep-main.ts) stops it with SIGSTOP, and waits at the same
  *   address for { action: 'resume' }. With wholeNode, a kubelet's pods are frozen too.
- * - expire: ends the component's work, and runs it in a second process with the expired certificate beside
+ * - expire: ends the component's work, and runs it in a second process with the expired certificate next to
  *   its own (`NAME.expired.crt`). Nobody can connect to the second process, so this process waits at the same
  *   address for { action: 'renew' }. Then both end, to be restarted.
  */
@@ -178,7 +178,7 @@ function endSoon({ context }: SelfControlOptions): void {
   setTimeout(() => process.exit(0), responseWaitMs);
 }
 
-/** The name of the expired certificate, or its key, beside a component's own. */
+/** The name of the expired certificate, or its key, next to a component's own. */
 export function expiredFile(path: string): string {
   return path.replace(/\.(crt|key)$/, '.expired.$1');
 }
@@ -200,8 +200,8 @@ async function expire(options: SelfControlOptions, later: (work: () => void) => 
   const notAfter = new Date(expiryOf(readFileSync(expiredFile(files.cert), 'utf8'))).toISOString();
   await hold(options, holdService('expired', 'renew', renew, notAfter));
   const args = process.argv.slice(1).map((argument) => {
-    const [own = '', other = ''] = [...expired].find(([path]) => argument.endsWith(path)) ?? [];
-    return own === '' ? argument : `${argument.slice(0, -own.length)}${other}`;
+    const [validPath = '', other = ''] = [...expired].find(([path]) => argument.endsWith(path)) ?? [];
+    return validPath === '' ? argument : `${argument.slice(0, -validPath.length)}${other}`;
   });
   const start = async () => {
     await standDown(options);

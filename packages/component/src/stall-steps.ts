@@ -49,9 +49,9 @@ export function watchOwnStalls(
       tracer.step({ kind: 'component.stalled', subject, text, ...times });
       return;
     }
-    const isNews =
+    const shouldReport =
       cpuLimit !== reportedLimit || passedMs - tickMs > lateMs || now.atMs - shortageAtMs > shortageEveryMs;
-    if (waitedMs < Math.max(lateMs, passedMs / 2) || !isNews) return;
+    if (waitedMs < Math.max(lateMs, passedMs / 2) || !shouldReport) return;
     shortageAtMs = now.atMs;
     reportedLimit = cpuLimit;
     const share = `${(Math.min(waitedMs, passedMs) / 1_000).toFixed(1)} of ${(passedMs / 1_000).toFixed(1)} s`;

@@ -79,7 +79,7 @@ export class TableWatch {
           return false;
         },
       });
-      void started.exited.then(() => this.#ended(started));
+      void started.exited.then(() => this.#onExit(started));
       this.#checkSoon(listeningMs);
       return started;
     } catch (error) {
@@ -88,7 +88,7 @@ export class TableWatch {
     }
   }
 
-  async #ended(child: ChildProcess): Promise<void> {
+  async #onExit(child: ChildProcess): Promise<void> {
     const monitor = this.#monitor;
     if (monitor === undefined || (await monitor) !== child) return;
     await this.#options.world.timers.sleep(restartMs);

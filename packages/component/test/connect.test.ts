@@ -31,7 +31,7 @@ async function credentials(name: string): Promise<TlsMaterial> {
   });
 }
 
-/** Accepts WebSockets and closes them. `resumed` tells for each one whether it resumed a TLS session. */
+/** Accepts WebSockets and closes them. `resumed` records for each one whether it resumed a TLS session. */
 async function acceptingServer(tls: TlsMaterial) {
   const resumed: boolean[] = [];
   const server = createHttps({

@@ -20,7 +20,7 @@ const unresponsive: Connection = {
   close: nothing,
 };
 
-t.test("a machine's end cuts its connections and refuses new ones, until it starts again", async (t) => {
+t.test("a machine's exit cuts its connections and refuses new ones, until it starts again", async (t) => {
   const folder = t.testdir();
   const listen = () => Promise.reject(new Error('nobody listens in this test'));
   const network = watchingMachines({ listen, connect: async () => unresponsive }, `${folder}/alive`);

@@ -105,7 +105,7 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
   }
 }
 
-const ended = async () => {
+const exited = async () => {
   if (child === undefined || child.exitCode !== null || child.signalCode !== null)
     return child?.signalCode ?? child?.exitCode;
   const [code, signal] = await once(child, 'exit');
@@ -153,12 +153,12 @@ t.test('a paused component does not respond until its helper resumes it', async 
   await until(async () => (await responds(port + holdPortOffset)) === undefined);
 });
 
-t.test('killing a paused process also ends its helper', async (t) => {
+t.test('killing a paused process also kills its helper', async (t) => {
   await sendRequest(port, 'debug.process', { action: 'pause' });
   await until(async () => (await responds(port)) === undefined);
   t.ok(await responds(port + holdPortOffset));
   child?.kill('SIGKILL');
-  t.equal(await ended(), 'SIGKILL');
+  t.equal(await exited(), 'SIGKILL');
   await until(async () => (await responds(port + holdPortOffset)) === undefined);
   await start();
 });
@@ -170,12 +170,12 @@ t.test('a stopped component does not listen until it is started again', async (t
   t.equal(child?.exitCode, null, 'the process keeps running');
   t.notOk(existsSync(machineFile));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });
-  t.equal(await ended(), 0);
+  t.equal(await exited(), 0);
   await start();
   await sendRequest(port, 'debug.process', { action: 'stop', wholeNode: true });
   await until(async () => existsSync(machineFile));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });
-  t.equal(await ended(), 0);
+  t.equal(await exited(), 0);
 });
 
 t.test(
@@ -192,7 +192,7 @@ t.test(
     t.strictSame(await sendRequest(holdPort, 'debug.status'), { held: 'asleep', hasStopped: true });
     await t.rejects(sendRequest(holdPort, 'debug.process', { action: 'start' }), { code: 'invalidArgument' });
     await sendRequest(holdPort, 'debug.process', { action: 'resume' });
-    t.equal(await ended(), 0);
+    t.equal(await exited(), 0);
   },
 );
 
@@ -208,17 +208,17 @@ t.test('expire: others refuse the certificate of the target until it is renewed'
   await until(async () => /x509: certificate has expired or is not yet valid/.test(String(await refusal())));
   t.match(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'expired', notAfter: /^\d{4}-/ });
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'renew' });
-  t.equal(await ended(), 0);
+  t.equal(await exited(), 0);
   await until(async () => /ECONNREFUSED/.test(String(await refusal())));
 });
 
 t.test('restart stops a component gracefully, kill does not', async (t) => {
   await start();
   await sendRequest(port, 'debug.process', { action: 'restart' });
-  t.equal(await ended(), 0);
+  t.equal(await exited(), 0);
   await start();
   await sendRequest(port, 'debug.process', { action: 'kill' });
-  t.equal(await ended(), 'SIGKILL');
+  t.equal(await exited(), 'SIGKILL');
 });
 
 t.test('with --exit-with-parent a component exits when the process that started it was killed', async (t) => {

@@ -15,12 +15,12 @@ export function writeFile(plan: Plan, path: string, text: string, flags = 0): vo
 
 /** Creates an empty folder or file, unless something has that name. */
 export function create(plan: Plan, path: string, type: 'folder' | 'file'): void {
-  const made =
+  const created =
     type === 'file'
       ? plan.attempt('mknodat', AT.FDCWD, path, 0o644)
       : plan.attempt('mkdirat', AT.FDCWD, path, 0o755);
-  plan.whenEqual(made, -errno.EXIST, () => plan.set(made, 0));
-  plan.check(`${type === 'file' ? 'create' : 'mkdir'} ${path}`, made);
+  plan.whenEqual(created, -errno.EXIST, () => plan.set(created, 0));
+  plan.check(`${type === 'file' ? 'create' : 'mkdir'} ${path}`, created);
 }
 
 /** Runs the steps of `folder` if the path is a folder, and those of `otherwise` if not. */

@@ -27,7 +27,7 @@ export interface PauseOptions {
   readonly shm: { readonly path: string; readonly sizeBytes: number };
   /** The namespaces that the pod gets in addition to its mount namespace. */
   readonly namespaces: Readonly<Record<'network' | 'uts' | 'ipc' | 'pid', boolean>>;
-  /** The machine's ids for a user namespace, which then owns the network, uts and ipc namespaces. */
+  /** The host IDs for a user namespace, which then owns the network, uts and ipc namespaces. */
   readonly users: { readonly firstId: number; readonly count: number } | undefined;
   /** Only for a pod with its own uts namespace. */
   readonly hostname: string;
@@ -82,7 +82,7 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   if (namespaces.pid) startProcessOne(plan, shm.path);
   plan.print(3, 'ready\n');
   plan.attempt('close', 3);
-  // The pod is broken without its process 1, so this process ends with it.
+  // The pod is broken without its process 1, so this process exits with it.
   if (namespaces.pid) plan.attempt('wait4', -1);
   else sleep(plan);
   plan.exit(0);

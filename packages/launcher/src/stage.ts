@@ -13,13 +13,13 @@ import { AT, MS, NEW, O, openFlags } from './linux.js';
 import { Plan, type Variable } from './plan.js';
 
 /**
- * The files and mounts that a bundle refers to, above all its root filesystem. They are made before the
- * runtime starts, in a mount namespace that ends with the monitor and the container. Relative paths begin in
- * the monitor's folder.
+ * The files and mounts that a bundle refers to, most importantly its root filesystem. They are created before
+ * the runtime starts, in a mount namespace that lasts as long as the monitor and the container. Paths are
+ * relative to the monitor's folder.
  */
 export interface Stage {
   readonly steps: readonly StageStep[];
-  /** The pod's user namespace: its file, and the machine's id of its root, who owns new folders. */
+  /** The pod's user namespace: its file, and the host ID of its root user, who owns new folders. */
   readonly users?: { readonly namespace: string; readonly firstId: number } | undefined;
 }
 
@@ -31,7 +31,9 @@ export type StageStep =
       readonly type: 'bind';
       readonly at: string;
       readonly source: string;
-      /** A path in the source. It must not lead through a link, which another container may have made. */
+      /**
+       * A path in the source. It must not pass through a symlink, which another container may have created.
+       */
       readonly subPath?: string | undefined;
       /** An idmapped mount: files keep their on-disk ids inside the pod's user namespace. */
       readonly mapsIds?: boolean;

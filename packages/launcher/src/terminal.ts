@@ -105,7 +105,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const running = pipe(plan);
   const output = inChild(() => {
     plan.attempt('close', running.writer);
-    // Two `struct pollfd`: the descriptor, the wanted events from bit 32 on, and the answer from bit 48 on.
+    // Two `struct pollfd`: the descriptor, the wanted events from bit 32 on, and the results from bit 48 on.
     const polled = plan.words(0, 0);
     plan.set({ address: polled }, plan.compute('add', master, readable));
     plan.set({ address: polled + 8 }, plan.compute('add', running.reader, readable));

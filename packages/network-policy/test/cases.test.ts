@@ -356,15 +356,15 @@ t.test(
       ],
     });
     const slices = [slice('kube-dns'), slice('other')];
-    const answer = (policies: readonly NetworkPolicy[], address: string, port = 10053) => {
+    const decide = (policies: readonly NetworkPolicy[], address: string, port = 10053) => {
       const index = new PolicyIndex({ policies, pods, namespaces, slices });
       const target = index.targetAt(address, port);
       return allowed(index, { from: index.partyAt('10.244.1.10'), ...target, protocol: 'UDP' }).allowed;
     };
-    t.equal(answer([denyEgress], '127.32.0.230'), false);
-    t.equal(answer([denyEgress, allowDns], '127.32.0.230'), true);
-    t.equal(answer([denyEgress, allowDns], '127.32.0.240'), false);
-    t.equal(answer([denyEgress, allowDns], '127.32.0.230', 6443), false, 'another port of the DNS address');
+    t.equal(decide([denyEgress], '127.32.0.230'), false);
+    t.equal(decide([denyEgress, allowDns], '127.32.0.230'), true);
+    t.equal(decide([denyEgress, allowDns], '127.32.0.240'), false);
+    t.equal(decide([denyEgress, allowDns], '127.32.0.230', 6443), false, 'another port of the DNS address');
     const party = new PolicyIndex({ policies: [], pods, namespaces, slices }).partyAt('127.32.0.230');
     t.same(party, { address: '127.32.0.230' }, 'a client at the DNS address does not count as kube-dns');
   },

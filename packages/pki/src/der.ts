@@ -20,7 +20,7 @@ interface Element {
 }
 
 /**
- * Reads consecutive elements of tag, length and body. For lengths from 128 on, the first byte tells how many
+ * Reads consecutive elements of tag, length and body. For lengths from 128 on, the first byte says how many
  * bytes the length takes (X.690, 8.1.3).
  */
 export function elements(der: Uint8Array): Element[] {

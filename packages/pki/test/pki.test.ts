@@ -21,7 +21,7 @@ const request: CertificateRequest = {
 };
 
 /**
- * Certificates are issued in real time, while the simulated disk answers immediately if nothing else is
+ * Certificates are issued in real time, while the simulated disk responds immediately if nothing else is
  * pending.
  */
 async function inWorld(body: (world: World, skip: (ms: number) => void) => Promise<void>): Promise<void> {

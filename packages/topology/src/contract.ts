@@ -27,7 +27,7 @@ export interface Description<Kind extends string = string> {
   /** Further kinds that it waits for. */
   readonly waitsFor?: readonly string[];
   readonly identity: Identity;
-  /** Its ports by name. `wire` has the debug service, /metrics, and the component's own API. */
+  /** The component's ports by name. `wire` has the debug service, /metrics, and the component's own API. */
   readonly ports: { readonly wire: Port } & Readonly<Record<string, Port>>;
   /** The flags of an instance, without those that all components have. */
   readonly flags: (site: Site) => Flags;
@@ -124,7 +124,7 @@ export interface Port {
   readonly offset: number;
   /** Default: 1. */
   readonly step?: number;
-  /** Its number inside of a container. */
+  /** The port number inside a container. */
   readonly container: number;
   /** docker compose publishes it at KUBELAB_ADDRESS, which may be that of a shared network. */
   readonly forOthers?: true;
@@ -253,7 +253,9 @@ export interface ProcessSettings {
   readonly heapGrowthPercent?: number;
   /** Variables for glibc's malloc, which override the defaults that all components get. */
   readonly allocator?: Readonly<Record<string, string>>;
-  /** It connects to servers outside of the cluster, so it needs the public certificate authorities. */
+  /**
+   * The component connects to servers outside of the cluster, so it needs the public certificate authorities.
+   */
   readonly callsOutside?: true;
 }
 
@@ -268,7 +270,7 @@ export interface Container {
    * instances with their own address. Default: 1.
    */
   readonly firstMachine?: number;
-  /** It has a volume with its own name, for `Site.dataDirectory`. */
+  /** The container has a volume of the same name, for `Site.dataDirectory`. */
   readonly keepsData?: true;
   /** Ports besides `ports` that docker compose publishes on 127.0.0.1, with their own numbers. */
   readonly publishes?: (topology: Topology) => readonly PortRange[];
@@ -278,7 +280,7 @@ export interface Container {
   readonly variables?: readonly string[];
 }
 
-/** Its card in the dashboard's topology, and its colour in the terminal. */
+/** The component's card in the dashboard's topology, and its colour in the terminal. */
 export interface Appearance {
   /**
    * `store` and `api` are the rows in the middle. `clients` and `controllers` are on the left, `others` and

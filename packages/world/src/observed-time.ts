@@ -3,32 +3,32 @@ import type { Clock, Timer, World } from './world.js';
 /**
  * Measures the time during which this process was actually running, for timeouts on peers. A paused or
  * starved process cannot receive heartbeats, so the gap between two calls of look() counts as at most
- * `lookEveryMs`. A timeout of 40 s then means 40 checks a second apart, and takes longer on a busy machine.
+ * `checkEveryMs`. A timeout of 40 s then means 40 checks a second apart, and takes longer on a busy machine.
  */
 export class ObservedTime {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  readonly #lookEveryMs: number;
-  #lookedAtMs: number;
+  readonly #checkEveryMs: number;
+  #checkedAtMs: number;
   #observedMs = 0;
 
-  /** `lookEveryMs` is the longest gap between two calls of look() in a process that runs on time. */
-  constructor(clock: Pick<Clock, 'monotonicMs'>, lookEveryMs: number) {
+  /** `checkEveryMs` is the longest gap between two calls of look() in a process that runs on time. */
+  constructor(clock: Pick<Clock, 'monotonicMs'>, checkEveryMs: number) {
     this.#clock = clock;
-    this.#lookEveryMs = lookEveryMs;
-    this.#lookedAtMs = clock.monotonicMs();
+    this.#checkEveryMs = checkEveryMs;
+    this.#checkedAtMs = clock.monotonicMs();
   }
 
   /** Advances the measurement. Returns the milliseconds observed since construction. */
   look(): number {
     const nowMs = this.#clock.monotonicMs();
-    this.#observedMs += Math.min(this.#lookEveryMs, nowMs - this.#lookedAtMs);
-    this.#lookedAtMs = nowMs;
+    this.#observedMs += Math.min(this.#checkEveryMs, nowMs - this.#checkedAtMs);
+    this.#checkedAtMs = nowMs;
     return this.#observedMs;
   }
 }
 
 /** Number of checks within one timeout. Each missed check extends the timeout by one interval. */
-const looks = 10;
+const checksPerTimeout = 10;
 
 /**
  * Calls back when `timeoutMs` have been observed. Input that arrived while this process could not run is
@@ -39,15 +39,15 @@ export function observedTimeout(
   timeoutMs: number,
   expired: () => void,
 ): Timer {
-  const lookEveryMs = timeoutMs / looks;
-  const time = new ObservedTime(clock, lookEveryMs);
+  const checkEveryMs = timeoutMs / checksPerTimeout;
+  const time = new ObservedTime(clock, checkEveryMs);
   let timer: Timer;
-  const look = () => {
+  const check = () => {
     const leftMs = timeoutMs - time.look();
     // Expires in an immediate, so that Node.js first reads any response that waits in a socket.
     timer = leftMs > 0 ? wait(leftMs) : timers.setImmediate(expired);
   };
-  const wait = (leftMs: number) => timers.setTimeout(look, Math.min(lookEveryMs, leftMs));
+  const wait = (leftMs: number) => timers.setTimeout(check, Math.min(checkEveryMs, leftMs));
   timer = wait(timeoutMs);
   return { cancel: () => timer.cancel() };
 }

@@ -109,7 +109,7 @@ export interface ListenOptions {
   /** Called once per connection; must call connection.start() in the same turn. */
   readonly accept: (connection: Connection) => void;
   /**
-   * Answers plain HTTPS GET requests on this port, for health checks and Prometheus; they need a client
+   * Serves plain HTTPS GET requests on this port, for health checks and Prometheus; they need a client
    * certificate too. Without this function, or if it returns undefined, the response is 426 with a hint about
    * the port's purpose. The simulated network ignores it.
    */
@@ -173,7 +173,7 @@ export interface Connection {
 }
 
 /**
- * `refused`: nobody listens at the address. `unreachable`: the connection failed for another reason, so a
+ * `refused`: nothing listens at the address. `unreachable`: the connection failed for another reason, so a
  * listener may exist.
  */
 export type NetworkErrorCode =
@@ -320,7 +320,7 @@ export interface SpawnOptions {
    */
   readonly detached?: boolean;
   /**
-   * Gives the child a pipe as stdin that stays open and empty until this process ends, so that the child
+   * Gives the child a pipe as stdin that stays open and empty until this process exits, so that the child
    * notices. Otherwise stdin is /dev/null.
    */
   readonly lifeline?: boolean;

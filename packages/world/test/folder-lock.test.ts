@@ -25,7 +25,7 @@ async function killed(child: ChildProcess): Promise<void> {
   await exited;
 }
 
-t.test('a folder lock has one holder, whose name is shown, and ends with kill -9', async (t) => {
+t.test('a folder lock has one holder, whose name is shown, and kill -9 frees it', async (t) => {
   // A longer path than a Unix socket may have.
   const directory = `${t.testdir()}/${'long'.repeat(40)}`;
   mkdirSync(directory);
@@ -68,7 +68,7 @@ t.test('the former holder of a deleted folder does not release the lock of its s
   await (await disk.lock(directory, now)).release();
 });
 
-t.test('a waiting process gets the folder when its holder ends', async (t) => {
+t.test('a waiting process gets the folder when its holder exits', async (t) => {
   const directory = t.testdir();
   const first = await disk.lock(directory, now);
   const second = disk.lock(directory, { ...now, waitMs: 60_000 });
@@ -149,7 +149,7 @@ t.test('a process with too many open files keeps its lock', async (t) => {
   await lock.release();
 });
 
-t.test('a crash on a simulated disk also ends the lock', async (t) => {
+t.test('a crash on a simulated disk also frees the lock', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   await simulation.world('a').disk.lock('/data', now);
   await t.rejects(simulation.world('a').disk.lock('/data', now), { code: 'inUse' });

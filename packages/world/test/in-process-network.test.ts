@@ -25,15 +25,15 @@ interface Heard {
 }
 
 function listenTo(connection: Connection): Heard {
-  const heard: Heard = { messages: [], closes: [], drains: 0 };
+  const received: Heard = { messages: [], closes: [], drains: 0 };
   connection.start({
-    message: (data) => heard.messages.push(Buffer.from(data).toString()),
+    message: (data) => received.messages.push(Buffer.from(data).toString()),
     drain: () => {
-      heard.drains += 1;
+      received.drains += 1;
     },
-    close: (code, reason) => heard.closes.push(`${code} ${reason}`),
+    close: (code, reason) => received.closes.push(`${code} ${reason}`),
   });
-  return heard;
+  return received;
 }
 
 const turns = async (count = 4) => {

@@ -35,7 +35,7 @@ t.test('a command receives its input, and returns two output streams and the exi
   await child.write(encoder.encode('nobody reads this'));
 });
 
-t.test('the output of a command stays after its end', async (t) => {
+t.test('output can be read after a command exits', async (t) => {
   const child = await start('echo out; echo wrong >&2');
   await child.exited;
   await world.timers.sleep(50);
@@ -78,7 +78,7 @@ t.test('a command waits while nobody reads its output', async (t) => {
   t.equal((await child.exited).exitCode, 0);
 });
 
-t.test('kill also ends child processes of the command', async (t) => {
+t.test('kill also stops child processes of the command', async (t) => {
   const child = await start('sleep 100 & wait');
   child.kill('SIGKILL');
   t.equal((await child.exited).signal, 'SIGKILL');

@@ -15,14 +15,14 @@ async function drive<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>
   return done;
 }
 
-/** For each seed: runs `before`, cuts the power, and returns what `look` finds. */
-async function afterCrash<T>(before: (disk: Disk) => Promise<unknown>, look: (disk: Disk) => Promise<T>) {
+/** For each seed: runs `before`, cuts the power, and returns what `inspect` finds. */
+async function afterCrash<T>(before: (disk: Disk) => Promise<unknown>, inspect: (disk: Disk) => Promise<T>) {
   const found: T[] = [];
   for (const seed of seeds) {
     const simulation = createSimulation({ seed });
     await drive(simulation, before);
     simulation.crash('a');
-    found.push(await drive(simulation, look));
+    found.push(await drive(simulation, inspect));
   }
   return found;
 }

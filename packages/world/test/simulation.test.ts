@@ -181,7 +181,7 @@ t.test('both ends are informed of a close once', async (t) => {
   t.same(closed.toSorted(), ['client 1000', 'server 1000']);
 });
 
-t.test('child processes end by signal or by themselves, but not after a power cut', async (t) => {
+t.test('child processes exit by signal or by themselves, but not after a power cut', async (t) => {
   const simulation = createSimulation({ seed: 3 });
   simulation.processes('a').define('serve', { exitCode: 0 });
   simulation.processes('a').define('work', { exitCode: 3, runMs: 20 });

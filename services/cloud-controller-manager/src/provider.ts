@@ -32,7 +32,7 @@ export interface Disks {
 export interface LoadBalancers {
   /**
    * Returns whether the addresses in the Service's status belong to this provider. False: another controller,
-   * or a person, has written them. It is called for every Service that has addresses before the first
+   * or a user, has written them. It is called for every Service that has addresses before the first
    * `ensure`, so a provider learns here which addresses are taken.
    */
   recognizes(service: Service): boolean;
@@ -73,7 +73,7 @@ export interface InstanceMetadata {
   readonly addresses?: readonly NodeAddress[];
 }
 
-/** The provider cannot do what was asked. The message appears in an Event; the controller tries again. */
+/** The provider cannot fulfil the request. The message appears in an Event; the controller tries again. */
 export class CloudError extends Error {
   override readonly name = 'CloudError';
 }

@@ -26,7 +26,7 @@ export interface CloudControllerManagerConfig extends ComponentConfig, MachineOp
   readonly ingressHost: string;
   /** Default: Ingresses have no NodePorts. */
   readonly ingressNodePorts?: IngressNodePorts | undefined;
-  /** Ingresses avoid the pods of `nodes` whose kubelet does not answer. Default: false. */
+  /** Ingresses avoid the pods of `nodes` whose kubelet does not respond. Default: false. */
   readonly checksNodes?: boolean;
   /** Another instance can take over. Default: false. */
   readonly hasStandby?: MayChange<boolean>;

@@ -10,7 +10,7 @@ const telemetry = silentTelemetry(world, 'cloud-controller-manager', 'test');
 const { log } = telemetry;
 
 /**
- * Creates a front whose apiserver has no objects, or never answers. `watches` are the requests for changes.
+ * Creates a front whose apiserver has no objects, or never responds. `watches` are the requests for changes.
  */
 function frontAt(host: string, responds: boolean) {
   const watches: ApiRequest[] = [];

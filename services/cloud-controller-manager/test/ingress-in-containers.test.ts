@@ -61,7 +61,7 @@ t.test(
   },
 );
 
-t.test('while Ingresses are served, a silent leader is replaced within five seconds', async (t) => {
+t.test('while Ingresses are served, an unresponsive leader is replaced within five seconds', async (t) => {
   const cluster = await CloudCluster.start(t);
   const transport = cluster.transportOf(user);
   let isUrgent = false;
@@ -93,7 +93,7 @@ t.test('while Ingresses are served, a silent leader is replaced within five seco
   await cluster.act(() => second.stop());
 });
 
-t.test('requests avoid the pods of a silent node, unless there are no others', async (t) => {
+t.test('requests avoid the pods of an unresponsive node, unless there are no others', async (t) => {
   const get = (node: string): Node => ({
     apiVersion: 'v1',
     kind: 'Node',

@@ -37,7 +37,7 @@ async function start(t: Parameters<typeof CloudCluster.start>[0]) {
   cluster.run({ name: 'test', disks: { driver, className: 'disk', connect } });
   await cluster.advance(1_000);
   /**
-   * Creates a claim, and stands in for the controller-manager's binder. Returns the name of the volume and of
+   * Creates a PVC, and stands in for the controller-manager's binder. Returns the name of the volume and of
    * its disk.
    */
   const claim = async (name: string, more: object = {}) => {
@@ -122,7 +122,7 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
   t.same(cluster.errors, []);
 });
 
-t.test('a claim that asks for something unsupported gets the reason, and no disk', async (t) => {
+t.test('a PVC with an unsupported request gets the reason, and no disk', async (t) => {
   const { cluster, disks, claim } = await start(t);
   await claim('small');
   for (const [name, more] of Object.entries({

@@ -73,7 +73,7 @@ async function start(t: Test) {
   const get = (path: string) => fetch(`http://${host}:${port}${path}`);
   const sendRequest = async () => (await get('/')).text();
   t.equal(await sendRequest(), 'first');
-  /** Resolves when the first apiserver holds a request that it will never answer. */
+  /** Resolves when the first apiserver holds a request that it will never complete. */
   const pauseFirst = () => new Promise<void>((resolve) => (first.state.held = resolve));
   return { proxy, port, get, sendRequest, pauseFirst, apiservers, first, second };
 }
@@ -140,14 +140,14 @@ t.test('a read without a response is sent to another apiserver', async (t) => {
 
 t.test('the apiserver gets the user and the groups of the visitor', async (t) => {
   const tls = await certificate();
-  const heard = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (request, response) => {
+  const apiserver = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (request, response) => {
     const impersonation = ['impersonate-user', 'impersonate-group'].map((name) =>
       (request.headersDistinct[name] ?? []).map((value) => Buffer.from(value, 'latin1').toString()),
     );
     response.end(JSON.stringify(impersonation));
   });
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
-  const proxy = createApiProxy({ apiservers: [await listen(heard)], tls, log });
+  const proxy = createApiProxy({ apiservers: [await listen(apiserver)], tls, log });
   const known = { visitor };
   const front = createServer((request, response) =>
     proxy.serve(request, response, request.url ?? '', known.visitor),
@@ -156,7 +156,7 @@ t.test('the apiserver gets the user and the groups of the visitor', async (t) =>
   const { port } = await listen(front);
   t.teardown(() => {
     proxy.close();
-    for (const server of [heard, front]) server.close().closeAllConnections();
+    for (const server of [apiserver, front]) server.close().closeAllConnections();
   });
   for (const [commonName, organizations, expected] of [
     ['jane', [], [['jane'], []]],

@@ -79,7 +79,7 @@ t.test('requests from foreign origins are refused', async (t) => {
   }
 });
 
-t.test('the page may make the calls of its views, but cannot write to the store', async (t) => {
+t.test('the dashboard may make the calls of its views, but cannot write to the store', async (t) => {
   t.same(mayCall('chaos.inject'), { unary: true, stream: false });
   t.same(mayCall('scenario.run'), { unary: false, stream: true });
   t.same(mayCall('debug.links.set'), { unary: true, stream: false });

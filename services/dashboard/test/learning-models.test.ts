@@ -21,7 +21,7 @@ const outline = [
   { sentence: 'Check.', isRoutine: true },
 ];
 const lab = { name: 'lab', title: 'Lab', goal: '', look: [], steps: ['wait', 'kill', 'expect'], outline };
-const begun: LabRun = { lab, steps: new Map(), lessons: [] };
+const started: LabRun = { lab, steps: new Map(), lessons: [] };
 
 t.test('a routine check is folded only after it has passed', async (t) => {
   const rowsWith = (state: 'running' | 'passed' | 'failed') => {
@@ -30,7 +30,7 @@ t.test('a routine check is folded only after it has passed', async (t) => {
       { atMs: 0, step: 2, state: 'passed', text: 'kill' },
       { atMs: 0, step: 3, state, text: 'line 9: expect' },
     ];
-    return stepRowsOf(events.reduce(withEvent, begun), [2, 3]);
+    return stepRowsOf(events.reduce(withEvent, started), [2, 3]);
   };
   const kill = { number: 2, state: 'passed', sentence: 'Kill.' };
   const check = { number: 3, sentence: 'Check.' };
@@ -49,7 +49,7 @@ t.test('a lab shows an answer only after the steps that demonstrate it', async (
     { atMs: 0, step: 2, state: 'passed', text: 'kill' },
     { atMs: 0, step: 3, state: 'waiting', text: 'expect', lesson: { explain: 'second' } },
   ];
-  const after = (count: number) => slidesOf(events.slice(0, count).reduce(withEvent, begun));
+  const after = (count: number) => slidesOf(events.slice(0, count).reduce(withEvent, started));
   t.same(
     after(2).map(({ kind }) => kind),
     ['goal', 'question'],

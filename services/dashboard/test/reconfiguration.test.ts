@@ -71,16 +71,16 @@ t.test('the Raft view shows the members of each moment, and counts voters for th
 
 t.test('a removal is shown as one event, and not as a failure', async (t) => {
   const seen = new Happenings();
-  const look = (name: string, state: 'running' | 'down') => ({
+  const snapshot = (name: string, state: 'running' | 'down') => ({
     name,
     state,
     sinceMs: 1,
     role: '',
     restarts: 0,
   });
-  seen.look([look('node-1', 'running')], 0);
-  seen.look([look('node-1', 'down'), look('node-2', 'running')], 1);
-  seen.look([look('node-2', 'running')], 2);
+  seen.look([snapshot('node-1', 'running')], 0);
+  seen.look([snapshot('node-1', 'down'), snapshot('node-2', 'running')], 1);
+  seen.look([snapshot('node-2', 'running')], 2);
   t.same(
     seen.list.map(({ name, text }) => `${name} ${text}`),
     ['node-1 was removed from the cluster', 'node-2 was added to the cluster'],

@@ -9,7 +9,7 @@ import { type PodCell, podCell } from '../page/src/objects/model/pods.js';
 
 type State = 'running' | 'starting' | 'silent' | 'down';
 
-const look = (name: string, state: State, role: string, sinceMs = 0) => {
+const snapshot = (name: string, state: State, role: string, sinceMs = 0) => {
   return { name, state, role, sinceMs, restarts: 0, ready: state === 'running' };
 };
 const linesOf = ({ list }: Happenings) =>
@@ -17,7 +17,10 @@ const linesOf = ({ list }: Happenings) =>
 
 t.test('a leader failure is followed by one election, whatever arrives first', async (t) => {
   const seen = new Happenings();
-  seen.look([look('etcd-raft-0', 'running', 'leader'), look('etcd-raft-1', 'running', 'follower')], 0);
+  seen.look(
+    [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'follower')],
+    0,
+  );
   seen.raft([{ name: 'etcd-raft-1', role: 'follower', term: 2, leader: 'etcd-raft-0' }], 0);
   seen.raft([{ name: 'etcd-raft-0', role: 'leader', term: 2, leader: 'etcd-raft-0' }], 0);
   const both = [
@@ -26,13 +29,16 @@ t.test('a leader failure is followed by one election, whatever arrives first', a
   ];
   for (const atMs of [1_200, 1_400]) {
     seen.raft(both, atMs);
-    seen.look([look('etcd-raft-0', 'running', 'leader'), look('etcd-raft-1', 'running', 'leader')], atMs);
+    seen.look(
+      [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'leader')],
+      atMs,
+    );
   }
-  const next = look('etcd-raft-1', 'running', 'leader');
-  seen.look([look('etcd-raft-0', 'silent', '', 1_000), next], 2_000);
-  seen.look([look('etcd-raft-0', 'down', '', 1_000), next], 3_000);
-  seen.look([look('etcd-raft-0', 'starting', '', 3_500), next], 4_000);
-  seen.look([look('etcd-raft-0', 'running', 'follower', 3_500), next], 5_000);
+  const next = snapshot('etcd-raft-1', 'running', 'leader');
+  seen.look([snapshot('etcd-raft-0', 'silent', '', 1_000), next], 2_000);
+  seen.look([snapshot('etcd-raft-0', 'down', '', 1_000), next], 3_000);
+  seen.look([snapshot('etcd-raft-0', 'starting', '', 3_500), next], 4_000);
+  seen.look([snapshot('etcd-raft-0', 'running', 'follower', 3_500), next], 5_000);
   t.same(linesOf(seen), [
     '1000 etcd-raft-0 is down',
     '1200 etcd-raft-1 is the new leader in term 3',
@@ -75,7 +81,7 @@ t.test('a stale active role of the former scheduler is not reported as a takeove
   const roles = ['active standby', 'active active', 'standby active', 'active active', 'standby active'];
   roles.forEach((pair, atMs) => {
     seen.look(
-      pair.split(' ').map((role, at) => look(`scheduler-${at}`, 'running', role)),
+      pair.split(' ').map((role, at) => snapshot(`scheduler-${at}`, 'running', role)),
       atMs,
     );
   });
@@ -105,23 +111,23 @@ t.test('cards say what a component is, and show only one leader', async (t) => {
     status: { role, term, leader },
   });
   const successor = member(1, 'leader', 3, 'etcd-raft-1');
-  const card = (state: State, role: string, own: ReturnType<typeof member>) =>
-    cardOf('etcd-raft-0', look('etcd-raft-0', state, role), [own, successor]);
+  const card = (state: State, role: string, status: ReturnType<typeof member>) =>
+    cardOf('etcd-raft-0', snapshot('etcd-raft-0', state, role), [status, successor]);
   const stale = member(0, 'leader', 2, 'etcd-raft-0');
   t.match(card('running', 'leader', stale), { leads: false, words: 'replaced' });
   t.match(card('down', 'leader', stale), { leads: false, words: 'down' });
   t.match(card('starting', 'preCandidate', member(0, 'preCandidate', 2, '')), { words: 'cut off' });
   t.match(card('starting', '', stale), { words: 'starting' });
-  t.match(cardOf('etcd-raft-1', look('etcd-raft-1', 'running', 'follower'), [stale, successor]), {
+  t.match(cardOf('etcd-raft-1', snapshot('etcd-raft-1', 'running', 'follower'), [stale, successor]), {
     leads: true,
     words: 'leader · term 3',
   });
-  t.match(cardOf('node-1', look('node-1', 'running', 'serving'), []), {
+  t.match(cardOf('node-1', snapshot('node-1', 'running', 'serving'), []), {
     title: 'kubelet',
     words: 'runs pods',
   });
-  t.match(cardOf('node-1', look('node-1', 'starting', 'serving'), []), { words: 'not ready' });
-  const hosted = { ...look('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
+  t.match(cardOf('node-1', snapshot('node-1', 'starting', 'serving'), []), { words: 'not ready' });
+  const hosted = { ...snapshot('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
   t.match(cardOf('scheduler-2', hosted, []), { words: 'standby · kube-scheduler' });
 });
 

@@ -6,8 +6,8 @@ import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
 import { moveAlong, trackOf } from '../page/src/model/track.js';
 
 function clusterOf(topology: Partial<Topology>): string[] {
-  const usual = { etcdMembers: 3, apiservers: 2, electedInstances: 2, nodes: 2, dnsServers: 2 };
-  const names = instancesOf({ ...usual, ...topology }).map(({ name }) => name);
+  const defaults = { etcdMembers: 3, apiservers: 2, electedInstances: 2, nodes: 2, dnsServers: 2 };
+  const names = instancesOf({ ...defaults, ...topology }).map(({ name }) => name);
   return names.filter((name) => name !== 'dashboard-0');
 }
 
@@ -27,7 +27,7 @@ const clusters = [
   }),
   clusterOf({ apiservers: 10, nodes: 4, numbers: { 'etcd-raft': [3, 5, 8], 'kube-proxy': [] } }),
 ];
-/** The room for the diagram on a screen of 1280 x 720, beside a lab, and on a phone. */
+/** The room for the diagram on a screen of 1280 x 720, next to a lab, and on a phone. */
 const frames = {
   projector: { width: 1_050, height: 568 },
   half: { width: 520, height: 530 },
@@ -67,7 +67,7 @@ t.test('the default clusters need no scrolling, and have their full size on a pr
   }
 });
 
-t.test('the columns stay beside the store when a panel takes some of the width', async (t) => {
+t.test('the columns stay next to the store when a panel takes some of the width', async (t) => {
   const { places } = fitted(processes, { ...frames.projector, width: 742 }).layout;
   t.ok((places.get('client')?.y ?? Number.NaN) < (places.get('apiserver-0')?.y ?? 0));
 });

@@ -90,9 +90,9 @@ t.test(
     const opened = await fetch(`${origin}/login?token=${token}`, { headers: { accept: html } });
     t.same([opened.status, opened.headers.get('set-cookie')], [200, null]);
     t.match(await opened.text(), '<title>kubelab</title>');
-    const made = await signIn(token);
-    t.equal(made.headers.get('set-cookie'), null);
-    const session = await sessionOf(made);
+    const login = await signIn(token);
+    t.equal(login.headers.get('set-cookie'), null);
+    const session = await sessionOf(login);
     t.match(await (await who({ authorization: `Bearer ${session}` })).json(), { user: 'kubernetes-admin' });
     t.equal((await who({})).status, 401);
     t.equal((await signIn(token)).status, 403, 'the link works once');

@@ -50,16 +50,16 @@ const addresses = (name: string, count: number): ResourceRecord[] =>
   }));
 
 function answered(message: Buffer, records: Partial<Sections>, bytesMax?: number): DecodedPacket {
-  const asked = query(message);
+  const parsed = query(message);
   const response = { rcode: rcodes.noError, isAuthoritative: true, ...none, ...records };
-  const bytes = writeResponse(asked, response, bytesMax ?? udpLimit(asked));
-  t.ok(bytes.length <= (bytesMax ?? udpLimit(asked)));
+  const bytes = writeResponse(parsed, response, bytesMax ?? udpLimit(parsed));
+  t.ok(bytes.length <= (bytesMax ?? udpLimit(parsed)));
   return decode(bytes);
 }
 
-t.test('a DNS answer repeats the id, the flags and the question in its original case', async (t) => {
-  const asked = query(request('wEb.Shop.svc.cluster.local'));
-  t.same(asked.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
+t.test('a DNS response repeats the id, the flags and the question in its original case', async (t) => {
+  const parsed = query(request('wEb.Shop.svc.cluster.local'));
+  t.same(parsed.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
   const packet = answered(request('wEb.Shop.svc.cluster.local'), {
     answers: addresses('web.shop.svc.cluster.local', 1),
   });
@@ -69,27 +69,30 @@ t.test('a DNS answer repeats the id, the flags and the question in its original 
   t.same(packet.additionals, [], 'no EDNS without EDNS in the question');
 });
 
-t.test('an answer over UDP has up to 512 bytes, or as many as the client accepts, up to 1,232', async (t) => {
-  const name = 'db.shop.svc.cluster.local';
-  const rows = [
-    [undefined, 512],
-    [100, 512],
-    [800, 800],
-    [4_096, 1_232],
-  ] as const;
-  for (const [accepted, bytes] of rows) {
-    const asked = request(name, accepted);
-    t.equal(udpLimit(query(asked)), bytes);
-    const packet = answered(asked, { answers: addresses(name, 100) });
-    t.equal(packet.flag_tc, true);
-    const option = accepted === undefined ? 0 : 11;
-    const room = bytes - 12 - (name.length + 2) - 4 - option;
-    t.equal(packet.answers?.length, Math.floor(room / 16), 'each record takes 16 bytes');
-  }
-  const whole = answered(request(name), { answers: addresses(name, 100) }, tcpBytesMax);
-  t.match(whole, { flag_tc: false });
-  t.equal(whole.answers?.length, 100);
-});
+t.test(
+  'a response over UDP has up to 512 bytes, or as many as the client accepts, up to 1,232',
+  async (t) => {
+    const name = 'db.shop.svc.cluster.local';
+    const rows = [
+      [undefined, 512],
+      [100, 512],
+      [800, 800],
+      [4_096, 1_232],
+    ] as const;
+    for (const [accepted, bytes] of rows) {
+      const message = request(name, accepted);
+      t.equal(udpLimit(query(message)), bytes);
+      const packet = answered(message, { answers: addresses(name, 100) });
+      t.equal(packet.flag_tc, true);
+      const option = accepted === undefined ? 0 : 11;
+      const room = bytes - 12 - (name.length + 2) - 4 - option;
+      t.equal(packet.answers?.length, Math.floor(room / 16), 'each record takes 16 bytes');
+    }
+    const whole = answered(request(name), { answers: addresses(name, 100) }, tcpBytesMax);
+    t.match(whole, { flag_tc: false });
+    t.equal(whole.answers?.length, 100);
+  },
+);
 
 t.test('optional DNS records that do not fit are omitted silently', async (t) => {
   const name = 'db.shop.svc.cluster.local';
@@ -103,9 +106,9 @@ t.test('optional DNS records that do not fit are omitted silently', async (t) =>
 
 t.test('names are written only once', async (t) => {
   const target = 'db-0.db.shop.svc.cluster.local';
-  const asked = request('_http._tcp.db.shop.svc.cluster.local');
+  const message = request('_http._tcp.db.shop.svc.cluster.local');
   const data = { priority: 0, weight: 100, port: 80, target };
-  const packet = answered(asked, {
+  const packet = answered(message, {
     answers: [{ type: 'SRV', name: '_http._tcp.db.shop.svc.cluster.local', ttl: 5, data }],
     additionals: addresses(target, 2),
   });
@@ -132,7 +135,7 @@ t.test('packets that are not requests, are broken or are of another kind', async
   };
   const broken = (rcode: number) => ({ kind: 'broken', id: 7, rcode });
   t.equal(readQuery(Buffer.alloc(11)), undefined, 'too short');
-  t.equal(readQuery(changed(2, 0x8000)), undefined, 'an answer, which must not be answered');
+  t.equal(readQuery(changed(2, 0x8000)), undefined, 'a response, which must be ignored');
   t.match(readQuery(changed(2, 0x2800)), broken(rcodes.notImplemented), 'an update');
   t.match(readQuery(changed(4, 2)), broken(rcodes.formatError), 'two questions');
   t.match(readQuery(changed(6, 0xffff)), broken(rcodes.formatError), 'answers');

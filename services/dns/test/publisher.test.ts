@@ -120,7 +120,7 @@ t.test('DNS servers create their Service and add themselves to it', async (t) =>
   t.same(api.ready(), ['dns-1'], 'a server removes itself when it stops');
 });
 
-t.test('a server is removed when its process has ended, and added again automatically', async (t) => {
+t.test('a server is removed when its process has exited, and added again automatically', async (t) => {
   const { api, ends } = await startBoth();
   const before = api.slicesByName.get('kube-dns-dns-1');
   ends.get('dns-0')?.();
@@ -132,7 +132,7 @@ t.test('a server is removed when its process has ended, and added again automati
   t.equal(api.slicesByName.get('kube-dns-dns-1'), before, 'the slice of dns-1 is unchanged');
 });
 
-t.test('a silent server is removed, but only once if it still runs', async (t) => {
+t.test('an unresponsive server is removed, but only once if it still runs', async (t) => {
   const { api, servers, silent } = await startBoth();
   const written: unknown[] = [];
   api.slices.handle({ changed: ({ endpoints }) => written.push(endpoints?.[0]?.conditions?.ready) });
@@ -149,7 +149,7 @@ t.test('a silent server is removed, but only once if it still runs', async (t) =
   if (slice !== undefined) api.write(slice);
   silent.add('dns-1');
   await pass(3_000);
-  t.same(api.ready(), ['dns-0', 'dns-1'], 'a short silence is tolerated');
+  t.same(api.ready(), ['dns-0', 'dns-1'], 'a short outage is tolerated');
   await pass(4_000);
   t.same(api.ready(), ['dns-0']);
 });

@@ -117,11 +117,11 @@ t.test('cluster names by UDP and TCP', async (t) => {
   t.match(telemetry.metrics.text(), /coredns_dns_responses_total\{rcode="NXDOMAIN"\} 1/);
 });
 
-t.test('a long DNS answer is complete over TCP, and rotates its addresses', async (t) => {
+t.test('a long DNS response is complete over TCP, and rotates its addresses', async (t) => {
   const { address } = await start(t);
-  const asked = query('many.shop.svc.ZONE');
-  t.match(await byUdp(address, asked), { flag_tc: true });
-  const answers = await byTcp(address, Array<Buffer>(8).fill(asked));
+  const message = query('many.shop.svc.ZONE');
+  t.match(await byUdp(address, message), { flag_tc: true });
+  const answers = await byTcp(address, Array<Buffer>(8).fill(message));
   for (const answer of answers) t.equal(answer.answers?.length, 100);
   t.ok(new Set(answers.map((answer) => dataOf(answer)[0])).size > 1);
 });
@@ -187,18 +187,18 @@ t.test('the next upstream server is used if the first is unreachable', async (t)
 t.test('DNS faults affect only the selected names', async (t) => {
   const disturbed = (fault: DnsFault) =>
     start(t, [], () => objectsOf(cluster), [{ ...fault, names: ['web'] }]);
-  const asked = query('web.shop.svc.ZONE');
+  const message = query('web.shop.svc.ZONE');
   const wrong = await disturbed({ answer: 'wrong' });
-  t.same(dataOf(await byUdp(wrong.address, asked)), ['127.255.255.254']);
+  t.same(dataOf(await byUdp(wrong.address, message)), ['127.255.255.254']);
   t.same(dataOf(await byUdp(wrong.address, query('dual.shop.svc.ZONE'))), ['10.96.0.22']);
-  t.match(await byUdp((await disturbed({ answer: 'NXDOMAIN' })).address, asked), { rcode: 'NXDOMAIN' });
-  t.match(await byUdp((await disturbed({ answer: 'SERVFAIL' })).address, asked), { rcode: 'SERVFAIL' });
+  t.match(await byUdp((await disturbed({ answer: 'NXDOMAIN' })).address, message), { rcode: 'NXDOMAIN' });
+  t.match(await byUdp((await disturbed({ answer: 'SERVFAIL' })).address, message), { rcode: 'SERVFAIL' });
   const beforeMs = world.clock.monotonicMs();
-  t.same(dataOf(await byUdp((await disturbed({ delayMs: 100 })).address, asked)), ['10.96.0.20']);
+  t.same(dataOf(await byUdp((await disturbed({ delayMs: 100 })).address, message)), ['10.96.0.20']);
   t.ok(world.clock.monotonicMs() - beforeMs >= 99);
   const unresponsive = await disturbed({ answer: 'none' });
   const first = await Promise.race([
-    byUdp(unresponsive.address, asked),
+    byUdp(unresponsive.address, message),
     world.timers.sleep(100).then(() => 'none'),
   ]);
   t.equal(first, 'none');
@@ -223,7 +223,7 @@ t.test('two servers on the same address get different ports', async (t) => {
   await Promise.all([first.close(), second.close()]);
 });
 
-t.test('a DNS question with any changed bytes gets a response or none, but causes no error', async (t) => {
+t.test('a DNS query with any changed bytes gets a response or none, but causes no error', async (t) => {
   const { responder } = await start(t);
   const queries = [
     query('db.shop.svc.ZONE'),
@@ -234,8 +234,8 @@ t.test('a DNS question with any changed bytes gets a response or none, but cause
   ];
   const changes = fc.array(fc.tuple(fc.nat(80), fc.nat(255)), { maxLength: 4 });
   fc.assert(
-    fc.property(fc.constantFrom(...queries), changes, (asked, edits) => {
-      const copy = Buffer.from(asked);
+    fc.property(fc.constantFrom(...queries), changes, (message, edits) => {
+      const copy = Buffer.from(message);
       for (const [at, value] of edits) if (at < copy.length) copy[at] = value;
       const answer = responder.handle(copy, 'udp');
       return answer === undefined || answer instanceof Promise || answer.length >= 12;

@@ -11,11 +11,11 @@ interface Test {
 }
 
 interface Faults {
-  /** Sends an answer with another id and address first. */
+  /** Sends a response with another id and address first. */
   readonly wrongFirst?: boolean;
-  /** Answers everything with this status. */
+  /** Responds to every query with this status. */
   readonly rcode?: number;
-  /** Answers with SSHFP records that are too short. */
+  /** Responds with SSHFP records that are too short. */
   readonly damaged?: boolean;
 }
 

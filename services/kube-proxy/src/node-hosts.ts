@@ -19,7 +19,7 @@ export interface NodeHosts {
   readonly udp: readonly string[];
   /** The addresses that no other node has. */
   readonly own: readonly string[];
-  /** The addresses at which health checks of load balancers are answered. */
+  /** The addresses at which health checks of load balancers are served. */
   readonly health: readonly string[];
 }
 

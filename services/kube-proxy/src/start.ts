@@ -94,7 +94,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     const others = otherNodesInput(known, config, () => allNodes.list());
     const desired = desiredListeners({
       ...known,
-      ...ownPlace(node, config),
+      ...localPlace(node, config),
       ...others,
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
@@ -228,7 +228,7 @@ function wantedAddresses(
   return new Set(desired.map(({ host }) => host).filter((host) => ![...tcp, ...udp].includes(host)));
 }
 
-function ownPlace(node: Node | undefined, config: KubeProxyConfig) {
+function localPlace(node: Node | undefined, config: KubeProxyConfig) {
   const place = node === undefined ? undefined : placeOf(node);
   const { own } = nodeHosts(config);
   const isShared = config.network === 'loopback';

@@ -101,7 +101,7 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
     const [old, ...others] = backends;
     backends = [...others, await backend(t, echo)];
     await serve(backends);
-    // The process ends a little later, when it has accepted everything that was under way.
+    // The process exits a little later, when it has accepted everything that was under way.
     await world.timers.sleep(50);
     old?.close();
   }

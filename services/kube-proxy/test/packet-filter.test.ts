@@ -36,7 +36,7 @@ const deny: NetworkPolicy = {
  * A filter with the given policies, which records the commands that it runs. Every run ends with the next of
  * `exitCodes`, or 0.
  */
-function filterWith(policies: NetworkPolicy[], ownNode: Node, exitCodes: number[] = []) {
+function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: number[] = []) {
   const runs: string[] = [];
   const world: World = {
     ...real,
@@ -59,10 +59,10 @@ function filterWith(policies: NetworkPolicy[], ownNode: Node, exitCodes: number[
     world,
     log,
     nodeName: 'node-1',
-    nodes: { get: () => ownNode, handle: () => undefined },
+    nodes: { get: () => localNode, handle: () => undefined },
     policies: {
       known: true,
-      nodes: () => [ownNode],
+      nodes: () => [localNode],
       onChange: () => undefined,
       current: () =>
         policies.length === 0 ? undefined : new PolicyIndex({ policies, pods: [pod], namespaces: [] }),

@@ -131,15 +131,15 @@ t.test('at an address that nodes share, the node of the client determines the en
 });
 
 t.test('terminating endpoints are used if none is ready, for each traffic policy separately', async (t) => {
-  const ending = endpoint('1.1', 'node-1', { ready: false, terminating: true });
+  const terminating = endpoint('1.1', 'node-1', { ready: false, terminating: true });
   const unready = endpoint('1.3', 'node-1', { ready: false, serving: false });
-  t.same(served([service(local)], [ending, unready, endpoint('1.2', 'node-2')]), [
+  t.same(served([service(local)], [terminating, unready, endpoint('1.2', 'node-2')]), [
     '10.96.0.9:80 1.2',
     '0.0.0.0:30080 1.1',
   ]);
   const [first] = desiredListeners({
     services: [service({})],
-    slices: [slice([ending, unready, endpoint('1.2', 'node-2')])],
+    slices: [slice([terminating, unready, endpoint('1.2', 'node-2')])],
     nodeName: 'node-1',
     nodePortHosts: [],
   });

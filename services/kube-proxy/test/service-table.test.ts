@@ -178,8 +178,8 @@ t.test('the rules for IPv6 are those for IPv4 with other addresses', async (t) =
   );
   const slices = [slice({ '10.244.1.2': 'node-1', '10.244.2.2': 'node-2' })];
   const other = slice({ 'fd00:1::2': 'node-1', 'fd00:2::2': 'node-2' });
-  const of = (nodeIp: string, ownPods: string, nodePortHost: string) => {
-    const insideSources = [`${nodeIp}/${nodeIp.includes(':') ? 128 : 32}`, ownPods];
+  const of = (nodeIp: string, localPods: string, nodePortHost: string) => {
+    const insideSources = [`${nodeIp}/${nodeIp.includes(':') ? 128 : 32}`, localPods];
     const listeners = desiredListeners({
       services: [web],
       slices: [...slices, { ...other, addressType: 'IPv6' }],
@@ -187,7 +187,7 @@ t.test('the rules for IPv6 are those for IPv4 with other addresses', async (t) =
       nodePortHosts: [nodePortHost],
       insideSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
     }).filter(({ host }) => host.includes(':') === nodeIp.includes(':'));
-    const input = { nodeName: 'node-1', nodeIp, ownPods: [ownPods], neighbours: new Map(), listeners };
+    const input = { nodeName: 'node-1', nodeIp, ownPods: [localPods], neighbours: new Map(), listeners };
     return filterChange('TABLE', undefined, serviceTable(input))
       .apply.replace(/-[0-9a-f]{16}\b/g, '')
       .replace(/\{ 0 : .*/g, '');

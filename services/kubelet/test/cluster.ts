@@ -27,7 +27,7 @@ export interface TestKubelet<R extends ContainerRuntime = ContainerRuntime> {
   readonly metrics: KubeletMetrics;
   readonly logs: LogCatalogue;
   stop(): Promise<void>;
-  /** Stops the kubelet, ends all its processes and removes the directory. */
+  /** Stops the kubelet, kills all its processes and removes the directory. */
   destroy(): Promise<void>;
 }
 
@@ -119,9 +119,9 @@ export function shellPod(name: string, script: string, more: object = {}, contai
   };
 }
 
-export async function eventually<T>(what: string, look: () => T | undefined | false): Promise<T> {
+export async function eventually<T>(what: string, check: () => T | undefined | false): Promise<T> {
   for (let attempt = 0; attempt < 320; attempt += 1) {
-    const found = look();
+    const found = check();
     if (found !== undefined && found !== false) return found;
     await world.timers.sleep(25);
   }

@@ -367,12 +367,12 @@ t.test('500 nodes and 2,000 pods: all run, and writes are few', async (t) => {
 
 t.test('a bounded transport limits concurrent calls, in order, also after failures', async (t) => {
   const open: (() => void)[] = [];
-  const begun: string[] = [];
+  const started: string[] = [];
   let failing = false;
   const transport = boundedTransport(
     {
       request: async ({ path }) => {
-        begun.push(path);
+        started.push(path);
         await new Promise<void>((resolve) => open.push(resolve));
         if (failing) throw new Error('broke');
         return { code: 200, headers: {}, body: new Uint8Array() };
@@ -387,11 +387,11 @@ t.test('a bounded transport limits concurrent calls, in order, also after failur
   );
   const turn = () => new Promise((resolve) => setImmediate(resolve));
   await turn();
-  t.same(begun, ['a', 'b']);
+  t.same(started, ['a', 'b']);
   failing = true;
   open[0]?.();
   await turn();
-  t.same(begun, ['a', 'b', 'c']);
+  t.same(started, ['a', 'b', 'c']);
   failing = false;
   for (let index = 1; index < 4; index += 1) {
     open[index]?.();
@@ -399,5 +399,5 @@ t.test('a bounded transport limits concurrent calls, in order, also after failur
   }
   t.equal(await calls[0], 'failed');
   await Promise.all(calls);
-  t.same(begun, ['a', 'b', 'c', 'd']);
+  t.same(started, ['a', 'b', 'c', 'd']);
 });

@@ -100,8 +100,8 @@ t.test('memory limits count the private memory of a container', async (t) => {
     await kubelet.runtime.endOverMemoryLimit();
     await world.timers.sleep(100);
   }
-  const ended = state();
-  t.match(ended, { reason: 'OOMKilled', exitCode: 137 });
+  const terminated = state();
+  t.match(terminated, { reason: 'OOMKilled', exitCode: 137 });
   t.equal(api.pod('greedy')?.status?.phase, 'Failed');
   await kubelet.runtime.endOverMemoryLimit();
   for (const name of ['modest', 'free', 'forked']) t.ok(running(name)(), `${name} keeps running`);

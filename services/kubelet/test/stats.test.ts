@@ -96,7 +96,7 @@ t.test('the usage of real processes includes their child processes', async (t) =
     await eventually(`${name} runs`, () => main(api.pod(name))?.state?.running);
   let found = await kubelet.runtime.ListContainerStats();
   const of = (name: string) => found.find(({ podSandboxId }) => podSandboxId === `uid-${name}`);
-  for (let look = 0; look < 100 && (of('busy')?.cpuNanoSeconds ?? 0) < 1e8; look += 1) {
+  for (let attempt = 0; attempt < 100 && (of('busy')?.cpuNanoSeconds ?? 0) < 1e8; attempt += 1) {
     await new Promise((resolve) => setTimeout(resolve, 50));
     found = await kubelet.runtime.ListContainerStats();
   }

@@ -13,7 +13,7 @@ import {
 
 /** Longest duration of a hunt (a series of leader crashes), in case no leader is elected. */
 const huntMsMax = 6_000;
-const lookEveryMs = 5;
+const checkEveryMs = 5;
 const rotDownMs = 120;
 
 /** Executes a schedule of faults, and repairs everything at the end. */
@@ -104,7 +104,7 @@ export class FaultRunner {
     const strikeNext = () => {
       if (this.#simulation.nowMs >= this.#huntUntilMs) return;
       const leader = this.#store.leader();
-      if (leader === undefined) return this.#simulation.schedule(lookEveryMs, strikeNext);
+      if (leader === undefined) return this.#simulation.schedule(checkEveryMs, strikeNext);
       const strike = strikes.shift();
       if (strike === undefined) {
         this.#huntUntilMs = 0;
@@ -115,7 +115,7 @@ export class FaultRunner {
         if (this.#simulation.nowMs >= this.#huntUntilMs) return;
         this.#store.note(`the hunted ${leader} crashes`);
         this.injector.inject({ kind: 'kill', target: leader, durationMs: strike.downMs });
-        this.#simulation.schedule(lookEveryMs, strikeNext);
+        this.#simulation.schedule(checkEveryMs, strikeNext);
       });
     };
     strikeNext();

@@ -10,7 +10,7 @@ import type { Address, TlsMaterial, World } from '@kubelab/world';
 export const wirePort = 6_444;
 const memberPort = 2_380;
 
-/** Each component has a host of its own name. */
+/** Each component runs on a host with the same name. */
 export function wireAddressOf(host: string): Address {
   return { host, port: host.startsWith('etcd-raft-') ? memberPort : wirePort };
 }

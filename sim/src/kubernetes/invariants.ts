@@ -54,14 +54,14 @@ export class ClusterInvariants {
 
   constructor(dependencies: InvariantDependencies) {
     this.#dependencies = dependencies;
-    dependencies.history.onChange((change) => this.#look(change));
+    dependencies.history.onChange((change) => this.#checkChange(change));
   }
 
   #fail(property: string, { revision }: Change, message: string): void {
     this.#dependencies.fail(new Violation(property, `at revision ${revision}: ${message}`));
   }
 
-  #look(change: Change): void {
+  #checkChange(change: Change): void {
     this.#checkSurplus(change);
     const object = change.object ?? change.old;
     if (change.object === undefined && change.old?.kind === 'ConfigMap') this.#collected(change, change.old);

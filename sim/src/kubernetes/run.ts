@@ -16,7 +16,7 @@ import { Watcher, watcherHosts } from './watchers.js';
 import { type Action, drawActions, Person } from './workload.js';
 
 const readyMs = 60_000;
-const calmMs = 60_000;
+const settleTimeoutMs = 60_000;
 export const faultMinutesDefault = 2;
 /** Time limit for convergence, which includes taints, tolerations, back-offs and budgets. */
 const settleMs = 180_000;
@@ -161,8 +161,8 @@ class Run {
       (host) => new Watcher(cluster.person(host), (violation) => this.#fail(violation)),
     );
     await this.#settled(person.prepare(), readyMs);
-    if (!(await this.#until(calmMs, () => this.#complaints().length === 0)))
-      return this.#failTimedOut('calm', calmMs, this.#complaints());
+    if (!(await this.#until(settleTimeoutMs, () => this.#complaints().length === 0)))
+      return this.#failTimedOut('calm', settleTimeoutMs, this.#complaints());
     this.#note('the cluster is at rest; faults begin');
     const injector = new Injector({
       simulation,

@@ -8,7 +8,7 @@ export type Section = 'cluster' | 'context' | 'user';
 
 export const defaultServer = 'https://kubernetes.default.svc';
 export const ownUser = 'kubernetes-admin';
-const ownPath = '/.kube/config';
+const kubeconfigPath = '/.kube/config';
 
 export const firstKubeconfig = `apiVersion: v1
 clusters:
@@ -36,10 +36,10 @@ export class Kubeconfig {
   /** Throws ProgramError if the file is not YAML. */
   constructor(task: Task) {
     this.#task = task;
-    this.path = pathOf(task, task.env.get('KUBECONFIG') || ownPath);
+    this.path = pathOf(task, task.env.get('KUBECONFIG') || kubeconfigPath);
     try {
       const fields = parseYaml(
-        task.system.files.read(this.path) ?? (this.path === ownPath ? firstKubeconfig : ''),
+        task.system.files.read(this.path) ?? (this.path === kubeconfigPath ? firstKubeconfig : ''),
       );
       this.fields = isObject(fields) ? fields : { apiVersion: 'v1', kind: 'Config' };
     } catch (error) {

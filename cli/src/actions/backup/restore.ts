@@ -36,7 +36,7 @@ export async function restore(
       throw new UsageError(`${name} contains no volume data, because it was made without --volumes`);
     const known = await chosenCluster(host.world, dataDirectory);
     if (known === undefined) await leaveForFirstStart(host, { dataDirectory, file, backup }, options);
-    // It does not wait for its turn, because it would overwrite the result of the other command.
+    // A restore does not wait for the lock, because it would overwrite the result of the other command.
     else
       await withCommandLock(host, { of: known, command: 'restore', waitMs: 0 }, ({ lost }) =>
         restoreInto(host, { known, lost }, backup, options),

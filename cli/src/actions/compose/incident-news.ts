@@ -13,17 +13,17 @@ const overlapMs = 120_000;
  */
 const settleMs = 10_000;
 /** Beyond this, the oldest lines are forgotten, and could be printed again. */
-const toldMax = 2_000;
+const reportedMax = 2_000;
 
 /** Turns the repeated summaries of incidents into lines, each of which is returned once. */
 export class IncidentNews {
-  readonly #told = new Set<string>();
+  readonly #reported = new Set<string>();
 
   linesOf({ id, title, state, effect, remedies = [] }: IncidentSummary): string[] {
     // The impact changes until clients are served again, and with each Service while something is down.
     const phase = `${id}/${state}/${effect?.noWrites.length}/${effect?.services.length}`;
-    const isNewPhase = !this.#told.has(phase);
-    this.#told.add(phase);
+    const isNewPhase = !this.#reported.has(phase);
+    this.#reported.add(phase);
     const outcome =
       state === 'ongoing' || !isNewPhase
         ? []
@@ -31,9 +31,9 @@ export class IncidentNews {
     const end = state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
     const lines = [effect?.failure ?? title, ...outcome, ...remedies, ...end]
       .map((text) => `Incident ${id}: ${printable(text)}`)
-      .filter((line) => !this.#told.has(keyOf(line)));
-    for (const line of lines) this.#told.add(keyOf(line));
-    for (const key of this.#told) if (this.#told.size > toldMax) this.#told.delete(key);
+      .filter((line) => !this.#reported.has(keyOf(line)));
+    for (const line of lines) this.#reported.add(keyOf(line));
+    for (const key of this.#reported) if (this.#reported.size > reportedMax) this.#reported.delete(key);
     return lines;
   }
 }

@@ -109,13 +109,18 @@ export async function superviseContainers(
 /**
  * Returns when this start began. `docker compose up` begins with set-up, which on a busy machine runs long
  * before this process. A supervisor that restarts alone has already reported that set-up, and uses
- * `ownStartMs`.
+ * `supervisorStartMs`.
  */
-async function startTimeMs({ world: { disk } }: CommandHost, { cluster }: KnownCluster, ownStartMs: number) {
-  const { startedAtMs = ownStartMs, dataDirectory } = cluster;
+async function startTimeMs(
+  { world: { disk } }: CommandHost,
+  { cluster }: KnownCluster,
+  supervisorStartMs: number,
+) {
+  const { startedAtMs = supervisorStartMs, dataDirectory } = cluster;
   const path = `${dataDirectory}/reported-start`;
   const reported = (await disk.exists(path)) ? new TextDecoder().decode(await disk.readFile(path)) : '';
-  if (reported === String(startedAtMs) || ownStartMs - startedAtMs > setUpAgeMsMax) return ownStartMs;
+  if (reported === String(startedAtMs) || supervisorStartMs - startedAtMs > setUpAgeMsMax)
+    return supervisorStartMs;
   await disk.writeFileAtomic(path, String(startedAtMs));
   return startedAtMs;
 }

@@ -41,12 +41,12 @@ export async function checkExercise(
   const { terminal } = host;
   const open = await withEngine(host, dataDirectory, {}, (client) => untilPassed(host, client, wait));
   const { passed = false, goals = [] } = open.check ?? {};
-  const ending = passed
+  const conclusion = passed
     ? ['', styled(terminal, 'bold', 'Solved.'), ...proseLines(terminal, open.explanation ?? '')]
     : [];
   if (output === 'json') terminal.print(JSON.stringify(open, null, 2));
   else {
-    for (const line of [...checkLines(terminal, goals), ...ending, '']) terminal.print(line);
+    for (const line of [...checkLines(terminal, goals), ...conclusion, '']) terminal.print(line);
     terminal.progress(
       passed
         ? "Start the next exercise, or clean up with 'kubelab exercise end'."

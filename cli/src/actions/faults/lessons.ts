@@ -17,7 +17,7 @@ export class Lessons {
   readonly #wrapper: string | undefined;
   /** Resolves with a line of the learner's input, or undefined if there is no input or after Ctrl-C. */
   readonly #readLine: () => Promise<string | undefined>;
-  #asked: { readonly lesson: Lesson; readonly expected: string } | undefined;
+  #openQuestion: { readonly lesson: Lesson; readonly expected: string } | undefined;
 
   constructor(
     { terminal, env }: Pick<CommandHost, 'terminal' | 'env'>,
@@ -39,13 +39,13 @@ export class Lessons {
       ask === undefined ? 'Press Enter to continue.' : 'Type your prediction, or just press Enter.';
     this.#terminal.progress(prompt);
     const expected = (await this.#readLine()) ?? '';
-    this.#asked = { lesson, expected: expected.trim() };
+    this.#openQuestion = { lesson, expected: expected.trim() };
   }
 
   /** Prints the answer to the last question, after the steps that show it. */
   answer(): void {
-    const { lesson, expected } = this.#asked ?? {};
-    this.#asked = undefined;
+    const { lesson, expected } = this.#openQuestion ?? {};
+    this.#openQuestion = undefined;
     if (lesson?.answer === undefined) return;
     this.#print('');
     if (expected !== undefined && expected !== '') this.#print(`You expected: ${expected}`);

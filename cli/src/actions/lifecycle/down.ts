@@ -49,9 +49,9 @@ export async function down(
     if (options.wipe) await requireKubelabDirectory(host, dataDirectory);
     return;
   }
-  const ending = { dataDirectory, cluster, composeRuns, onlyDocker };
+  const shutdown = { dataDirectory, cluster, composeRuns, onlyDocker };
   await withCommandLock(host, { of: dataDirectory, command: 'down' }, () =>
-    uninterrupted(() => end(host, ending, options)),
+    uninterrupted(() => end(host, shutdown, options)),
   );
 }
 
@@ -62,16 +62,16 @@ interface Ending {
   readonly onlyDocker: UsageError;
 }
 
-async function end(host: CommandHost, ending: Ending, options: { wipe: boolean }): Promise<void> {
+async function end(host: CommandHost, shutdown: Ending, options: { wipe: boolean }): Promise<void> {
   const { world, terminal } = host;
-  const { dataDirectory, cluster, composeRuns, onlyDocker } = ending;
-  const ended =
+  const { dataDirectory, cluster, composeRuns, onlyDocker } = shutdown;
+  const wasStopped =
     cluster !== 'damaged' &&
     (await withOverloadNotice(
       host,
       cluster.byHand ? endByHand(host, dataDirectory) : endSupervisor(host, cluster),
     ));
-  if (composeRuns && !ended) throw onlyDocker;
+  if (composeRuns && !wasStopped) throw onlyDocker;
   // A cluster that does not respond may still run. Then it still holds the lock, so its
   // pods and data are not removed.
   const lock = await lockCluster(host, dataDirectory, {
@@ -89,7 +89,7 @@ async function end(host: CommandHost, ending: Ending, options: { wipe: boolean }
     if (cluster !== 'damaged' && placement === 'machine') await releaseRanges(world, cluster);
     await unmergeKubeconfig(host, dataDirectory);
     const stateNote = options.wipe ? '' : '; its state is kept';
-    terminal.print(ended ? `the cluster is down${stateNote}` : 'no cluster was running');
+    terminal.print(wasStopped ? `the cluster is down${stateNote}` : 'no cluster was running');
     if (composeRuns)
       terminal.progress("the Docker Compose cluster is still running; stop it with 'docker compose stop'");
     if (!options.wipe) return;

@@ -21,7 +21,7 @@ export interface LogsOptions extends Selection {
 const tailBeforeFollowing = 100;
 const traceIdLength = 32;
 
-/** Prints the lines that history-0 has stored. Without a handler, Ctrl-C ends the process quietly. */
+/** Prints the lines that history-0 has stored. Without a handler, Ctrl-C terminates the process quietly. */
 export async function logs(host: CommandHost, dataDirectory: string, options: LogsOptions): Promise<void> {
   const namespace = await chosenNamespace(host, dataDirectory, options.namespace);
   const filter = filterOf(options, host.world.clock.nowMs(), namespace);

@@ -46,7 +46,7 @@ interface Invocation {
   readonly scenario: string;
   readonly operator: readonly string[];
   readonly flags: ShakeFlags;
-  /** The words of the flags that a repetition needs. */
+  /** The flags that are needed to reproduce a run. */
   readonly repeatedFlags: readonly string[];
 }
 

@@ -20,7 +20,7 @@ const policy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-
 type SiteHost = Pick<CommandHost, 'world' | 'root' | 'version' | 'terminal' | 'env'>;
 
 interface SiteOptions extends CustomFolders {
-  /** Whether to try the own labs and exercises first. Default: true. */
+  /** Whether to test the user's labs and exercises first. Default: true. */
   readonly play?: boolean;
 }
 
@@ -30,7 +30,7 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
   const bundle = join(host.root, workerFolder);
   if (options.onlyOwn && options.exercises === undefined && options.labs === undefined)
     throw new UsageError('--only-own needs --exercises or --labs', 2);
-  await requireOwnFolder(disk, folder);
+  await requireSiteFolder(disk, folder);
   const files = await readSiteFiles(disk, host.root, options);
   const code = new Map<string, Uint8Array>();
   for (const name of (await disk.list(bundle)).toSorted())
@@ -119,7 +119,7 @@ async function removeEarlierAssets(disk: Disk, folder: string): Promise<void> {
 }
 
 /** Hidden files such as `.git` do not count. */
-async function requireOwnFolder(disk: Disk, folder: string): Promise<void> {
+async function requireSiteFolder(disk: Disk, folder: string): Promise<void> {
   const names = (await disk.exists(folder)) ? await disk.list(folder) : [];
   if (names.every((name) => name.startsWith('.'))) return;
   if (

@@ -34,11 +34,11 @@ export async function whyConnection(
 }
 
 /** Endpoints beyond this number are only counted. */
-const answersMax = 10;
+const resultsMax = 10;
 
 export function connectionLines(terminal: Terminal, report: ConnectionReport): string[] {
   const { from, to, open, problem, answers, unfiltered, lastKnown } = report;
-  const isPartly = open && answers.some((answer) => !answer.open);
+  const isPartly = open && answers.some((result) => !result.open);
   const [style, word] = open
     ? isPartly
       ? (['yellow', 'can connect to some endpoints of'] as const)
@@ -50,8 +50,8 @@ export function connectionLines(terminal: Terminal, report: ConnectionReport): s
       : styled(terminal, style, `${from} ${word} ${to}`),
   ];
   if (problem !== undefined) lines.push(`  ${printable(problem)}`);
-  for (const answer of answers.slice(0, answersMax)) lines.push(...answerLines(terminal, from, answer));
-  if (answers.length > answersMax) lines.push(`  and ${answers.length - answersMax} more endpoints`);
+  for (const result of answers.slice(0, resultsMax)) lines.push(...resultLines(terminal, from, result));
+  if (answers.length > resultsMax) lines.push(`  and ${answers.length - resultsMax} more endpoints`);
   for (const node of unfiltered)
     lines.push(
       `  ${node} does not filter packets between pods, so this works here, but not where policies are enforced`,
@@ -59,8 +59,8 @@ export function connectionLines(terminal: Terminal, report: ConnectionReport): s
   return [...lines, ...noteLines(report.notes ?? [])];
 }
 
-function answerLines(terminal: Terminal, from: string, answer: ConnectionAnswer): string[] {
-  const { name, port, protocol, open, problem, verdict } = answer;
+function resultLines(terminal: Terminal, from: string, result: ConnectionAnswer): string[] {
+  const { name, port, protocol, open, problem, verdict } = result;
   const state = open ? styled(terminal, 'green', 'open') : styled(terminal, 'red', 'closed');
   const { always, egress, ingress } = verdict;
   return [

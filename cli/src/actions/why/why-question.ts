@@ -31,15 +31,15 @@ type Explainer = (terminal: Terminal, session: WhySession) => Promise<number>;
 export async function answerWhy(
   host: CommandHost,
   dataDirectory: string,
-  question: WhyQuestion,
+  query: WhyQuestion,
 ): Promise<number> {
   const { terminal } = host;
-  const explain = await parseQuestion(host, question);
+  const explain = await parseQuery(host, query);
   const attempt = () =>
     withSession(host, dataDirectory, (session) => {
       const { lastKnown } = session.evidence;
       for (const line of lastKnown ? outageLines(lastKnown) : []) {
-        if (question.output === 'json') terminal.progress(line);
+        if (query.output === 'json') terminal.progress(line);
         else terminal.print(styled(terminal, 'yellow', line));
       }
       return explain(terminal, session);
@@ -56,43 +56,43 @@ export async function answerWhy(
 }
 
 /** Checks the arguments before any connection is opened. */
-async function parseQuestion(host: CommandHost, question: WhyQuestion): Promise<Explainer> {
-  const { object, to, file, namespace } = question;
+async function parseQuery(host: CommandHost, query: WhyQuestion): Promise<Explainer> {
+  const { object, to, file, namespace } = query;
   if (object === undefined && to !== undefined)
     throw new UsageError('specify the source pod: kubelab why POD --to TARGET', 2);
   if (object === undefined && file !== undefined) {
     const pod = podOf(await readManifestFile(host, file), namespace);
-    return (terminal, session) => whatIf(terminal, session, pod, question);
+    return (terminal, session) => whatIf(terminal, session, pod, query);
   }
   if (object === undefined || (file !== undefined && to === undefined))
     throw new UsageError('specify a pod, or a manifest with -f', 2);
   if (to !== undefined) parseTarget(to);
   if (!/^[^/]+(\/[^/]+)?$/.test(object))
     throw new UsageError(`name an object as KIND/NAME, for example service/web; not '${object}'`, 2);
-  return (terminal, session) => explainObject(terminal, session, { ...question, object });
+  return (terminal, session) => explainObject(terminal, session, { ...query, object });
 }
 
 async function explainObject(
   terminal: Terminal,
   session: WhySession,
-  question: WhyQuestion & { readonly object: string },
+  query: WhyQuestion & { readonly object: string },
 ): Promise<number> {
-  const { object, namespace, to, output } = question;
+  const { object, namespace, to, output } = query;
   const { evidence } = session;
-  const target = await targetOf(evidence, question);
+  const target = await targetOf(evidence, query);
   const [name = '', podNamespace] = object.split('/').reverse();
   const source: Target = target ?? { kind: 'Pod', namespace: podNamespace ?? namespace, name };
-  const isImplicit = question.isNamespaceImplicit && (target !== undefined || podNamespace === undefined);
+  const isImplicit = query.isNamespaceImplicit && (target !== undefined || podNamespace === undefined);
   if (isImplicit && (await isOnlyInDefault(evidence, source))) {
     terminal.progress(
       `${target ? object : `pod/${object}`} is not in namespace ${namespace}; using namespace default`,
     );
-    return explainObject(terminal, session, { ...question, namespace: 'default' });
+    return explainObject(terminal, session, { ...query, namespace: 'default' });
   }
   if (to !== undefined || source.kind === 'Ingress')
-    return printConnection(terminal, evidence, source, { ...question, from: object });
+    return printConnection(terminal, evidence, source, { ...query, from: object });
   if (target === undefined)
-    return whyScheduled(terminal, session, `${source.namespace}/${name}`, question).finally(
+    return whyScheduled(terminal, session, `${source.namespace}/${name}`, query).finally(
       () => output === 'text' && printCause(terminal, evidence, source),
     );
   const diagnosis = await diagnoseObject(evidence, target);

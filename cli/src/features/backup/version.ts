@@ -16,8 +16,9 @@ export interface Minors {
 }
 
 /**
- * With docker compose, a lost cluster can only be restored into a new one that already runs. That one takes
- * the backup's version, unless its user has named one. Throws UsageError for a backup of a higher version.
+ * With docker compose, a backup of a lost cluster can only be restored into a new, running cluster. That
+ * cluster adopts the backup's version, unless the user has chosen a version. Throws UsageError for a backup
+ * of a higher version.
  */
 export function restoredMinors(keys: Keys, cluster: ClusterOptions, caPem: string): Minors {
   const [saved, before] = [minorOfKeys(keys), minorOf(cluster)];

@@ -37,9 +37,9 @@ export interface ComponentFacts {
   /** Undefined if the component is not running or does not respond. */
   readonly answer?: Reply | undefined;
   readonly certificateDefect?: string | undefined;
-  /** One of its ports, on which another program listens. */
+  /** A port of the component that another program is using. */
   readonly takenPort?: number | undefined;
-  /** Its last line on standard error, if it has exited. */
+  /** The component's last line on standard error, if it has exited. */
   readonly lastError?: string | undefined;
 }
 

@@ -56,8 +56,8 @@ export function withInstance(
 }
 
 export function deploymentOf(cluster: ClusterOptions): Deployment {
-  const usual = processDeployment(cluster);
-  return { ...usual, peersIn: 'flagsAndFile', settings: { ...usual.settings, supervisor: undefined } };
+  const defaults = processDeployment(cluster);
+  return { ...defaults, peersIn: 'flagsAndFile', settings: { ...defaults.settings, supervisor: undefined } };
 }
 
 export type Flag = readonly [name: string, value: string | true];
@@ -75,13 +75,13 @@ export function shortPath(root: string, path: string): string {
 
 /** Returns the flags for a process that is started in `root`. */
 export function flagsByHand(cluster: ClusterOptions, instance: Instance, around: Surroundings): Flag[] {
-  const usual = deploymentOf(cluster);
+  const defaults = deploymentOf(cluster);
   const deployment: Deployment = {
-    ...usual,
-    pki: shortPath(around.root, usual.pki),
-    dataDirectory: (owner) => shortPath(around.root, usual.dataDirectory(owner)),
+    ...defaults,
+    pki: shortPath(around.root, defaults.pki),
+    dataDirectory: (owner) => shortPath(around.root, defaults.dataDirectory(owner)),
     listen: (owner, port) => {
-      const address = usual.listen(owner, port);
+      const address = defaults.listen(owner, port);
       const isPage = owner.description.kind === 'dashboard' && port === 'plain';
       return isPage && around.pageHost ? address.replace('127.0.0.1', around.pageHost) : address;
     },

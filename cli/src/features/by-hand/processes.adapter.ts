@@ -25,7 +25,7 @@ export async function componentProcesses(dataDirectory: string): Promise<Compone
   const directory = await realpath(dataDirectory).catch(ignoreInvisible);
   const pids = ((await readdir('/proc').catch(ignoreInvisible)) ?? []).filter((name) => /^\d+$/.test(name));
   const found: ComponentProcess[] = [];
-  // One after the other, because a machine may have more processes than the limit of open files.
+  // Read them sequentially, because a machine may have more processes than the limit of open files.
   for (const pid of pids) {
     const component = await componentOf(Number(pid), directory).catch(ignoreInvisible);
     if (component !== undefined) found.push(component);

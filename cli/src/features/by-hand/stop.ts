@@ -11,7 +11,7 @@ const pollMs = 20;
 
 /**
  * Stops the components that are not pods, each before those that it needs. Resolves with whether any
- * component ran. The caller ends the pods.
+ * component ran. The caller stops the pods.
  */
 export async function stopComponents(
   world: World,

@@ -14,7 +14,7 @@ import type { Service } from './yaml-text.js';
 
 /** deploy/swarm/run.sh replaces it with the container's address. */
 const ownIp = 'OWN_IP';
-/** It also replaces this path with the content of the file. */
+/** run.sh also replaces this path with the content of the file. */
 const versionPath = `/pki/${versionFile}`;
 
 /** The authority's key stays with the user, so no component signs certificates. */

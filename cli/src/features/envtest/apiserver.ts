@@ -65,11 +65,11 @@ async function startWithComponents(
     {
       tokenKeys: config.tokens.keys,
       openStore: dependencies.openStore,
-      configure: (usual) => ({
-        ...usual,
+      configure: (defaults) => ({
+        ...defaults,
         ...config,
         // Also trusts the cluster's own CA, because it signs approved certificate requests.
-        secureTls: { ...usual.tls, ...certificate, caPem: `${clientCaPem}\n${usual.tls.caPem}` },
+        secureTls: { ...defaults.tls, ...certificate, caPem: `${clientCaPem}\n${defaults.tls.caPem}` },
         extraObjects:
           components.controllers || components.scheduler || components.simulatedNodes ? 'roles' : 'none',
         serveSecure: dependencies.serveSecure,

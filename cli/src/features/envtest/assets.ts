@@ -47,7 +47,7 @@ export async function writeAssets(
   try {
     await disk.makeDirectory(directory);
     for (const path of scripts.map(([name]) => join(directory, name)))
-      if ((await disk.exists(path)) && !(await isOwnScript(host, path)))
+      if ((await disk.exists(path)) && !(await isGeneratedScript(host, path)))
         throw new UsageError(`${path} was not written by kubelab: delete it, or choose another --directory`);
     for (const [name, script] of scripts)
       await disk.writeFileAtomic(join(directory, name), scriptHead + script, { mode: 0o755 });
@@ -92,12 +92,12 @@ function execute(command: readonly string[]): string {
 async function installedKubectl(host: CommandHost): Promise<string | undefined> {
   for (const folder of (host.env.PATH ?? '').split(':').filter(isAbsolute)) {
     const path = join(folder, 'kubectl');
-    if ((await host.world.disk.exists(path)) && !(await isOwnScript(host, path))) return path;
+    if ((await host.world.disk.exists(path)) && !(await isGeneratedScript(host, path))) return path;
   }
   return undefined;
 }
 
-async function isOwnScript({ world: { disk } }: CommandHost, path: string): Promise<boolean> {
+async function isGeneratedScript({ world: { disk } }: CommandHost, path: string): Promise<boolean> {
   const size = await disk.fileSize(path);
   if (size === undefined || size > scriptBytesMax) return false;
   return new TextDecoder().decode(await disk.readFile(path)).startsWith(scriptHead);

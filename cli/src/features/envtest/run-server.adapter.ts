@@ -8,7 +8,7 @@ const parentPollMs = 500;
 const stopTimeoutMs = 30_000;
 
 /**
- * Runs a server until a signal arrives or the parent process ends: a suite that panics or times out does not
+ * Runs a server until a signal arrives or the parent process exits: a suite that panics or times out does not
  * stop its servers.
  */
 export async function runServer(name: string, start: (warn: Warn) => Promise<Server>): Promise<void> {

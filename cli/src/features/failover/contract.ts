@@ -59,9 +59,9 @@ export const clientKey = 'kubelab.dev/client';
 export const exitCodes = { passed: 0, failed: 1, invalid: 2, 'setup-failed': 3, interrupted: 130 } as const;
 
 export interface ClientSpec {
-  /** Has one container. */
+  /** The template has exactly one container. */
   readonly template: PodTemplateSpec;
-  /** Mounted at /client, by name. */
+  /** The contents of the files that are mounted at /client, by file name. */
   readonly files: Readonly<Record<string, string>>;
   /** False: only the exit code is judged. */
   readonly printsOperations: boolean;
@@ -170,7 +170,7 @@ export interface ClientMetrics {
   readonly recoveryMs: number | null;
   readonly acknowledgedWrites: number;
   readonly lostWrites: number | null;
-  /** The first few. */
+  /** The first few lost values, as examples. */
   readonly lostValues: readonly string[];
   /** In the final read: extra copies, values whose write failed, and values that were never written. */
   readonly duplicateValues: number | null;

@@ -37,8 +37,8 @@ export function uninterruptible(session: Session): Session {
 }
 
 /**
- * Polls until `findObstacle` finds none. Returns the last obstacle if the time is over first. An unavailable
- * API counts as an obstacle.
+ * Polls until `findObstacle` returns no obstacle, that is, no reason to keep waiting. Returns the last
+ * obstacle after a timeout. An unavailable API counts as an obstacle.
  */
 export async function waitOut(
   session: Session,

@@ -42,10 +42,10 @@ export async function prepareReport(
     const elapsedMs = () => world.clock.monotonicMs() - killedMs;
     const hasSuccessor = victim.role === 'leader' || victim.role === 'active';
     let writes: ProbedWrites | undefined;
-    const observe = async (look: Look) => {
+    const observe = async (readRecovery: Look) => {
       const until = async (holds: (seen: Recovery) => boolean) => {
         for (; ; await world.timers.sleep(pollMs)) {
-          const seen = await look();
+          const seen = await readRecovery();
           if (holds(seen) || elapsedMs() > waitMaxMs) return seen;
         }
       };
@@ -75,13 +75,14 @@ export async function prepareReport(
       back === undefined
         ? `${victim.name} is not ready after ${waitMaxMs / 1_000} s; 'kubelab status' shows its state`
         : `${back}: there is nothing to repair`,
-      (victim.kind === 'history' ? await ownIncident(host, dataDirectory, victim.name) : undefined) ?? source,
+      (victim.kind === 'history' ? await incidentOfKill(host, dataDirectory, victim.name) : undefined) ??
+        source,
     ];
   };
 }
 
 /** If history-0 itself was killed, it records that incident after its restart. */
-async function ownIncident(
+async function incidentOfKill(
   host: CommandHost,
   dataDirectory: string,
   name: string,

@@ -25,10 +25,10 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
   return namespaceIn(await Promise.all(paths.map(read)), await read(clusterPaths(dataDirectory).kubeconfig));
 }
 
-/** `used` are kubectl's files, and `own` is the cluster's. */
-export function namespaceIn(used: readonly unknown[], own: unknown): string {
-  const [current, usual] = [currentOf(used), currentOf([own])];
-  const { namespace } = current.server === usual.server ? current : usual;
+/** `used` are kubectl's files, and `clusterKubeconfig` is the cluster's. */
+export function namespaceIn(used: readonly unknown[], clusterKubeconfig: unknown): string {
+  const [current, generated] = [currentOf(used), currentOf([clusterKubeconfig])];
+  const { namespace } = current.server === generated.server ? current : generated;
   return typeof namespace === 'string' && namespace !== '' ? namespace : 'default';
 }
 

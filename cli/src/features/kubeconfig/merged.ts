@@ -38,8 +38,8 @@ export async function mergeKubeconfig(
   // A killed cluster may have left its context behind, perhaps in another file.
   await unmergeKubeconfig(host, dataDirectory);
   await disk.makeDirectory(dirname(path));
-  const usual = contextOf(host, cluster);
-  let entry = entryOf(usual, new TextDecoder().decode(await disk.readFile(kubeconfig)));
+  const defaultContext = contextOf(host, cluster);
+  let entry = entryOf(defaultContext, new TextDecoder().decode(await disk.readFile(kubeconfig)));
   let previous: string | undefined;
   const change = (text: string) => {
     previous = currentContext(text);
@@ -51,9 +51,9 @@ export async function mergeKubeconfig(
   const merged = { path, context, previous, authority: authorityOf(entry) };
   await disk.writeFileAtomic(mergedFile(dataDirectory), encodeDocument(format, merged, 2));
   const { terminal } = host;
-  if (context !== usual)
+  if (context !== defaultContext)
     terminal.progress(
-      `${path} already has a context ${usual} for another cluster, so this one is named ${context}`,
+      `${path} already has a context ${defaultContext} for another cluster, so this one is named ${context}`,
     );
   if (isPublic)
     terminal.progress(
@@ -108,12 +108,15 @@ function contextOf({ dataDirectory }: KubeconfigHost, cluster: ClusterOptions): 
  * Returns the file that kubectl would change: the first existing one of $KUBECONFIG, otherwise its last one,
  * otherwise ~/.kube/config. The cluster's own kubeconfig does not count.
  */
-async function userKubeconfig({ world, env, resolvePath }: KubeconfigHost, own: string): Promise<string> {
+async function userKubeconfig(
+  { world, env, resolvePath }: KubeconfigHost,
+  clusterKubeconfig: string,
+): Promise<string> {
   const listed = (env.KUBECONFIG ?? '')
     .split(':')
     .filter((path) => path !== '')
     .map(resolvePath)
-    .filter((path) => path !== own);
+    .filter((path) => path !== clusterKubeconfig);
   for (const path of listed) if (await world.disk.exists(path)) return path;
   const last = listed.at(-1);
   if (last !== undefined) return last;

@@ -31,7 +31,7 @@ export interface Health {
 }
 
 /**
- * Returns the Services without endpoints, or undefined if the API does not answer a consistent read. The read
+ * Returns the Services without endpoints, or undefined if the API does not serve a consistent read. The read
  * runs while `status` is pending, so that their timeouts do not add up.
  */
 export function probeApi(
@@ -87,7 +87,7 @@ function quorumOf(components: readonly Component[]): Quorum {
   return { voters, absent, needed, isLost: voters.length > 0 && voters.length - absent.length < needed };
 }
 
-/** `responds`: an apiserver has just answered a read, which needs a leader with a majority. */
+/** `responds`: an apiserver has just served a read, which needs a leader with a majority. */
 export function healthOf(
   { ready, components }: { readonly ready: boolean; readonly components: readonly Component[] },
   responds: boolean,
@@ -125,8 +125,8 @@ export function healthOf(
   const [endpoint] = ofKind('endpoint');
   if (endpoint?.role === '')
     return notServing(`${endpoint.name}, which has this address, is ${endpoint.state}`);
-  const ill = components.filter((component) => !component.ready).map(({ name }) => name);
-  const names = listOf(ill);
+  const unready = components.filter((component) => !component.ready).map(({ name }) => name);
+  const names = listOf(unready);
   return {
     health: 'degraded',
     text: `is degraded but serving${names === '' ? '' : `; not ready: ${names}`}`,

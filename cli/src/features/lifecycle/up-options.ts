@@ -85,8 +85,8 @@ export async function clusterOf(
   const { placement, ociRuntime } = flags;
   const containers = async ({ containerRuntimeEndpoint }: Partial<ClusterOptions>): Promise<Containers> => {
     if (flags.prepared) return { placement, ociRuntime };
-    const wishes = { dataDirectory, before, ociRuntime, ipv6: requested.ipFamilies === 'ipv4,ipv6' };
-    if (containerRuntimeEndpoint === undefined) return chooseContainers(host, wishes, onUnavailable);
+    const requirements = { dataDirectory, before, ociRuntime, ipv6: requested.ipFamilies === 'ipv4,ipv6' };
+    if (containerRuntimeEndpoint === undefined) return chooseContainers(host, requirements, onUnavailable);
     // containerd runs the containers, but kubelab still sets up their network.
     const missing = await missingForNamespaces(world);
     return missing.length === 0 ? {} : { missing };

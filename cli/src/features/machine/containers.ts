@@ -56,7 +56,7 @@ function adviceFor(wanted: OciRuntimeName | undefined, installed: readonly OciRu
  */
 export async function chooseContainers(
   host: CommandHost,
-  { dataDirectory, ...wishes }: Wishes & { readonly dataDirectory: string },
+  { dataDirectory, ...requirements }: Wishes & { readonly dataDirectory: string },
   onUnavailable: (feature: string) => void,
 ): Promise<Containers> {
   const { disk } = host.world;
@@ -65,12 +65,12 @@ export async function chooseContainers(
   const machine = fingerprint(host, dataDirectory);
   const outcomes = await readOutcomes(disk, path, machine);
   let isChanged = false;
-  const found = await findContainers(host, wishes, async (attempt) => {
+  const found = await findContainers(host, requirements, async (attempt) => {
     const key = `${attempt.placement} ${attempt.ociRuntime}`;
     const cached = outcomes.get(key);
     if (cached === '') return undefined;
     // A cached failure is retried if the user asks for that runtime explicitly.
-    if (cached !== undefined && wishes.ociRuntime === undefined) return cached;
+    if (cached !== undefined && requirements.ociRuntime === undefined) return cached;
     const result = await selfTest(host, folder, attempt);
     const failure = 'failure' in result ? result.failure : undefined;
     // A timeout is not cached, because the machine may only have been busy.

@@ -73,11 +73,11 @@ async function examineContainers(
   let abilities: NodeAbilities | undefined;
   let noWayOut: string | undefined;
   const attempt = async (what: Attempt) => {
-    const lookAtNetwork = async (pid: number) => {
+    const inspectNetwork = async (pid: number) => {
       noWayOut = await openWayOut(pid, what.placement);
     };
     const extras =
-      what.placement === 'machine' ? { terminal: true } : { terminal: true, look: lookAtNetwork };
+      what.placement === 'machine' ? { terminal: true } : { terminal: true, look: inspectNetwork };
     const result = await selfTest(host, folder, what, abilities === undefined ? extras : {});
     if ('failure' in result) return result.failure;
     abilities ??= result.abilities;

@@ -7,8 +7,8 @@ import type { CommandHost } from '../../host/command-host.js';
 
 const programs = [...neededPrograms, 'sh', 'crun', 'runc', 'newuidmap', 'newgidmap', 'nft', 'iptables'];
 /** kubelab's programs that are involved in starting a container. Each file contains a hash of its bundle. */
-const ownPrograms = ['dist/kubelab.mjs', 'dist/kubelet.mjs'];
-const ownScripts = ['supervisor/assets', 'services/kubelet/assets'];
+const kubelabPrograms = ['dist/kubelab.mjs', 'dist/kubelet.mjs'];
+const kubelabScripts = ['supervisor/assets', 'services/kubelet/assets'];
 const settings = [
   '/etc/subuid',
   '/etc/subgid',
@@ -33,8 +33,10 @@ export function fingerprint(host: Pick<CommandHost, 'root' | 'node' | 'version'>
   const inRoot = (path: string) => `${host.root}/${path}`;
   const files = [
     ...systemPath.split(':').flatMap((bin) => programs.map((name) => `${bin}/${name}`)),
-    ...ownPrograms.map(inRoot),
-    ...ownScripts.map(inRoot).flatMap((scripts) => readdirSync(scripts).map((name) => `${scripts}/${name}`)),
+    ...kubelabPrograms.map(inRoot),
+    ...kubelabScripts
+      .map(inRoot)
+      .flatMap((scripts) => readdirSync(scripts).map((name) => `${scripts}/${name}`)),
     bundledUnshare,
     host.node,
     `/var/lib/systemd/linger/${thisUser().name}`,

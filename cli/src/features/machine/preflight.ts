@@ -176,11 +176,11 @@ export async function requireOwnPodRange(world: World, cluster: ClusterOptions):
   // `7: kl-1234abcd    inet 10.64.1.1/32 scope global kl-1234abcd ...`
   const devices = new TextDecoder().decode(stdout).match(/(?<=^\d+: )kl-\w+/gm) ?? [];
   // This cluster's own interfaces remain if it was killed, and are not a conflict.
-  const own = Array.from(
+  const clusterBridges = Array.from(
     { length: nodesMax },
     (_, at) => nodeNames(`${cluster.dataDirectory}/node-${at + 1}`).bridge,
   );
-  if (cluster.nodes > 0 && devices.some((device) => !own.includes(device)))
+  if (cluster.nodes > 0 && devices.some((device) => !clusterBridges.includes(device)))
     throw new UsageError(
       `another cluster on this machine has pods with the same addresses (${podRange}). To avoid this, choose another port, for example --port ${cluster.port + 1000}`,
     );

@@ -36,7 +36,7 @@ export interface Missing {
 
 /**
  * Returns the first placement and runtime with which a container starts. `fixed` is the only placement to
- * try. It is undefined when root makes a new cluster, which may use any placement.
+ * try. It is undefined when root creates a new cluster, which may use any placement.
  */
 export async function searchContainers(
   machine: MachineChecks,

@@ -106,14 +106,14 @@ function nodeOf(node: YamlNode): InstanceSettings {
   };
   const zone = fields.get('zone');
   const labels = [...fieldsOf(fields.get('labels')?.node, 'labels')];
-  const wishes = {
+  const settings = {
     cpu: text('cpu'),
     memory: text('memory'),
     zone: zone && exactTextOf(zone.node, 'zone'),
     labels: Object.fromEntries(labels.map(([key, field]) => [key, labelValueOf(field.node, key)])),
     taints: itemsOf(fields.get('taints')?.node, 'taints').map((item) => textOf(item, 'a taint')),
   };
-  return nodeSettingsOf(wishes, (name, reason) => mistake(fields.get(name) ?? node, `${name}: ${reason}`));
+  return nodeSettingsOf(settings, (name, reason) => mistake(fields.get(name) ?? node, `${name}: ${reason}`));
 }
 
 function labelValueOf(node: YamlNode, key: string): string {

@@ -139,8 +139,8 @@ export class DockerSteps {
       // The change may have been stored although its response was lost.
       if (error instanceof NoSupervisor) await this.#isSupervisorBack(unresponsiveMsMax);
       const [before, { own = {} }] = [this.#known.cluster.own, await this.#stored()];
-      const begun = Object.keys(own).filter((name) => own[name]?.phase && !before?.[name]?.phase);
-      if (error instanceof NoSupervisor && begun.length > 0) return begun;
+      const started = Object.keys(own).filter((name) => own[name]?.phase && !before?.[name]?.phase);
+      if (error instanceof NoSupervisor && started.length > 0) return started;
       if (earlier === undefined && isDeepStrictEqual(await this.#stored(), this.#known.cluster))
         await this.#removeNote();
       throw error;

@@ -41,14 +41,14 @@ export function additionOf(
       `unexpected argument '${args[0]}': add creates one component and gives it the lowest free number`,
       2,
     );
-  const wishes = {
+  const settings = {
     ...flags,
     labels: Object.fromEntries(flags.label?.map(labelOf) ?? []),
     taints: flags.taint,
   };
   const refuse = (field: string, reason: string) =>
     new UsageError(`--${field.replace(/s$/, '')}: ${reason}`, 2);
-  return { action: 'add', kind, own: nodeSettingsOf(wishes, refuse) };
+  return { action: 'add', kind, own: nodeSettingsOf(settings, refuse) };
 }
 
 function labelOf(text: string): [string, string] {

@@ -14,7 +14,7 @@ import {
 import { descriptionOf, type InstanceSettings, nameOf } from '@kubelab/topology';
 import type { ClusterConfig } from './config-file.js';
 
-const usual: TopologyOptions = { nodes: defaultNodes, members: defaultMembers };
+const defaults: TopologyOptions = { nodes: defaultNodes, members: defaultMembers };
 
 /**
  * Returns the cluster with the components of a file; kinds that it does not name get their usual numbers.
@@ -25,7 +25,7 @@ export function withConfig<T extends TopologyOptions>(cluster: T, config: Cluste
     .filter((kind) => !scalableKinds.some((scaling) => scaling.kind === kind))
     .reduce(withKind, cluster);
   for (const { kind } of scalableKinds) {
-    const wanted = config.instances[kind] ?? numbersIn(usual, kind).map(() => ({}));
+    const wanted = config.instances[kind] ?? numbersIn(defaults, kind).map(() => ({}));
     next = withInstances(next, kind, { wanted, hasRun });
   }
   return withoutKinds(next, config.without);

@@ -9,11 +9,15 @@ export function chooseIpFamilies(
   requested: Pick<ClusterOptions, 'ipFamilies'>,
   before: Pick<ClusterOptions, 'ipFamilies'> | undefined,
 ): Pick<ClusterOptions, 'ipFamilies'> {
-  const made = before === undefined ? undefined : (before.ipFamilies ?? 'ipv4');
-  if (made !== undefined && requested.ipFamilies !== undefined && requested.ipFamilies !== made)
+  const existingFamilies = before === undefined ? undefined : (before.ipFamilies ?? 'ipv4');
+  if (
+    existingFamilies !== undefined &&
+    requested.ipFamilies !== undefined &&
+    requested.ipFamilies !== existingFamilies
+  )
     throw new UsageError(
-      `this cluster was created with --ip-families ${made}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
+      `this cluster was created with --ip-families ${existingFamilies}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
       2,
     );
-  return { ipFamilies: requested.ipFamilies ?? made ?? 'ipv4' };
+  return { ipFamilies: requested.ipFamilies ?? existingFamilies ?? 'ipv4' };
 }

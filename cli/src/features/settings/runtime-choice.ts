@@ -54,17 +54,17 @@ export function chooseRuntime(requested: Choice, before: Choice | undefined): Ch
     );
   const needsContainers = endpoint !== undefined || requested.ociRuntime !== undefined;
   const runtime = requested.runtime ?? (needsContainers ? 'namespace' : undefined);
-  const made = before === undefined ? undefined : (before.runtime ?? 'process');
-  const changes = made !== undefined && runtime !== undefined && runtime !== made;
+  const existingRuntime = before === undefined ? undefined : (before.runtime ?? 'process');
+  const changes = existingRuntime !== undefined && runtime !== undefined && runtime !== existingRuntime;
   if (
     changes ||
-    (made !== undefined && endpoint !== before?.containerRuntimeEndpoint && !hasEndpoint(before))
+    (existingRuntime !== undefined && endpoint !== before?.containerRuntimeEndpoint && !hasEndpoint(before))
   )
     throw new UsageError(
-      `this cluster was created with --runtime ${made}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
+      `this cluster was created with --runtime ${existingRuntime}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
       2,
     );
-  const chosen = runtime ?? made;
+  const chosen = runtime ?? existingRuntime;
   return endpoint === undefined
     ? { runtime: chosen }
     : { runtime: chosen, containerRuntimeEndpoint: endpoint };

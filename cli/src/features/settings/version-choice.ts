@@ -22,7 +22,7 @@ export function readVersion(source: string, text = ''): KubernetesVersion | unde
 
 /**
  * Returns the version of this start: the wanted one, or else that of the last start. `before` is undefined
- * for a new cluster. Throws UsageError for a downgrade; `remedy` tells how to get a new cluster instead.
+ * for a new cluster. Throws UsageError for a downgrade; `remedy` explains how to get a new cluster instead.
  */
 export function chooseVersion(
   wanted: KubernetesVersion | undefined,

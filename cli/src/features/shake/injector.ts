@@ -5,7 +5,7 @@ import { keyOf, type Names } from './names.js';
 import type { Operator } from './operator.js';
 import { actionOf, type Recorder } from './recorder.js';
 
-/** In `awaited`, it stands for any request. */
+/** The entry of `awaited` that matches any request. */
 export const anyRequest = '*';
 /** A lagging watch waits until the fault is healed. A fixed lag would not affect a slow operator. */
 const untilHealedMs = 600_000;

@@ -61,8 +61,8 @@ export class Recorder {
   }
 
   /** Adds an entry that counts as activity. */
-  add(happening: Happening): void {
-    this.#note(happening);
+  add(event: Happening): void {
+    this.#note(event);
     this.activity += 1;
     this.#requestsMs.clear();
   }
@@ -161,8 +161,8 @@ export class Recorder {
     return { in: 'rest', object, path: '', text: `the operator does not settle: ${cause}` };
   }
 
-  #note(happening: Happening): void {
-    this.entries.push({ step: this.step, ...happening });
+  #note(event: Happening): void {
+    this.entries.push({ step: this.step, ...event });
   }
 
   #repeat(target: Identity, how: string): void {

@@ -19,7 +19,7 @@ const host = '127.0.0.1';
 export const defaultPort = 9443;
 const certificateFolder = 'k8s-webhook-server/serving-certs';
 /** Linux gives these to no outgoing connection, which could take the port while the operator is down. */
-const ownPorts = { first: 61_000, count: 4_000 };
+const webhookPorts = { first: 61_000, count: 4_000 };
 
 interface Objects {
   readonly crds: readonly KubeObject[];
@@ -32,7 +32,7 @@ const fieldAt = (value: unknown, ...path: readonly string[]): unknown =>
 const isAdmission = ({ kind }: KubeObject) => /^(Mutating|Validating)WebhookConfiguration$/.test(kind);
 
 /** Returns the webhooks of an object that name a Service, and for which the user has made no certificate. */
-function ownWebhooks(object: KubeObject): object[] {
+function operatorWebhooks(object: KubeObject): object[] {
   const all: unknown[] = isDefinition(object)
     ? [fieldAt(object, 'spec', 'conversion', 'webhook')]
     : [isAdmission(object) ? fieldAt(object, 'webhooks') : []].flat();
@@ -62,7 +62,7 @@ export async function readWithWebhooks(
   const manifests = (await readManifests(disk, scaffold.manifests, warn))
     .map(({ object }) => object)
     .sort((a, b) => Number(isAdmission(a)) - Number(isAdmission(b)));
-  return [...crds, ...manifests].flatMap(ownWebhooks).length > 0 ? { crds, manifests } : undefined;
+  return [...crds, ...manifests].flatMap(operatorWebhooks).length > 0 ? { crds, manifests } : undefined;
 }
 
 /** Returns a function that starts a cluster. With `picksPorts`, each cluster's webhooks have another port. */
@@ -75,11 +75,11 @@ export async function sitesWithWebhooks(
   const subject = { commonName: 'operator', organizations: [], hosts: [host, 'localhost'] };
   const { certPem, keyPem } = await issueCertificate(authority, subject, validity());
   const caBundle = Buffer.from(authority.certPem).toString('base64');
-  let offset = random.int(ownPorts.count);
+  let offset = random.int(webhookPorts.count);
   const freePort = async () => {
-    for (let tries = picksPorts ? ownPorts.count : 1; tries > 0; tries -= 1) {
-      offset = (offset + 1) % ownPorts.count;
-      const port = picksPorts ? ownPorts.first + offset : defaultPort;
+    for (let tries = picksPorts ? webhookPorts.count : 1; tries > 0; tries -= 1) {
+      offset = (offset + 1) % webhookPorts.count;
+      const port = picksPorts ? webhookPorts.first + offset : defaultPort;
       if (!(await isPortInUse({ host, port }))) return port;
     }
     throw new UsageError(
@@ -91,7 +91,7 @@ export async function sitesWithWebhooks(
   return async () => {
     const port = await freePort();
     const { crds, manifests } = structuredClone(objects);
-    for (const webhook of [...crds, ...manifests].flatMap(ownWebhooks)) {
+    for (const webhook of [...crds, ...manifests].flatMap(operatorWebhooks)) {
       const url = `https://${host}:${port}${fieldAt(webhook, 'clientConfig', 'service', 'path') ?? ''}`;
       Object.assign(webhook, { clientConfig: { url, caBundle } });
     }

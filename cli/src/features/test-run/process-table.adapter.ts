@@ -37,8 +37,8 @@ function possibleOrphans(rows: readonly ProcessRow[]): ProcessRow[] {
   const byPid = new Map(rows.map((row) => [row.pid, row]));
   const adopters = new Set([1, process.pid]);
   for (const pid of adopters) adopters.add(byPid.get(pid)?.parent ?? 1);
-  const ownTicks = byPid.get(process.pid)?.startTicks ?? 0;
-  return rows.filter(({ parent, startTicks }) => adopters.has(parent) && startTicks > ownTicks);
+  const selfStartTicks = byPid.get(process.pid)?.startTicks ?? 0;
+  return rows.filter(({ parent, startTicks }) => adopters.has(parent) && startTicks > selfStartTicks);
 }
 
 function rowsOfProc(): ProcessRow[] {

@@ -76,9 +76,9 @@ export function writeOf(
     ({ name, spanId, parentSpanId }) => name === 'store txn' && (spanId === id || parentSpanId === id),
   );
   // Falls back to the first span, because a span has no revision if the store's response was lost.
-  const isOwn = ({ error, attributes }: SpanRecord) =>
+  const wroteRevision = ({ error, attributes }: SpanRecord) =>
     error === '' && attributes['kubelab.store.revision'] === revision;
-  return writes.find(isOwn) ?? writes[0];
+  return writes.find(wroteRevision) ?? writes[0];
 }
 
 function differences(before: StoredState, state: StoredState, hideValues: boolean): string[] {

@@ -101,8 +101,8 @@ async function readStates({ host, cluster, history }: Inquiry, place: ObjectPlac
 /** The components are only queried for the latest traces that history-0 lacks. */
 async function spansOf({ host, cluster, history }: Inquiry, states: readonly StoredState[]) {
   const recorded = history === undefined ? [] : await recordedSpans(history, traceIdsOf(states));
-  const lacking = traceIdsOf(states.filter((state) => writeOf(state, recorded) === undefined));
-  const collected = await collectTraces(host, cluster, lacking.slice(0, tracesMax), {
+  const missingIds = traceIdsOf(states.filter((state) => writeOf(state, recorded) === undefined));
+  const collected = await collectTraces(host, cluster, missingIds.slice(0, tracesMax), {
     isQueried: ({ kind }) => kind !== 'history',
   });
   const all = [...recorded, ...collected.spans];

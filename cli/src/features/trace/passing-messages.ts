@@ -35,11 +35,11 @@ export class PassingMessages {
             .filter(([, kinds]) => [...kinds].some((known) => isOfKind(known, kind)))
             .map(([route]) => route);
     if (withKind.length > 0) return `${kind} is sent here: ${shortList(withKind)}`;
-    const asked = (name: string | undefined, part: string | undefined) =>
+    const matches = (name: string | undefined, part: string | undefined) =>
       name === undefined || kindOf(name) === part;
     const between = routes.filter(([route]) => {
       const [sender, receiver] = route.split(' > ');
-      return asked(from, sender) && asked(to, receiver);
+      return matches(from, sender) && matches(to, receiver);
     });
     if (between.length > 0)
       return `kinds of messages there: ${shortList(between.flatMap(([, kinds]) => [...kinds]))}`;

@@ -96,9 +96,9 @@ export class PodTraffic {
 function flowFact(flow: PodFlow, cuts: readonly PodCut[]): Fact {
   const { client, server } = flow;
   const isBetweenPods = client.kind === 'pod' && server.kind === 'pod';
-  const isSilent = flow.stalled > 0 || flow.receivedBytesPerSecond === 0;
+  const isIdle = flow.stalled > 0 || flow.receivedBytesPerSecond === 0;
   const faultId =
-    isBetweenPods && isSilent
+    isBetweenPods && isIdle
       ? cuts.find((cut) => cut.blocks({ client: client.key, server: server.key }))?.id
       : undefined;
   const detail = flowText(flow, bytesText) + (faultId === undefined ? '' : `; fault ${faultId}`);

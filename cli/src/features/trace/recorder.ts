@@ -102,7 +102,7 @@ export class Recorder {
       ...this.#chaos().map((client) =>
         readFeed(timers, client, { ...feed, method: 'chaos.follow', take: (head) => this.#addFault(head) }),
       ),
-      this.#look(),
+      this.#pollStates(),
     ];
   }
 
@@ -184,7 +184,7 @@ export class Recorder {
     return client === undefined ? [] : [client];
   }
 
-  async #look(): Promise<void> {
+  async #pollStates(): Promise<void> {
     const { host, stop, supervisor } = this.#options;
     while (!stop.signal.aborted) {
       const t = this.#now();

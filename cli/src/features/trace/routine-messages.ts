@@ -9,7 +9,7 @@ export const routineName = "leases, heartbeats, health checks and kubelab's own 
 const observers = /^(kubelab(-|$)|history-\d+$)/;
 const changingRequests = /^(POST|PUT|PATCH|DELETE)\b/;
 const readRequests = /^(GET|store\.range)\b/;
-/** The reads that apiservers and etcd members make to answer a request. */
+/** The reads that apiservers and etcd members make to serve a request. */
 const storeReads = /^(store\.range|ReadIndex)/;
 const writes = ['store.txn', 'store.txn ok'];
 const replication = /^(AppendEntries|AppendEntriesReply|Commit)$/;

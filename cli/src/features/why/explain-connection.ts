@@ -72,7 +72,7 @@ export function explainConnection(
   const problems = found.flatMap(({ problem }) => problem ?? []);
   const unfiltered = new Set<string>();
   const isDirect = targets.some(({ kind }) => kind !== 'service');
-  const answers = found
+  const results = found
     .flatMap(({ all }) => all)
     .map((destination): ConnectionAnswer => {
       const { protocol } = destination;
@@ -96,17 +96,17 @@ export function explainConnection(
       : targets[0]?.kind === 'address'
         ? `${to}`
         : `${to} in ${targetNamespace}`,
-    open: source.problem === undefined && answers.some(({ open }) => open),
+    open: source.problem === undefined && results.some(({ open }) => open),
     problem: problems.length > 0 ? problems.join('; ') : source.problem,
-    answers: withoutRepeats(answers),
+    answers: withoutRepeats(results),
     unfiltered: [...unfiltered],
   };
 }
 
 /** Merges results that differ only in the address, as those for a dual-stack endpoint usually do. */
-function withoutRepeats(answers: readonly ConnectionAnswer[]): ConnectionAnswer[] {
+function withoutRepeats(results: readonly ConnectionAnswer[]): ConnectionAnswer[] {
   const textOf = ({ address: _, ...rest }: ConnectionAnswer) => JSON.stringify(rest);
-  return [...new Map([...answers].reverse().map((answer) => [textOf(answer), answer])).values()].reverse();
+  return [...new Map([...results].reverse().map((result) => [textOf(result), result])).values()].reverse();
 }
 
 function isNamed({ metadata }: KubeObject, name: string, namespace: string): boolean {

@@ -34,7 +34,7 @@ interface Edge {
 }
 
 export interface FailingDependencies {
-  /** Each leads from one of the pods to the cause. */
+  /** Each finding leads from one of the pods to the cause. */
   readonly causes: readonly Finding[];
   /** Failures for which the dependency or the failure itself is uncertain. */
   readonly notes: readonly string[];
@@ -48,7 +48,7 @@ export async function failingDependencies(
   const causes: Finding[] = [];
   const notes: string[] = [];
   const visited = new Set<string>();
-  const ownPods = new Set(pods.map(keyOf));
+  const sourcePods = new Set(pods.map(keyOf));
   const paths = (await edgesOf(evidence, pods)).map((edge): [Edge, ...Edge[]] => [edge]);
   // Each path lists its edges from the server back to the first client. The loop appends to `paths`.
   for (const path of paths) {
@@ -56,7 +56,7 @@ export async function failingDependencies(
     const key = `${nameOf(edge.server)} ${edge.port?.name}`;
     if (visited.has(key)) continue;
     const servers = await podsOf(evidence, edge.server);
-    if (servers.some((pod) => ownPods.has(keyOf(pod)))) continue;
+    if (servers.some((pod) => sourcePods.has(keyOf(pod)))) continue;
     if (path.length > depthMax || visited.size >= dependenciesMax) {
       notes.unshift(`Only the nearest ${visited.size} dependencies were checked`);
       break;

@@ -35,9 +35,9 @@ export async function observeConnection(
 ): Promise<ConnectionReport> {
   const from = (await evidence.list('Pod')).find((pod) => keyOf(pod) === report.from);
   const answers: ConnectionAnswer[] = [];
-  for (const answer of report.answers) {
-    const problem = answer.open ? await obstacleOf(evidence, { from, service }, answer) : undefined;
-    answers.push(problem === undefined ? answer : { ...answer, open: false, problem });
+  for (const result of report.answers) {
+    const problem = result.open ? await obstacleOf(evidence, { from, service }, result) : undefined;
+    answers.push(problem === undefined ? result : { ...result, open: false, problem });
   }
   const target = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === service);
   const clusterIp = target?.spec?.clusterIP;
@@ -82,12 +82,12 @@ async function lookupFailure(evidence: LiveEvidence, from: Pod, to: Service): Pr
 async function obstacleOf(
   evidence: LiveEvidence,
   { from, service }: Path,
-  answer: ConnectionAnswer,
+  result: ConnectionAnswer,
 ): Promise<string | undefined> {
   // The endpoints of a Service without a selector may have only an address.
   const to = (await evidence.list('Pod')).find(
     (pod) =>
-      keyOf(pod) === answer.name || (answer.name === pod.status?.podIP && hasOwnNetwork(pod) && !isOver(pod)),
+      keyOf(pod) === result.name || (result.name === pod.status?.podIP && hasOwnNetwork(pod) && !isOver(pod)),
   );
   const nodes = await evidence.list('Node');
   const fault = evidence.faults.find((record) => {
@@ -99,14 +99,14 @@ async function obstacleOf(
   const flows = ((from && (await socketsOf(evidence, from)))?.flows ?? []).filter(
     (flow) =>
       flow.direction === 'out' &&
-      ((flow.peerAddress === answer.address && flow.port === answer.port) ||
+      ((flow.peerAddress === result.address && flow.port === result.port) ||
         (service !== undefined && flow.peerService === service)),
   );
   const stalled = flows.reduce((count, flow) => count + flow.stalled, 0);
   const suffix = stalled > 0 ? ` (${counted(stalled, 'stalled connection')})` : '';
   if (fault !== undefined) return `blocked by fault ${fault.id}: ${fault.text}${suffix}`;
   if (to === undefined || flows.some(({ receivedBytes }) => receivedBytes > 0)) return undefined;
-  const listening = await listeningOn(evidence, to, answer);
+  const listening = await listeningOn(evidence, to, result);
   // A pod without any socket may be starting, or reopen its socket for each client.
   if (listening.state === 'wrongAddress' || listening.state === 'wrongPort')
     return `the pod ${listening.text}`;

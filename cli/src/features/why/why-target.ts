@@ -27,9 +27,9 @@ const form =
 
 /** Throws UsageError that shows the form. */
 export function parseTarget(text: string): Target {
-  const [, host = '', port, ending = 'tcp'] =
+  const [, host = '', port, suffix = 'tcp'] =
     /^(.*?)(?::([^:/\]]+)(?:\/(tcp|udp|sctp))?)?$/i.exec(text.trim()) ?? [];
-  const protocol = ending.toUpperCase() as Protocol;
+  const protocol = suffix.toUpperCase() as Protocol;
   const address = host.replace(/^\[(.*)\]$/, '$1');
   if (isIP(address) !== 0) {
     if (port === undefined || !/^\d+$/.test(port)) throw new UsageError(form, 2);
@@ -118,8 +118,8 @@ export function serviceDestinations(
       (servicePort) =>
         `${servicePort.port}/${servicePort.protocol ?? 'TCP'}${servicePort.name ? ` (${servicePort.name})` : ''}`,
     );
-    const asked = port === undefined ? 'more than one port; name one' : `no port ${port}/${protocol}`;
-    return none(`the Service has ${asked}: ${known.join(', ')}`);
+    const problem = port === undefined ? 'more than one port; name one' : `no port ${port}/${protocol}`;
+    return none(`the Service has ${problem}: ${known.join(', ')}`);
   }
   const used = (chosen.protocol ?? 'TCP') as Protocol;
   const all = serviceSlices.flatMap((slice) => {

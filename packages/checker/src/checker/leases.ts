@@ -47,7 +47,7 @@ export function checkLeases(leases: readonly LeaseRecord[], bounds: LeaseBounds)
 function expiredEarly(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | undefined {
   const { goneAtMs, revokedAtMs } = lease;
   if (goneAtMs === undefined || (revokedAtMs !== undefined && revokedAtMs <= goneAtMs)) return undefined;
-  // A renewal whose response was lost proves nothing. An answered one extends the lease at
+  // A renewal whose response was lost proves nothing. An acknowledged one extends the lease at
   // least from the time of its call.
   const until = Math.max(
     ...lease.renewals
@@ -61,7 +61,7 @@ function expiredEarly(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | un
 function expiredLate(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds): string | undefined {
   for (const aliveAtMs of lease.alive) {
     const renewals = lease.renewals.filter((renewal) => renewal.calledAtMs <= aliveAtMs);
-    // A renewal that was not answered by then may have taken effect at any later time.
+    // A renewal that had no response by then may have taken effect at any later time.
     if (renewals.some((renewal) => renewal.returnedAtMs > aliveAtMs)) continue;
     const ttlMs = Math.max(...renewals.map((renewal) => renewal.ttlMs));
     const renewedAtMs = Math.max(...renewals.map((renewal) => renewal.returnedAtMs));

@@ -74,7 +74,7 @@ export function checkLinearizable<State, Operation>(
 }
 
 /**
- * Returns the history as it was known at `atMs`. Later calls are removed. Operations that were not answered
+ * Returns the history as it was known at `atMs`. Later calls are removed. Operations that had not completed
  * yet may or may not have taken effect; if they did, then with the response that they returned later. If no
  * order explains this part, none explains the whole history.
  */
@@ -125,7 +125,7 @@ interface Frame<State> {
 class Search<State, Operation> {
   readonly #model: Model<State, Operation>;
   readonly #configurationsMax: number;
-  /** Answered operations in order of their calls, then those of unknown outcome. */
+  /** Completed operations in order of their calls, then those of unknown outcome. */
   readonly #entries: readonly HistoryEntry<Operation>[];
   readonly #completed: number;
   /**
@@ -135,7 +135,7 @@ class Search<State, Operation> {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #done: Uint32Array;
-  /** Every answered entry below #lowest is placed, and none above #highest. */
+  /** Every completed entry below #lowest is placed, and none above #highest. */
   #lowest = 0;
   #highest = -1;
   #left: number;

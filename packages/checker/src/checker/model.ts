@@ -1,6 +1,6 @@
 /**
  * One operation of one client. A client has one operation open at a time: the next one begins after the
- * last one was answered or given up.
+ * last one completed or was abandoned.
  */
 export interface HistoryEntry<Operation> {
   readonly client: string;

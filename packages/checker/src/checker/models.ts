@@ -58,7 +58,7 @@ export const registerModel: Model<string | null, RegisterOperation> = {
       case 'compareAndSwap':
         return {
           call: `swap ${operation.key}: ${text(operation.expected)} for ${operation.value}`,
-          answer: swapAnswer(operation),
+          answer: swapResult(operation),
         };
       default:
         return operation satisfies never;
@@ -86,7 +86,7 @@ function stepRegister(state: string | null, operation: RegisterOperation): strin
   }
 }
 
-function swapAnswer(operation: { swapped: boolean | undefined; found?: Value; read?: boolean }): string {
+function swapResult(operation: { swapped: boolean | undefined; found?: Value; read?: boolean }): string {
   if (operation.swapped === undefined) return '?';
   if (operation.swapped) return 'swapped';
   return operation.read === true ? `refused, found ${text(operation.found)}` : 'refused';
@@ -193,10 +193,10 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
   describe: (operation) => {
     const list = (pairs: Pairs) => pairs.map(([key, value]) => `${key}=${text(value)}`).join(' ');
     if (operation.puts.length === 0) return { call: 'read together', answer: list(operation.found) };
-    const answers = { true: 'done', false: `refused, found ${list(operation.found)}`, undefined: '?' };
+    const results = { true: 'done', false: `refused, found ${list(operation.found)}`, undefined: '?' };
     return {
       call: `if ${list(operation.compare)} then ${list(operation.puts)}`,
-      answer: answers[`${operation.succeeded}`],
+      answer: results[`${operation.succeeded}`],
     };
   },
   describeState: (state) =>

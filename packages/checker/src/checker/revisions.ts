@@ -1,4 +1,4 @@
-/** An answered operation and the store revision in its response. */
+/** A completed operation and the store revision in its response. */
 export interface RevisionEntry {
   readonly client: string;
   readonly what: string;
@@ -11,7 +11,7 @@ export interface RevisionEntry {
 
 /**
  * Checks that revisions give all writes to all keys one order that respects real time (strict
- * serializability). An operation called after another one was answered must see at least its revision, and a
+ * serializability). An operation called after another one has completed must see at least its revision, and a
  * write must get a higher one. Returns a description of the first violation, or undefined.
  */
 export function checkRevisions(entries: readonly RevisionEntry[]): string | undefined {
@@ -52,7 +52,7 @@ export class MonotonicReads {
   readonly #seen = new Map<string, number>();
 
   /**
-   * `reader` names one client and one run of the member that answers it. Returns a description
+   * `reader` names one client and one run of the member that serves it. Returns a description
    * of the violation, or undefined.
    */
   read(reader: string, revision: number): string | undefined {

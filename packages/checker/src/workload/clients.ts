@@ -55,7 +55,7 @@ export interface ClientDependencies {
 
 /**
  * Runs one client until `stop()` returns true. It has one operation open at a time and records when it was
- * called, when it was answered, and the response.
+ * called, when it returned, and the response.
  */
 export async function runClient(dependencies: ClientDependencies): Promise<void> {
   const { world, workload, stop } = dependencies;

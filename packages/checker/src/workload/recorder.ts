@@ -29,7 +29,7 @@ export class Recorder {
   /** The first violation that a client recognized without the rest of the history. */
   violation: { readonly property: string; readonly message: string } | undefined;
   /**
-   * How many calls were answered, may have been executed without a response (`unknown`), or were certainly
+   * How many calls completed, may have been executed without a response (`unknown`), or were certainly
    * not executed (`refused`).
    */
   answered = 0;

@@ -61,7 +61,8 @@ export const kubelet = describe({
   container: {
     address: 'machine',
     keepsData: true,
-    // It sets addresses and routes, and manages files and processes of all users. Pods listen on low ports.
+    // The kubelet sets addresses and routes, and manages files and processes of all users. Pods listen on low
+    // ports.
     capabilities: [
       'NET_ADMIN',
       'CHOWN',

@@ -65,8 +65,8 @@ function syncDirectory(path: string): Promise<void> {
 }
 
 /**
- * Makes a folder and those above it. It avoids the option `recursive` of Node.js, which retries forever
- * where mkdir returns ENOENT although the parent exists, as in /proc.
+ * Creates a folder and its parents. It avoids the option `recursive` of Node.js, which retries forever where
+ * mkdir returns ENOENT although the parent exists, as in /proc.
  */
 async function makeDirectories(path: string): Promise<void> {
   const make = () =>

@@ -10,7 +10,7 @@ import { surviveAcceptErrors } from './socket.adapter.js';
 /*
  * Node.js has no flock(). Like such a lock, a listening Unix socket ends with its process, and every process
  * that sees the folder finds it, in any network or pid namespace. The lock is a socket `lock.N` in the
- * folder. If a process can connect to the highest N, the folder is in use. If nobody listens there, the
+ * folder. If a process can connect to the highest N, the folder is in use. If nothing listens there, the
  * holder is dead, and N + 1 may be taken.
  *
  * Two processes may find a dead holder at the same time. link() gives the next number to one of them. A
@@ -123,7 +123,7 @@ async function numbers(directory: string): Promise<number[]> {
   });
 }
 
-/** Returns the name that the listening holder sends; undefined if nobody listens. */
+/** Returns the name that the listening holder sends; undefined if nothing listens. */
 function request(path: string): Promise<string | undefined> {
   return new Promise((resolve, reject) => {
     let response = '';
@@ -165,7 +165,7 @@ async function release(server: Server, path: string, inode: number): Promise<voi
       await rename(plain, path);
     }
   } catch (error) {
-    // If the folder is gone or full, the socket stays, but nobody listens on it.
+    // If the folder is gone or full, the socket stays, but nothing listens on it.
     if (codeOf(error) === undefined) throw error;
   }
   await new Promise<void>((resolve) => void server.close(() => resolve()));

@@ -15,7 +15,7 @@ export interface HttpHandlers {
 
 /**
  * Connects a server with its handlers. Every HTTP server of kubelab uses this function, because an error
- * thrown in an event listener ends the process: one odd request (`GET //`, a name that fits in no
+ * thrown in an event listener terminates the process: one odd request (`GET //`, a name that fits in no
  * header) would stop a component.
  */
 export function serveHttpSafely(server: Server, { request, upgrade, failed }: HttpHandlers): void {
@@ -63,7 +63,7 @@ const statusByErrorCode: Readonly<Record<string, number>> = {
 export function rejectUnreadableRequests(server: Server): void {
   const draining = new WeakSet<Duplex>();
   server.on('clientError', (error, socket) => {
-    // The parser repeats its error for each further chunk of the request. Only the first is answered.
+    // The parser repeats its error for each further chunk of the request. Only the first gets a response.
     if (draining.has(socket)) return;
     const status = statusByErrorCode[codeOf(error)] ?? 400;
     const response = propertiesOf(socket)._httpMessage as ServerResponse | null | undefined;

@@ -189,7 +189,7 @@ class RealConnection implements Connection {
   close(code: number, reason: string): void {
     if (this.#handlers === undefined) this.#ws.on('error', () => undefined);
     this.#ws.close(code, closeReason(reason));
-    // ws waits 30 s for the peer's answer to the close handshake; one second is enough here.
+    // ws waits 30 s for the peer's reply to the close handshake; one second is enough here.
     const cut = setTimeout(() => this.#ws.terminate(), 1_000);
     cut.unref();
     this.#ws.once('close', () => clearTimeout(cut));

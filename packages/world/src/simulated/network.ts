@@ -275,7 +275,7 @@ class End implements Connection {
   #stall(): void {
     if (this.#stalledSinceMs !== undefined) return;
     this.#stalledSinceMs = this.#kernel.nowMs;
-    const look = () => {
+    const check = () => {
       if (this.#closed !== undefined || this.#stalledSinceMs === undefined) return;
       if (this.#network.faults(this.host, this.#otherHost).blocked !== true) {
         this.#stalledSinceMs = undefined;
@@ -289,9 +289,9 @@ class End implements Connection {
         this.#pipe.other(this).breakLater();
         return;
       }
-      this.#kernel.schedule(retryMs, look);
+      this.#kernel.schedule(retryMs, check);
     };
-    this.#kernel.schedule(retryMs, look);
+    this.#kernel.schedule(retryMs, check);
   }
 
   #deliver(data: Uint8Array, delayMs: number, isDatagram: boolean): void {

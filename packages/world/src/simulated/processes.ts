@@ -1,7 +1,7 @@
 import type { ChildProcess, InteractiveProcess, Processes, ProcessReference, Signal } from '../world.js';
 import type { Kernel } from './kernel.js';
 
-/** Behaviour of a simulated command: it ends after `runMs`, or without that runs until it is killed. */
+/** Behaviour of a simulated command: it exits after `runMs`, or without that runs until it is killed. */
 export interface Behaviour {
   readonly runMs?: number;
   readonly exitCode: number;
@@ -93,12 +93,12 @@ export class SimulatedProcesses {
     const output = new Output();
     if (stdout !== '') output.push(new TextEncoder().encode(stdout));
     void child.exited.then(() => output.end());
-    const silent = new Output();
-    silent.end();
+    const empty = new Output();
+    empty.end();
     return {
       ...child,
       stdout: output,
-      stderr: silent,
+      stderr: empty,
       write: async (data) => {
         if (echoes) output.push(data);
       },

@@ -92,7 +92,7 @@ export class Simulation {
     return this.#host(name).disk.faults;
   }
 
-  /** Lets the host's disk answer without virtual time and without random numbers. */
+  /** Lets the host's disk respond without virtual time and without random numbers. */
   makeDiskInstant(name: string): void {
     this.#host(name).disk.isInstant = true;
   }

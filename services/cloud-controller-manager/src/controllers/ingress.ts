@@ -90,17 +90,17 @@ class IngressReconciler {
     const { client } = this.#context;
     await this.#keepClass(call);
     const all = this.#context.informer<Ingress>(ingressKind).list();
-    const mine = all.filter((ingress) => this.#isMine(ingress));
+    const served = all.filter((ingress) => this.#isManaged(ingress));
     const service = this.#context.informer<Service>(serviceKind).get(ingressServiceKey);
     const address = service?.status?.loadBalancer?.ingress?.[0]?.ip;
-    if (mine.length === 0) {
+    if (served.length === 0) {
       this.stop();
       if (service !== undefined) await withdrawServer(client, call);
     } else {
       this.#front ??= await this.#start();
       if (this.#front === undefined) return;
-      this.#front.front.serve(mine);
-      this.#reportSecrets(this.#front.front, mine, call);
+      this.#front.front.serve(served);
+      this.#reportSecrets(this.#front.front, served, call);
       await publishServer(client, service, this.#front.address, call);
       if (service !== undefined) await this.#keepNodePorts(service, call);
     }
@@ -109,7 +109,7 @@ class IngressReconciler {
       // An Ingress that changed to another class must not keep this address.
       const isStale =
         address !== undefined && published.length > 0 && published.every(({ ip }) => ip === address);
-      if (mine.includes(ingress)) await this.#publish(ingress, address, call);
+      if (served.includes(ingress)) await this.#publish(ingress, address, call);
       else if (isStale) await this.#publish(ingress, undefined, call);
     }
   }
@@ -184,7 +184,7 @@ class IngressReconciler {
     }
   }
 
-  #isMine({ metadata, spec }: Ingress): boolean {
+  #isManaged({ metadata, spec }: Ingress): boolean {
     const name = spec?.ingressClassName ?? metadata.annotations?.[ingressClassAnnotation];
     if (name === undefined || metadata.deletionTimestamp !== undefined) return false;
     const found = this.#context.informer<IngressClass>(ingressClassKind).get(name);

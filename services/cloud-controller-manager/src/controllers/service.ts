@@ -34,9 +34,9 @@ export const serviceController: CloudController = {
     const failures = new Map<string, number>();
     services.handle({
       changed: (service, old, trace) => {
-        const isMine = wantsBalancer(service) || hasFinalizer(service);
-        if (isMine && old === undefined) balancers?.recognizes(service);
-        if (!isMine) return;
+        const isManaged = wantsBalancer(service) || hasFinalizer(service);
+        if (isManaged && old === undefined) balancers?.recognizes(service);
+        if (!isManaged) return;
         if (old !== undefined && !deepEqual(old.spec, service.spec)) edited.add(keyOf(service));
         queue.add(keyOf(service), trace);
       },

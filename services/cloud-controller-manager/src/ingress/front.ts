@@ -89,7 +89,7 @@ export class IngressFront {
   }
 
   /**
-   * Resolves when requests can be answered. If that fails, it stops and rejects. If the controllers are
+   * Resolves when requests can be served. If that fails, it stops and rejects. If the controllers are
    * stopped meanwhile, it stops and returns undefined.
    */
   async start(): Promise<ServerAddress | undefined> {

@@ -10,7 +10,7 @@ export interface CheckedNodes {
 }
 
 /**
- * Keeps requests away from the pods of a node whose kubelet does not answer. Their endpoints stay ready for
+ * Keeps requests away from the pods of a node whose kubelet does not respond. Their endpoints stay ready for
  * 40 seconds if the node is paused or disconnected.
  */
 export class NodeChecks {
@@ -36,7 +36,7 @@ export class NodeChecks {
     this.#checks.whenKnown(then);
   }
 
-  /** Returns all backends if none is on a node that answers, because pods can outlive their kubelet. */
+  /** Returns all backends if none is on a node that responds, because pods can outlive their kubelet. */
   usable(backends: readonly Backend[]): readonly Backend[] {
     const well = backends.filter(({ nodeName = '' }) => this.#checks.of(nodeName) === 'well');
     return well.length > 0 ? well : backends;

@@ -10,11 +10,11 @@ import {
 import type { Timers } from '@kubelab/world';
 import type { Backend, Route } from './backends.js';
 
-/** The events of one request. It is counted once, when a backend answers or it is given up. */
+/** The events of one request. It is counted once, when a backend responds or the request fails. */
 export interface RequestReport {
   failed(backend: Backend, error: unknown): void;
   answered(backend: Backend, status: number): void;
-  /** The controller answers by itself. */
+  /** The controller responds by itself. */
   refused(status: number): void;
   /** `isComplete`: the whole response was sent. */
   closed(isComplete: boolean): void;

@@ -25,8 +25,8 @@ export class MachineInstances implements Instances {
   }
 
   /**
-   * Nodes that are made by hand or by kubeadm have no provider ID of this provider, so they always count as
-   * existing.
+   * Nodes that are created by hand or by kubeadm have no provider ID of this provider, so they always count
+   * as existing.
    */
   exists({ metadata: { name }, spec }: Node): Promise<boolean> {
     const names = currentOf(this.#names);

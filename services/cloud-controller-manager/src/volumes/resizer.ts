@@ -9,7 +9,7 @@ import { recorderFor, refusalOf, retry, type VolumeContext } from './context.js'
 import { claimKind, volumeKind } from './kinds.js';
 
 /**
- * Expands the disk of a claim that asks for more than it has. The provider's disks need no expansion on the
+ * Expands the disk of a PVC that requests more than it has. The provider's disks need no expansion on the
  * node.
  */
 export async function resize(

@@ -43,10 +43,10 @@ export async function startVolumeControllers(
   const follow = <T extends KubeObject>(
     kind: string,
     informer: Informer<T>,
-    isOurs: (object: T) => boolean,
+    isManaged: (object: T) => boolean,
   ) =>
     informer.handle({
-      changed: (object, _old, trace) => isOurs(object) && queue.add(`${kind} ${keyOf(object)}`, trace),
+      changed: (object, _old, trace) => isManaged(object) && queue.add(`${kind} ${keyOf(object)}`, trace),
     });
   const volumeOf = ({ spec }: PersistentVolumeClaim) => volumes.get(spec?.volumeName ?? '');
   follow('claim', claims, (claim) => (volumeOf(claim)?.spec?.csi?.driver ?? provisionerOf(claim)) === driver);

@@ -201,7 +201,7 @@ export function exec(
     for (const frame of typedAhead.splice(0)) socket.send(frame);
   });
   const encoder = new TextEncoder();
-  let ended: { message: string; code: number | null } | undefined;
+  let exit: { message: string; code: number | null } | undefined;
   const send = (channel: number, data: Uint8Array) => {
     const frame = new Uint8Array(data.length + 1);
     frame[0] = channel;
@@ -215,10 +215,10 @@ export function exec(
     const channel = bytes[0];
     const payload = bytes.subarray(1);
     if (channel === 1 || channel === 2) handlers.output(payload, channel);
-    else if (channel === 3) ended = exitOf(new TextDecoder().decode(payload));
+    else if (channel === 3) exit = exitOf(new TextDecoder().decode(payload));
   });
   socket.addEventListener('close', ({ reason }) => {
-    const { message, code } = ended ?? {
+    const { message, code } = exit ?? {
       message: reason === '' ? 'the connection ended' : reason,
       code: null,
     };

@@ -147,9 +147,9 @@ function Health() {
     if (connection.value === 'closed') return { tone: 'bad', words: 'Connection lost' };
     const all = components.value;
     if (all.length === 0) return { tone: 'plain', words: 'Connecting' };
-    const ill = all.filter(({ ready }) => !ready);
-    if (ill.length === 0) return { tone: 'good', words: `${all.length} components ready` };
-    const names = ill.map(({ name }) => name);
+    const unready = all.filter(({ ready }) => !ready);
+    if (unready.length === 0) return { tone: 'good', words: `${all.length} components ready` };
+    const names = unready.map(({ name }) => name);
     return {
       tone: 'bad',
       words: names.length > 2 ? `${names.length} components not ready` : `${names.join(', ')} not ready`,

@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { Notice } from './ui/notice.js';
 import type { View } from './view.js';
 
-/** A view, or another part of the page that is loaded on first use. */
+/** A view, or another part of the dashboard that is loaded on first use. */
 export type Lazy = Pick<View, 'title' | 'load'>;
 
 const loaded = new Map<Lazy, ComponentType>();

@@ -41,8 +41,8 @@ async function signInByLink(): Promise<string> {
   const token = new URLSearchParams(location.search).get('token');
   let refused = '';
   try {
-    const made = await json<{ session: string }>('/dashboard/login', { method: 'POST', body: { token } });
-    remember(made.session);
+    const login = await json<{ session: string }>('/dashboard/login', { method: 'POST', body: { token } });
+    remember(login.session);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     refused = error.message;

@@ -1,6 +1,6 @@
 import { authorization, openServerSocket } from './credentials.js';
 
-/** The part of a WebSocket that the page uses. */
+/** The part of a WebSocket that the dashboard uses. */
 export type Socket = Pick<WebSocket, 'addEventListener' | 'binaryType' | 'readyState' | 'send' | 'close'>;
 
 export interface TransportRequest {
@@ -10,7 +10,7 @@ export interface TransportRequest {
   readonly signal?: AbortSignal;
 }
 
-/** All data of the page passes through here. Paths begin with `/api` or `/dashboard`. */
+/** All data of the dashboard passes through here. Paths begin with `/api` or `/dashboard`. */
 export interface Transport {
   /** Rejects like the browser's fetch(). */
   fetch(path: string, request: TransportRequest): Promise<Response>;

@@ -72,7 +72,7 @@ async function between({ store, query }: HistorySources, fields: JsonObject): Pr
   return differences === undefined ? query('differences', fields) : { differences };
 }
 
-/** The store is asked first. It also has the states that were written before the history began. */
+/** The store is queried first. It also has the states that were written before the history began. */
 async function objectAt({ world, store, query }: HistorySources, fields: JsonObject) {
   const { revision } = fields;
   const place = placeIn(fields);

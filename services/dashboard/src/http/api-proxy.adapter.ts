@@ -11,8 +11,8 @@ import { impersonationHeaders } from './impersonation.js';
 const bodyBytesMax = 3 * 2 ** 20;
 const connectTimeoutMs = 2_000;
 /**
- * If a read request (not a stream) gets no response headers within this time, another apiserver is
- * asked. Writes have no such limit.
+ * If a read request (not a stream) gets no response headers within this time, another apiserver is tried.
+ * Writes have no such limit.
  */
 const readTimeoutMs = 5_000;
 const socketsMax = 256;

@@ -32,9 +32,9 @@ export async function loadAssets(world: World, site: string): Promise<ReadonlyMa
     for (const name of names) {
       const type = types[name.split('.').at(-1) ?? ''];
       if (type === undefined) continue;
-      const read = async (ending: string) =>
-        names.includes(`${name}${ending}`)
-          ? world.disk.readFile(`${site}/${folder}${name}${ending}`)
+      const read = async (suffix: string) =>
+        names.includes(`${name}${suffix}`)
+          ? world.disk.readFile(`${site}/${folder}${name}${suffix}`)
           : undefined;
       const [identity, br, gzip] = [await read(''), await read('.br'), await read('.gz')];
       if (identity === undefined) continue;

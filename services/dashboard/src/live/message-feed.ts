@@ -9,7 +9,7 @@ import { Traffic } from './traffic.js';
 const reconnectMs = 500;
 /** Older recorded messages do not count as current traffic. */
 const liveMs = 2_000;
-/** Limit of kept messages for each direction of a link and each rank. */
+/** Limit of buffered messages for each direction of a link and each rank. */
 const messagesPerList = 100;
 
 /**

@@ -16,7 +16,7 @@ export function relay(
   const over = new AbortController();
   let send: (frame: string) => boolean = () => false;
   let close: (reason: string) => void = () => {};
-  let begun = false;
+  let hasStarted = false;
   const sendOrClose = (frame: object) => {
     // Disconnect a page that reads too slowly, because a stream with missing changes would be wrong.
     if (!send(JSON.stringify(frame))) close('the client read too slowly');
@@ -38,8 +38,8 @@ export function relay(
       close = closeSocket;
     },
     message: (head) => {
-      if (begun) return;
-      begun = true;
+      if (hasStarted) return;
+      hasStarted = true;
       // chaos-0 checks a scenario against the permissions of `as`, so the page must not choose it.
       const as = visitor && { commonName: visitor.commonName, organizations: visitor.organizations };
       void follow(as === undefined ? head : { ...propertiesOf(head), as });

@@ -39,14 +39,14 @@ export interface ComponentState {
 
 /**
  * Requests the state of every component from its debug service, which works for processes and containers.
- * Once a second while the page is in use, otherwise less often. A process exit is noticed immediately.
+ * Once a second while the dashboard is in use, otherwise less often. A process exit is noticed immediately.
  */
 export interface StatusPolls {
-  /** Returns the last known states. Calling this counts as using the page. */
+  /** Returns the last known states. Calling this counts as using the dashboard. */
   states(): readonly ComponentState[];
   /** Returns current states. Requests them if they are not being polled every second. */
   fresh(): Promise<readonly ComponentState[]>;
-  /** Marks the page as in use, which keeps the polls at once a second. */
+  /** Marks the dashboard as in use, which keeps the polls at once a second. */
   used(): void;
   stop(): void;
 }
@@ -93,7 +93,7 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
     }
     if (isAwaited(name)) return;
     const lastMs = respondedAtMs.get(name) ?? requestedAtMs;
-    // A later request was answered, on a new connection.
+    // A later request got a response, on a new connection.
     if (lastMs > requestedAtMs && isResponding(stateOf(name))) return;
     const polls = (unanswered.get(name) ?? 0) + 1;
     unanswered.set(name, polls);

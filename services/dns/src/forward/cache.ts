@@ -1,6 +1,6 @@
 import type { ForeignAnswer } from '../wire/foreign.js';
 
-/** The same cache limits as in kubeadm's CoreDNS: 30 s, and 5 s for answers without records. */
+/** The same cache limits as in kubeadm's CoreDNS: 30 s, and 5 s for responses without records. */
 const keepMsMax = 30_000;
 const keepEmptyMs = 5_000;
 const entriesMax = 2_000;
@@ -12,7 +12,7 @@ interface Entry {
   readonly untilMs: number;
 }
 
-/** Caches upstream answers for their TTL. When it is full, the least recently used ones are dropped. */
+/** Caches upstream responses for their TTL. When it is full, the least recently used ones are dropped. */
 export class AnswerCache {
   readonly #entries = new Map<string, Entry>();
   #bytes = 0;
@@ -29,7 +29,7 @@ export class AnswerCache {
     return { answer: entry.answer, ageSeconds: Math.floor((nowMs - entry.atMs) / 1_000) };
   }
 
-  /** Failures and truncated answers are not kept. */
+  /** Failures and truncated responses are not kept. */
   add(key: string, answer: ForeignAnswer, nowMs: number): void {
     const { rcode, isTruncated, ttlSeconds = 0 } = answer;
     if (isTruncated || (rcode !== 0 && rcode !== 3)) return;

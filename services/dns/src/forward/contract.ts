@@ -7,8 +7,8 @@ export type Transport = 'udp' | 'tcp';
 /** Sends one query to one upstream server. */
 export interface Exchange {
   /**
-   * Resolves with the server's answer, whatever its status. Packets that do not answer this query are
-   * ignored. Rejects if the server cannot be reached or does not answer in time.
+   * Resolves with the server's response, whatever its status. Packets that do not match this query are
+   * ignored. Rejects if the server cannot be reached or does not respond in time.
    */
   query(server: Address, query: Query, transport: Transport): Promise<ForeignAnswer>;
 }

@@ -7,7 +7,7 @@ import type { Query } from '../wire/query.js';
 import { writeQuery } from '../wire/response.js';
 import type { Exchange, Transport } from './contract.js';
 
-/** Clients' resolvers wait 5 s for an answer, so two servers can be asked before they give up. */
+/** Clients' resolvers wait 5 s for a response, so two servers can be queried before they give up. */
 const timeoutMs = 2_000;
 const connectHeadBytesMax = 4_096;
 
@@ -21,7 +21,7 @@ export interface ExchangeOptions {
 
 /**
  * Queries upstream servers over the network. Each query has a random id and source port, against spoofed
- * answers.
+ * responses.
  */
 export class NetworkExchange implements Exchange {
   readonly #world: World;

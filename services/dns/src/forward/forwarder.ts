@@ -12,7 +12,7 @@ const serversMax = 3;
 export interface ForwarderOptions {
   readonly clock: Clock;
   readonly exchange: Exchange;
-  /** The servers in the order in which they are asked, read again for each query. */
+  /** The servers in the order in which they are queried, read again for each query. */
   readonly servers: () => Promise<readonly Address[]>;
 }
 
@@ -21,7 +21,9 @@ export interface Forwarded {
   readonly ageSeconds: number;
 }
 
-/** Tries the upstream servers in order until one answers. Identical concurrent queries are sent only once. */
+/**
+ * Tries the upstream servers in order until one responds. Identical concurrent queries are sent only once.
+ */
 export class Forwarder {
   readonly #options: ForwarderOptions;
   readonly #cache = new AnswerCache();
@@ -31,12 +33,12 @@ export class Forwarder {
     this.#options = options;
   }
 
-  /** Rejects if no server answers. */
+  /** Rejects if no server responds. */
   async query(query: Query, transport: Transport): Promise<Forwarded> {
     const key = keyOf(query);
     const cached = this.#cache.get(key, this.#options.clock.monotonicMs());
     if (cached !== undefined) return cached;
-    // The key includes the transport, because a truncated UDP answer is useless to a TCP client.
+    // The key includes the transport, because a truncated UDP response is useless to a TCP client.
     const waitingKey = `${transport} ${key}`;
     const waiting = this.#waiting.get(waitingKey);
     if (waiting !== undefined) return { answer: await waiting, ageSeconds: 0 };
@@ -65,7 +67,9 @@ export class Forwarder {
   }
 }
 
-/** Queries with the same key have the same answer. The key includes the flags, because answers echo them. */
+/**
+ * Queries with the same key have the same response. The key includes the flags, because responses echo them.
+ */
 function keyOf({ flags, questionBytes, edns }: Query): string {
   const text = Buffer.from(questionBytes).toString('latin1');
   // The last four bytes are the type and the class, which are numbers.

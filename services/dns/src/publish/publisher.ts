@@ -17,7 +17,7 @@ const retryDelayMs = 1_000;
 const lastWriteMs = 1_000;
 const checkIntervalMs = 2_000;
 /**
- * A peer counts as silent after this many checks without a connection. Counting checks instead of time
+ * A peer counts as unresponsive after this many checks without a connection. Counting checks instead of time
  * ignores pauses of this process.
  */
 const unresponsiveAfterChecks = 3;
@@ -48,8 +48,8 @@ interface Peer {
 
 /**
  * Maintains the Service `kube-dns`: creates it, adds this server to its endpoints, and removes other servers
- * that have exited or are silent. It reconciles after each change, so a server that was removed by mistake,
- * or before its restart, adds itself again.
+ * that have exited or are unresponsive. It reconciles after each change, so a server that was removed by
+ * mistake, or before its restart, adds itself again.
  */
 export class Publisher {
   readonly #options: PublisherOptions;
@@ -94,8 +94,8 @@ export class Publisher {
   }
 
   /**
-   * Detects a failed machine, which does not refuse connections but goes silent. The peer is removed only
-   * once per silence, so if only the link between the servers is broken, the peer adds itself again and
+   * Detects a failed machine, which does not refuse connections but stops responding. The peer is removed
+   * only once per outage, so if only the link between the servers is broken, the peer adds itself again and
    * stays.
    */
   #watchResponsiveness(peer: string, watched: ProcessWatch): Timer {

@@ -1,7 +1,7 @@
 import type { DnsFault } from '@kubelab/component';
 
 /**
- * The address in deliberately wrong answers. Nothing listens there, and packets to it never leave the
+ * The address in deliberately wrong responses. Nothing listens there, and packets to it never leave the
  * machine.
  */
 export const wrongAddress = '127.255.255.254';
@@ -11,7 +11,7 @@ export interface Disturbance {
   readonly answer: DnsFault['answer'];
 }
 
-/** Combines the faults that concern a name: delays add up, and the first wrong answer counts. Pure. */
+/** Combines the faults that concern a name: delays add up, and the first wrong response counts. Pure. */
 export function disturbanceOf(faults: readonly DnsFault[], name: string): Disturbance | undefined {
   const concerned = faults.filter(
     ({ names }) => names?.some((prefix) => name === prefix || name.startsWith(`${prefix}.`)) ?? true,

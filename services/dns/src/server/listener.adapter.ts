@@ -5,7 +5,9 @@ import type { Address, World } from '@kubelab/world';
 import type { Transport } from '../forward/contract.js';
 import { Frames, framed } from '../wire/frames.js';
 
-/** Returns the answer to a packet, or undefined for none. Never rejects. `source` is the sender's socket. */
+/**
+ * Returns the response to a packet, or undefined for none. Never rejects. `source` is the sender's socket.
+ */
 export type Handle = (
   message: Buffer,
   transport: Transport,
@@ -19,7 +21,7 @@ const idleMs = 10_000;
 const queryBytesMax = 4_096;
 /** Limit of concurrent queries per connection. At the limit, reading pauses. */
 const pendingMax = 64;
-/** A client that does not read its answers loses its connection when this many bytes are queued. */
+/** A client that does not read its responses loses its connection when this many bytes are queued. */
 const unreadBytesMax = 256 * 1_024;
 
 const freePortAttempts = 20;

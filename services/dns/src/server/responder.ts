@@ -28,7 +28,7 @@ export interface ResponderOptions {
   readonly metrics: Metrics;
   /** The name of this instance. */
   readonly name: string;
-  /** The TTL of answers about the cluster. Default: 5. */
+  /** The TTL of responses about the cluster. Default: 5. */
   readonly ttlSeconds?: number;
   readonly timers: Timers;
   readonly faults: () => readonly DnsFault[];
@@ -45,7 +45,7 @@ const rcodeNames = new Map<number, string>(
     BADVERS: 16,
   }).map(([name, rcode]) => [rcode, name]),
 );
-/** Limit of answers that a fault delays at the same time. Further queries get no answer. */
+/** Limit of responses that a fault delays at the same time. Further queries get no response. */
 const delayedMax = 1_000;
 const empty = { isAuthoritative: false, answers: [], authorities: [], additionals: [] };
 
@@ -63,7 +63,7 @@ export class Responder {
     this.#responses = metrics.counter('coredns_dns_responses_total', 'DNS responses.', ['rcode']);
   }
 
-  /** Undefined: the packet gets no answer. Never rejects. */
+  /** Undefined: the packet gets no response. Never rejects. */
   handle(
     message: Buffer,
     transport: Transport,
@@ -86,7 +86,7 @@ export class Responder {
     return answer.then((bytes) => this.#record(query, bytes, source));
   }
 
-  /** Returns the answer that a fault prescribes, or undefined to drop the query. */
+  /** Returns the response that a fault prescribes, or undefined to drop the query. */
   async #disturbed(
     query: Query,
     transport: Transport,
@@ -141,7 +141,7 @@ export class Responder {
         return write(rcode, { authorities: [authority(zone, ttl)], isAuthoritative: true });
       }
       case 'alias':
-        // As in CoreDNS, the alias is the whole answer if no upstream server has usable records for it.
+        // As in CoreDNS, the alias is the whole response if no upstream server has usable records for it.
         return this.#follow(query, answer, transport)
           .then((response) => write(rcodes.noError, { isAuthoritative: true, ...response }))
           .catch(() => write(rcodes.noError, { isAuthoritative: true, answers: answer.answers }));
@@ -207,7 +207,7 @@ function recordTexts(answer: Buffer): string[] {
   );
 }
 
-/** Clients often use the first address, so each answer begins with a random one. Aliases stay in front. */
+/** Clients often use the first address, so each response begins with a random one. Aliases stay in front. */
 function rotateRandomly(answers: readonly ResourceRecord[], random: Random): readonly ResourceRecord[] {
   const aliases = answers.filter(({ type }) => type === 'CNAME').length;
   const others = answers.length - aliases;

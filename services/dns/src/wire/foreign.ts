@@ -1,8 +1,8 @@
 import { headerBytes, type Query } from './query.js';
 
 /**
- * An answer of another server, as it was received. It is passed on byte by byte, so that records of any type
- * survive; only the id, the spelling of the question and the TTLs are replaced.
+ * A response from another server, as it was received. It is passed on byte by byte, so that records of any
+ * type survive; only the id, the spelling of the question and the TTLs are replaced.
  */
 export interface ForeignAnswer {
   readonly message: Buffer;
@@ -18,7 +18,7 @@ const optionType = 41;
 const pointerBits = 0xc0;
 
 /**
- * Reads an answer to `query`, which was sent with `id`. Returns undefined if the id or the question differs,
+ * Reads a response to `query`, which was sent with `id`. Returns undefined if the id or the question differs,
  * or the message is damaged.
  */
 export function readForeign(
@@ -30,8 +30,8 @@ export function readForeign(
   if (message.length < end || message.readUInt16BE(0) !== id) return undefined;
   const flags = message.readUInt16BE(2);
   if ((flags & 0x8000) === 0 || message.readUInt16BE(4) !== 1) return undefined;
-  const asked = Buffer.from(questionBytes).toString('latin1').toLowerCase();
-  if (message.toString('latin1', headerBytes, end).toLowerCase() !== asked) return undefined;
+  const sentQuestion = Buffer.from(questionBytes).toString('latin1').toLowerCase();
+  if (message.toString('latin1', headerBytes, end).toLowerCase() !== sentQuestion) return undefined;
   const lifetimes: number[] = [];
   let ttlSeconds: number | undefined;
   let at = end;
@@ -59,7 +59,7 @@ function endOfName(message: Buffer, start: number): number | undefined {
   }
 }
 
-/** Adapts an upstream answer to `query`. `ageSeconds` is the time since it was received. */
+/** Adapts an upstream response to `query`. `ageSeconds` is the time since it was received. */
 export function passOn({ message, lifetimes }: ForeignAnswer, query: Query, ageSeconds: number): Buffer {
   const copy = Buffer.from(message);
   copy.writeUInt16BE(query.id, 0);

@@ -4,17 +4,17 @@ import type { Question } from '../zone/answer.js';
 /** A query as it was received. */
 export interface Query {
   readonly id: number;
-  /** The flags of the request that its answer repeats. */
+  /** The flags of the request that its response repeats. */
   readonly flags: number;
   readonly question: Question;
-  /** The question section as it was sent, whose spelling the answer repeats. */
+  /** The question section as it was sent, whose spelling the response repeats. */
   readonly questionBytes: Uint8Array;
   /** Undefined without EDNS (RFC 6891). */
   readonly edns: Edns | undefined;
 }
 
 export interface Edns {
-  /** The size of answers that the client accepts by UDP. */
+  /** The size of responses that the client accepts by UDP. */
   readonly bytesMax: number;
   readonly version: number;
   /** The client wants signatures, too. */
@@ -34,7 +34,7 @@ export const rcodes = {
 export type Rcode = (typeof rcodes)[keyof typeof rcodes];
 
 /**
- * A `broken` request is answered with its `rcode`, and packets that are not requests get no answer at all
+ * A `broken` request gets a reply with its `rcode`, and packets that are not requests get no response at all
  * (undefined).
  */
 export type Received =

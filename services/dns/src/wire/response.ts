@@ -30,14 +30,14 @@ const responseFlag = 0x8000;
 const pointerFlag = 0xc000;
 const pointerMax = 0x3fff;
 
-/** The number of bytes that an answer by UDP may have. */
+/** The number of bytes that a response by UDP may have. */
 export function udpLimit({ edns }: Query): number {
   return edns === undefined ? udpBytesMax : Math.min(ednsBytesMax, Math.max(udpBytesMax, edns.bytesMax));
 }
 
 /**
- * Writes the answer to a query. If it would be longer than `bytesMax`, records are left out: additional ones
- * silently, others with the flag TC.
+ * Writes the response to a query. If it would be longer than `bytesMax`, records are left out: additional
+ * ones silently, others with the flag TC.
  */
 export function writeResponse(query: Query, response: Response, bytesMax: number): Buffer {
   const { id, flags, edns, questionBytes } = query;
@@ -58,7 +58,7 @@ export function writeResponse(query: Query, response: Response, bytesMax: number
   ]);
 }
 
-/** The answer to a request that could not be read: only a header. */
+/** The response to a request that could not be read: only a header. */
 export function writeError({ id, flags, rcode }: { id: number; flags: number; rcode: Rcode }): Buffer {
   return header(id, responseFlag | flags | rcode, [0, 0, 0, 0]);
 }
@@ -147,10 +147,10 @@ class Writer {
       labels.push({ label: name.toString('latin1', at + 1, at + 1 + length), position: position + at });
       at += 1 + length;
     }
-    let ending = '';
+    let suffix = '';
     for (const { label, position: start } of labels.toReversed()) {
-      ending = ending === '' ? label.toLowerCase() : `${label.toLowerCase()}.${ending}`;
-      if (start <= pointerMax && !this.#positions.has(ending)) this.#positions.set(ending, start);
+      suffix = suffix === '' ? label.toLowerCase() : `${label.toLowerCase()}.${suffix}`;
+      if (start <= pointerMax && !this.#positions.has(suffix)) this.#positions.set(suffix, start);
     }
   }
 

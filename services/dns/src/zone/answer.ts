@@ -4,7 +4,9 @@ import { type ClusterObjects, clusterIpsOf, queriedAddress } from './objects.js'
 import { reverseAddress, reverseNames } from './reverse.js';
 import { findTargets, type Target } from './targets.js';
 
-/** The time for which clients may keep an answer, also a negative one. CoreDNS has 5 s, kubeadm sets 30 s. */
+/**
+ * The time for which clients may keep a response, also a negative one. CoreDNS has 5 s, kubeadm sets 30 s.
+ */
 export const ttlSeconds = 5;
 const versionTtlSeconds = 28_800;
 /** The version of Kubernetes' DNS specification. */
@@ -30,7 +32,7 @@ export type Answer =
   /** The name exists, but has no records of this type. */
   | { readonly kind: 'noData' }
   | { readonly kind: 'noName' }
-  /** The answers lead to `target`, outside of the cluster. Its records of the asked type are appended. */
+  /** The answers lead to `target`, outside of the cluster. Its records of the queried type are appended. */
   | { readonly kind: 'alias'; readonly answers: readonly ResourceRecord[]; readonly target: string }
   /** The question is not about this cluster. */
   | { readonly kind: 'outside' };
@@ -43,7 +45,9 @@ export function answerOf(objects: ClusterObjects, zone: string, question: Questi
   return follow(objects, zone, question, 0);
 }
 
-/** Whether the answer may depend on the cluster's objects. Every PTR query may concern a cluster address. */
+/**
+ * Whether the response may depend on the cluster's objects. Every PTR query may concern a cluster address.
+ */
 export function isAboutCluster(zone: string, { labels, type }: Question): boolean {
   return type === 'PTR' || labelsBelow(labels, zone) !== undefined;
 }
@@ -186,7 +190,7 @@ function serverAddresses(objects: ClusterObjects): readonly string[] {
   return service === undefined ? [] : clusterIpsOf(service);
 }
 
-/** The record in negative answers. Its minimum limits how long clients keep them (RFC 2308). */
+/** The record in negative responses. Its minimum limits how long clients keep them (RFC 2308). */
 export function authority(zone: string, ttl = ttlSeconds): SoaAnswer {
   return {
     type: 'SOA',
@@ -204,7 +208,7 @@ export function authority(zone: string, ttl = ttlSeconds): SoaAnswer {
   };
 }
 
-/** Overrides the TTL of an answer's records. */
+/** Overrides the TTL of a response's records. */
 export function withTtl(answer: Answer, ttl = ttlSeconds): Answer {
   if (ttl === ttlSeconds || !('answers' in answer)) return answer;
   const changed = (record: ResourceRecord) =>

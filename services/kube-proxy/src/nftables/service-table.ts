@@ -57,15 +57,19 @@ const hooks = new Map([
 
 const baseChains = (nodeIp: string): [string, readonly string[]][] => {
   const { ip, loopback } = familyOf(nodeIp);
-  const notOurs = `${ip} saddr @other-pods ${ip} daddr != ${nodeIp} return`;
+  const skipForeignTraffic = `${ip} saddr @other-pods ${ip} daddr != ${nodeIp} return`;
   const address = `${ip} daddr . meta l4proto . th dport`;
   const nodePort = `fib daddr type local ${ip} daddr != ${loopback} meta l4proto . th dport`;
   return [
-    ['services', [notOurs, `${address} vmap @service-ips`, `${nodePort} vmap @service-nodeports`]],
+    ['services', [skipForeignTraffic, `${address} vmap @service-ips`, `${nodePort} vmap @service-nodeports`]],
     ['firewall', [`${address} vmap @firewall-ips`]],
     [
       'no-endpoints',
-      [notOurs, `${address} vmap @no-endpoint-services`, `${nodePort} vmap @no-endpoint-nodeports`],
+      [
+        skipForeignTraffic,
+        `${address} vmap @no-endpoint-services`,
+        `${nodePort} vmap @no-endpoint-nodeports`,
+      ],
     ],
     // Reject TCP with a reset, because the kernel rate-limits ICMP errors.
     ['reject-chain', ['meta l4proto tcp reject with tcp reset', 'reject']],

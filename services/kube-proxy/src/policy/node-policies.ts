@@ -46,9 +46,9 @@ export class NodePolicies {
       policies: this.#feed,
       checksOtherNodes: proxyMode === 'nftables' && hasOwnMachine,
     });
-    const ownIps = hasOwnMachine ? nodeHosts(place).own : undefined;
+    const localIps = hasOwnMachine ? nodeHosts(place).own : undefined;
     const owners = new SocketOwners(world.clock);
-    const nodeIps = () => (hasPodNetworks(nodes.get(nodeName)) ? ownIps : undefined);
+    const nodeIps = () => (hasPodNetworks(nodes.get(nodeName)) ? localIps : undefined);
     this.permits = (connection, trace) => {
       const index = this.#feed.current();
       const verdict = index && verdictOn(index, connection(), { owners, nodeIps: nodeIps() });

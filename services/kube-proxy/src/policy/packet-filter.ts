@@ -35,7 +35,7 @@ export interface PacketFilterOptions {
 
 /**
  * Enforces the NetworkPolicies between this node's pods and everybody else with nftables, if the node's
- * kubelet reports that its pods have a network of their own. The rules stay when this process ends; the
+ * kubelet reports that its pods have a network of their own. The rules stay when this process exits; the
  * kubelet's runtime removes them with the node. Without policies there is no table.
  */
 export class PacketFilter {

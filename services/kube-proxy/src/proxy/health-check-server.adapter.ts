@@ -14,7 +14,7 @@ interface HealthListener {
 }
 
 /**
- * Answers the health checks of load balancers at the healthCheckNodePort of Services: 200 if this node has
+ * Serves the health checks of load balancers at the healthCheckNodePort of Services: 200 if this node has
  * ready endpoints, otherwise 503. Header and body are those of Kubernetes
  * (pkg/proxy/healthcheck/service_health.go).
  */

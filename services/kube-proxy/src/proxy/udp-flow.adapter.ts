@@ -182,7 +182,7 @@ export class UdpFlow {
   }
 
   #keep(data: Uint8Array, atMs: number): void {
-    // No size limit applies before the socket is connected, because the kept datagrams have not been sent
+    // No size limit applies before the socket is connected, because the buffered datagrams have not been sent
     // yet.
     if (this.#connected && data.byteLength > retainedBytesMax) return;
     if (this.#retained.length >= retainedMax) this.#retained.shift();

@@ -3,7 +3,7 @@ import { isReady } from './endpoints.js';
 import { isProxied, slicesByService } from './rules.js';
 
 /**
- * The response at a Service's healthCheckNodePort, which tells load balancers whether this node has
+ * The response at a Service's healthCheckNodePort, which shows load balancers whether this node has
  * endpoints.
  */
 export interface HealthCheck {

@@ -26,7 +26,7 @@ export function sourceOf({ pod, volume, bound }: CsiRequest): CsiSource {
   const { uid, namespace = 'default' } = pod.metadata;
   const persistent = bound?.volume.spec?.csi;
   const { driver = '', fsType = '', volumeAttributes = {} } = persistent ?? volume.csi ?? {};
-  const ownSecret = volume.csi?.nodePublishSecretRef;
+  const inlineSecret = volume.csi?.nodePublishSecretRef;
   return {
     driver,
     volumeHandle: persistent?.volumeHandle ?? `csi-${sha256(`${uid}${volume.name}`)}`,
@@ -35,7 +35,7 @@ export function sourceOf({ pod, volume, bound }: CsiRequest): CsiSource {
     fsType,
     isReadOnly: (volume.persistentVolumeClaim ?? volume.csi)?.readOnly === true,
     attributes: volumeAttributes,
-    publishSecret: persistent?.nodePublishSecretRef ?? (ownSecret && { ...ownSecret, namespace }),
+    publishSecret: persistent?.nodePublishSecretRef ?? (inlineSecret && { ...inlineSecret, namespace }),
   };
 }
 

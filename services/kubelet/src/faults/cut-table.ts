@@ -61,25 +61,27 @@ export function droppedPackets(listing: string): Map<string, number> {
 
 function matchesOf(node: CutNode, { addresses, peers }: Cut): Match[] {
   if (addresses === undefined && peers === undefined && !node.sharesNetwork) return uplinkMatches(node);
-  return (addresses ?? node.ranges).flatMap((own): Match[] => {
-    const ip = familyOf(own);
+  return (addresses ?? node.ranges).flatMap((localRange): Match[] => {
+    const ip = familyOf(localRange);
     if (peers !== undefined) {
-      return peers.filter(({ range }) => familyOf(range) === ip).flatMap((peer) => peerMatches(own, peer));
+      return peers
+        .filter(({ range }) => familyOf(range) === ip)
+        .flatMap((peer) => peerMatches(localRange, peer));
     }
-    if (addresses === undefined) return sharedNodeMatches(own);
+    if (addresses === undefined) return sharedNodeMatches(localRange);
     return [
-      ['out', 'prerouting', `${ip} saddr ${own}`],
-      ['in', 'postrouting', `${ip} daddr ${own}`],
+      ['out', 'prerouting', `${ip} saddr ${localRange}`],
+      ['in', 'postrouting', `${ip} daddr ${localRange}`],
     ];
   });
 }
 
-function peerMatches(own: string, { range, port }: Peer): Match[] {
-  const ip = familyOf(own);
+function peerMatches(localRange: string, { range, port }: Peer): Match[] {
+  const ip = familyOf(localRange);
   const atPort = (end: string) => (port === undefined ? '' : ` meta l4proto { tcp, udp } th ${end} ${port}`);
   return (['prerouting', 'forward', 'postrouting'] as const).flatMap((hook): Match[] => [
-    ['out', hook, `${ip} saddr ${own} ${ip} daddr ${range}${atPort('dport')}`],
-    ['in', hook, `${ip} saddr ${range} ${ip} daddr ${own}${atPort('sport')}`],
+    ['out', hook, `${ip} saddr ${localRange} ${ip} daddr ${range}${atPort('dport')}`],
+    ['in', hook, `${ip} saddr ${range} ${ip} daddr ${localRange}${atPort('sport')}`],
   ]);
 }
 

@@ -23,7 +23,7 @@ interface FrozenFile {
 /**
  * Freezes containers with SIGSTOP, because many nodes have no writable freezer cgroup. A process is recorded
  * in `frozen/HOLDER.json` before it is stopped, so the supervisor or a later kubelet can always resume it. It
- * resumes when its last holder lets go.
+ * resumes when its last holder releases it.
  */
 export class Freezer {
   readonly #world: World;

@@ -58,8 +58,8 @@ export function encodeEntries(stream: LogStream, time: string, data: Uint8Array)
 
 /** Returns the offset of the space after the time of an entry. */
 function timeEndOf(data: Uint8Array, from: number): number {
-  const isUsual = data[from + timeLength - 1] === utc && data[from + timeLength] === space;
-  return isUsual ? from + timeLength : data.indexOf(space, from);
+  const isUtc = data[from + timeLength - 1] === utc && data[from + timeLength] === space;
+  return isUtc ? from + timeLength : data.indexOf(space, from);
 }
 
 function normalTime(time: string): string {

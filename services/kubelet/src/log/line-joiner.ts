@@ -136,8 +136,8 @@ export class LineJoiner {
     return lines;
   }
 
-  #finish(stream: Stream, { timeMs, text: own }: Unfinished, isPart: boolean): void {
-    const text = this.#carried[stream] + own;
+  #finish(stream: Stream, { timeMs, text: lastPart }: Unfinished, isPart: boolean): void {
+    const text = this.#carried[stream] + lastPart;
     const carried = isPart ? (cutCharacter.exec(text.slice(-3))?.[0] ?? '') : '';
     this.#carried[stream] = carried;
     this.#unfinished.delete(stream);

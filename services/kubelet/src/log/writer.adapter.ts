@@ -24,7 +24,7 @@ const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 const logPartBytesMax = 10 * 2 ** 20;
 export const logPartsMax = 5;
 /** The interval of checks whether the node's folder still exists. The writer ends when it is removed. */
-const lookEveryMs = 1_000;
+const checkEveryMs = 1_000;
 const countedBytes = 64 * 1024;
 const streams: readonly LogStream[] = ['stdout', 'stderr'];
 
@@ -133,7 +133,7 @@ export class LogWriter {
     this.#scanContainers();
     setInterval(() => {
       if (!existsSync(control)) onEnd();
-    }, lookEveryMs);
+    }, checkEveryMs);
   }
 
   #scanContainers(): void {

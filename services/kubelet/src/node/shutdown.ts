@@ -3,7 +3,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { criticalPriority } from '../pod/admission/priority.js';
 
-const lookEveryMs = 100;
+const checkEveryMs = 100;
 
 export interface ShutdownPeriods {
   /** The time for all pods together. 0: pods keep running when the kubelet stops. */
@@ -35,7 +35,7 @@ const isOver = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.pha
  */
 export class NodeShutdown {
   readonly #dependencies: NodeShutdownDependencies;
-  #begun = false;
+  #hasStarted = false;
 
   constructor(dependencies: NodeShutdownDependencies) {
     this.#dependencies = dependencies;
@@ -43,7 +43,7 @@ export class NodeShutdown {
 
   /** True once the shutdown has begun; new pods are then rejected. */
   get begun(): boolean {
-    return this.#begun;
+    return this.#hasStarted;
   }
 
   /**
@@ -54,7 +54,7 @@ export class NodeShutdown {
     const { shutdownGracePeriodMs: allMs, shutdownGracePeriodCriticalPodsMs: criticalMs } =
       this.#dependencies;
     if (allMs <= 0) return;
-    this.#begun = true;
+    this.#hasStarted = true;
     this.#dependencies.log.info({ allMs, criticalMs }, 'the node is shutting down');
     await this.#dependencies.reportNotReady();
     await this.#endGroup((pod) => !isCritical(pod), Math.max(0, allMs - criticalMs));
@@ -72,7 +72,7 @@ export class NodeShutdown {
           .map(async (pod) => !isOver(pod) || (await running(pod)) > 0),
       );
       if (!left.includes(true)) return;
-      await world.timers.sleep(Math.min(lookEveryMs, Math.max(1, deadlineMs - world.clock.monotonicMs())));
+      await world.timers.sleep(Math.min(checkEveryMs, Math.max(1, deadlineMs - world.clock.monotonicMs())));
     }
   }
 }

@@ -46,7 +46,7 @@ export function containerDirectory(pods: string, containerId: string): string {
 
 export function statusOf(id: string, file: ContainerFile, directory: string): ContainerStatus {
   const { config, podSandboxId, createdAtMs, startedAtMs, finishedAtMs, exitCode } = file;
-  const begun = startedAtMs === 0 ? 'CONTAINER_CREATED' : 'CONTAINER_RUNNING';
+  const liveState = startedAtMs === 0 ? 'CONTAINER_CREATED' : 'CONTAINER_RUNNING';
   return {
     id,
     podSandboxId,
@@ -57,7 +57,7 @@ export function statusOf(id: string, file: ContainerFile, directory: string): Co
     startedAtMs,
     finishedAtMs,
     annotations: config.annotations,
-    state: exitCode === undefined ? begun : 'CONTAINER_EXITED',
+    state: exitCode === undefined ? liveState : 'CONTAINER_EXITED',
     exitCode: exitCode ?? 0,
     reason: endReason(file),
     ...(file.imageRef === undefined ? {} : { imageRef: file.imageRef }),

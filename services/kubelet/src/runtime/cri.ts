@@ -34,7 +34,7 @@ export interface ContainerRuntime {
   ): Promise<void>;
   /**
    * Returns the resources that cannot be limited for the containers of this pod together (`podResources`).
-   * Not in CRI, where the kubelet makes the pod's cgroup. Absent in simulated runtimes.
+   * Not in CRI, where the kubelet creates the pod's cgroup. Absent in simulated runtimes.
    */
   UnenforcedPodLimits?(podSandboxId: string): readonly string[];
   /** Returns the capabilities that a container adds and that the node itself lacks. Not in CRI. */
@@ -145,7 +145,7 @@ export interface PodSandbox extends PodSandboxConfig {
   readonly additionalIps?: readonly string[];
   readonly directory: string;
   readonly createdAtMs: number;
-  /** Grows each time the sandbox is made again, as after a restart of its node. Absent: 0. */
+  /** Increases each time the sandbox is recreated, as after a restart of its node. Absent: 0. */
   readonly attempt?: number;
 }
 

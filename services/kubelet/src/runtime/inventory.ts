@@ -98,7 +98,7 @@ export class Inventory<Sandbox extends KnownSandbox> {
   }
 
   /**
-   * Returns whether the machine went down while the container ran. A shim that ends in any
+   * Returns whether the machine went down while the container ran. A shim that exits in any
    * other way leaves an exit code.
    */
   async #exitedWithNode(

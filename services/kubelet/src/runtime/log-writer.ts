@@ -9,8 +9,8 @@ const path = '/usr/local/bin:/usr/bin:/bin';
 const toolTimeoutMs = 10_000;
 /** A small young generation is enough, because the process keeps no data. */
 const flags = ['--max-semi-space-size=1'];
-const begunWaitMs = 2_000;
-const begunPollMs = 10;
+const startWaitMs = 2_000;
+const startPollMs = 10;
 const drainedWaitMs = 1_000;
 const drainedPollMs = 2;
 
@@ -97,8 +97,8 @@ export async function endLogWriter(world: World, dataDirectory: string): Promise
 
 /** Waits for the log's folder. The first container of a node may write output before the log writer runs. */
 export async function logBegun({ disk, clock, timers }: World, logPath: string): Promise<void> {
-  const untilMs = clock.monotonicMs() + begunWaitMs;
-  while (!(await disk.exists(logPath)) && clock.monotonicMs() < untilMs) await timers.sleep(begunPollMs);
+  const untilMs = clock.monotonicMs() + startWaitMs;
+  while (!(await disk.exists(logPath)) && clock.monotonicMs() < untilMs) await timers.sleep(startPollMs);
 }
 
 /**

@@ -79,7 +79,7 @@ const noRegistriesInContainers =
  * containerd's name for its default runtime. It selects the default here too, so that RuntimeClasses written
  * for other clusters work.
  */
-const usualHandler = 'runc';
+const defaultHandler = 'runc';
 
 /**
  * Opens the runtime and restores the containers that an earlier kubelet of this data directory left running.
@@ -104,9 +104,9 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
     });
     return {
       runtime: await RuntimeByHandler.open(
-        new Map(['', name, usualHandler].map((handler) => [handler, runtime])),
+        new Map(['', name, defaultHandler].map((handler) => [handler, runtime])),
       ),
-      handlers: [handlerOf(''), handlerOf(name), handlerOf(usualHandler)],
+      handlers: [handlerOf(''), handlerOf(name), handlerOf(defaultHandler)],
       version,
       conditions: [],
     };
@@ -120,7 +120,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
     userNamespaces: hasIdsForPods(userIdCount()),
     recursiveReadOnlyMounts: hasRecursiveReadOnlyMounts(options.machine),
   };
-  const containers = ['', name, usualHandler].map((handler) => handlerOf(handler, features));
+  const containers = ['', name, defaultHandler].map((handler) => handlerOf(handler, features));
   return {
     runtime,
     handlers: [...containers, handlerOf('process')],
@@ -182,7 +182,7 @@ async function openBoth(
   const handlers = new Map<string, LocalRuntime>([
     ['', namespace],
     ['namespace', namespace],
-    [usualHandler, namespace],
+    [defaultHandler, namespace],
     ['process', processes],
   ]);
   const { unlimited, ociRuntime } = namespace;

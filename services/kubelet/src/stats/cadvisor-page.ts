@@ -94,7 +94,7 @@ function metric(name: string, help: string, samples: readonly Sample[]): string[
   return samples.length === 0 ? [] : family(name, type, help, samples);
 }
 
-/** Returns the page `/metrics/cadvisor`, with the names, types and labels of Kubernetes' kubelet. */
+/** Returns the response of `/metrics/cadvisor`, with the names, types and labels of Kubernetes' kubelet. */
 export function cadvisorMetrics(all: CadvisorMetrics): string {
   return [
     ...containerMetrics(all),

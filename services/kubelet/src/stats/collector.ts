@@ -49,7 +49,7 @@ export class StatsCollector {
     this.#timer = atSampleTimes({ nowMs, timers: world.timers }, (timeMs) => {
       if (this.#isBusy) return;
       this.#isBusy = true;
-      this.#look()
+      this.#refresh()
         .then((snapshot) => measured(timeMs, snapshot))
         .catch((error: unknown) =>
           log.error({ error }, "the check of the pods' resource usage failed; will retry"),
@@ -66,10 +66,10 @@ export class StatsCollector {
 
   /** Returns the latest measurement. */
   async snapshot(): Promise<StatsSnapshot> {
-    return this.#latest ?? this.#look();
+    return this.#latest ?? this.#refresh();
   }
 
-  #look(): Promise<StatsSnapshot> {
+  #refresh(): Promise<StatsSnapshot> {
     this.#measuring ??= this.#take().finally(() => {
       this.#measuring = undefined;
     });

@@ -4,7 +4,8 @@ import { family, type Sample } from './exposition.js';
 import { nodeUse, type StatsSnapshot, total, type Use } from './snapshot.js';
 
 /**
- * Returns the page `/stats/summary` (k8s.io/kubelet stats/v1alpha1). Fields that are not measured are absent.
+ * Returns the response of `/stats/summary` (k8s.io/kubelet stats/v1alpha1). Fields that are not measured are
+ * absent.
  */
 export function statsSummary(snapshot: StatsSnapshot): object {
   const { nodeName, machine, kubelet, pods, timeMs } = snapshot;
@@ -52,7 +53,7 @@ export function statsSummary(snapshot: StatsSnapshot): object {
 
 const seconds = (nanos: number) => nanos / 1e9;
 
-/** Returns the page `/metrics/resource`, which autoscaling uses (KEP-1916). */
+/** Returns the response of `/metrics/resource`, which autoscaling uses (KEP-1916). */
 export function resourceMetrics(snapshot: StatsSnapshot): string {
   const containers = snapshot.pods.flatMap(({ namespace, name, containers: all }) =>
     all.map((use) => ({ labels: { container: use.name, namespace, pod: name }, use })),
@@ -82,7 +83,7 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
   ].join('\n');
 }
 
-/** Returns the page `/metrics` about the kubelet itself. */
+/** Returns the response of `/metrics` about the kubelet itself. */
 export function kubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): string {
   const running = pods.filter(({ containers }) => containers.length > 0).length;
   const containers = pods.reduce((sum, pod) => sum + pod.containers.length, 0);

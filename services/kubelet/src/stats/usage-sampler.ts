@@ -7,7 +7,7 @@ import type { StatsSnapshot } from './snapshot.js';
 import { type Counters, type FirstLook, type PodNames, ratesOf, workloadOf } from './usage-rates.js';
 
 /** Limit of containers that are measured at their start, per sampling interval. */
-const firstLooksMax = 500;
+const firstSamplesMax = 500;
 
 export interface SamplerDependencies extends NetworkDependencies {
   readonly world: World;
@@ -36,7 +36,7 @@ export class UsageSampler {
   /** Measures containers that have just started, so that they have a data point even if they end soon. */
   async started(ids: readonly string[]): Promise<void> {
     const { journal, log } = this.#dependencies;
-    if (!journal.isKept || this.#firstLooks.length >= firstLooksMax) return;
+    if (!journal.isKept || this.#firstLooks.length >= firstSamplesMax) return;
     await this.#measureStarted(ids).catch((error: unknown) =>
       log.warn({ error }, 'new containers could not be measured'),
     );

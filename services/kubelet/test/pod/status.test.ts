@@ -91,10 +91,10 @@ const terminated = (name: string, attempt: number, exitCode: number) => ({
 });
 
 t.test('the status of a pod before any container has started', async (t) => {
-  const made = status(pod(), {});
-  t.equal(made.phase, 'Pending');
-  t.same(lines(made), unready('c'));
-  t.same(made.containerStatuses, [
+  const result = status(pod(), {});
+  t.equal(result.phase, 'Pending');
+  t.same(lines(result), unready('c'));
+  t.same(result.containerStatuses, [
     {
       name: 'c',
       image: 'busybox',
@@ -120,8 +120,8 @@ t.test('in a cluster with both IP families, the status has both addresses', asyn
 });
 
 t.test('the status of a running pod', async (t) => {
-  const made = status(pod(), { c: { ...up, runs: [run('c', 0)] } });
-  t.same(made, {
+  const result = status(pod(), { c: { ...up, runs: [run('c', 0)] } });
+  t.same(result, {
     qosClass: 'BestEffort',
     phase: 'Running',
     conditions: healthy.map((line) => {
@@ -150,8 +150,8 @@ t.test('the status of a running pod', async (t) => {
 });
 
 t.test('after a restart, the previous run is lastState', async (t) => {
-  const made = status(pod(), { c: { ...up, runs: [run('c', 1), run('c', 0, 1)] } });
-  t.match(made.containerStatuses?.[0], {
+  const result = status(pod(), { c: { ...up, runs: [run('c', 1), run('c', 0, 1)] } });
+  t.match(result.containerStatuses?.[0], {
     ready: true,
     restartCount: 1,
     state: { running: { startedAt: at(11) } },
@@ -162,10 +162,10 @@ t.test('after a restart, the previous run is lastState', async (t) => {
 t.test('the status of a container in CrashLoopBackOff', async (t) => {
   const message = 'back-off 10s restarting failed container=c pod=p_default(u)';
   const waiting = { reason: 'CrashLoopBackOff', message };
-  const made = status(pod(), { c: { runs: [run('c', 2, 1), run('c', 1, 1)], waiting } });
-  t.equal(made.phase, 'Running');
-  t.same(lines(made), unready('c'));
-  t.match(made.containerStatuses?.[0], {
+  const result = status(pod(), { c: { runs: [run('c', 2, 1), run('c', 1, 1)], waiting } });
+  t.equal(result.phase, 'Running');
+  t.same(lines(result), unready('c'));
+  t.match(result.containerStatuses?.[0], {
     ready: false,
     started: false,
     restartCount: 2,
@@ -177,11 +177,11 @@ t.test('the status of a container in CrashLoopBackOff', async (t) => {
 t.test('the status of a container whose image is missing', async (t) => {
   for (const reason of ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull']) {
     const waiting = { reason, message: 'why' };
-    const made = status(pod(), { c: { waiting } });
-    t.equal(made.phase, 'Pending', reason);
-    t.same(lines(made), unready('c'));
-    t.same(made.containerStatuses?.[0]?.state, { waiting });
-    t.same(made.containerStatuses?.[0]?.lastState, {});
+    const result = status(pod(), { c: { waiting } });
+    t.equal(result.phase, 'Pending', reason);
+    t.same(lines(result), unready('c'));
+    t.same(result.containerStatuses?.[0]?.state, { waiting });
+    t.same(result.containerStatuses?.[0]?.lastState, {});
   }
 });
 
@@ -196,19 +196,19 @@ t.test('the status of exited containers depends on the restart policy', async (t
     ['Always', 0, 'Running', unready('c')],
   ] as const;
   for (const [policy, exitCode, phase, conditions] of table) {
-    const made = status(pod({ policy }), { c: { runs: [run('c', 0, exitCode)] } });
-    t.equal(made.phase, phase, `${policy} ${exitCode}`);
-    t.same(lines(made), conditions, `${policy} ${exitCode}`);
-    t.same(made.containerStatuses?.[0]?.state, terminated('c', 0, exitCode));
-    t.equal(made.containerStatuses?.[0]?.ready, false);
+    const result = status(pod({ policy }), { c: { runs: [run('c', 0, exitCode)] } });
+    t.equal(result.phase, phase, `${policy} ${exitCode}`);
+    t.same(lines(result), conditions, `${policy} ${exitCode}`);
+    t.same(result.containerStatuses?.[0]?.state, terminated('c', 0, exitCode));
+    t.equal(result.containerStatuses?.[0]?.ready, false);
   }
 });
 
 t.test('one of two containers has exited', async (t) => {
   const both = pod({ policy: 'Never', names: ['a', 'b'] });
-  const made = status(both, { a: { runs: [run('a', 0, 1)] }, b: { ...up, runs: [run('b', 0)] } });
-  t.equal(made.phase, 'Running');
-  t.same(lines(made), unready('a'));
+  const result = status(both, { a: { runs: [run('a', 0, 1)] }, b: { ...up, runs: [run('b', 0)] } });
+  t.equal(result.phase, 'Running');
+  t.same(lines(result), unready('a'));
 });
 
 t.test('init containers run first', async (t) => {
@@ -216,17 +216,17 @@ t.test('init containers run first', async (t) => {
     { name: 'i', image: 'busybox' },
     { name: 'j', image: 'busybox' },
   ];
-  const made = status(pod({ init }), {
+  const result = status(pod({ init }), {
     i: { runs: [run('i', 0, 0)] },
     j: { runs: [run('j', 0)], started: true },
   });
-  t.equal(made.phase, 'Pending');
+  t.equal(result.phase, 'Pending');
   t.equal(
-    lines(made)[1],
+    lines(result)[1],
     'Initialized=False ContainersNotInitialized (containers with incomplete status: [j])',
   );
-  t.match(made.initContainerStatuses?.[0], { ready: true, state: terminated('i', 0, 0) });
-  t.same(made.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
+  t.match(result.initContainerStatuses?.[0], { ready: true, state: terminated('i', 0, 0) });
+  t.same(result.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
   const failed = status(pod({ init, policy: 'Never' }), { i: { runs: [run('i', 0, 1)] } });
   t.equal(failed.phase, 'Failed');
 });
@@ -236,25 +236,25 @@ t.test('a sidecar that exits later makes the pod unready, not uninitialized', as
   const c = { ...up, runs: [run('c', 0)] };
   t.same(lines(status(pod({ init }), { s: { ...up, runs: [run('s', 0)] }, c })), healthy);
   for (const policy of ['Always', 'Never']) {
-    const made = status(pod({ init, policy }), { s: { runs: [run('s', 0, 1)] }, c });
-    t.equal(made.phase, 'Running', policy);
-    t.same(lines(made), unready('s'), policy);
+    const result = status(pod({ init, policy }), { s: { runs: [run('s', 0, 1)] }, c });
+    t.equal(result.phase, 'Running', policy);
+    t.same(lines(result), unready('s'), policy);
   }
 });
 
 t.test('the status of a pod that its kubelet has terminated', async (t) => {
   const failed = { reason: 'DeadlineExceeded', message: 'too long' };
-  const made = status(pod(), { c: { runs: [run('c', 0, 143)] } }, { failed });
-  t.match(made, { phase: 'Failed', reason: 'DeadlineExceeded', message: 'too long' });
-  t.same(lines(made), over('PodFailed'));
+  const result = status(pod(), { c: { runs: [run('c', 0, 143)] } }, { failed });
+  t.match(result, { phase: 'Failed', reason: 'DeadlineExceeded', message: 'too long' });
+  t.same(lines(result), over('PodFailed'));
 });
 
 t.test('a condition keeps its transition time while its status stays the same', async (t) => {
   const first = status(pod(), { c: { runs: [run('c', 0)], started: true } });
   const known = { ...pod(), status: first };
-  const made = status(known, { c: { ...up, runs: [run('c', 0)] } }, { nowMs: ms(40) });
+  const result = status(known, { c: { ...up, runs: [run('c', 0)] } }, { nowMs: ms(40) });
   const times = Object.fromEntries(
-    (made.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),
+    (result.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),
   );
   t.match(times, { Initialized: at(30), PodScheduled: at(30), Ready: at(40), ContainersReady: at(40) });
 });
@@ -269,16 +269,16 @@ t.test('status changes by others are kept, and outdated ones of the kubelet are 
   const known = {
     status: { conditions: before, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
   };
-  const made = status(pod(), { c: { ...up, runs: [run('c', 0)] } });
-  const patched = strategicMergePatch(podKind.schema, known, { status: statusPatch(made) });
+  const result = status(pod(), { c: { ...up, runs: [run('c', 0)] } });
+  const patched = strategicMergePatch(podKind.schema, known, { status: statusPatch(result) });
   const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
-  t.same(podIPs, made.podIPs);
-  t.same(hostIPs, made.hostIPs);
+  t.same(podIPs, result.podIPs);
+  t.same(hostIPs, result.hostIPs);
   const others = conditions?.filter(({ type }) => type === gate.type);
   t.strictSame(others, [gate]);
   t.strictSame(
     conditions?.filter((condition) => condition.type !== gate.type),
-    made.conditions,
+    result.conditions,
   );
 });
 

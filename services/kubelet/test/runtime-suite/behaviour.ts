@@ -21,4 +21,4 @@ export interface Behaviour {
   ) => { readonly events: () => string[]; until: TestPodUntil };
 }
 
-type TestPodUntil = <T>(what: string, look: () => T | undefined | false) => Promise<T>;
+type TestPodUntil = <T>(what: string, check: () => T | undefined | false) => Promise<T>;

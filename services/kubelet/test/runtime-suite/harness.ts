@@ -208,10 +208,10 @@ export class TestPod {
       .map(({ body }) => `${String(body.reason)} ${String(body.message)}`);
   }
 
-  async until<T>(what: string, look: () => T | undefined | false): Promise<T> {
+  async until<T>(what: string, check: () => T | undefined | false): Promise<T> {
     const startedMs = world.clock.monotonicMs();
     for (;;) {
-      const found = look();
+      const found = check();
       if (found !== undefined && found !== false) return found;
       if (world.clock.monotonicMs() - startedMs > waitMs) {
         const { status } = this.pod ?? {};

@@ -263,13 +263,13 @@ t.test('a node of the namespace runtime', async (t) => {
   await t.test(
     'process 1 of a shared pid namespace has no privileges and no files of the machine',
     async (t) => {
-      const look =
+      const inspection =
         'ls -A /proc/1/root /proc/1/root/.. /proc/1/fd | grep -c "^[^/]"; readlink /proc/1/exe; grep CapPrm /proc/1/status';
       const securityContext = { capabilities: { add: ['SYS_PTRACE'] } };
       const pod = create(node, 'process-one', {
         ...never,
         shareProcessNamespace: true,
-        containers: [script(look, { securityContext })],
+        containers: [script(inspection, { securityContext })],
       });
       t.match(await pod.output(), /^0\n\/memfd:.*\nCapPrm:\s+0+\n$/);
       await node.dropPods();

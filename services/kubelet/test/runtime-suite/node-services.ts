@@ -13,7 +13,7 @@ export const nodeServices: readonly Behaviour[] = [
     not: { process: 'only if the kubelet may mount; otherwise a pod that exceeds sizeLimit is evicted' },
     run: async (node) => {
       const prefix = uniqueName('sized');
-      const look = (name: string, emptyDir: object, limits: Record<string, string>) =>
+      const createPod = (name: string, emptyDir: object, limits: Record<string, string>) =>
         create(node, `${prefix}-${name}`, {
           ...never,
           securityContext: { runAsUser: 1000, fsGroup: 2000 },
@@ -26,8 +26,8 @@ export const nodeServices: readonly Behaviour[] = [
           ],
         }).output();
       const found = await Promise.all([
-        look('volume', { sizeLimit: '100Mi' }, {}),
-        look('pod', {}, { memory: '64Mi' }),
+        createPod('volume', { sizeLimit: '100Mi' }, {}),
+        createPod('pod', {}, { memory: '64Mi' }),
       ]);
       assert.deepEqual(found, ['2000\n100\n', '2000\n64\n']);
       await node.dropPods();
@@ -40,16 +40,16 @@ export const nodeServices: readonly Behaviour[] = [
     name: 'setHostnameAsFQDN and hostnameOverride set the host name',
     not: { process: 'only the HOSTNAME variable is set' },
     run: async (node) => {
-      const look = (name: string, spec: object) =>
+      const createPod = (name: string, spec: object) =>
         create(node, name, {
           ...never,
           subdomain: 'db',
           containers: [script('uname -n; tail -n 1 /etc/hosts | cut -f 2-')],
           ...spec,
         });
-      const full = look('fqdn', { setHostnameAsFQDN: true });
-      const other = look('overridden', { hostnameOverride: 'a.example' });
-      const long = look('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
+      const full = createPod('fqdn', { setHostnameAsFQDN: true });
+      const other = createPod('overridden', { hostnameOverride: 'a.example' });
+      const long = createPod('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
       const name = 'fqdn.db.default.svc.cluster.local';
       assert.equal(await full.output(), `${name}\n${name}\tfqdn\n`);
       assert.equal(await other.output(), 'a.example\na.example\n');

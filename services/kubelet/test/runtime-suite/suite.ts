@@ -50,16 +50,16 @@ export async function runSuite(
   process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
   const { unlimited } = node;
   if (unlimited !== undefined) withoutCgroups(t, unlimited);
-  const mine = behaviours.filter(
+  const supported = behaviours.filter(
     (behaviour) =>
       behaviour.not?.[runtime] === undefined && (unlimited === undefined || !limits.includes(behaviour)),
   );
-  const waiting = [...mine];
+  const waiting = [...supported];
   const work = async () => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const caseNode = node.forOneCase();
       try {
-        await look(next, caseNode);
+        await verify(next, caseNode);
         await caseNode.dropPods();
         t.pass(next.name);
       } catch (error) {
@@ -77,7 +77,7 @@ export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise
   t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
 }
 
-async function look(behaviour: Behaviour, node: Node): Promise<void> {
+async function verify(behaviour: Behaviour, node: Node): Promise<void> {
   const refusal = behaviour.refused?.[node.name];
   const { sinceContainerd } = behaviour;
   const isSupported = node.name === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);

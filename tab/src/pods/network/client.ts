@@ -68,7 +68,7 @@ export class NetworkClient {
     return this.#within(connectOptions, target, response);
   }
 
-  /** Asks for the name with each domain of the search list, in the order that `ndots` gives. */
+  /** Queries the name with each domain of the search list, in the order that `ndots` gives. */
   async lookup(name: string, type: RecordType, servers = this.nameservers): Promise<Lookup> {
     const searched = (this.#options.dns?.searches ?? []).map((domain) => `${name}.${domain}`);
     const ordered =

@@ -67,13 +67,13 @@ export function containerSystem(
 }
 
 export function containerEnv({ sandbox, config, image }: ContainerDependencies): Map<string, string> {
-  const own = {
+  const defaults = {
     PATH: '/usr/local/bin:/usr/bin:/bin',
     HOME: '/root',
     HOSTNAME: hostnameOf(sandbox),
     POD_IP: sandbox.ip,
   };
   return new Map(
-    Object.entries({ ...own, ...image.env, ...config.envs, PWD: config.workingDir || image.workingDir }),
+    Object.entries({ ...defaults, ...image.env, ...config.envs, PWD: config.workingDir || image.workingDir }),
   );
 }

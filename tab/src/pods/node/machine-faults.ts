@@ -79,9 +79,9 @@ export class MachineFaults implements FaultableNode {
       const { pods, peers } = fault.action === 'cut' ? fault : {};
       const isPeer = (host: string, at?: number) =>
         peers?.some(({ range, port = at }) => port === at && contains(range, host)) ?? true;
-      const crosses = (own: readonly string[]) => {
+      const crosses = (ranges: readonly string[]) => {
         const [leaves, enters] = [source, target.host].map((host) =>
-          own.some((range) => contains(range, host)),
+          ranges.some((range) => contains(range, host)),
         );
         return leaves !== enters && (leaves ? isPeer(target.host, target.port) : isPeer(source));
       };

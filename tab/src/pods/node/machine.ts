@@ -71,7 +71,7 @@ export class Machine {
     for (const [name, text] of files) this.disk.set(diskPath(`${folder}/${name}`), text);
   }
 
-  /** Ends all containers. The disk stays, and the next kubelet runs the init containers again. */
+  /** Kills all containers. The disk stays, and the next kubelet runs the init containers again. */
   powerOff(): void {
     this.onExit = undefined;
     for (const container of this.containers.values())

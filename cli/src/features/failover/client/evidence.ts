@@ -15,7 +15,10 @@ const periodMs = 1_000;
 
 type ServicePort = Pick<Observation, 'service' | 'port'>;
 
-/** Finds the client's Service, or else the only one that selects the pod. Headless ones come last. */
+/**
+ * Finds the Service that the client names, or else the only Service that selects the pod. A headless Service
+ * is used only if there is no other.
+ */
 export async function findService(
   { api, test }: Session,
   pod: Pod | undefined,
@@ -75,7 +78,10 @@ export function observationsOf(
   return observations;
 }
 
-/** Sends observations while the case runs, up to the latest operation: later silence may be an unread log. */
+/**
+ * Sends observations while the case runs. They stop at the latest operation, because the absence of later
+ * operations may only mean that the log has not been read yet.
+ */
 export class EvidenceFeed {
   readonly #session: Session;
   readonly #operations: readonly Operation[];
@@ -95,7 +101,7 @@ export class EvidenceFeed {
     }, periodMs);
   }
 
-  /** Sends the rest. Returns the reason if that failed. */
+  /** Sends the remaining observations. Returns the reason if that failed. */
   close(endMs = 0): Promise<string | undefined> {
     this.#timer.cancel();
     return this.#inTurn(() => this.#send(endMs));

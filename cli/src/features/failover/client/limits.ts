@@ -50,7 +50,7 @@ export function limitsFor(metrics: ClientMetrics | null, limits: Limits): Limits
   return metrics?.acknowledgedWrites ? { ...limits, lostWrites: limits.lostWrites ?? 0 } : limits;
 }
 
-/** Describes each limit that the figures do not meet. */
+/** Describes each limit that the metrics do not meet. */
 export function unmetLimits(metrics: ClientMetrics, limits: Limits): string[] {
   return limitNames.flatMap((name) => {
     const { label, read, format, missing } = measures[name];

@@ -1,6 +1,6 @@
 import { ReadBack } from './read-back.js';
 
-/** Half of what a kubelet keeps at least, so that the log can always be read again from its start. */
+/** Half of the log size that a kubelet always retains, so that the log can be read again from its start. */
 const logBytesMax = 20 * 2 ** 20;
 const outcomes = ['ok', 'fail', 'unknown'] as const;
 /** Invisible text: colours, cursor movements, and other control and format characters. */

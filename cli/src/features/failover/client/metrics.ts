@@ -1,8 +1,8 @@
-/** Computes figures from a client's operations. Pure. */
+/** Computes metrics from a client's operations. Pure. */
 import type { Bucket, ClientMetrics, Period } from '../contract.js';
 import type { ClientLog, Operation } from './log.js';
 
-/** A client has to complete an operation each second. It has stalled if it succeeds in none for this long. */
+/** A client must complete an operation every second. It has stalled after this time without a success. */
 export const stallMs = 1_500;
 /** A client is healthy once it has had neither an error nor a stall for this long. */
 export const healthyMs = 3_000;
@@ -12,10 +12,10 @@ const examplesMax = 5;
 
 /** The time between two successes, or after the last one. */
 export interface Gap extends Period {
-  /** It has an error, or is a stall. */
+  /** The gap contains an error, or is long enough to be a stall. */
   readonly isDisturbed: boolean;
   readonly firstErrorMs?: number | undefined;
-  /** No success ends it. */
+  /** The gap follows the client's last success. */
   readonly isOpen: boolean;
 }
 
@@ -58,7 +58,7 @@ export function isHealthy(operations: readonly Operation[], { fromMs, toMs }: Pe
   return false;
 }
 
-/** `faults` are sorted by their start. `endMs` is when the client was told to stop, or exited. */
+/** `faults` are sorted by their start. `endMs` is when the client got SIGTERM, or exited. */
 export function metricsOf(log: ClientLog, faults: readonly Period[], endMs: number): ClientMetrics {
   const startMs = faults[0]?.fromMs ?? endMs;
   const operations = log.operations.filter(({ timeMs }) => timeMs >= startMs);
@@ -80,7 +80,10 @@ export function metricsOf(log: ClientLog, faults: readonly Period[], endMs: numb
   };
 }
 
-/** A disturbance belongs to the latest fault that had started a stall's length into it, or by its end. */
+/**
+ * Returns the longest recovery time. A disturbance is attributed to the latest fault that started before the
+ * disturbance ended or had lasted for `stallMs`.
+ */
 function recoveryMs(gaps: readonly Gap[], faults: readonly Period[]): number | null {
   let longestMs = 0;
   for (const gap of gaps.filter(({ isDisturbed }) => isDisturbed)) {

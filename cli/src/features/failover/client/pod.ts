@@ -12,7 +12,7 @@ import { probeResources } from '../install/quota.js';
 import { kindInfo } from '../readiness.js';
 import { type Session, waitOut } from '../session.js';
 
-/** Stops a client whose command was killed, and could not delete it. */
+/** Stops the client if the kubelab command is killed before it can delete the pod. */
 const lifetimeSecondsMax = 4 * 3_600;
 const filesVolume = 'kubelab-client';
 /** A quota counts the previous client until its controller has seen the deletion. */

@@ -30,7 +30,8 @@ export class ReadBack {
 
   /**
    * Whether a line starts another read. Clients do not mark the end of a read, and a paged read may have
-   * empty pages and duplicates. A line that is empty or repeats a value therefore needs two more signs.
+   * empty pages and duplicates. A line that is empty or repeats a value therefore starts a read only if two
+   * other signs agree.
    */
   isSupersededBy(timeMs: number, [value]: readonly string[]): boolean {
     if (value !== undefined && !this.values.has(value)) return false;

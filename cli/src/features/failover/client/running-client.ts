@@ -13,12 +13,12 @@ import { clientPod, createClientPod } from './pod.js';
 const killedCode = 137;
 const terminatedCode = 143;
 
-/** The pod of the client during one case, and its log. Call remove() in any event. */
+/** The pod of the client during one case, and its log. Always call remove(). */
 export class RunningClient {
   readonly log = new ClientLog();
-  /** As it was last read. */
+  /** The pod as it was last read from the API. */
   pod: Pod;
-  /** When the client was told to stop, or was found to have exited. */
+  /** When the client got SIGTERM, or was found to have exited. */
   endMs: number | undefined;
   readonly #session: Session;
   readonly #spec: ClientSpec;
@@ -67,7 +67,9 @@ export class RunningClient {
     this.#following = this.#follow();
   }
 
-  /** Says why the client has not become healthy since that time. Rejects with TestFailure if it never can. */
+  /**
+   * Returns why the client has not become healthy since `sinceMs`. Rejects with TestFailure if it never can.
+   */
   async healthObstacle(sinceMs: number): Promise<string | undefined> {
     await this.#refresh();
     const nowMs = this.#session.host.world.clock.nowMs();
@@ -87,7 +89,10 @@ export class RunningClient {
     return "the client's operations fail or stall";
   }
 
-  /** Lets the client finish, and reads the rest of its log. Rejects with TestFailure unless it exits well. */
+  /**
+   * Lets the client finish, and reads the rest of its log. Rejects with TestFailure unless the client exits
+   * successfully.
+   */
   async stop(): Promise<void> {
     const { clock } = this.#session.host.world;
     const { runsForMs } = this.#spec;
@@ -103,7 +108,7 @@ export class RunningClient {
       this.endMs = Math.max(this.endMs, this.log.firstReadMs ?? exitedMs);
     }
     const code = this.#state?.terminated?.exitCode;
-    // Part of a read would count the rest as lost.
+    // The client may have been killed during its read, and the unread values would count as lost.
     if (code === killedCode) this.log.readBack = undefined;
     if (isOverdue) throw new TestFailure('the client hung: it did not exit after runsFor');
     if (isSignalled && code === killedCode)
@@ -154,7 +159,7 @@ export class RunningClient {
       try {
         await this.#readLog({ follow: true, signal });
       } catch (error) {
-        // The stream breaks in an API outage. The node keeps the lines, and #finishLog() insists on them.
+        // The stream breaks in an API outage. The node retains the lines, and #finishLog() reads them later.
         if (!signal.aborted && !(error instanceof ApiError)) throw error;
       }
       if (!signal.aborted) await this.#session.host.world.timers.sleep(pollMs);

@@ -53,7 +53,8 @@ function assign(group: PodGroup, needed: number, nodes: readonly PlannedNode[]):
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   const terms = (required?.nodeSelectorTerms ?? [{}]).map(({ matchExpressions }) => matchExpressions ?? []);
   const { apart } = topologyKeysOf(spec);
-  // If the rules list the zones, there can be no spare zone. Each zone gets a spare node instead.
+  // If the placement rules allow only certain zones, no spare zone can be added. Each zone gets a spare node
+  // instead.
   const listed = terms.flat().filter(({ key, operator }) => operator === 'In' && apart.includes(key));
   const wanted = Math.max(needed, ...listed.map(({ values }) => 2 * (values?.length ?? 0)));
   let found = 0;

@@ -23,8 +23,8 @@ function perWorkload(...rules: ((row: Row, workload: WorkloadRecord) => Finding[
 }
 
 /**
- * From the most direct evidence to the weakest. Each entry sees only the errors that earlier entries have
- * not explained, and the findings of one entry compete with each other.
+ * The rules, ordered from the most direct evidence to the weakest. Each rule sees only the errors that
+ * earlier rules have not explained. weigh() resolves conflicts among the findings of one rule.
  */
 const causeRules: readonly Rule[] = [
   lostWrites,
@@ -88,8 +88,9 @@ function mergeRepeated(findings: readonly Finding[]): Finding[] {
 }
 
 /**
- * A likely cause gives way to an observed cause of the same errors, and to the same cause in a dependency,
- * whose errors its callers pass on. Two observed rivals become likely.
+ * Resolves findings that explain the same errors. A likely cause is dropped in favour of an observed cause,
+ * or of the same cause in a dependency, because callers pass on its errors. Two conflicting observed causes
+ * are both downgraded to likely.
  */
 function weigh(row: Row, findings: readonly Finding[]): Finding[] {
   const calls = ({ workload: caller }: Finding, { workload: callee }: Finding): boolean =>

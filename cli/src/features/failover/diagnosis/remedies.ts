@@ -53,7 +53,7 @@ export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed:
   return { advice: [...advice, 'On SIGTERM, finish open requests before exiting.'].join(' '), changes };
 }
 
-/** A request that the server is known to handle: that of another probe, or that of its callers. */
+/** Returns a request that the server is known to handle, taken from another probe or from its callers. */
 export function knownRequest(
   row: Row,
   workload: WorkloadRecord,

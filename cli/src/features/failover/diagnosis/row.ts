@@ -29,7 +29,10 @@ export interface Row extends Evidence {
 export interface Finding
   extends Omit<Cause, 'symptom' | 'changes'>,
     Partial<Pick<Cause, 'symptom' | 'changes'>> {
-  /** Absent if the cause fails the row even without client errors. If empty, the finding is dropped. */
+  /**
+   * The symptoms that the cause explains. Absent if the cause fails the row even without client errors. If
+   * the list is empty, the finding is dropped.
+   */
   readonly explains?: readonly Attempt[] | undefined;
 }
 
@@ -97,11 +100,13 @@ export function symptomsIn({ symptoms }: Row, period: Period): Attempt[] {
 
 /** Counts the operations that began in the period, except for those that succeeded only after it. */
 export function successRate({ attempts }: Row, { fromMs, toMs }: Period): number | undefined {
-  const begun = attempts.filter(
+  const started = attempts.filter(
     (attempt) =>
       attempt.fromMs >= fromMs && (attempt.result === 'ok' ? attempt.toMs : attempt.fromMs) <= toMs,
   );
-  return begun.length === 0 ? undefined : begun.filter(({ result }) => result === 'ok').length / begun.length;
+  return started.length === 0
+    ? undefined
+    : started.filter(({ result }) => result === 'ok').length / started.length;
 }
 
 /** The duration of the slowest operation before the first fault. */

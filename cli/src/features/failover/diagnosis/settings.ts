@@ -33,7 +33,10 @@ export function hasPersistentVolume({ mounts }: WorkloadRecord): boolean {
   return mounts.some(({ type }) => type !== 'emptyDir' && type !== 'ephemeral');
 }
 
-/** Says why the workload may hold state. Errs on that side, because a second copy would split its data. */
+/**
+ * Returns why the workload may hold state. If in doubt, it assumes state, because adding a replica to a
+ * stateful workload would split its data.
+ */
 export function signOfState(row: Row, workload: WorkloadRecord): string | undefined {
   const { kind, name, mounts, spec } = workload;
   if (kind === 'StatefulSet') return 'it is a StatefulSet';

@@ -25,7 +25,7 @@ import { idOf, ownerOf, workloadRecord } from './records.js';
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'] as const;
 const podsWithLogsMax = 40;
 
-/** A source that cannot be read becomes a gap. */
+/** A source that cannot be read is listed in the evidence's `gaps`. */
 export async function collectEvidence(session: Session, recorder: Recorder): Promise<Evidence> {
   const { host, dataDirectory, signal } = session;
   const { namespaces, endpoints, nodes, events } = recorder;

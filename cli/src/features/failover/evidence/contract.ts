@@ -20,7 +20,7 @@ export interface WorkloadRecord extends ObjectId {
   readonly selector: LabelSelector;
   readonly labels: Readonly<Record<string, string>>;
   readonly strategy: DeploymentStrategy | undefined;
-  /** Without variables, commands and volumes. */
+  /** The pod spec, without environment variables, commands and volumes. */
   readonly spec: PodSpec;
   /** The writable mounts. `type` is the volume's field, such as `emptyDir`. */
   readonly mounts: readonly { readonly type: string; readonly path: string }[];
@@ -53,7 +53,7 @@ export interface SocketChange extends Timed {
 export interface ContainerLog {
   readonly container: string;
   readonly run: 'current' | 'previous' | 'deleted';
-  /** Each begins with its timestamp. */
+  /** Each line begins with its timestamp. */
   readonly lines: readonly string[];
 }
 
@@ -77,9 +77,9 @@ export interface ServiceRecord {
   readonly targetPorts: readonly (number | string)[];
   readonly isHeadless: boolean;
   readonly publishesNotReady: boolean;
-  /** The client calls it, or an Ingress routes to it. */
+  /** The client calls this Service, or an Ingress routes to it. */
   readonly isEntry: boolean;
-  /** The pods that connected to it, or that name it in their settings. */
+  /** The pods that connected to this Service, or that name it in their settings. */
   readonly callers: readonly string[];
   /** The path of an http:// URL with which a caller is configured. */
   readonly httpPath: string | undefined;

@@ -47,7 +47,7 @@ export class Recorder {
   readonly #stopping = new AbortController();
   readonly #sampling: Promise<void>;
 
-  /** Starts recording. Call stop() in any event. */
+  /** Starts recording. Always call stop(). */
   constructor(session: Session) {
     const { namespace, objects } = session.test;
     this.#session = session;

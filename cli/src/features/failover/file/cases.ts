@@ -17,7 +17,7 @@ import { faultLimits, limitsFormat, suiteFormat, testFormat } from './format.js'
 import { fieldError, mapOf } from './values.js';
 
 const defaultLimits: Limits = { outage: 30_000 };
-/** Longer than the 40 to 55 s after which a silent node becomes NotReady. */
+/** Longer than the 40 to 55 s after which an unresponsive node becomes NotReady. */
 const defaultDurationMs = 60_000;
 /** By default a fault outlasts the limits by this much, so that healing it cannot make the test pass. */
 const durationMarginMs = 10_000;
@@ -126,7 +126,10 @@ function isUndone(step: Step): boolean {
   return step.do === 'apply' || step.do === 'outOfService' || (step.do === 'patch' && step.isTemporary);
 }
 
-/** The least time for which the later steps leave a change in place. A `wait` may take no time at all. */
+/**
+ * Returns the minimum time for which the later steps leave a change in place. A `wait` may take no time at
+ * all.
+ */
 function certainMs(change: Step, later: readonly Step[]): number {
   let totalMs = 0;
   for (const step of later) {

@@ -9,7 +9,7 @@ import type { FailoverTest } from '../contract.js';
 import { clusterFormat, storageFormat, testFormat } from './format.js';
 import { fieldError } from './values.js';
 
-/** The subject is the application, so a test with a client gets the lightest control plane. */
+/** A test with a client is about the application, so it gets the smallest control plane. */
 const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const defaultNodes = 3;
 

@@ -10,7 +10,7 @@ import { isSameObject } from '../evidence/records.js';
 
 export type Manifests = Pick<FailoverTest, 'objects' | 'namespace'>;
 
-/** Other lists are replaced. */
+/** The fields that identify the items of these lists in a merge. Other lists are replaced. */
 const mergeKeys: Readonly<Record<string, string>> = {
   containers: 'name',
   topologySpreadConstraints: 'topologyKey',

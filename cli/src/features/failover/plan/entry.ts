@@ -83,7 +83,7 @@ function entriesOf(objects: readonly KubeObject[], backends: readonly Backend[])
   });
 }
 
-/** The strongest sign comes first. */
+/** Returns the signs that a Service is the application's entry point, strongest first. */
 function frontDoorSigns(objects: readonly KubeObject[], backends: readonly Backend[]): Preference[] {
   const gatewayBackends = objects
     .filter(({ kind }) => kind === 'HTTPRoute')
@@ -102,7 +102,7 @@ function frontDoorSigns(objects: readonly KubeObject[], backends: readonly Backe
     (entry) => servesUsers(entry) && !isAuxiliary(entry.port),
     (entry) => ['LoadBalancer', 'NodePort'].includes(entry.service.spec?.type ?? '') && speaksHttp(entry),
     (entry) => !called.some((backend) => sharesPods(entry, backend)),
-    // A port about which nothing is known does not count if its Service has a known one.
+    // A port with an unknown protocol is ignored if its Service has a port with a known protocol.
     (entry) =>
       entry.protocol !== undefined ||
       !entry.service.spec?.ports?.some((port) => !isAuxiliary(port) && protocolOf(entry, port)),

@@ -142,7 +142,10 @@ function unique(texts: readonly string[]): string[] {
   return [...new Set(texts)];
 }
 
-/** Another namespace than `default` must not move any object, or change how a chart is rendered. */
+/**
+ * Returns a namespace other than `default` only if that neither moves an object nor changes how a chart is
+ * rendered.
+ */
 function commonNamespace(objects: readonly KubeObject[], layouts: readonly Layout[]): string {
   const dependsOnDefault =
     layouts.some(({ type }) => type === 'chart') ||

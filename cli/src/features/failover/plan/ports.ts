@@ -1,4 +1,4 @@
-/** Infers what a Service's port speaks. */
+/** Infers the protocol of a Service's port. */
 import type { ServicePort } from '@kubelab/api';
 import { containersOf, podTemplateOf } from '../install/objects.js';
 import type { Backend } from './topology.js';

@@ -42,7 +42,10 @@ function pathOf({ route, usesIngress }: Entry): string {
   return route.path.replace(/\.?[(*?[$+].*/, '');
 }
 
-/** A policy isolates the pods that it selects, so these select only pods that are isolated already. */
+/**
+ * A NetworkPolicy isolates the pods that it selects, so the added policies select only pods that are already
+ * isolated.
+ */
 export function policiesFor(
   entry: Entry,
   objects: readonly KubeObject[],

@@ -67,13 +67,13 @@ async function walk(disk: Disk, root: string): Promise<Layout[]> {
   return found;
 }
 
-/** Such as a dangling link, or the data of a database container. */
+/** Ignores a path that cannot be read, such as a dangling link or the data of a database container. */
 function ifInaccessible(error: unknown): undefined {
   if (error instanceof DiskError && ['notFound', 'permission'].includes(error.code)) return undefined;
   throw error;
 }
 
-/** A Component includes itself, because it is never built alone. */
+/** A kustomize Component counts as included by itself, because it is never built alone. */
 async function includedBy(disk: Disk, folder: string): Promise<string[]> {
   const file = join(folder, (await disk.list(folder)).find((name) => kustomizationFile.test(name)) ?? '');
   const { kind, resources, bases } = propertiesOf(

@@ -93,7 +93,7 @@ function patchStatus(
   return `${files} (not verified: ${passed.length === 0 ? 'no rerun' : `only ${passed.join(', ')}`} passed)`;
 }
 
-/** The figures of each row that was rerun, before and after the patches. Empty without reruns. */
+/** The metrics of each row that was rerun, before and after the patches. Empty without reruns. */
 export function comparisonTable({ cases, fixes }: TestReport): string[][] {
   const shown = (cells: readonly string[]): string[] =>
     cells.filter((_cell, index) => !['Fault', 'Replicas', 'p99'].includes(headings[index] ?? ''));

@@ -33,7 +33,10 @@ export function livenessRestartMs(pod: Pod): number {
   return Math.min(delayMsMax, Math.max(0, ...timesMs));
 }
 
-/** How long a node fault continues after its detection: through the evictions that pods have made faster. */
+/**
+ * Returns how long a node fault continues after its detection. The time covers the eviction of pods with a
+ * short toleration.
+ */
 export function afterDetectionMs(pods: readonly Pod[]): number {
   const evictionsMs = pods.map(tolerationMs).filter((ms) => ms <= recoveryWindowMs);
   return Math.max(0, ...evictionsMs.map((ms) => ms + marginMs)) + recoveredAfterMs;

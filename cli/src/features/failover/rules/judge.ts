@@ -157,7 +157,7 @@ export function disturbancesOf(operations: readonly Operation[], endMs: number):
   return gapsOf(operations, endMs).filter(({ isDisturbed }) => isDisturbed);
 }
 
-/** Faults that overlap count as one of the most severe kind, which is noticed with the last of them. */
+/** Merges overlapping faults into one, which has the most severe kind and the latest detection time. */
 function mergeOverlapping(faults: readonly FaultPeriod[]): FaultPeriod[] {
   const merged: FaultPeriod[] = [];
   for (const fault of faults) {

@@ -83,7 +83,8 @@ export async function applicationObstacle(session: Session): Promise<string | un
 
 async function workloadObstacle(session: Session, name: ObjectName): Promise<string | undefined> {
   const workload = await readWorkload(session, name).catch(ifNotFound);
-  // A step or a Job's time to live may have removed one of the others. SetupJobs has seen each Job's result.
+  // A step or a Job's time to live may have removed an object that is not a test workload. SetupJobs has seen
+  // each Job's result.
   if (workload === undefined) return session.test.workloads.includes(name) ? 'it does not exist' : undefined;
   if (name.kind.kind === 'Job') return jobObstacle(workload);
   const pods = await podsOf(session, workload);
@@ -98,7 +99,7 @@ export async function readyNodes({ api }: Session): Promise<Node[]> {
   return (await api.for<Node>(nodeKind).list()).items.filter(isReady);
 }
 
-/** Returns undefined if the pod is gone, also if another one has its name. */
+/** Returns undefined if the pod is gone, or was replaced by a pod with the same name. */
 export async function reread({ api }: Session, { metadata }: Pod): Promise<Pod | undefined> {
   const pod = await api.for<Pod>(podKind).get(metadata.namespace, metadata.name).catch(ifNotFound);
   return pod?.metadata.uid === metadata.uid ? pod : undefined;

@@ -60,7 +60,7 @@ export class Exercise {
       this.isIntact = false;
       const period = await runSuiteFault({ ...suiteCase, session, findings, operations, victim });
       this.#nodes = period.node === undefined ? [] : [period.node];
-      // A client that noticed nothing may be connected to another replica, or that one is the leader.
+      // If the client noticed nothing, another replica may be its server or the leader.
       targets.record(
         period.pods ?? [],
         period.healedMs !== undefined && this.#wasDisturbedSince(period.fromMs),

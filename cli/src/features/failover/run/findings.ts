@@ -84,7 +84,7 @@ export function faultDefect(
   return `${text}: the fault hit nothing, because no pod of the application ran on ${nodes.join(', ')}`;
 }
 
-/** Whether the test says which pods it is about. Otherwise its subject may be the cluster itself. */
+/** Whether the test identifies the application's pods. If not, it may be a test of the cluster itself. */
 export function hasPods({ workload, objects }: Application): boolean {
   return (
     workload !== undefined ||
@@ -132,7 +132,10 @@ export function stepFaultDefect(
     : undefined;
 }
 
-/** For each fault step: the time until the steps let go of it. `endsMs` has the end of each step that ran. */
+/**
+ * Returns how long the scenario held the fault of each fault step. `endsMs` has the end time of each step
+ * that ran.
+ */
 export function heldTimes(steps: readonly Step[], endsMs: readonly number[]): number[] {
   const taken = steps.slice(0, endsMs.length);
   return taken.flatMap((step, index) => {

@@ -14,7 +14,7 @@ export class SetupJobs {
   readonly #session: Session;
   readonly #jobs: Job[] = [];
   readonly #completed = new Set<Job>();
-  /** Failures from before the workloads were ready, which the Job may have needed. */
+  /** Each Job's failures from before the workloads were ready. The Job may depend on those workloads. */
   readonly #earlyFailures = new Map<Job, number>();
 
   constructor(session: Session) {

@@ -17,7 +17,7 @@ export interface RowContext {
   readonly rerun: (testCase: TestCase) => string;
 }
 
-/** Runs a row, and explains a failure before anything is restored. `name` is that of the row's files. */
+/** Runs a row, and explains a failure before anything is restored. `name` is the name of the row's files. */
 export async function runRow(
   { session, logs, evidence, isTemporary, rerun }: RowContext,
   testCase: TestCase,

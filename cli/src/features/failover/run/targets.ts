@@ -50,7 +50,8 @@ export class Targets {
 
   /**
    * Returns an untested pod that is not on `sparedNode`, or undefined if enough were tested. The pods are
-   * selected again each time, because roles move. The worst node to lose is the one with most of them.
+   * selected again each time, because roles move. The worst node to lose is the one with the most selected
+   * pods.
    */
   async next(sparedNode?: string): Promise<Pod | undefined> {
     for (const current of await this.#select()) {
@@ -81,7 +82,10 @@ export class Targets {
     );
   }
 
-  /** `isRepresentative`: the round speaks for the other replicas, unless they are those of a StatefulSet. */
+  /**
+   * Marks pods as tested. With `isRepresentative`, the result also applies to the other replicas, unless they
+   * belong to a StatefulSet.
+   */
   record(podKeys: readonly string[], isRepresentative: boolean): void {
     const isHit = ({ metadata }: Pod): boolean => podKeys.includes(podKey(metadata));
     for (const coverage of this.#coverage.values()) {
@@ -158,6 +162,6 @@ function untestedPods({ initial, current, tested }: Coverage): Pod[] {
     initial.pods.some((pod) => pod.metadata.name === metadata.name),
   );
   if (original.length > 0) return original;
-  // A role that has moved to a tested pod is still untested.
+  // If the role has moved to a pod that was already tested, test that pod again in its new role.
   return untested.length > 0 ? untested : [...current.candidates];
 }

@@ -14,7 +14,7 @@ import { useHistoryQuery } from './use-history-query.js';
 
 const refreshMs = { ongoing: 500, recovered: 1_000, resolved: 2_000, unknown: 2_000 } as const;
 
-// These styles are shared with the saved file. They use a constructed sheet, because the page's content
+// These styles are shared with the saved file. They use a constructed sheet, because the dashboard's content
 // security policy forbids a style element.
 const sheet = new CSSStyleSheet();
 sheet.replaceSync(incidentStyles);

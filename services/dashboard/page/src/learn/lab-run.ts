@@ -8,7 +8,9 @@ import { problemOf } from './material.js';
 import { type LabRun, slidesOf, withEvent } from './model/lab-slides.js';
 import { achieve } from './progress.js';
 
-/** The lab that runs, or has run. Kept while the page is open, because a lab continues in other views. */
+/**
+ * The lab that runs, or has run. Kept while the dashboard is open, because a lab continues in other views.
+ */
 export const labRun = signal<LabRun | undefined>(undefined);
 export const runningLab = computed(() =>
   labRun.value?.result === undefined ? labRun.value?.lab : undefined,

@@ -3,7 +3,7 @@ import { go, route } from '../router.js';
 import { storedList } from '../ui/stored.js';
 
 /**
- * A guide is a lab, a chapter, an exercise or the first steps. Its path opens it beside the topology. It
+ * A guide is a lab, a chapter, an exercise or the first steps. Its path opens it next to the topology. It
  * stays open in the other views, because its text sends the reader there.
  */
 const guidePaths = /^\/(start(\/|$)|(labs|course|exercises)\/.)/;

@@ -5,7 +5,7 @@ import { Happenings } from '../model/happenings.js';
 import { onRewind } from '../tab/tab.js';
 import { components, onRaft } from './live.js';
 
-/** Events since the page was opened, recorded in every view. Latest first. */
+/** Events since the dashboard was opened, recorded in every view. Latest first. */
 export const happenings = signal<readonly Happening[]>([]);
 
 let seen = new Happenings();

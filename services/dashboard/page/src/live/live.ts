@@ -77,11 +77,11 @@ export function onRaft(listener: RaftListener): () => void {
 
 /** Reports the latest messages of an edge, then each new one. Only one edge can be watched at a time. */
 export function watchEdge(edge: readonly [string, string], listener: MessagesListener): () => void {
-  const mine = { edge, listener };
-  watched = mine;
+  const subscription = { edge, listener };
+  watched = subscription;
   request();
   return () => {
-    if (watched !== mine) return;
+    if (watched !== subscription) return;
     watched = undefined;
     request();
   };

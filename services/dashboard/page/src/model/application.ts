@@ -14,7 +14,7 @@ export interface ServiceCard {
 export interface SliceCard {
   readonly key: string;
   readonly service: string;
-  /** The ready ones. */
+  /** The addresses of the ready endpoints. */
   readonly addresses: readonly string[];
 }
 
@@ -22,7 +22,7 @@ export interface IngressCard {
   readonly key: string;
   /** `shop.example/cart → cart` */
   readonly rules: readonly string[];
-  /** A controller has given it an address. */
+  /** An ingress controller has assigned an address. */
   readonly isServed: boolean;
 }
 
@@ -161,15 +161,15 @@ function looseRows(pods: readonly PodCell[]): Row[] {
   const byWorkload = new Map<string, PodCell[]>();
   for (const pod of pods) {
     const key = `${pod.namespace}/${pod.workload}`;
-    const own = byWorkload.get(key) ?? [];
-    byWorkload.set(key, own);
-    own.push(pod);
+    const workloadPods = byWorkload.get(key) ?? [];
+    byWorkload.set(key, workloadPods);
+    workloadPods.push(pod);
   }
   const rows: Row[] = [];
   const rest: PodCell[] = [];
-  for (const [key, own] of byWorkload)
-    if (pods.length <= loosePodsMax || own.length === 1) rest.push(...own);
-    else rows.push({ heads: [{ kind: 'workload', key, pods: own }], pods: own });
+  for (const [key, workloadPods] of byWorkload)
+    if (pods.length <= loosePodsMax || workloadPods.length === 1) rest.push(...workloadPods);
+    else rows.push({ heads: [{ kind: 'workload', key, pods: workloadPods }], pods: workloadPods });
   return rest.length === 0 ? rows : [...rows, { heads: [], pods: rest }];
 }
 
@@ -179,8 +179,8 @@ export function drawnRows(all: readonly Row[], filter: string): { rows: Row[]; i
   const isReady = ({ tone }: PodCell) => Number(tone === 'ready');
   const rows: Row[] = [];
   let [room, isCut] = [drawnMax.pods, false];
-  for (const { heads, pods: own } of all) {
-    const pods = heads.some(matches) ? own : own.filter(matches);
+  for (const { heads, pods: rowPods } of all) {
+    const pods = heads.some(matches) ? rowPods : rowPods.filter(matches);
     if (pods.length === 0 && !heads.some(matches)) continue;
     if (rows.length === drawnMax.rows || room === 0) return { rows, isCut: true };
     const count = Math.min(pods.length, room, drawnMax.podsOfRow);

@@ -18,12 +18,12 @@ export interface MemberMoment {
   readonly status: { readonly role: string; readonly term: number; readonly leader: string } | undefined;
 }
 
-/** The text and the look of a component's card. */
+/** The text and the style of a component's card. */
 export interface Card {
   readonly title: string;
   readonly words: string;
   readonly look: 'client' | 'running' | 'learner' | 'starting' | 'unready' | 'silent' | 'down';
-  /** The component is the store's leader, or the active instance of its kind. */
+  /** The component is the etcd leader, or the active instance of its kind. */
   readonly leads: boolean;
   readonly restarts: number;
 }

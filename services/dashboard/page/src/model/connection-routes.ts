@@ -35,7 +35,7 @@ type Stop =
   | { readonly kind: 'head'; readonly box: PlacedHead }
   | { readonly kind: 'pod'; readonly box: PlacedPod };
 
-/** Returns the way of a connection, and one for each attempt that failed. Hidden parts are left out. */
+/** Returns the route of a connection, and a route for each failed attempt. Hidden parts are left out. */
 export function waysOf(connection: Connection, chart: Chart): Way[] {
   const { hops, service } = connection;
   const head = headStop(chart, 'service', service);
@@ -72,7 +72,7 @@ export function waysOf(connection: Connection, chart: Chart): Way[] {
   return ways;
 }
 
-/** A mark is beside its card, where it covers no text and no card covers it. */
+/** A mark is next to its card, where it covers no text and no card covers it. */
 function markOf(stop: Stop): Point {
   const { x, y, width, height } = stop.box;
   if (stop.kind === 'proxy') return { x: railOf(stop.machine), y: y + height + markRadius };
@@ -106,7 +106,9 @@ const railOf = (machine: Machine) => machine.x + railWidth / 2 + 1;
 const laneAbove = (pod: Box) => pod.y - roomAbove(pod) + laneHeight / 2;
 const laneOver = (machine: Machine) => machine.y - gap / 2;
 
-/** Leads each horizontal line that would pass through one of the machines over its top instead. */
+/**
+ * Reroutes each horizontal line that would cross one of the machines, so that it passes above the machine.
+ */
 function avoiding(machines: readonly Machine[], corners: readonly Point[]): Point[] {
   return corners.flatMap((to, index) => {
     const from = corners[index - 1] ?? to;

@@ -56,8 +56,8 @@ export function faultOf(kind: FaultKind, values: Values): FaultInput {
 }
 
 /**
- * The examples in the form name the instances of a new cluster. Returns the text with others of the same kind
- * in the place of those that have been removed.
+ * The form's examples name the instances of a default cluster. Replaces the name of each removed instance
+ * with an existing instance of the same kind.
  */
 export function withPresentNames(text: string, names: readonly string[]): string {
   const used = new Set<string>(text.match(/[a-z-]+-\d+/g));

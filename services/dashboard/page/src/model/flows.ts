@@ -9,7 +9,7 @@ export interface Flow {
 
 type Edge = readonly [string, string];
 
-/** The names for the numbers from `first` on. They may be repeated, in any order. */
+/** Assigns names to consecutive numbers, starting at `first`. Assignments may be repeated, in any order. */
 interface Names<Name> {
   readonly first: number;
   readonly names: readonly Name[];

@@ -16,8 +16,8 @@ export function foldRepeats(happenings: readonly Happening[]): Happening[] {
 }
 
 /**
- * Joins the cluster's events with the users' changes, latest first. A recent failure and the events after it
- * come before all changes but the latest, and before that one too if it is a repetition.
+ * Merges cluster events and user changes, latest first. A recent failure and the events after it are pinned
+ * to the top. Only the latest change can precede them, unless it is a repetition.
  */
 export function eventLines(
   { events, changes }: { readonly events: readonly Happening[]; readonly changes: readonly Happening[] },

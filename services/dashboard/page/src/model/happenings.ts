@@ -6,7 +6,7 @@ import type { Happening } from './happening.js';
 import { Overload } from './overload.js';
 
 const happeningsMax = 100;
-/** The page sees a change at most this long after the component has recorded it as a step. */
+/** The dashboard sees a change at most this long after the component has recorded it as a step. */
 const lagMsMax = 3_000;
 /**
  * A member that asks for votes this long counts as cut off. One that merely lost an election or restarted
@@ -38,12 +38,9 @@ interface Member {
  * by the cluster's time, not by their arrival. Limited to the latest `happeningsMax`.
  */
 export class Happenings {
-  #looks: ReadonlyMap<string, Look> = new Map();
+  #snapshots: ReadonlyMap<string, Look> = new Map();
   readonly #absences = new Map<string, Happening>();
-  /**
-   * The active instance of each kind. One that is unresponsive for a moment and then continues causes no
-   * happening.
-   */
+  /** The active instance of each kind. A brief pause of that instance is not reported as a takeover. */
   readonly #active = new Map<string, string>();
   /** The latest term that had a leader. */
   #term = 0;
@@ -70,13 +67,13 @@ export class Happenings {
   }
 
   /** Compares the states of all components with the previous ones. */
-  look(looks: readonly Look[], atMs: number): void {
-    if (this.#looks.size > 0) this.#compareNames(looks, atMs);
-    for (const look of looks) this.#compare(this.#looks.get(look.name), look);
-    this.#looks = new Map(looks.map((look) => [look.name, look]));
+  look(snapshots: readonly Look[], atMs: number): void {
+    if (this.#snapshots.size > 0) this.#compareNames(snapshots, atMs);
+    for (const snapshot of snapshots) this.#compare(this.#snapshots.get(snapshot.name), snapshot);
+    this.#snapshots = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]));
     const kindOf = (name: string) => name.replace(/-\d+$/, '');
     this.#findCutOff(atMs);
-    const active = looks.filter(({ role }) => role === 'active').map(({ name }) => name);
+    const active = snapshots.filter(({ role }) => role === 'active').map(({ name }) => name);
     for (const name of active) {
       // If two instances claim to be active, one claim is stale. The next update shows which.
       if (active.some((other) => other !== name && kindOf(other) === kindOf(name))) continue;
@@ -93,14 +90,14 @@ export class Happenings {
       if (role !== 'leader' || term <= this.#term) continue;
       this.#term = term;
       const text = `is the new leader in term ${term}`;
-      // A member that leads in its first report was elected before the page was opened.
+      // A member that leads in its first report was elected before the dashboard was opened.
       if (this.#members.has(name)) this.add({ atMs, name, text, tone: 'accent', step: 'raft.elected' });
     }
     for (const member of members) this.#members.set(member.name, member);
     this.#findCutOff(atMs);
   }
 
-  /** Compares with the last call which Services have a ready endpoint. */
+  /** Reports the Services that have lost or regained their ready endpoints since the last call. */
   services(serving: ReadonlyMap<string, boolean>, atMs: number): void {
     for (const [service, served] of this.#serving) {
       const [name, serves, sinceMs] = [
@@ -123,7 +120,7 @@ export class Happenings {
     this.#serving = serving;
   }
 
-  /** Tells once for each workload that its pods fail, although a crashing pod keeps changing its status. */
+  /** Reports once for each workload that its pods fail, although a crashing pod keeps changing its status. */
   pods(pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[], atMs: number): void {
     const failed = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPods.has(uid));
     const owners = new Set(
@@ -162,7 +159,7 @@ export class Happenings {
     this.#keep([happening, ...this.#list.filter((other) => other !== earlier?.happening)]);
   }
 
-  /** Replaces the times at which the page saw changes with those that the components recorded. */
+  /** Replaces the times at which the dashboard saw changes with those that the components recorded. */
   correct(steps: readonly IncidentStep[]): void {
     const corrected = this.#list.map((happening) => {
       const { name, step, atMs } = happening;
@@ -200,11 +197,12 @@ export class Happenings {
     }
   }
 
-  #compareNames(looks: readonly Look[], atMs: number): void {
-    for (const { name } of looks)
-      if (!this.#looks.has(name)) this.add({ atMs, name, text: 'was added to the cluster', tone: 'good' });
-    for (const name of this.#looks.keys()) {
-      if (looks.some((look) => look.name === name)) continue;
+  #compareNames(snapshots: readonly Look[], atMs: number): void {
+    for (const { name } of snapshots)
+      if (!this.#snapshots.has(name))
+        this.add({ atMs, name, text: 'was added to the cluster', tone: 'good' });
+    for (const name of this.#snapshots.keys()) {
+      if (snapshots.some((snapshot) => snapshot.name === name)) continue;
       const absence = this.#absences.get(name);
       // The component's stop was part of its removal, not a failure.
       if (absence !== undefined && atMs - absence.atMs < removalMs)
@@ -242,18 +240,18 @@ export class Happenings {
       if (before?.state === 'silent' && before.restarts === after.restarts)
         this.#keep(this.#overload.merge({ start: absence, end }, this.#list));
     } else if (before !== undefined && after.restarts > before.restarts) {
-      // The page was not connected while the component was down.
+      // The dashboard was not connected while the component was down.
       this.add({ atMs: sinceMs, name, text: 'was restarted', tone: 'good' });
     }
   }
 }
 
 /** Describes a user's write. It leads to its trace, or else to a search for the object's traces. */
-export function happeningOf(change: Change, ownUser: string | undefined): Happening {
+export function happeningOf(change: Change, signedInUser: string | undefined): Happening {
   const { timeMs, user, kind, namespace, name, trace } = change;
   return {
     atMs: timeMs,
-    name: user === ownUser ? 'You' : user,
+    name: user === signedInUser ? 'You' : user,
     text: `${deedOf(change)} ${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`,
     tone: 'accent',
     target:
@@ -271,16 +269,18 @@ function deedOf({ type, verb, subresource, isRollout, kind }: Change): string {
   return isRollout ? 'started a rollout of' : 'changed';
 }
 
-/** Returns the incident that a happening belongs to: one of its time, preferably about its component. */
+/** Returns an incident that was open at the time of the event, preferably one about the same component. */
 export function incidentOf(
   { atMs, name }: Happening,
   incidents: readonly IncidentSummary[],
 ): IncidentSummary | undefined {
   // An unresponsive period starts at the last response, which was up to a second before the failure.
-  const begun = incidents.filter(({ startMs, lastMs }) => atMs > startMs - 1_500 && atMs < lastMs + lagMsMax);
+  const started = incidents.filter(
+    ({ startMs, lastMs }) => atMs > startMs - 1_500 && atMs < lastMs + lagMsMax,
+  );
   const [, service] = name.split('Service ');
   if (service !== undefined)
-    return begun.findLast(
+    return started.findLast(
       ({ subjects, effect }) =>
         subjects.includes(`service/${service}`) ||
         effect?.services.some((candidate) => candidate.service === service),
@@ -290,5 +290,5 @@ export function incidentOf(
     subjects.some((text) => /^(component|fault|node|lease)\//.test(text));
   const kind = `component/${name.replace(/\d+$/, '')}`;
   const isOfKind = ({ subjects }: IncidentSummary) => subjects.some((text) => text.startsWith(kind));
-  return begun.findLast(isAbout) ?? begun.findLast(isOfKind) ?? begun.findLast(isOfComponents);
+  return started.findLast(isAbout) ?? started.findLast(isOfKind) ?? started.findLast(isOfComponents);
 }

@@ -15,7 +15,7 @@ import { partsOfComponent, type Scene, shows } from './scene.js';
 /**
  * Computes the positions of components, like in a typical diagram of Kubernetes: the store at the top, the
  * apiservers below it, their clients in two columns, and machines with their pods at the bottom. In a wide
- * plane the columns stand beside the store, in a narrow one below the apiservers.
+ * plane the columns stand next to the store, in a narrow one below the apiservers.
  */
 export interface Caption {
   readonly text: string;
@@ -54,7 +54,7 @@ export const middleRoom = 82;
 const balancerName = 'load-balancer-0';
 const pitch = cardHeight + 5;
 const captionHeight = 20;
-/** The space beside a column, in the middle of which its links run. */
+/** The space next to a column, in the middle of which its links run. */
 export const railRoom = 44;
 const memberWidth = { min: 116, max: 140 };
 const apiWidth = 132;
@@ -66,14 +66,14 @@ const busHeightMax = 52;
 const scaleMax = { withComponents: 1.5, onlyPods: 2 };
 /** Rows beyond the first ones shrink the diagram only down to this scale. Then they have to be scrolled. */
 const firstRows = { count: 3, scaleMin: 0.8 };
-/** Pods are large if that leaves this share of the scale. */
+/** Pods are drawn large if the diagram retains at least this fraction of its scale. */
 const largeShareMin = 0.9;
 /** The diagram does not shrink further to fit a short frame. It scrolls instead. */
 const scaleMin = 0.62;
 const compact = { widthMax: 600, scaleMin: 0.35 };
 const phoneWidthMax = 440;
 const scaleStep = 0.02;
-/** A wide layout is preferred if it has this share of the narrow one's scale. */
+/** The wide layout is preferred if its scale is at least this fraction of the narrow layout's scale. */
 const wideShareMin = 0.85;
 
 const columns: readonly (readonly (readonly [Appearance['zone'], string])[])[] = [
@@ -142,7 +142,7 @@ function fitted(parts: Parts, frame: Size, least: number) {
   return prefersWide ? shrunk(wideScale) : best;
 }
 
-/** Machines fill the room. The result is higher than the room if the contents need that. */
+/** Machines fill the available space. The layout is taller than `room` if its contents need that. */
 function layoutOf(parts: Parts, room: Size): Layout {
   const { width } = room;
   const isWide = parts.sideCards === 0 || width >= wideWidthMin(parts);

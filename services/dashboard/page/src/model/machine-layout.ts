@@ -69,7 +69,7 @@ const cardWidthMin = 106;
 const gutterWidth = headWidth + 22;
 const bandGap = 4;
 const emptyHeight = 44;
-/** A row with more lines of pods gets small ones. */
+/** A row that needs more lines than this draws its pods in the small style. */
 const linesMax = 4;
 const containerHeight = 40;
 const podSizes: Readonly<Record<PodLook, Size>> = {
@@ -80,8 +80,8 @@ const podSizes: Readonly<Record<PodLook, Size>> = {
   named: { width: 66, height: 26 },
   small: { width: 14, height: 14 },
 };
-/** Pods that fit in one line share its width, within these bounds. The first look that fits is used. */
-const stretchedLooks = [
+/** Pods that fit in one line share its width, within these bounds. The first style that fits is used. */
+const stretchedStyles = [
   { look: 'line', widthMin: podSizes.line.width, widthMax: 300 },
   { look: 'wide', widthMin: 112, widthMax: 200 },
 ] as const;
@@ -121,21 +121,21 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
     : [];
   const [machines, bands]: [Machine[], Band[]] = [[], []];
   for (let tier = 0; tier < tiers; tier += 1) {
-    const own = all.slice(tier * perTier, (tier + 1) * perTier);
+    const tierNodes = all.slice(tier * perTier, (tier + 1) * perTier);
     const y = (tier === 0 ? top : bottomOf(machines)) + channelHeight;
-    const cardsHeight = bottomOf(own.flatMap(({ cards }) => cards)) + 4;
+    const cardsHeight = bottomOf(tierNodes.flatMap(({ cards }) => cards)) + 4;
     const belowVisitors = visitors === undefined ? 0 : bottomOf([visitors]) + (isBare ? 24 : 6);
     const bandsY = Math.max(isBare ? y : y + cardsHeight + titleHeight, belowVisitors);
-    const shapes = bandShapes(contents, { names: own.map(({ name }) => name), width, y: bandsY, tier });
+    const shapes = bandShapes(contents, { names: tierNodes.map(({ name }) => name), width, y: bandsY, tier });
     const ends = shapes.map((shape) => shape.y + shape.height + (isBare ? 0 : padding));
     const height =
       Math.max(ends.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tiers === 1 ? spare : 0)) - y;
-    const boxes = own.map(({ name, cards }, at): Machine => {
+    const boxes = tierNodes.map(({ name, cards }, at): Machine => {
       const x = left + gutterOf(contents) + at * (width + gap);
       for (const card of cards) places.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });
       return { name, x, y, width, height, cardsHeight };
     });
-    const bandWidth = gutterOf(contents) + own.length * (width + gap) - gap - 4;
+    const bandWidth = gutterOf(contents) + tierNodes.length * (width + gap) - gap - 4;
     machines.push(...boxes);
     for (const shape of shapes) bands.push({ x: left, width: bandWidth, machines: boxes, ...shape });
   }
@@ -184,13 +184,13 @@ function podsOf({ heads, containers }: RowShape, cell: { pods: number; width: nu
   const large: PodLook[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
   const fits = (tried: PodLook) => cell.pods <= linesMax * perLine(podSizes[tried], cell.width);
   const share = Math.floor((cell.width - railWidth - 4) / Math.max(1, cell.pods)) - podGap;
-  const stretched = stretchedLooks.find(({ widthMin }) => share >= widthMin);
+  const stretched = stretchedStyles.find(({ widthMin }) => share >= widthMin);
   if (stretched !== undefined && !large.some(fits)) {
     const { look, widthMax } = stretched;
     return { look, pod: { ...podSizes[look], width: Math.min(share, widthMax) } };
   }
-  const looks: PodLook[] = [...large, heads === 0 ? 'wide' : 'named'];
-  const look = looks.find(fits) ?? 'small';
+  const styles: PodLook[] = [...large, heads === 0 ? 'wide' : 'named'];
+  const look = styles.find(fits) ?? 'small';
   const { width, height } = podSizes[look];
   return {
     look,
@@ -198,7 +198,7 @@ function podsOf({ heads, containers }: RowShape, cell: { pods: number; width: nu
   };
 }
 
-/** Large pods stand further below their lane, so that one sees a connection turn off to them. */
+/** Large pods are further below their lane, so that the line that branches off to each pod is visible. */
 export function roomAbove({ height }: Pick<Size, 'height'>): number {
   return height >= podSizes.full.height ? 2 * laneHeight : laneHeight;
 }
@@ -219,31 +219,32 @@ export function podBox({ pod, y }: Band, machine: Machine, at: number): Box {
   return { x, y: y + roomAbove(pod) + Math.floor(at / count) * step.height, ...pod };
 }
 
-/** A guest runs on a machine, but does not belong to its node. */
+/** A guest is a component, such as a cloud-controller-manager, that shares a node's machine. */
 export function isGuest(name: string): boolean {
   return instanceNamed(name)?.description.page.zone !== 'machine';
 }
 
 /**
- * Places cards relative to their box, with kube-proxy above the rail. A guest that does not fit beside the
+ * Places cards relative to their box, with kube-proxy above the rail. A guest that does not fit next to the
  * others goes below them, where links reach it through the gap between the two.
  */
 function cardsInMachine(names: readonly string[], boxWidth: number): Placed[] {
   const inner = boxWidth - 2 * padding;
-  const [own, guests] = [names.filter((name) => !isGuest(name)).sort(), names.filter(isGuest)];
+  const [nodeComponents, guests] = [names.filter((name) => !isGuest(name)).sort(), names.filter(isGuest)];
   const guestsWidth = guests.length * (sideWidth + gap);
-  const fitsBeside = inner - guestsWidth + gap >= own.length * (cardWidthMin + gap);
-  const ownWidth = (inner - (fitsBeside ? guestsWidth : 0) + gap) / Math.max(1, own.length) - gap;
+  const fitsInOneRow = inner - guestsWidth + gap >= nodeComponents.length * (cardWidthMin + gap);
+  const componentWidth =
+    (inner - (fitsInOneRow ? guestsWidth : 0) + gap) / Math.max(1, nodeComponents.length) - gap;
   // The name of a kube-proxy is longer than that of a kubelet.
-  const shift = own.length === 2 ? 8 : 0;
+  const shift = nodeComponents.length === 2 ? 8 : 0;
   let x = padding;
-  return [...own, ...guests].map((name): Placed => {
+  return [...nodeComponents, ...guests].map((name): Placed => {
     const card = { name, zone: 'machine', height: cardHeight } as const;
-    if (isGuest(name) && !fitsBeside) {
+    if (isGuest(name) && !fitsInOneRow) {
       const y = padding + cardHeight + laneHeight;
       return { ...card, x: padding + gap, y, width: inner - gap, railX: boxWidth / 2 + shift };
     }
-    const width = isGuest(name) ? sideWidth : ownWidth + (name === own[0] ? shift : -shift);
+    const width = isGuest(name) ? sideWidth : componentWidth + (name === nodeComponents[0] ? shift : -shift);
     const placed = { ...card, x, y: padding, width, railX: x + width / 2 };
     x += width + gap;
     return placed;

@@ -20,8 +20,8 @@ export class PodMoves {
   readonly #waiting = new Map<string, PodCell>();
 
   /**
-   * Returns the replacements that have got another node than their predecessors since the last call.
-   * `owners` tell the loss of a pod from scaling down.
+   * Returns the replacements that were scheduled to a different node from their predecessors since the last
+   * call. `owners` distinguish the loss of a pod from a scale-down.
    */
   look(
     pods: readonly PodCell[],
@@ -33,12 +33,13 @@ export class PodMoves {
     this.#known = known;
     if (before === undefined) return [];
     this.#findLost(before, known, nowMs);
-    const lacking = new Map(owners.map(({ uid, desired }) => [uid, desired]));
+    const missingPods = new Map(owners.map(({ uid, desired }) => [uid, desired]));
     for (const pod of pods) {
-      const count = lacking.get(pod.owner);
-      if (count !== undefined && before.has(pod.uid) && !isLost(pod)) lacking.set(pod.owner, count - 1);
+      const count = missingPods.get(pod.owner);
+      if (count !== undefined && before.has(pod.uid) && !isLost(pod)) missingPods.set(pod.owner, count - 1);
     }
-    for (const [uid, { pod }] of this.#lost) if ((lacking.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
+    for (const [uid, { pod }] of this.#lost)
+      if ((missingPods.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
     for (const uid of this.#waiting.keys()) if (!known.has(uid)) this.#waiting.delete(uid);
     return pods.flatMap((to) => {
       const from = before.has(to.uid) ? this.#waiting.get(to.uid) : this.#claim(to);

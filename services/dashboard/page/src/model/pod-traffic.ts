@@ -26,7 +26,7 @@ const rateOf = (flow: PodFlow) => flow.sentBytesPerSecond + flow.receivedBytesPe
 const podsOf = ({ client, server }: PodFlow) =>
   [client, server].flatMap(({ kind, key }) => (kind === 'pod' ? key : []));
 
-/** Traffic that still passes outranks the fault that should stop it. */
+/** A flow that still carries traffic is not shown as cut, even if a fault should block it. */
 function cutOf(flow: PodFlow, cuts: readonly PodCut[]): PodCut | undefined {
   const [client, server] = podsOf(flow);
   if (client === undefined || server === undefined) return undefined;
@@ -49,14 +49,14 @@ export function podTroublesOf(
   const stalled = flows.filter(
     (flow) => flow.stalled > 0 && podsOf(flow).length === 2 && cutOf(flow, cuts) === undefined,
   );
-  const troubles = new Map<string, PodTrouble>();
+  const problems = new Map<string, PodTrouble>();
   for (const key of [...stalled.flatMap(podsOf), ...unresponsive]) {
-    if (!working.has(key)) troubles.set(key, { tone: 'stalled', state: 'connections stalled' });
+    if (!working.has(key)) problems.set(key, { tone: 'stalled', state: 'connections stalled' });
   }
   for (const { id, state, targets } of cuts) {
-    for (const key of targets) troubles.set(key, { tone: 'cut', state: `${state} (${id})` });
+    for (const key of targets) problems.set(key, { tone: 'cut', state: `${state} (${id})` });
   }
-  return troubles;
+  return problems;
 }
 
 export function podLinksOf(all: readonly PodFlow[], cuts: readonly PodCut[], chart: Chart): PodLink[] {

@@ -1,6 +1,6 @@
 import { type Connection, failedAttempts, hasFailed, resultOf } from '@kubelab/telemetry/connections';
 
-/** Troubled connections have their own limit, so that good ones do not push them out. */
+/** Failed and stalled connections have a separate limit, so that successful ones do not evict them. */
 const retainedMax = { good: 1_000, troubled: 300 };
 
 /** The connection has failed or stalled, or an attempt on its way has failed. */
@@ -13,8 +13,8 @@ export function lastSeenMs({ startMs, durationMs }: Connection): number {
 }
 
 /**
- * Returns the troubled connections that are not repaired, oldest first. One is repaired when its client has
- * later reached each backend that it tried, or any if there was none.
+ * Returns the unresolved failures, oldest first. A failure is resolved when its client later reaches each
+ * backend that it tried, or any backend if it tried none.
  */
 export function unrepaired(oldestFirst: readonly Connection[]): Connection[] {
   const reached = new Set<string>();

@@ -104,7 +104,7 @@ function laneOf(card: Placed, layout: Layout): Lane {
   return { x, y, share, depth: depthIn(below) };
 }
 
-/** Returns the corners of the way from a card to the bus. */
+/** Returns the corners of the route from a card to the bus. */
 function toBus(card: Placed, lane: Lane, layout: Layout): Point[] {
   const { x: railX, y: busY } = lane;
   switch (card.zone) {

@@ -18,12 +18,12 @@ export interface Scene {
   readonly highlight?: readonly string[] | undefined;
 }
 
-/** Returns the words for a component in a scene. */
+/** Returns the names by which a scene can refer to a component. */
 export function partsOfComponent(name: string): string[] {
   return [name, instanceNamed(name)?.description.kind ?? name];
 }
 
-/** Whether a scene shows the thing that has the words `parts`. */
+/** Whether a scene shows an element that has the names in `parts`. */
 export function shows(show: Scene['show'], parts: readonly string[]): boolean {
   return show === undefined || parts.some((part) => show.includes(part));
 }

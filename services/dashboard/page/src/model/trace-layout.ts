@@ -18,7 +18,7 @@ export interface TraceRow {
 /** A span without its details. */
 export interface TimelineNode extends TraceNode {
   readonly children: readonly TimelineNode[];
-  /** The store's member that received a write. The members' own steps are details. */
+  /** The etcd member that received a write. The members' own steps are details. */
   readonly member?: string;
 }
 

@@ -3,7 +3,7 @@ import { missingFeatureNotes } from './model/nodes.js';
 import { Age } from './parts.js';
 
 /** Conditions that indicate a problem if they are True. */
-const troubles =
+const negativeConditions =
   /Pressure$|Failure|Failed|Unavailable|Unhealthy|Disruption|^Stalled|^Terminating|ScalingLimited|FailureTarget/;
 
 /** Shows status.conditions of any kind, with their time and reason. */
@@ -38,6 +38,6 @@ export function ConditionList({ object }: { readonly object: JsonObject }) {
 function toneOf(type: string, status: string): string {
   if (status === 'Unknown') return 'badge-warn';
   if (missingFeatureNotes.has(type) && status === 'False') return '';
-  const isFine = troubles.test(type) ? status === 'False' : status === 'True';
-  return isFine ? (troubles.test(type) ? '' : 'badge-good') : 'badge-bad';
+  const isHealthy = negativeConditions.test(type) ? status === 'False' : status === 'True';
+  return isHealthy ? (negativeConditions.test(type) ? '' : 'badge-good') : 'badge-bad';
 }

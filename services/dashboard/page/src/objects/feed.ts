@@ -9,7 +9,7 @@ import { Collection } from './model/collection.js';
 import { RequestSlots } from './model/request-slots.js';
 import { type Column, parseTable, type RawRow, type Table } from './model/table.js';
 
-/** Limit of objects that the page stores per list. Further ones are only counted. */
+/** Limit of objects that the dashboard stores per list. Further ones are only counted. */
 const itemsMax = 20_000;
 /** The number of objects per page of the list. */
 const pageObjects = 500;
@@ -186,7 +186,7 @@ export class Feed<Item extends { readonly key: string }> {
   #showLastKnown(table: LastKnownFacts): void {
     const items: Item[] = [];
     this.#collect(table, items);
-    // An incomplete list must not remove objects that the page already knows.
+    // An incomplete list must not remove objects that the dashboard already knows.
     this.#show(table.isComplete ? items : [...this.items.items(), ...items], {
       asOfMs: table.asOfMs,
       isComplete: table.isComplete,

@@ -179,7 +179,7 @@ function Signs({ node }: { readonly node: NodeCard }) {
   const notes = node.conditions.filter(
     ({ type, status }) => missingFeatureNotes.has(type) && status !== 'True',
   );
-  const fine = node.conditions
+  const healthy = node.conditions
     .filter((condition) => !isBad(condition) && !notes.includes(condition))
     .map(({ type }) => type);
   return (
@@ -203,9 +203,9 @@ function Signs({ node }: { readonly node: NodeCard }) {
           {taintText(taint)}
         </li>
       ))}
-      {fine.length === 0 ? null : (
-        <li class="o-faint" title={fine.join(', ')}>
-          {bad.length === 0 ? 'No pressure' : `${fine.length} other conditions are fine`}
+      {healthy.length === 0 ? null : (
+        <li class="o-faint" title={healthy.join(', ')}>
+          {bad.length === 0 ? 'No pressure' : `${healthy.length} other conditions are fine`}
         </li>
       )}
     </ul>

@@ -75,7 +75,7 @@ function Head(props: {
 }) {
   const { place, object, deleted } = props;
   const { kind, namespace, name } = place;
-  const [asking, setAsking] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const metadata = isObject(object?.metadata) ? object.metadata : {};
   const created = Date.parse(String(metadata.creationTimestamp));
   const isPod = kind.group === '' && kind.resource === 'pods';
@@ -112,12 +112,14 @@ function Head(props: {
           </a>
         ) : null}
         {object !== undefined && !deleted && kind.verbs.includes('delete') ? (
-          <button type="button" class="button button-danger" onClick={() => setAsking(true)}>
+          <button type="button" class="button button-danger" onClick={() => setConfirming(true)}>
             Delete
           </button>
         ) : null}
       </div>
-      {asking ? <DeleteDialog place={place} uid={metadata.uid} onClose={() => setAsking(false)} /> : null}
+      {isConfirming ? (
+        <DeleteDialog place={place} uid={metadata.uid} onClose={() => setConfirming(false)} />
+      ) : null}
     </header>
   );
 }

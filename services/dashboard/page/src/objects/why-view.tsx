@@ -162,7 +162,7 @@ async function readDecisions(names: readonly string[], key: string): Promise<Dec
   }
 }
 
-/** Only the scheduler that is the leader can answer. */
+/** Only the scheduler that is the leader can respond. */
 async function callLeader(names: readonly string[], method: string, head: object): Promise<object> {
   let last = new Error("this cluster has no scheduler; 'kubelab add scheduler' adds one");
   for (const name of names) {
@@ -204,9 +204,9 @@ function DecisionCard({
   );
 }
 
-function placementText(node: string | undefined, isQuestion: boolean): string {
-  if (node === undefined) return `It ${isQuestion ? 'would not be' : 'was not'} placed on any node`;
-  return `It ${isQuestion ? 'would be' : 'was'} placed on ${node}`;
+function placementText(node: string | undefined, isHypothetical: boolean): string {
+  if (node === undefined) return `It ${isHypothetical ? 'would not be' : 'was not'} placed on any node`;
+  return `It ${isHypothetical ? 'would be' : 'was'} placed on ${node}`;
 }
 
 function Matrix({ decision }: { readonly decision: Decision }) {

@@ -119,12 +119,12 @@ function ScaleDialog(props: {
 }) {
   const { workload } = props;
   const [count, setCount] = useState(workload.desired);
-  const isFine = Number.isInteger(count) && count >= 0 && count <= replicasMax;
+  const isValid = Number.isInteger(count) && count >= 0 && count <= replicasMax;
   return (
     <Dialog
       title={`Scale ${workload.name}`}
-      action={`Scale to ${isFine ? count : '...'}`}
-      disabled={!isFine}
+      action={`Scale to ${isValid ? count : '...'}`}
+      disabled={!isValid}
       onAction={() => props.send(count)}
       onClose={props.onClose}
     >

@@ -1,6 +1,6 @@
 /**
- * A cluster that runs in this browser tab, as the page sees it (docs/start/browser-tab.md). All times are
- * virtual milliseconds since the cluster's start.
+ * A cluster that runs in this browser tab, as the dashboard sees it (docs/start/browser-tab.md). All times
+ * are virtual milliseconds since the cluster's start.
  */
 
 export interface TimeState {
@@ -60,7 +60,7 @@ export interface Step {
 export interface InputMark {
   readonly atMs: number;
   readonly label: string;
-  /** It continues an earlier action, as Ctrl+C does. */
+  /** The input continues an earlier action, as Ctrl+C does. */
   readonly isFollowUp: boolean;
 }
 

@@ -13,7 +13,7 @@ export interface Site {
   readonly build: string;
   /** Texts by path: labs, exercises and manifests. */
   readonly files: readonly (readonly [path: string, text: string])[];
-  /** A file beside the worker with more such texts. It loads when chaos-0 first reads one of them. */
+  /** A file next to the worker with more such texts. It loads when chaos-0 first reads one of them. */
   readonly material?: string;
 }
 

@@ -2,7 +2,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Socket, Transport, TransportRequest } from '../transport.js';
 import type { Reply, ToWorker, WorkerCalls } from './protocol.js';
 
-/** Carries the page's requests, sockets and calls to the worker. */
+/** Carries the dashboard's requests, sockets and calls to the worker. */
 export class WorkerTransport implements Transport {
   readonly post: (message: ToWorker) => void;
   readonly #readers = new Map<number, (reply: Reply) => void>();

@@ -10,13 +10,13 @@ export interface Handover {
 interface Spare {
   readonly worker: ClusterWorker;
   readonly atMs: number;
-  /** It comes from before a reload, which it may not have survived. */
+  /** The worker was started before a reload, and may have exited since. */
   readonly isInherited?: boolean;
 }
 
 /**
- * The worker that the page shows, and spares that wait at earlier times of the same run. A running cluster
- * cannot be copied, so a rewind continues from a spare.
+ * The worker that the dashboard shows, and spares that wait at earlier times of the same run. A running
+ * cluster cannot be copied, so a rewind continues from a spare.
  */
 export class Workers {
   active: ClusterWorker;
@@ -25,7 +25,7 @@ export class Workers {
   #spares: Spare[];
 
   constructor(url: string, receive: (message: FromWorker) => void, handover: Handover | undefined) {
-    // A spare speaks only to report its failure. A rewind then starts from the beginning.
+    // A spare worker sends a message only to report its failure. A rewind then starts from the beginning.
     const route = (message: FromWorker, from: ClusterWorker) =>
       from === this.active ? receive(message) : this.#failed.add(from);
     this.#open = (name) => openWorker(url, route, name);

@@ -75,9 +75,9 @@ function Link() {
   const [result, setResult] = useState('');
   useEffect(() => {
     const copy = async () => {
-      const made = await cluster().link();
-      setUrl(made);
-      setResult((await copyText(made)) ? 'The link is copied.' : 'Copy the link from this field.');
+      const link = await cluster().link();
+      setUrl(link);
+      setResult((await copyText(link)) ? 'The link is copied.' : 'Copy the link from this field.');
     };
     copy().catch((error: unknown) => setResult(messageOf(error)));
   }, []);

@@ -57,9 +57,9 @@ async function removeFolder({ disk }: World, directory: string): Promise<void> {
 
 async function untilRunning(world: World, directory: string, streams: CommandStreams): Promise<void> {
   const untilMs = world.clock.monotonicMs() + startWaitMs;
-  const ended = streams.exited.then(() => true);
+  const exited = streams.exited.then(() => true);
   for (;;) {
-    const isOver = await Promise.race([ended, world.timers.sleep(startPollMs)]);
+    const isOver = await Promise.race([exited, world.timers.sleep(startPollMs)]);
     if (await hasStarted(world, directory)) return;
     if (isOver !== true && world.clock.monotonicMs() < untilMs) continue;
     streams.close();
@@ -78,8 +78,8 @@ export async function execSyncIn(
   streams.endInput();
   const [stdout, stderr] = [beginningOf(streams.stdout), beginningOf(streams.stderr)];
   // Processes that the command leaves behind may continue writing, so the outputs are read to their end.
-  const ended = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
-  ended.catch(() => undefined); // It is awaited after the command's end, and may reject before.
+  const finished = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
+  finished.catch(() => undefined); // It is awaited after the command's end, and may reject before.
   let timedOut = false;
   const limit = timers.setTimeout(() => {
     timedOut = true;
@@ -88,7 +88,7 @@ export async function execSyncIn(
   const exitCode = await streams.exited.finally(() => limit.cancel());
   await new Promise<unknown>((resolve, reject) => {
     const drain = timers.setTimeout(() => resolve(undefined), drainMs);
-    ended.then(resolve, reject).finally(() => drain.cancel());
+    finished.then(resolve, reject).finally(() => drain.cancel());
   });
   return { exitCode, output: stdout.text() + stderr.text(), timedOut };
 }

@@ -53,7 +53,7 @@ export function rootfsOf(options: RootfsOptions): Rootfs {
   const { directory, image, host } = options;
   if (image === undefined) return ofHost(options);
   if (host.overlayOptions === undefined)
-    return { copies: [[image, `${directory}/${rootfsName}`]], steps: ownMount(options), layered: [] };
+    return { copies: [[image, `${directory}/${rootfsName}`]], steps: rootfsMount(options), layered: [] };
   return {
     copies: [],
     steps: [folder('layers'), ...overlay(options, { lower: image, at: rootfsName, index: 0 })],
@@ -85,7 +85,7 @@ function ofHost(options: RootfsOptions): Rootfs {
     copies: pathsOf('copy').map((path) => [path, `${options.directory}/${inRoot(path)}`]),
     steps: [
       folder('layers'),
-      ...ownMount(options),
+      ...rootfsMount(options),
       ...[...folders].map((path) => folder(inRoot(path), modeOf(path))),
       { type: 'link', at: inRoot('/var/run'), target: '../run' },
       ...parts.flatMap(ofPart),
@@ -103,7 +103,7 @@ const withParents = (path: string): string[] =>
   path === '/' ? [] : [...withParents(posix.dirname(path)), path];
 
 /** Bind-mounts the folder onto itself, so that it can have its own mount options. */
-const ownMount = ({ allowsDevices }: RootfsOptions): StageStep[] => [
+const rootfsMount = ({ allowsDevices }: RootfsOptions): StageStep[] => [
   folder(rootfsName),
   { type: 'bind', at: rootfsName, source: rootfsName },
   ...(allowsDevices ? [] : [{ type: 'noDevices' as const, at: rootfsName }]),

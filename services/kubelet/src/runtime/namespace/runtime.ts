@@ -202,7 +202,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const refused = refusalOfSysctls(config, world) ?? refusalOfUserNamespace(config, userIdCount());
     if (refused !== undefined) throw new RuntimeError(refused);
     const directory = `${this.#known.pods}/${config.uid}`;
-    const made = known ?? {
+    const record = known ?? {
       ...config,
       id: config.uid,
       ip: config.hostNetwork ? nodeIp : this.#known.freeAddress(),
@@ -210,7 +210,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       createdAtMs: world.clock.nowMs(),
       pause: undefined,
     };
-    const sandbox: SandboxFile = { ...made, additionalIps: this.#additionalIps(made) };
+    const sandbox: SandboxFile = { ...record, additionalIps: this.#additionalIps(record) };
     this.#known.hold(sandbox); // Reserve the address before the first await.
     if (known?.pause !== undefined) {
       // The process that holds the pod's namespaces was killed. Its containers end too, and the sandbox

@@ -12,7 +12,7 @@ const startWaitMs = 30_000;
 const logLinesMax = 10;
 
 /**
- * Waits until a container runs its command. Rejects with RuntimeError if it ends before that. `change`
+ * Waits until a container runs its command. Rejects with RuntimeError if it exits before that. `change`
  * resolves when the state may have changed.
  */
 export async function untilStarted(

@@ -97,19 +97,19 @@ export async function identityOf(
 /** Throws RuntimeError if the container's user namespace, or that of the cluster, lacks one of the ids. */
 export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): void {
   if (hasSingleId()) return; // A nested user namespace maps any id to the single one.
-  const hasOwnUsers = firstIdOf(sandbox) !== undefined;
+  const hasUserNamespace = firstIdOf(sandbox) !== undefined;
   const wanted = [
-    { kind: 'user', id: uid, count: hasOwnUsers ? idsPerPod : userIdCount(), file: '/etc/subuid' },
+    { kind: 'user', id: uid, count: hasUserNamespace ? idsPerPod : userIdCount(), file: '/etc/subuid' },
     {
       kind: 'group',
       id: Math.max(...groups),
-      count: hasOwnUsers ? idsPerPod : groupIdCount(),
+      count: hasUserNamespace ? idsPerPod : groupIdCount(),
       file: '/etc/subgid',
     },
   ];
   for (const { kind, id, count, file } of wanted) {
     if (id < count) continue;
-    const why = hasOwnUsers
+    const why = hasUserNamespace
       ? `a pod with hostUsers: false has the ids 0 to ${count - 1}`
       : `this cluster has the ids 0 to ${count - 1}; give the user who runs kubelab a range of at least ${id} ids in ${file}, and start it again`;
     throw new RuntimeError(`the container cannot have the ${kind} ${id}: ${why}`, {

@@ -16,7 +16,7 @@ export interface VolumeMountsOptions {
   /** The container's folder. */
   readonly directory: string;
   readonly sandboxDirectory: string;
-  /** Each with the result of lockedOptions(), if it is read-only. */
+  /** Each mount comes with the result of lockedOptions(), if it is read-only. */
   readonly mounts: readonly (Mount & { readonly locked: readonly string[] })[];
   /** The paths to which the image's links lead. Not every runtime creates the missing target of a link. */
   readonly resolved: ReadonlyMap<string, string>;

@@ -66,8 +66,8 @@ export class PodNames {
     const file = `${directory}/${fileName}`;
     // Pods of earlier releases have no such file. Pods that ran in the namespace runtime have one even if it
     // cannot be mounted.
-    const hasOwn = (await this.#world.disk.exists(file)) && (await this.#mayBind());
-    return hasOwn ? [...withResolvConf(file), ...argv] : argv;
+    const hasResolvConf = (await this.#world.disk.exists(file)) && (await this.#mayBind());
+    return hasResolvConf ? [...withResolvConf(file), ...argv] : argv;
   }
 
   /** Checks once whether the bind mount works. Without the Service's address, the file would be of no use. */

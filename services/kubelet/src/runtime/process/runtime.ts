@@ -237,8 +237,9 @@ export class ProcessRuntime implements ContainerRuntime {
     };
     const preload = `--require ${JSON.stringify(preloadPath)}`;
     env.NODE_OPTIONS = env.NODE_OPTIONS === undefined ? preload : `${preload} ${env.NODE_OPTIONS}`;
-    const ownDirectory = image.workingDir === '' ? sandbox.directory : ofImage(image.workingDir);
-    const workingDirectory = config.workingDir === undefined ? ownDirectory : toHostPath(config.workingDir);
+    const defaultDirectory = image.workingDir === '' ? sandbox.directory : ofImage(image.workingDir);
+    const workingDirectory =
+      config.workingDir === undefined ? defaultDirectory : toHostPath(config.workingDir);
     await this.#assertExecutable(program, env.PATH ?? path);
     if (!(await this.#options.world.disk.exists(workingDirectory)))
       throw new RuntimeError(

@@ -51,12 +51,12 @@ export async function processStats(
  * the command at its terminal), and all their descendants. Shared pages count once per process.
  */
 export function useOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessUse {
-  const mine = membersOf(table, leaders);
-  const sum = (of: (row: ProcessRow) => number) => mine.reduce((total, row) => total + of(row), 0);
+  const members = membersOf(table, leaders);
+  const sum = (of: (row: ProcessRow) => number) => members.reduce((total, row) => total + of(row), 0);
   return {
     cpuNanoSeconds: sum(({ cpuNanoSeconds }) => cpuNanoSeconds),
     rssBytes: sum(({ rssBytes }) => rssBytes),
-    processes: mine.length,
+    processes: members.length,
   };
 }
 
@@ -67,12 +67,12 @@ export function membersOf(table: readonly ProcessRow[], leaders: readonly number
     if (siblings === undefined) children.set(row.parent, [row]);
     else siblings.push(row);
   }
-  const mine = new Map<number, ProcessRow>();
+  const members = new Map<number, ProcessRow>();
   const waiting = table.filter(({ pid, session }) => leaders.includes(pid) || leaders.includes(session));
   for (let row = waiting.pop(); row !== undefined; row = waiting.pop()) {
-    if (mine.has(row.pid)) continue;
-    mine.set(row.pid, row);
+    if (members.has(row.pid)) continue;
+    members.set(row.pid, row);
     waiting.push(...(children.get(row.pid) ?? []));
   }
-  return [...mine.values()];
+  return [...members.values()];
 }

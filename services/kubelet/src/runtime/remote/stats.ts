@@ -7,7 +7,7 @@ import type { RemotePodStats, RemoteStats } from './messages.js';
 type Known = Iterable<readonly [id: string, { readonly remoteId: string }]>;
 
 /** Pairs the runtime's records with the kubelet's ids, and leaves out those that it does not know. */
-function withOwnIds<T extends { readonly attributes?: { readonly id: string } | undefined }>(
+function withKnownIds<T extends { readonly attributes?: { readonly id: string } | undefined }>(
   records: readonly T[],
   known: Known,
 ): (readonly [id: string, record: T])[] {
@@ -19,7 +19,7 @@ function withOwnIds<T extends { readonly attributes?: { readonly id: string } | 
 }
 
 export function toStats(records: readonly RemoteStats[], known: Known): ContainerStats[] {
-  return withOwnIds(records, known).map(([id, { cpu, memory, writableLayer }]) => {
+  return withKnownIds(records, known).map(([id, { cpu, memory, writableLayer }]) => {
     const [podSandboxId = '', name = ''] = id.split('_');
     return {
       id,
@@ -40,7 +40,7 @@ export function toStats(records: readonly RemoteStats[], known: Known): Containe
 }
 
 export function toSandboxStats(records: readonly RemotePodStats[], known: Known): PodSandboxStats[] {
-  return withOwnIds(records, known).flatMap(([podSandboxId, { linux }]) => {
+  return withKnownIds(records, known).flatMap(([podSandboxId, { linux }]) => {
     const use = linux?.network?.defaultInterface;
     if (use === undefined) return [];
     const received = { bytes: use.rxBytes?.value ?? 0, errors: use.rxErrors?.value ?? 0 };

@@ -103,7 +103,7 @@ export class SocketSampler {
       sharing.length === 0
         ? new Map<string, SocketLists>()
         : await this.#shared.split(await this.#nodeReader.read({ scan: true }), sharing);
-    const own = sources
+    const namespaces = sources
       .filter((source) => 'namespacePath' in source)
       .map(({ sandbox: { id }, namespacePath: path }) => ({
         id,
@@ -111,9 +111,9 @@ export class SocketSampler {
         reader: this.#readers.get(path) ?? new NetworkReader(this.#table, path),
       }))
       .sort((a, b) => b.reader.readingsSinceScan - a.reader.readingsSinceScan);
-    this.#readers = new Map(own.map(({ path, reader }) => [path, reader]));
+    this.#readers = new Map(namespaces.map(({ path, reader }) => [path, reader]));
     const reads = await Promise.allSettled(
-      own.map(async ({ id, reader }, index) =>
+      namespaces.map(async ({ id, reader }, index) =>
         byPod.set(id, await reader.read({ scan: index < scansPerSample })),
       ),
     );

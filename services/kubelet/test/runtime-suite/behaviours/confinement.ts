@@ -19,18 +19,20 @@ export const confinement: readonly Behaviour[] = [
     },
     refusedPod: (node, name) => create(node, name, { hostUsers: false, containers: [script('true')] }),
     run: async (node) => {
-      const look = [
+      const inspection = [
         'set -e; cat /proc/self/uid_map; touch /data/new /etc/new /dev/new; chown 7:8 /data/new',
         'stat -c "%u:%g %n" /usr /data /etc/hosts /data/new',
         'echo complete; exec sleep 300',
       ];
-      const own = (name: string) =>
+      const withUserNamespace = (name: string) =>
         create(node, name, {
           hostUsers: false,
           volumes: [{ name: 'data', emptyDir: {} }],
-          containers: [script(look.join('\n'), { volumeMounts: [{ name: 'data', mountPath: '/data' }] })],
+          containers: [
+            script(inspection.join('\n'), { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+          ],
         });
-      const pods = [own('users-1'), own('users-2')] as const;
+      const pods = [withUserNamespace('users-1'), withUserNamespace('users-2')] as const;
       const firstIds = new Set<string>();
       for (const pod of pods) {
         await pod.until('started or refused', () => pod.events().find((text) => /Started|Failed/.test(text)));
@@ -52,12 +54,12 @@ export const confinement: readonly Behaviour[] = [
     name: 'seccompProfile RuntimeDefault: system calls are filtered, and capabilities allow more of them',
     not: { process: 'the process runtime sets no filters' },
     run: async (node) => {
-      const look = 'grep -w Seccomp /proc/self/status; unshare --uts true && echo unshared; true';
+      const inspection = 'grep -w Seccomp /proc/self/status; unshare --uts true && echo unshared; true';
       const profiled = (type: string, add: readonly string[]) => ({
         securityContext: { seccompProfile: { type }, capabilities: { add: [...add] } },
       });
       const run = (name: string, type: string, add: readonly string[]) =>
-        create(node, name, { ...never, containers: [script(look, profiled(type, add))] }).output();
+        create(node, name, { ...never, containers: [script(inspection, profiled(type, add))] }).output();
       const [filtered, admin, free] = await Promise.all([
         run('filtered', 'RuntimeDefault', []),
         run('admin', 'RuntimeDefault', ['SYS_ADMIN']),

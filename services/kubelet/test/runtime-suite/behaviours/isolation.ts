@@ -328,7 +328,7 @@ export const isolation: readonly Behaviour[] = [
       const capabilities = (add: string[], drop: string[]) => ({
         securityContext: { capabilities: { add, drop }, allowPrivilegeEscalation: false },
       });
-      const usual = create(node, 'caps-usual', { ...never, containers: [script(text)] });
+      const defaults = create(node, 'caps-usual', { ...never, containers: [script(text)] });
       const none = create(node, 'caps-none', {
         ...never,
         containers: [script(text, capabilities([], ['ALL']))],
@@ -339,7 +339,7 @@ export const isolation: readonly Behaviour[] = [
       });
       // Docker's 14 capabilities, of which the namespace runtime leaves out MKNOD.
       const bits = node.name === 'cri' ? 'a80425fb' : 'a00425fb';
-      assert.match(await usual.output(), new RegExp(`CapBnd:\\t00000000${bits}\\nNoNewPrivs:\\t0`));
+      assert.match(await defaults.output(), new RegExp(`CapBnd:\\t00000000${bits}\\nNoNewPrivs:\\t0`));
       assert.match(await none.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
       assert.match(await withOneCapability.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
     },

@@ -48,10 +48,10 @@ export const limits: readonly Behaviour[] = [
     name: 'a container reads its memory limit in /sys/fs/cgroup, and cannot change it',
     not: { process: noGroups },
     run: async (node) => {
-      const look = `cd /sys/fs/cgroup; file=$(ls memory.max memory/memory.limit_in_bytes 2>/dev/null)
+      const inspection = `cd /sys/fs/cgroup; file=$(ls memory.max memory/memory.limit_in_bytes 2>/dev/null)
         cat $file; (echo 200000000 >$file) 2>/dev/null || echo protected`;
       const resources = { limits: { memory: '96Mi' } };
-      const pod = create(node, 'own-limit', { ...never, containers: [script(look, { resources })] });
+      const pod = create(node, 'own-limit', { ...never, containers: [script(inspection, { resources })] });
       const program = create(node, 'node-limit', {
         ...never,
         containers: [{ name: 'main', image: 'node', args: ['-p', 'process.constrainedMemory()'], resources }],

@@ -43,23 +43,23 @@ export const owners: readonly Behaviour[] = [
     name: 'the image’s user can read a token; runAsUser or fsGroup restrict it to that user or group',
     not,
     run: async (node) => {
-      // The test's API answers a TokenRequest with the fields of the stored object.
+      // The test's API responds to a TokenRequest with the fields of the stored object.
       const status = { token: 'secret', expirationTimestamp: '2100-01-01T00:00:00Z' };
       const metadata = { name: 'default', namespace: 'default' };
       const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata, status };
       node.api.put('serviceaccounts', account);
       const volume = { projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } };
-      const look = (name: string, spec: Partial<PodSpec>) =>
+      const inspect = (name: string, spec: Partial<PodSpec>) =>
         outputWith(node, name, 'stat -L -c "%u %g %a" token; test -r token || echo denied', {
           volume,
           ...spec,
         });
       const otherUser = script('true', { name: 'init', securityContext: { runAsUser: 7 } });
       const found = await Promise.all([
-        look('token-any', {}),
-        look('token-user', { securityContext: { runAsUser: 1000 } }),
-        look('token-group', { securityContext: { fsGroup: 2000 } }),
-        look('token-users', { securityContext: { runAsUser: 1000 }, initContainers: [otherUser] }),
+        inspect('token-any', {}),
+        inspect('token-user', { securityContext: { runAsUser: 1000 } }),
+        inspect('token-group', { securityContext: { fsGroup: 2000 } }),
+        inspect('token-users', { securityContext: { runAsUser: 1000 }, initContainers: [otherUser] }),
       ]);
       assert.deepEqual(found, ['0 0 644\n', '1000 0 600\n', '0 2000 640\n', '0 0 644\n']);
     },
@@ -108,17 +108,17 @@ export const owners: readonly Behaviour[] = [
       for (const file of [`${path}/old`, outside]) await writeFile(file, '', { mode: 0o600 });
       await symlink(outside, `${path}/link`);
       const volume = boundClaim(node, 'local', { local: { path } });
-      const look = async (fsGroupChangePolicy: string) => {
+      const inspect = async (fsGroupChangePolicy: string) => {
         const securityContext = { runAsUser: 1000, fsGroup: 2000, fsGroupChangePolicy };
         const text = 'touch new; stat -c "%u %g %a" . old';
         const found = await outputWith(node, `local-${node.pods.length}`, text, { volume, securityContext });
         await node.dropPods();
         return found;
       };
-      assert.equal(await look('OnRootMismatch'), '0 2000 2770\n0 2000 660\n');
+      assert.equal(await inspect('OnRootMismatch'), '0 2000 2770\n0 2000 660\n');
       await chmod(`${path}/old`, 0o600);
-      assert.equal(await look('OnRootMismatch'), '0 2000 2770\n0 2000 600\n');
-      assert.equal(await look('Always'), '0 2000 2770\n0 2000 660\n');
+      assert.equal(await inspect('OnRootMismatch'), '0 2000 2770\n0 2000 600\n');
+      assert.equal(await inspect('Always'), '0 2000 2770\n0 2000 660\n');
       const user = TestPod.create(node, 'local-user', {
         securityContext: { fsGroup: 2000 },
         volumes: [{ name: 'v', ...volume }],
@@ -129,7 +129,11 @@ export const owners: readonly Behaviour[] = [
         ],
       });
       await user.untilLogged('changed');
-      assert.equal(await look('Always'), '0 2000 2770\n0 2000 600\n', 'no change while the volume is in use');
+      assert.equal(
+        await inspect('Always'),
+        '0 2000 2770\n0 2000 600\n',
+        'no change while the volume is in use',
+      );
       const { gid, mode } = await stat(outside);
       assert.deepEqual([gid, mode & 0o777], [0, 0o600], 'links are not followed');
     },
@@ -138,15 +142,15 @@ export const owners: readonly Behaviour[] = [
     name: 'a new subPath has the mode and the group of its volume',
     not,
     run: async (node) => {
-      const look = (name: string, securityContext: object) =>
+      const inspect = (name: string, securityContext: object) =>
         outputWith(node, name, 'touch x; stat -c "%g %a" .', {
           volume: { emptyDir: {} },
           subPath: 'a/b',
           securityContext,
         });
       const found = await Promise.all([
-        look('sub-path-user', { runAsUser: 1000 }),
-        look('sub-path-group', { runAsUser: 1000, fsGroup: 2000 }),
+        inspect('sub-path-user', { runAsUser: 1000 }),
+        inspect('sub-path-group', { runAsUser: 1000, fsGroup: 2000 }),
       ]);
       assert.deepEqual(found, ['0 777\n', '2000 2777\n']);
     },

@@ -14,12 +14,15 @@ export const processes: readonly Behaviour[] = [
     not: { process: 'it must exist on the host' },
     run: async (node) => {
       const odd = "/a\"b 'c' `id` $(id -u)";
-      const made = create(node, 'odd-folder', { ...never, containers: [script('pwd', { workingDir: odd })] });
+      const created = create(node, 'odd-folder', {
+        ...never,
+        containers: [script('pwd', { workingDir: odd })],
+      });
       const refused = create(node, 'no-folder', {
         ...never,
         containers: [script('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
       });
-      assert.equal(await made.output(), `${odd}\n`);
+      assert.equal(await created.output(), `${odd}\n`);
       const { reason, message = '' } = await refused.terminated();
       assert.equal(reason, 'StartError');
       assert.doesNotMatch(message, /no0/);
@@ -45,13 +48,13 @@ export const processes: readonly Behaviour[] = [
     name: 'a process starts with three file descriptors, umask 022, and no ignored or blocked signals',
     not: { process: ofMachine },
     run: async (node) => {
-      const look = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
+      const inspection = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
       // The fourth descriptor is the folder that `ls` reads.
       const expected = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
-      const pod = create(node, 'start-state', { containers: [script(`${look}; exec sleep 60`)] });
+      const pod = create(node, 'start-state', { containers: [script(`${inspection}; exec sleep 60`)] });
       assert.match(await pod.untilLogged('SigIgn'), expected);
       await pod.ready();
-      assert.match(await pod.exec('sh', '-c', look), expected);
+      assert.match(await pod.exec('sh', '-c', inspection), expected);
     },
   },
   {
@@ -109,13 +112,13 @@ export const processes: readonly Behaviour[] = [
     not: { process: ofMachine },
     run: async (node) => {
       const devices = (await hostDevices()).filter((path) => /tun|fuse|kmsg/.test(path));
-      const look = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
+      const inspection = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
       const pod = create(node, 'own-dev', {
         ...never,
         initContainers: [{ ...script('echo x >/dev/left'), name: 'first' }],
         containers: [
-          script(look),
-          { ...script(look, { securityContext: { privileged: true } }), name: 'all' },
+          script(inspection),
+          { ...script(inspection, { securityContext: { privileged: true } }), name: 'all' },
         ],
       });
       assert.equal(await pod.output(), '');

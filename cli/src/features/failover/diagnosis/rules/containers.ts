@@ -30,7 +30,7 @@ function symptomsSince(row: Row, fromMs: number): Attempt[] | undefined {
   return symptoms.length === 0 ? undefined : symptoms;
 }
 
-/** When the container began the run that it was in at that time. */
+/** Returns the container's latest start before `timeMs`. */
 function startOf({ changes }: PodRecord, name: string, timeMs: number): number {
   const restarts = at(changes, timeMs)?.containers.find((item) => item.name === name)?.restarts;
   const first = changes.find(({ containers }) =>

@@ -1,4 +1,4 @@
-/** Tells the causes of data loss apart by the times at which the lost writes were acknowledged. */
+/** Distinguishes the causes of data loss by the times at which the lost writes were acknowledged. */
 import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';

@@ -59,7 +59,7 @@ function symptomsOf(row: Row, { fromMs, toMs }: Period): Attempt[] {
   return symptomsIn(row, { fromMs, toMs: endMs + propagationMs });
 }
 
-/** The pods became unready although no fault hit them, and although they handled requests. */
+/** Finds pods that became unready although no fault hit them, and although they handled requests. */
 export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[] {
   const probe = serverOf(row, workload).container.readinessProbe;
   if (probe === undefined || probe.tcpSocket || !isInUse(row, workload)) return [];
@@ -94,14 +94,14 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
   });
 }
 
-/** Nearly all operations failed while the workload was down. */
+/** Explains the outages during which nearly all operations failed. */
 export function totalOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return outagesIn(row, workload)
     .filter((outage) => successesDuring(row, outage) <= 0.2)
     .flatMap((outage) => findingsOf(row, outage, isInUse(row, workload) ? 'observed' : 'likely'));
 }
 
-/** Some operations do not need the workload, or its outage was too short to tell. */
+/** Explains the other outages: some operations do not need the workload, or the outage was very short. */
 export function partialOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return outagesIn(row, workload)
     .filter((outage) => (successRate(row, outage) ?? 0) < 0.95)

@@ -176,7 +176,7 @@ function firstReadyTimes({ startMs }: Row, { changes }: PodRecord): number[] {
   return [...byRun.values()].filter((timeMs) => timeMs > startMs);
 }
 
-/** The errors that follow that time, and each other, without a pause. */
+/** Returns the uninterrupted series of errors that follows `startMs`. */
 function burstAfter({ symptoms }: Row, startMs: number): Attempt[] {
   const burst: Attempt[] = [];
   for (const symptom of symptoms.filter(({ fromMs }) => fromMs >= startMs - 200)) {

@@ -15,7 +15,9 @@ interface Section {
   readonly stage: Stage;
 }
 
-/** A safe type guard: unknown token types come only from extensions of marked, and the page uses none. */
+/**
+ * A safe type guard: unknown token types come only from extensions of marked, and the dashboard uses none.
+ */
 export function isToken<Type extends MarkedToken['type']>(
   token: Token,
   type: Type,

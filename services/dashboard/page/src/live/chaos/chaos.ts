@@ -5,7 +5,7 @@ import { clockSpeed } from '../../cluster-clock.js';
 import type { FaultInput } from '../../model/fault-fields.js';
 import { onRewind } from '../../tab/tab.js';
 
-/** The faults and the verdict of chaos-0, which are followed while the page is open. */
+/** The faults and the verdict of chaos-0, which are followed while the dashboard is open. */
 const retryMs = 2_000;
 const recordsMax = 400;
 const engine = 'chaos-0';

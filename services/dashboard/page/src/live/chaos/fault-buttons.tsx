@@ -97,14 +97,14 @@ export function FaultButtons(props: {
 /** The faults on the page of a Pod or, without a namespace, of a Node. */
 export function ObjectFaults({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const isNode = namespace === '';
-  const isOwn = ({ targets, pods = [] }: FaultRecord) =>
+  const targetsObject = ({ targets, pods = [] }: FaultRecord) =>
     isNode ? targets.includes(name) : pods.some((pod) => pod.namespace === namespace && pod.name === name);
   return (
     <section class="object-faults" aria-label="Faults">
       <FaultButtons
         name={name}
         buttons={isNode ? nodeButtons(name) : podButtons(`pod/${namespace}/${name}`)}
-        isOwn={isOwn}
+        isOwn={targetsObject}
       />
     </section>
   );

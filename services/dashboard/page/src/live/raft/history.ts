@@ -5,8 +5,8 @@ import { onRewind } from '../../tab/tab.js';
 import { components, onRaft } from '../live.js';
 
 /**
- * The Raft history since the page was opened, recorded in every view.
- * `raftChanges` increases with each addition.
+ * The Raft history since the dashboard was opened, recorded in every view. `raftChanges` increases with each
+ * addition.
  */
 export let raftHistory = new RaftHistory();
 export const raftChanges = signal(0);

@@ -1,7 +1,7 @@
 import type { Ballot } from '../../model/raft-history.js';
 import './votes.css';
 
-const looks = {
+const voteMarks = {
   granted: { sign: '✓', text: 'voted for this member' },
   other: { sign: '✕', text: 'voted for another member' },
   none: { sign: '', text: 'has not voted in this term' },
@@ -14,7 +14,7 @@ export function Votes({ ballots }: { readonly ballots: readonly Ballot[] }) {
     <span class="votes">
       Votes
       {ballots.map(({ voter, vote }) => {
-        const description = `${voter} ${looks[vote].text}`;
+        const description = `${voter} ${voteMarks[vote].text}`;
         return (
           <span
             key={voter}
@@ -23,7 +23,7 @@ export function Votes({ ballots }: { readonly ballots: readonly Ballot[] }) {
             title={description}
             aria-label={description}
           >
-            {looks[vote].sign}
+            {voteMarks[vote].sign}
           </span>
         );
       })}

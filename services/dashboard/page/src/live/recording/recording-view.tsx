@@ -9,8 +9,8 @@ import { messageOf } from '@kubelab/world/helpers';
 import { Player } from './player.js';
 
 /**
- * Kept while the page is open, so that the recording is still there after a visit to another view.
- * Files never leave this machine.
+ * Kept while the dashboard is open, so that the recording is still there after a visit to another view. Files
+ * never leave this machine.
  */
 const opened = signal<{ readonly name: string; readonly playback: Playback } | undefined>(undefined);
 

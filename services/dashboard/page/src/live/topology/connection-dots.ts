@@ -3,11 +3,11 @@ import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
 import type { Way } from '../../model/connection-routes.js';
 import { moveAlong, type Track, trackOf } from '../../model/track.js';
 
-/** Limits of the moving dots, and of the connections of one report that get some. */
+/** Limits the number of moving dots, and how many connections of one report are animated. */
 const dotsMax = 120;
 const perReportMax = 7;
 const spreadMs = 100;
-/** The dot of a further attempt follows at this distance. */
+/** The dot of a retry starts this long after the dot of the previous attempt. */
 const retryMs = 150;
 const pixelsPerMs = 0.55;
 const flightMs = { min: 700, max: 1_800 };
@@ -18,7 +18,10 @@ interface Dot {
   readonly startMs: number;
 }
 
-/** Moves a dot along the way of each new connection, by the cluster's clock. A click on it opens it. */
+/**
+ * Moves a dot along the route of each new connection, at the speed of the cluster's clock. Clicking a dot
+ * opens its connection.
+ */
 export class ConnectionDots {
   readonly #parent: HTMLElement;
   readonly #open: (connection: Connection) => void;

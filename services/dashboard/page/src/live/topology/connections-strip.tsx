@@ -5,10 +5,13 @@ import { isTroubled, lastSeenMs } from '../../model/recent-connections.js';
 import { connectionRates, connections, failures } from '../connections.js';
 import { wayText } from './connection-list.js';
 
-/** A failure that is not repaired stays in the line while further connections pass for this long. */
+/** How long an unresolved failure is shown instead of later successful connections. */
 const failureMs = 120_000;
 
-/** The line below the diagram: the rate of all connections, and the latest failure or else the latest one. */
+/**
+ * The line below the diagram: the rate of all connections, and the latest failure or else the latest
+ * connection.
+ */
 export function ConnectionsStrip({ select }: { readonly select: (what: string) => void }) {
   const [latest, failure] = [connections.value.at(-1), failures.value.at(-1)];
   if (latest === undefined) return null;
@@ -16,7 +19,7 @@ export function ConnectionsStrip({ select }: { readonly select: (what: string) =
   const rate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
   const isBad = isTroubled(shown);
   const result = isBad && resultOf(shown) === 'open' ? 'rerouted' : resultOf(shown);
-  const trouble = result === 'rerouted' ? 'Last retry' : 'Last failure';
+  const problemLabel = result === 'rerouted' ? 'Last retry' : 'Last failure';
   return (
     <section class="connections-strip" aria-label="Connections">
       <button type="button" class="badge number topology-links" onClick={() => select('connections')}>
@@ -28,7 +31,7 @@ export function ConnectionsStrip({ select }: { readonly select: (what: string) =
         onClick={() => select(`connection/${shown.id}`)}
       >
         <span class="muted">
-          {isBad ? trouble : 'Latest'}, {clockText(shown.startMs).slice(0, 8)}
+          {isBad ? problemLabel : 'Latest'}, {clockText(shown.startMs).slice(0, 8)}
         </span>{' '}
         <strong>
           {shortKey(shown.service)} {result}:

@@ -22,12 +22,12 @@ const lineWidth = 1.3;
 const slowFrameMs = 24;
 const slowDrawMs = 30;
 
-/** In the order of drawing. A client's links share its lane, where a working one covers a faulty one. */
-const linkLooks = ['quiet', 'faulty', 'busy'] as const;
+/** The styles in drawing order. A client's links overlap, and a busy link is drawn over a faulty one. */
+const linkStyles = ['quiet', 'faulty', 'busy'] as const;
 
 export interface DrawnLink {
   readonly key: string;
-  readonly look: (typeof linkLooks)[number];
+  readonly look: (typeof linkStyles)[number];
 }
 
 /** The time by which sparks move. */
@@ -41,7 +41,7 @@ interface Line {
   readonly path: Path2D;
 }
 
-/** One or several messages on their way, drawn as a short line in their direction. */
+/** The animation of one or more messages in transit: a short line that moves along their link. */
 interface Spark extends Line {
   readonly back: boolean;
   readonly startMs: number;
@@ -231,10 +231,10 @@ export class FlowCanvas {
       if (path !== undefined) context.stroke(path);
     };
     context.lineWidth = lineWidth;
-    for (const look of linkLooks) {
-      context.strokeStyle = this.#colours.links[look];
-      context.setLineDash(look === 'faulty' ? [6, 5] : []);
-      for (const link of this.#links) if (link.look === look) stroke(link.key);
+    for (const style of linkStyles) {
+      context.strokeStyle = this.#colours.links[style];
+      context.setLineDash(style === 'faulty' ? [6, 5] : []);
+      for (const link of this.#links) if (link.look === style) stroke(link.key);
     }
     // A line has the colour of the message on it, which leads the eye to its sender and its receiver.
     const faulty = this.#links

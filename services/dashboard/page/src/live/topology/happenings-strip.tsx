@@ -29,13 +29,13 @@ const incidentLink = ({ id }: IncidentSummary) => link('/incidents', String(id))
 export function HappeningsStrip() {
   const recent = useIncidents();
   const lines = useLines();
-  const isCalm = emptyServices.value.length === 0 && recent.incidents.length === 0;
+  const isHealthy = emptyServices.value.length === 0 && recent.incidents.length === 0;
   return (
     <>
       <FreshnessBanner freshness={recent.freshness} receivedMs={recent.receivedMs} error={recent.error} />
       <ServiceAlerts incidents={recent.incidents} />
       <section class="happenings" aria-label="What happened">
-        {lines.length === 0 && isCalm ? (
+        {lines.length === 0 && isHealthy ? (
           <p class="happenings-none">
             <strong>Your changes and all failures will appear here.</strong>{' '}
             <span class="muted">

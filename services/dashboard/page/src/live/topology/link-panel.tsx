@@ -139,7 +139,7 @@ const presets: readonly {
 function LinkFaults({ a, b }: { readonly a: string; readonly b: string }) {
   const back = useSignal(false);
   const [from, to] = back.value ? [b, a] : [a, b];
-  const mine = activeFaults.value.filter(
+  const linkFaults = activeFaults.value.filter(
     ({ fault }) => fault.kind === 'link' && [fault.from, fault.to].every((end) => end === a || end === b),
   );
   return (
@@ -169,7 +169,7 @@ function LinkFaults({ a, b }: { readonly a: string; readonly b: string }) {
           </button>
         ))}
       </div>
-      <ActiveFaults faults={mine} />
+      <ActiveFaults faults={linkFaults} />
       <p class="muted" role="status" aria-live="polite">
         {chaosMessage.value}
       </p>

@@ -7,7 +7,7 @@ import { Pod } from './pod.js';
 const nodesMax = 3;
 const podsMax = 3;
 
-/** Lists nodes and their pods, failing ones first. On a phone, the diagram has them far down. */
+/** Lists nodes and their pods, failing ones first. On a phone, they are at the bottom of a tall diagram. */
 export function NodeSummary({ placement: { nodes, pods } }: { readonly placement: Placement }) {
   if (pods.length === 0 || nodes.length === 0) return null;
   const isDown = (node: string) =>

@@ -5,13 +5,14 @@ import type { PodMove } from '../../model/pod-places.js';
 const flightMs = 1_800;
 const arcHeight = 26;
 const staggerMs = 140;
-/** Limit of flights that start together. Further replacements appear without an animation. */
+/** The maximum number of simultaneous animations. Further replacement pods appear without one. */
 const flightsMax = 40;
 const markMs = 4_000;
 
 /**
- * Lets each replacement travel from the place of the lost pod to its own. A copy travels, because the pod's
- * box would clip the pod itself. If the user prefers reduced motion, the replacement is only marked.
+ * Animates each replacement pod from the position of the lost pod to its new position. A copy of the element
+ * moves, because the node's box would clip the original. If the user prefers reduced motion, the replacement
+ * is only highlighted.
  */
 export function flyPods(root: HTMLElement, moves: readonly PodMove[]): void {
   const isStill = matchMedia('(prefers-reduced-motion: reduce)').matches;

@@ -40,10 +40,10 @@ export function PodLinks(props: {
   );
   const links = useMemo(() => podLinksOf(flows, cuts, chart), [flows, cuts, chart]);
   useEffect(() => {
-    const troubles = podTroublesOf(flows, cuts, failures.peek().flatMap(unresponsivePodOf));
+    const problems = podTroublesOf(flows, cuts, failures.peek().flatMap(unresponsivePodOf));
     // Each assignment renders all pods again.
-    if (JSON.stringify([...troubles]) !== JSON.stringify([...podTroubles.peek()]))
-      podTroubles.value = troubles;
+    if (JSON.stringify([...problems]) !== JSON.stringify([...podTroubles.peek()]))
+      podTroubles.value = problems;
   }, [flows, cuts]);
   const labelled = links.filter(
     (link) => isBroken(link) || (link.state === 'busy' && links.length <= labelledMax),
@@ -51,10 +51,13 @@ export function PodLinks(props: {
   return (
     <>
       <svg class="pod-links" width="1" height="1" aria-hidden="true">
-        {links.toReversed().map(({ key, state, path, arrowheads, flows: own }) => (
+        {links.toReversed().map(({ key, state, path, arrowheads, flows: linkFlows }) => (
           <g key={key} class={`pod-link-${state}`}>
             <path d={path} />
-            <path class="pod-link-arrowheads" d={arrowheads.to + (isMutual(own) ? arrowheads.from : '')} />
+            <path
+              class="pod-link-arrowheads"
+              d={arrowheads.to + (isMutual(linkFlows) ? arrowheads.from : '')}
+            />
           </g>
         ))}
       </svg>

@@ -23,15 +23,15 @@ export function Pod(props: {
   const { uid, namespace, name, status, tone, restarts } = pod;
   const isUnknown = isLost && tone !== 'deleting' && tone !== 'done';
   const known = tone === 'starting' && status === 'Running' ? 'Running, not ready' : status;
-  const trouble = tone === 'ready' || tone === 'starting' ? podTroubles.value.get(pod.key) : undefined;
+  const problem = tone === 'ready' || tone === 'starting' ? podTroubles.value.get(pod.key) : undefined;
   const isUnconfirmed = props.isUnconfirmed === true && (tone === 'ready' || tone === 'starting');
   const reported = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${known}`;
-  const state = `${trouble?.state ?? reported}${restarts > 0 ? `, ${counted(restarts, 'restart')}` : ''}`;
+  const state = `${problem?.state ?? reported}${restarts > 0 ? `, ${counted(restarts, 'restart')}` : ''}`;
   // The end of a name tells the pods of a workload apart, so a long name is cut before it.
   const end = name.slice(name.lastIndexOf('-') + 1).slice(-6);
   return (
     <a
-      class={`pod pod-${isUnknown ? 'lost' : (trouble?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${look} ${highlightClass(partsOfPod(pod))}`}
+      class={`pod pod-${isUnknown ? 'lost' : (problem?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${look} ${highlightClass(partsOfPod(pod))}`}
       style={box && boxStyle(box)}
       href={podLink(namespace, name)}
       title={`${name}: ${state}`}

@@ -37,7 +37,7 @@ const Details = onDemand(async () => (await import('./details.js')).Details);
 const ElectionDiagram = onDemand(async () => (await import('../raft/election-diagram.js')).ElectionDiagram);
 const NodeSummary = onDemand(async () => (await import('./node-summary.js')).NodeSummary);
 const ConnectionsStrip = onDemand(async () => (await import('./connections-strip.js')).ConnectionsStrip);
-/** Kept while the page is open, so that the links are still known after a visit to another view. */
+/** Kept while the dashboard is open, so that the links are still known after a visit to another view. */
 let rates = new Rates();
 onRewind(() => {
   rates = new Rates();
@@ -92,7 +92,7 @@ export default function TopologyView() {
             toggle={(group) => (hidden.value = toggled(hidden.value, group))}
           />
         </CollapsibleFilters>
-        <Troubles error={placement.error} />
+        <Problems error={placement.error} />
       </header>
       {isPhone.value && !show ? <NodeSummary placement={placement} /> : null}
       <div class="topology-body">
@@ -183,7 +183,7 @@ function Unscheduled({ pods }: { readonly pods: Placement['unscheduled'] }) {
   );
 }
 
-/** Lets the user leave out the control plane, and the rows without a name. */
+/** Lets the user hide the control plane, and filter the rows by name. */
 function PartsChoice({ placement: { show, rows, isCut } }: { readonly placement: Placement }) {
   const filter = route.value.query.get('filter') ?? '';
   return (
@@ -218,7 +218,7 @@ function toggled(set: ReadonlySet<MessageGroup>, group: MessageGroup): ReadonlyS
 }
 
 /** Shows the active faults, and a warning if nodes and pods cannot be followed. */
-function Troubles({ error }: { readonly error: string }) {
+function Problems({ error }: { readonly error: string }) {
   const faults = activeFaults.value;
   return (
     <span class="topology-troubles">

@@ -97,7 +97,7 @@ function pathOf({ route }: Way): string {
   return `M${route.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L')}`;
 }
 
-/** Connections with the same stations and results get the same objects. */
+/** Caches routes, so that connections with the same hops and results share them. */
 function rememberingWays(chart: Chart): (connection: Connection) => readonly Way[] {
   const known = new Map<string, Way[]>();
   return (connection) => {

@@ -41,7 +41,7 @@ export function useUserChanges(): readonly Happening[] {
         const lines = fresh.map((change) => happeningOf(change, session.peek()?.user)).reverse();
         changes.value = foldRepeats([...lines, ...changes.peek()]).slice(0, linesMax);
       } catch (error) {
-        // The incidents beside these lines report that history-0 cannot be read.
+        // The incidents next to these lines report that history-0 cannot be read.
         if (!(error instanceof ApiError || error instanceof TypeError)) throw error;
       }
     }, pollMs);

@@ -16,10 +16,10 @@ export function withTimes(histogram: Counts, timesMs: readonly number[]): Counts
   let counts = [...histogram.counts];
   for (const timeMs of timesMs) {
     while (timeMs >= fromMs + bucketMs * bucketsMax) {
-      const fine = counts;
+      const narrowBuckets = counts;
       counts = Array.from(
-        { length: Math.ceil(fine.length / 2) },
-        (_, at) => (fine[2 * at] ?? 0) + (fine[2 * at + 1] ?? 0),
+        { length: Math.ceil(narrowBuckets.length / 2) },
+        (_, at) => (narrowBuckets[2 * at] ?? 0) + (narrowBuckets[2 * at + 1] ?? 0),
       );
       bucketMs *= 2;
     }

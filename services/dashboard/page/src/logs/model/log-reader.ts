@@ -28,7 +28,7 @@ export class LogReader {
     this.#position = response.position;
   }
 
-  /** Counting reads the whole period, so it is asked for after the lines, and only once. */
+  /** Counting reads the whole period, so it is requested after the lines, and only once. */
   async count(nowMs: number): Promise<void> {
     const { sinceMs, untilMs = nowMs } = this.#filter;
     const countSince = async (fromMs: number) => {

@@ -76,7 +76,10 @@ export function pathOf(
   return `${base}${scope}/${kind.resource}${name}`;
 }
 
-/** Returns `pods` or `deployments.apps`, which identifies the kind in the page's addresses and in kubectl. */
+/**
+ * Returns `pods` or `deployments.apps`, which identifies the kind in the dashboard's addresses and in
+ * kubectl.
+ */
 export function kindKey({ group, resource }: Pick<Kind, 'group' | 'resource'>): string {
   return group === '' ? resource : `${resource}.${group}`;
 }

@@ -17,7 +17,7 @@ interface PodEvent {
 }
 
 /** Reasons for which every container waits at first. */
-const usualWaits = new Set(['ContainerCreating', 'PodInitializing']);
+const normalWaits = new Set(['ContainerCreating', 'PodInitializing']);
 const exitMeanings: Readonly<Record<number, string>> = {
   126: 'the command cannot be executed',
   127: 'the command was not found',
@@ -31,11 +31,11 @@ const probeEventsMax = 3;
 export function findingsOf(pod: Pod, events: readonly PodEvent[]): Finding[] {
   const containers = containerStatusesOf(pod);
   const isReady = conditionOf(pod, 'Ready')?.status === 'True';
-  const isTroubled = !isReady || containers.some(({ restartCount }) => restartCount > 0);
+  const hasProblem = !isReady || containers.some(({ restartCount }) => restartCount > 0);
   const findings = [
     ...podFindings(pod),
     ...containers.flatMap(containerFindings),
-    ...(isTroubled ? probeFindings(events, isReady) : []),
+    ...(hasProblem ? probeFindings(events, isReady) : []),
   ];
   if (!findings.some(({ tone }) => tone === 'bad')) findings.push(summaryOf(pod, events));
   const order = ['bad', 'warn', 'good'];
@@ -81,7 +81,7 @@ function containerFindings({ name, state, lastState, restartCount, ready }: Cont
   ];
   const lines = [sentences.join(' ').trim(), end?.message?.trim() ?? '', waiting?.message ?? ''];
   const about = { text: lines.filter((line) => line !== '').join('\n'), container: name };
-  if (waiting !== undefined && !usualWaits.has(waiting.reason ?? ''))
+  if (waiting !== undefined && !normalWaits.has(waiting.reason ?? ''))
     return [{ tone: 'bad', title: waiting.reason ?? 'Waiting', ...about }];
   if (terminated !== undefined)
     return terminated.exitCode === 0 ? [] : [{ tone: 'bad', title: terminated.reason ?? 'Error', ...about }];

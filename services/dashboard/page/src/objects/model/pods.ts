@@ -73,12 +73,12 @@ function workloadOf({ metadata }: Pod): string {
   return owner.name.endsWith(hash) ? owner.name.slice(0, -hash.length) : owner.name;
 }
 
-const trouble = /BackOff|Err|Error|OOM|Evicted|Invalid|Failed|NodeLost|DeadlineExceeded|Unexpected/;
+const failureReasons = /BackOff|Err|Error|OOM|Evicted|Invalid|Failed|NodeLost|DeadlineExceeded|Unexpected/;
 
 export function podTone({ metadata, spec, status }: Pod, text: string): PodTone {
   if (metadata.deletionTimestamp !== undefined) return 'deleting';
   if (status?.phase === 'Succeeded') return 'done';
-  if (status?.phase === 'Failed' || trouble.test(text)) return 'failed';
+  if (status?.phase === 'Failed' || failureReasons.test(text)) return 'failed';
   if (spec?.nodeName === undefined || spec.nodeName === '') return 'pending';
   const isReady = status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True');
   return isReady === true ? 'ready' : 'starting';

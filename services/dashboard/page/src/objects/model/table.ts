@@ -12,7 +12,7 @@ export interface Column {
 
 export type Cell = string | number | boolean | null;
 
-/** A row of a Table: its cells, and the parts of its object that the page needs. */
+/** A row of a Table: its cells, and the parts of its object that the dashboard needs. */
 export interface Row {
   /** `NAMESPACE/NAME`, or `NAME`. */
   readonly key: string;

@@ -244,7 +244,7 @@ export function replicaSetCard({ metadata, spec, status }: ReplicaSet): ReplicaS
   };
 }
 
-/** The pods of one revision, which are shown beside the other revisions. */
+/** The pods of one revision, which are shown next to the other revisions. */
 export interface RevisionGroup {
   readonly key: string;
   readonly title: string;

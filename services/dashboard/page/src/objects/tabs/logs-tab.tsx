@@ -72,7 +72,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
           {log.dropped > 0 ? `, ${log.dropped} older ones dropped` : ''}
         </span>
       </div>
-      {error === undefined ? null : <LogTrouble error={error} previous={previous} />}
+      {error === undefined ? null : <LogError error={error} previous={previous} />}
       {error === undefined && lines.length === 0 && state === 'open' ? (
         <Notice title="The log is empty">
           {follow ? 'New lines appear here.' : 'Turn on “Follow” to see new lines.'}
@@ -92,7 +92,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
   );
 }
 
-function LogTrouble({ error, previous }: { readonly error: Error; readonly previous: boolean }) {
+function LogError({ error, previous }: { readonly error: Error; readonly previous: boolean }) {
   if (previous) return <Notice title="The container was not restarted">{error.message}</Notice>;
   return <Trouble error={error} what="The log" />;
 }

@@ -17,7 +17,7 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
   const [run, setRun] = useState<{ readonly container: string; readonly command: string } | undefined>(
     undefined,
   );
-  const [ended, setEnded] = useState<string | undefined>(undefined);
+  const [exitMessage, setExitMessage] = useState<string | undefined>(undefined);
   const status = isObject(pod.status) ? pod.status : {};
   const isRunning = status.phase === 'Running';
   if (tab.value !== undefined)
@@ -33,7 +33,7 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
         class="o-bar"
         onSubmit={(event) => {
           event.preventDefault();
-          setEnded(undefined);
+          setExitMessage(undefined);
           setRun({ container, command });
         }}
       >
@@ -59,9 +59,9 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
         <button type="submit" class="button button-primary" disabled={!isRunning || command.trim() === ''}>
           {run === undefined ? 'Open' : 'Open again'}
         </button>
-        {ended === undefined ? null : (
+        {exitMessage === undefined ? null : (
           <p class="muted" role="status">
-            {ended}
+            {exitMessage}
           </p>
         )}
       </form>
@@ -76,7 +76,7 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
           Tab.
         </Notice>
       ) : null}
-      {run === undefined ? null : <Screen pod={pod} run={run} onEnd={setEnded} />}
+      {run === undefined ? null : <Screen pod={pod} run={run} onEnd={setExitMessage} />}
     </div>
   );
 }

@@ -188,7 +188,7 @@ function Conflict(props: {
   const { edit, latest, message } = props;
   const version = (object: JsonObject) =>
     String(isObject(object.metadata) ? object.metadata.resourceVersion : '');
-  const mine = edit.text.replace(
+  const rebased = edit.text.replace(
     /^( {2}resourceVersion: ).*$/m,
     (_line, head: string) => `${head}"${version(latest)}"`,
   );
@@ -207,7 +207,7 @@ function Conflict(props: {
         >
           Discard mine and start from theirs
         </button>
-        <button type="button" class="button" onClick={() => props.onEdit({ base: latest, text: mine })}>
+        <button type="button" class="button" onClick={() => props.onEdit({ base: latest, text: rebased })}>
           Keep mine and overwrite theirs
         </button>
       </div>

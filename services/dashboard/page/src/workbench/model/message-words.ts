@@ -131,8 +131,8 @@ function otherWords({ from, to, kind }: PendingMessage): string {
     return `${from} tells ${to} that one of the ${second} ${event}.`;
   if (method === 'store.watch' && from.startsWith('etcd')) return `${from} sends watch events to ${to}.`;
   const isOfApi = apiVerbs.has(method) && second !== undefined;
-  const wish = isOfApi ? `to ${apiVerbs.get(method)} ${second}` : storeRequests.get(method);
-  if (wish === undefined) return `${from} sends ${kind} to ${to}.`;
+  const action = isOfApi ? `to ${apiVerbs.get(method)} ${second}` : storeRequests.get(method);
+  if (action === undefined) return `${from} sends ${kind} to ${to}.`;
   const outcome = isOfApi ? third : second;
-  return outcome === undefined ? `${from} asks ${to} ${wish}.` : `${from} responds to ${to}: ${outcome}.`;
+  return outcome === undefined ? `${from} asks ${to} ${action}.` : `${from} responds to ${to}: ${outcome}.`;
 }

@@ -98,10 +98,10 @@ export class Cgroups {
       return new Cgroups(roots, options, { version: 1, withoutCpu: undefined, controlsDevices });
     }
     // A system may delegate only some controllers to an ordinary user.
-    const own = `${mountPoint}${parent}/${options.name}`;
-    const controllers = await controllersOf(own);
-    if (!controllers.includes('memory')) return `${own} has no memory controller`;
-    const withoutCpu = controllers.includes('cpu') ? undefined : `${own} has no cpu controller`;
+    const nodeCgroup = `${mountPoint}${parent}/${options.name}`;
+    const controllers = await controllersOf(nodeCgroup);
+    if (!controllers.includes('memory')) return `${nodeCgroup} has no memory controller`;
+    const withoutCpu = controllers.includes('cpu') ? undefined : `${nodeCgroup} has no cpu controller`;
     return new Cgroups(roots, options, { version: 2, withoutCpu, controlsDevices: true });
   }
 
@@ -118,11 +118,15 @@ export class Cgroups {
   /** Returns the container's groups by the mount points of their hierarchies. */
   async mounts(pod: string, container: string): Promise<Record<string, string>> {
     const path = this.path(pod, container);
-    const own = this.directories(pod, container).map((folder) => [folder.slice(0, -path.length), folder]);
+    const containerCgroups = this.directories(pod, container).map((folder) => [
+      folder.slice(0, -path.length),
+      folder,
+    ]);
     // Java ignores all limits of cgroup v1 unless it also finds the cpuset hierarchy.
     const cpuset = `${mountPoint}/cpuset`;
-    if (this.version === 1 && (await exists(`${cpuset}/cgroup.procs`))) own.push([cpuset, cpuset]);
-    return Object.fromEntries(own);
+    if (this.version === 1 && (await exists(`${cpuset}/cgroup.procs`)))
+      containerCgroups.push([cpuset, cpuset]);
+    return Object.fromEntries(containerCgroups);
   }
 
   /** Creates the container's groups, or changes their limits. Rejects with RuntimeError if that fails. */

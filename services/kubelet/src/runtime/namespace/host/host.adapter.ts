@@ -33,7 +33,14 @@ export async function entriesOf(folder: string): Promise<FolderEntry[]> {
 }
 
 /** Entries of /dev that each container gets for itself instead of from the host. */
-const ownInDev = [...defaultDevices, '/dev/console', '/dev/ptmx', '/dev/pts', '/dev/shm', '/dev/mqueue'];
+const providedDevices = [
+  ...defaultDevices,
+  '/dev/console',
+  '/dev/ptmx',
+  '/dev/pts',
+  '/dev/shm',
+  '/dev/mqueue',
+];
 
 /** Returns the paths of the machine's other devices, for privileged containers. */
 export async function hostDevices(folder = '/dev'): Promise<string[]> {
@@ -43,7 +50,7 @@ export async function hostDevices(folder = '/dev'): Promise<string[]> {
   });
   const found = entries.map(async (entry) => {
     const path = `${folder}/${entry.name}`;
-    if (ownInDev.includes(path)) return [];
+    if (providedDevices.includes(path)) return [];
     if (entry.isDirectory()) return hostDevices(path);
     return entry.isBlockDevice() || entry.isCharacterDevice() ? [path] : [];
   });

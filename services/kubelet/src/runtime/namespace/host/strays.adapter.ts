@@ -18,8 +18,8 @@ export async function killContainerProcesses(directory: string): Promise<void> {
   };
   for (let search = 0; search < searchesMax; search += 1) {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
-    const ours = await Promise.all(pids.map(isOfContainer));
-    const found = pids.filter((_, at) => ours[at]);
+    const isInContainer = await Promise.all(pids.map(isOfContainer));
+    const found = pids.filter((_, at) => isInContainer[at]);
     if (found.length === 0) return;
     for (const pid of found) {
       try {

@@ -26,7 +26,7 @@ export async function forwardTo(
     env: { PATH: systemPath },
     workingDirectory: '/',
   });
-  // The first byte tells whether the connection succeeded; the connection's data follows.
+  // The first byte indicates whether the connection succeeded; the connection's data follows.
   const chunks = child.stdout[Symbol.asyncIterator]();
   const first = await chunks.next();
   if (first.done === true || first.value[0] !== connected) {
@@ -42,10 +42,10 @@ export async function forwardTo(
       if (next.done === true) break;
       yield next.value;
     }
-    // A broken connection ends the process immediately. After a normal end, the process waits
-    // for the other direction to end.
-    const ended = await Promise.race([child.exited, world.timers.sleep(brokenWaitMs)]);
-    if (ended !== undefined && ended.exitCode !== 0)
+    // A broken connection terminates the process immediately. After a normal end, the process waits for the
+    // other direction to end.
+    const exit = await Promise.race([child.exited, world.timers.sleep(brokenWaitMs)]);
+    if (exit !== undefined && exit.exitCode !== 0)
       throw new RuntimeError(`connection to localhost:${port} inside the pod broke`);
   };
   return {

@@ -45,6 +45,7 @@ export interface CallOptions {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string | readonly string[]>>;
   readonly user?: UserInfo;
+  readonly signal?: AbortSignal;
 }
 /** A response. Tests read its JSON by path. */
 export interface ApiResult {
@@ -154,7 +155,7 @@ async function call(
   apiserver: RunningApiserver,
   method: Method,
   path: string,
-  { body, query, headers, user = admin }: CallOptions,
+  { body, query, headers, signal, user = admin }: CallOptions,
 ): Promise<ApiResult> {
   const transport = createInProcessTransport(world, apiserver.handler, user);
   const bytes =
@@ -165,6 +166,7 @@ async function call(
     ...(query === undefined ? {} : { query }),
     ...(headers === undefined ? {} : { headers }),
     ...(bytes === undefined ? {} : { body: bytes }),
+    ...(signal === undefined ? {} : { signal }),
   });
   const text = Buffer.from(response.body).toString();
   const isJson = response.headers['content-type']?.startsWith('application/json') === true;

@@ -275,6 +275,7 @@ export class ApiObjects {
         if (!(error instanceof RacedError)) throw error;
         if (attempt >= raceTries) throw statusErrors.modified(kind, ref.name);
         if (attempt > 2) await pause(scope, attempt);
+        requireClient(scope);
       }
     }
   }
@@ -324,6 +325,7 @@ export class ApiObjects {
         if (!(error instanceof RacedError)) throw error;
         if (attempt >= raceTries) throw statusErrors.modified(kind, ref.name);
         if (attempt > 2) await pause(scope, attempt);
+        requireClient(scope);
       }
     }
   }
@@ -379,6 +381,14 @@ export class ApiObjects {
     };
     return this.#change(scope, ref, aspect, changed, tracking);
   }
+}
+
+/**
+ * Ends the retries of a write whose client has given up. Such writes pile up during an etcd outage.
+ * Afterwards they would compete with those of waiting clients, and overwrite newer values.
+ */
+function requireClient({ signal }: RequestScope): void {
+  if (signal?.aborted === true) throw statusErrors.timeout('the client has canceled the request', 0);
 }
 
 function pause({ world }: RequestScope, attempt: number): Promise<void> {

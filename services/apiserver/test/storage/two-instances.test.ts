@@ -94,6 +94,16 @@ t.test('two instances', async (t) => {
     t.match(raced.find(({ code }) => code === 422)?.at('message'), /provided port is already allocated/);
   });
 
+  t.test('a write that loses a race is retried only if its client still waits', async (t) => {
+    await first.call('POST', configMaps, { body: { metadata: { name: 'contended' } } });
+    const patch = (value: string, signal: AbortSignal): Promise<ApiResult> =>
+      first.call('PATCH', `${configMaps}/contended`, { body: { data: { value } }, headers: merge, signal });
+    const abandoned = Array.from({ length: 8 }, (_, at) => patch(`old-${at}`, AbortSignal.abort()));
+    t.equal((await patch('new', new AbortController().signal)).code, 200);
+    t.ok((await Promise.all(abandoned)).filter(({ code }) => code === 504).length >= 7);
+    t.equal((await second.call('GET', `${configMaps}/contended`)).at('data.value'), 'new');
+  });
+
   t.test('concurrent writes through both apiservers lose no change of a counter', async (t) => {
     await first.call('POST', configMaps, { body: { metadata: { name: 'counter' } } });
     const writes = await Promise.all(

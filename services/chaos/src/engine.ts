@@ -19,7 +19,7 @@ import type { ProcessControl } from './process-control.js';
 import { isLasting, Reconciler } from './reconciler.js';
 import { reconfigured } from './reconfigure.js';
 import { instancesOf, isHelper, type ResolveDependencies, readFault, resolveFault } from './resolve.js';
-import { type EngineState, type Entry, isActive, type StateFile } from './state-file.js';
+import { type EngineState, type Entry, isActive, type StateStorage } from './state-file.js';
 import { sweep } from './sweep.js';
 import { withActivity } from './traffic.js';
 
@@ -36,7 +36,7 @@ export interface EngineDependencies extends ResolveDependencies, Pick<InjectionD
   /** The engine's own instance name. */
   readonly name: string;
   readonly processes: ProcessControl;
-  readonly file: StateFile;
+  readonly file: StateStorage;
 }
 
 export interface InjectOptions {

@@ -8,7 +8,7 @@ import {
   isActive,
   isUnfinished,
   type Owned,
-  type StateFile,
+  type StateStorage,
 } from './state-file.js';
 
 /** The number of past faults that are retained. */
@@ -24,13 +24,13 @@ export class FaultStore {
   /** Call save() after a change. */
   readonly owned: Map<string, Owned>;
   readonly #entries: Map<string, Entry>;
-  readonly #file: StateFile;
+  readonly #file: StateStorage;
   readonly #log: Logger;
   readonly #inTurn = takingTurns();
   #next: number;
   #needsSave = false;
 
-  constructor(file: StateFile, log: Logger, state: EngineState) {
+  constructor(file: StateStorage, log: Logger, state: EngineState) {
     this.#file = file;
     this.#log = log;
     this.#next = state.next;

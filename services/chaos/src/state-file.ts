@@ -49,8 +49,10 @@ export interface EngineState {
   readonly owned: Readonly<Record<string, Owned>>;
 }
 
-const emptyState: EngineState = { next: 1, entries: [], owned: {} };
+export const emptyState: EngineState = { next: 1, entries: [], owned: {} };
 const format = 1;
+
+export type StateStorage = Pick<StateFile, 'read' | 'write'>;
 
 /** Stores the engine's state on disk, so that a restarted engine can heal the faults of a killed one. */
 export class StateFile {

@@ -27,17 +27,17 @@ import { testSite } from './site.js';
 import { simulatedSupervisor } from './supervisor.js';
 
 const port = 1;
-const supervisor: Address = { host: 'supervisor', port };
+export const supervisor: Address = { host: 'supervisor', port };
 /** A kubelet restarts or resumes its pods when it has run for this time. */
 const podsStartMs = 100;
-const tls: TlsMaterial = {
+export const tls: TlsMaterial = {
   caPem: '',
   certPem: '',
   keyPem: '',
   identity: { commonName: 'kubelab:chaos-0', organizations: ['kubelab:operators'] },
 };
 
-const addressesOf = (names: readonly string[]) =>
+export const addressesOf = (names: readonly string[]) =>
   Object.fromEntries(names.map((host) => [host, { host, port }]));
 
 interface Component {

@@ -1,4 +1,4 @@
-import { components } from '@kubelab/supervisor/cluster';
+import { components, supervisorAddress } from '@kubelab/supervisor/cluster';
 import { connectSupervisor } from '@kubelab/supervisor/control';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { reportLines } from '../../features/check/metrics.js';
@@ -35,6 +35,7 @@ export async function check(
     const report = await new Check({
       host,
       supervisor,
+      supervisorAddress: supervisorAddress(cluster),
       members,
       tls,
       request,

@@ -1,6 +1,14 @@
 import type { Finding, Judgement, Recorder } from '@kubelab/checker';
 import { counted } from '../../host/words.js';
-import type { InjectedFault } from './injector.js';
+import type { FaultKind } from './plan.js';
+
+export interface InjectedFault {
+  readonly atMs: number;
+  readonly untilMs: number;
+  /** For example `kill etcd-raft-1 (leader)`. */
+  readonly what: string;
+  readonly kind: FaultKind;
+}
 
 /** The output of `-o json`. Times are in milliseconds since the beginning of the check. */
 export interface CheckReport {

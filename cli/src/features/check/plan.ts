@@ -1,3 +1,4 @@
+import type { Fault } from '@kubelab/chaos';
 import type { Random } from '@kubelab/world';
 
 export const faultKinds = ['kill', 'pause', 'partition'] as const;
@@ -47,4 +48,22 @@ export function planFaults(
     atMs += forMs + pauseBetweenMs.least + random.next() * pauseBetweenMs.more;
   }
   return faults;
+}
+
+const directionTexts = { both: '', in: ', cannot receive', out: ', cannot send' };
+
+/** Returns the fault to inject now and its text for the report, or undefined if it has no target. */
+export function bindFault(
+  { kind, target, direction }: PlannedFault,
+  members: readonly string[],
+  leader: string | undefined,
+): { readonly fault: Fault; readonly what: string } | undefined {
+  const name = target === 'leader' ? leader : target;
+  if (name === undefined) return undefined;
+  const what = `${kind} ${name}${name === leader ? ' (leader)' : ''}`;
+  if (kind !== 'partition') return { fault: { kind, target: name }, what };
+  const others = members.filter((member) => member !== name);
+  if (others.length === 0) return undefined;
+  const groups = direction === 'in' ? [others, [name]] : [[name], others];
+  return { fault: { kind, groups, oneWay: direction !== 'both' }, what: what + directionTexts[direction] };
 }

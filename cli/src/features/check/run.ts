@@ -1,3 +1,4 @@
+import { startTemporaryEngine, type TemporaryEngine } from '@kubelab/chaos-engine/temporary-engine';
 import {
   judge,
   Recorder,
@@ -11,11 +12,11 @@ import { connectStore, prefixEnd, type Store, StoreError } from '@kubelab/store'
 import type { ComponentSpec } from '@kubelab/supervisor/cluster';
 import type { SupervisorClient } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
-import { createSimulation, type TlsMaterial, type World } from '@kubelab/world';
+import { WireError } from '@kubelab/wire';
+import { type Address, createSimulation, type TlsMaterial, type World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
-import { Injector } from './injector.js';
-import { type CheckReport, reportOf } from './metrics.js';
-import { type FaultKind, planFaults } from './plan.js';
+import { type CheckReport, type InjectedFault, reportOf } from './metrics.js';
+import { bindFault, type FaultKind, type PlannedFault, planFaults } from './plan.js';
 
 const leaseClientCount = 2;
 const leaseTtlSeconds = 2;
@@ -54,6 +55,7 @@ export async function requireReady(supervisor: SupervisorClient): Promise<void> 
 interface CheckDependencies {
   readonly host: CommandHost;
   readonly supervisor: SupervisorClient;
+  readonly supervisorAddress: Address;
   readonly members: readonly ComponentSpec[];
   readonly tls: TlsMaterial;
   readonly request: CheckRequest;
@@ -67,6 +69,8 @@ export class Check {
   readonly #recorder = new Recorder();
   readonly #stores: Store[] = [];
   readonly #prefix: string;
+  readonly #injected: InjectedFault[] = [];
+  readonly #startedAtMs: number;
 
   constructor(dependencies: CheckDependencies) {
     this.#dependencies = dependencies;
@@ -76,45 +80,47 @@ export class Check {
     // The apiservers compact the store too, at any time, so a watch may find any revision compacted.
     this.#recorder.compactedTo = Number.POSITIVE_INFINITY;
     this.#prefix = `/kubelab-check/${world.random.id(8)}/`;
+    this.#startedAtMs = world.clock.monotonicMs();
   }
 
   async run(): Promise<CheckReport> {
-    const { host, request, seed, supervisor, members, tls } = this.#dependencies;
-    const startedAtMs = this.#world.clock.monotonicMs();
-    const now = () => this.#world.clock.monotonicMs() - startedAtMs;
-    const report = (line: string) =>
-      host.terminal.progress(`${(now() / 1000).toFixed(1).padStart(6)} s  ${line}`);
-    const context = host.wireContext('kubelab-check-faults');
-    const injector = new Injector({ world: this.#world, context, tls, supervisor, members, now, report });
-    report(`seed ${seed}, ${request.clients} clients, faults: ${request.faults.join(', ') || 'none'}`);
+    const { host, request, seed, supervisorAddress, members, tls } = this.#dependencies;
+    const startedAtMs = this.#startedAtMs;
+    this.#progress(
+      `seed ${seed}, ${request.clients} clients, faults: ${request.faults.join(', ') || 'none'}`,
+    );
     const work = new AbortController();
     const watching = new AbortController();
     const clients = this.#startClients(work.signal);
     const watchers = await this.#watchers(watching.signal);
+    const engine = await startTemporaryEngine(host.wireContext('kubelab-check-faults'), {
+      components: Object.fromEntries(members.map(({ name, listen }) => [name, listen])),
+      supervisor: supervisorAddress,
+      tls,
+    });
     let notMended: string[] = [];
     try {
-      await this.#injectFaults(injector, now);
+      await this.#injectFaults(engine);
     } finally {
-      notMended = await injector.heal();
-      await injector.close();
+      notMended = await engine.close();
     }
-    const durationMs = now();
-    report('all faults are healed; waiting for the clients to finish');
+    const durationMs = this.#elapsedMs();
+    this.#progress('all faults are healed; waiting for the clients to finish');
     work.abort();
     await Promise.race([Promise.all(clients), this.#world.timers.sleep(settleMs)]);
     await this.#catchUp();
     watching.abort();
     await Promise.race([Promise.all(watchers), this.#world.timers.sleep(settleMs)]);
     await this.#cleanUp();
-    report(`checking ${this.#recorder.revisions.length} responses`);
-    const disturbedAtMs = injector.injected.flatMap((fault) => [
+    this.#progress(`checking ${this.#recorder.revisions.length} responses`);
+    const disturbedAtMs = this.#injected.flatMap((fault) => [
       fault.atMs + startedAtMs,
       fault.untilMs + startedAtMs,
     ]);
     const bounds = { lateMs: leaseLateMs, earlyMs: leaseEarlyMs, disturbedAtMs };
     const judgement = judge(this.#recorder, bounds);
     const picture = await this.#writePicture(judgement.finding?.page);
-    const faults = injector.injected;
+    const faults = this.#injected;
     return reportOf({
       recorder: this.#recorder,
       judgement,
@@ -127,22 +133,58 @@ export class Check {
     });
   }
 
-  async #injectFaults(injector: Injector, now: () => number): Promise<void> {
+  async #injectFaults(engine: TemporaryEngine): Promise<void> {
     const { request, members, seed, stop } = this.#dependencies;
     const faults = planFaults(createSimulation({ seed }).random, {
       durationMs: request.durationMs,
       kinds: request.faults,
       members: members.map((member) => member.name),
     });
-    const until = async (atMs: number) => {
-      while (now() < atMs && !stop.aborted) await this.#world.timers.sleep(pollMs);
-    };
     for (const fault of faults) {
-      await until(fault.atMs);
+      await this.#waitUntil(fault.atMs);
       if (stop.aborted) return;
-      await injector.inject(fault, stop);
+      await this.#inject(engine, fault);
     }
-    await until(request.durationMs);
+    await this.#waitUntil(request.durationMs);
+  }
+
+  /** Resolves when the fault is over. An interruption ends it early. */
+  async #inject(engine: TemporaryEngine, planned: PlannedFault): Promise<void> {
+    const { supervisor, members } = this.#dependencies;
+    const { components } = await supervisor.status();
+    const leader = components.find(({ kind, role }) => kind === 'etcd-raft' && role === 'leader');
+    const names = members.map(({ name }) => name);
+    const bound = bindFault(planned, names, leader?.name);
+    if (bound === undefined) return;
+    const { fault, what } = bound;
+    const { kind, forMs } = planned;
+    this.#progress(kind === 'kill' ? what : `${what} for ${(forMs / 1000).toFixed(1)} s`);
+    const atMs = this.#elapsedMs();
+    try {
+      const { id } = await engine.inject(fault, { origin: 'command' });
+      await this.#waitUntil(this.#elapsedMs() + forMs);
+      // A kill ends by itself. Waiting for the restart backoff would delay the rest of the plan.
+      if (kind !== 'kill') await engine.heal(id);
+    } catch (error) {
+      // This happens while a member starts or exits. The fault may still have had an effect.
+      if (!(error instanceof WireError)) throw error;
+      this.#progress(`${what} failed: ${error.message}`);
+    }
+    this.#injected.push({ atMs, untilMs: this.#elapsedMs(), what, kind });
+  }
+
+  async #waitUntil(atMs: number): Promise<void> {
+    const { stop } = this.#dependencies;
+    while (this.#elapsedMs() < atMs && !stop.aborted) await this.#world.timers.sleep(pollMs);
+  }
+
+  #elapsedMs(): number {
+    return this.#world.clock.monotonicMs() - this.#startedAtMs;
+  }
+
+  #progress(line: string): void {
+    const seconds = (this.#elapsedMs() / 1000).toFixed(1);
+    this.#dependencies.host.terminal.progress(`${seconds.padStart(6)} s  ${line}`);
   }
 
   #startClients(stop: AbortSignal): Promise<void>[] {

@@ -1,0 +1,26 @@
+import { describeFault, parseFault } from '@kubelab/chaos';
+import t from 'tap';
+import { bindFault } from '../src/features/check/plan.js';
+
+const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+const planned = { atMs: 0, forMs: 1_000, target: 'leader' };
+
+t.test('a planned fault becomes a fault of the engine, and a text for the report', async (t) => {
+  for (const [kind, direction, suffix, text] of [
+    ['kill', 'in', '', 'kill etcd-raft-1'],
+    ['pause', 'out', '', 'pause etcd-raft-1'],
+    ['partition', 'both', '', 'partition etcd-raft-1 | etcd-raft-0, etcd-raft-2'],
+    ['partition', 'out', ', cannot send', 'partition etcd-raft-1 -x-> etcd-raft-0, etcd-raft-2'],
+    ['partition', 'in', ', cannot receive', 'partition etcd-raft-0, etcd-raft-2 -x-> etcd-raft-1'],
+  ] as const) {
+    const bound = bindFault({ ...planned, kind, direction }, members, 'etcd-raft-1');
+    t.equal(describeFault(parseFault(bound?.fault)), text);
+    t.equal(bound?.what, `${kind} etcd-raft-1 (leader)${suffix}`);
+  }
+});
+
+t.test('a fault without a target is skipped', async (t) => {
+  const partition = { ...planned, kind: 'partition', direction: 'both' } as const;
+  t.equal(bindFault(partition, members, undefined), undefined, 'there is no leader');
+  t.equal(bindFault(partition, ['etcd-raft-0'], 'etcd-raft-0'), undefined, 'there is no other member');
+});

@@ -1,0 +1,48 @@
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import t from 'tap';
+import { startTemporaryEngine, type TemporaryEngine } from '../src/temporary-engine.js';
+import { addressesOf, SimulatedCluster, supervisor, tls } from './cluster.js';
+
+const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+const options = { origin: 'command' } as const;
+const pause = { kind: 'pause', target: 'etcd-raft-0' };
+const partition = { kind: 'partition', groups: [['etcd-raft-1'], ['etcd-raft-2']], oneWay: true };
+
+function withoutChaos(body: (engine: TemporaryEngine, cluster: SimulatedCluster) => Promise<void>) {
+  const cluster = new SimulatedCluster(1, members);
+  return cluster.run(async () => {
+    await cluster.startAll();
+    cluster.crashEngine();
+    const world = cluster.simulation.world('command');
+    const context = { world, telemetry: silentTelemetry(world, 'test', 'command'), links: createLinks() };
+    await body(
+      await startTemporaryEngine(context, { components: addressesOf(members), supervisor, tls }),
+      cluster,
+    );
+  });
+}
+
+t.test('faults are injected and healed without chaos-0', (t) =>
+  withoutChaos(async (engine, cluster) => {
+    const observe = () => [
+      cluster.states.get('etcd-raft-0'),
+      Object.keys(cluster.of('etcd-raft-1').links.list()),
+    ];
+    const records = [await engine.inject(pause, options), await engine.inject(partition, options)];
+    t.strictSame(observe(), ['asleep', ['etcd-raft-2']]);
+    for (const { id } of records) await engine.heal(id);
+    t.strictSame(observe(), ['running', []]);
+    t.strictSame(await engine.close(), []);
+  }),
+);
+
+t.test('close() returns commands for the faults that could not be healed', (t) =>
+  withoutChaos(async (engine, cluster) => {
+    const records = [await engine.inject(pause, options), await engine.inject(partition, options)];
+    cluster.simulation.crash('supervisor');
+    cluster.simulation.pause('etcd-raft-1');
+    for (const { id } of records) await engine.heal(id);
+    t.strictSame(await engine.close(), ['kubelab resume etcd-raft-0', 'kubelab restart etcd-raft-1']);
+  }),
+);

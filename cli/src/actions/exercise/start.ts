@@ -15,6 +15,7 @@ import { clusterOf } from '../../cluster/running-cluster.js';
 import { callChaos, withEngine } from '../../features/faults/engine.js';
 import { patchThrough } from '../../features/faults/user-patch.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { diskErrorText } from '../../host/disk-error.js';
 import { proseLines } from './lines.js';
 
 /** `kubelab exercise start`. If it is interrupted, chaos-0 undoes the set-up. */
@@ -67,7 +68,7 @@ async function readSource(host: CommandHost, given: string): Promise<ExerciseSou
     return { name: words?.join('-') ?? 'own', text, files };
   } catch (error) {
     if (error instanceof UserFileError) throw new UsageError(error.message, 2);
-    throw error instanceof DiskError ? new UsageError(`${error.path}: ${error.message}`, 2) : error;
+    throw error instanceof DiskError ? new UsageError(diskErrorText(error), 2) : error;
   }
 }
 

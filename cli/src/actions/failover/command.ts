@@ -11,6 +11,7 @@ import type { TestSource } from '../../features/failover/file/read.js';
 import { type Attachments, reportFiles } from '../../features/failover/report/files.js';
 import { reportLines } from '../../features/failover/report/text.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { diskErrorText } from '../../host/disk-error.js';
 import { invokedCommand } from '../../host/invoked-command.js';
 import { type AppFlags, planSource } from './app.js';
 
@@ -26,7 +27,7 @@ export interface FailoverFlags extends AppFlags {
 /** Turns a problem with a file into an exit code other than 1, which means that the test failed. */
 export function exitWith(code: number): (error: unknown) => never {
   return (error) => {
-    if (error instanceof DiskError) throw new UsageError(`${error.path}: ${error.message}`, code);
+    if (error instanceof DiskError) throw new UsageError(diskErrorText(error), code);
     throw error instanceof UserFileError ? new UsageError(error.message, code) : error;
   };
 }

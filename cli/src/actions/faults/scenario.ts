@@ -14,6 +14,7 @@ import { callChaos, type EngineOptions, withEngine } from '../../features/faults
 import { eventOf } from '../../features/faults/scenario-events.js';
 import { patchAsUser } from '../../features/faults/user-patch.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { diskErrorText } from '../../host/disk-error.js';
 import { wrapped } from '../../host/words.js';
 import { Lessons } from './lessons.js';
 import { reportLines, verdictLines } from './verdict.js';
@@ -180,7 +181,7 @@ async function readScenario(host: CommandHost, options: ScenarioOptions): Promis
     return { head: { scenario: text, files }, about: scenario };
   } catch (error) {
     if (error instanceof UserFileError) throw new UsageError(error.message, 2);
-    throw error instanceof DiskError ? new UsageError(`${error.path}: ${error.message}`, 2) : error;
+    throw error instanceof DiskError ? new UsageError(diskErrorText(error), 2) : error;
   }
 }
 

@@ -22,6 +22,7 @@ import {
   startOptionsOf,
 } from '../../features/test-run/start-options.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { diskErrorText } from '../../host/disk-error.js';
 import { junitXml, reportLines } from './report-text.js';
 
 /** Times are in milliseconds. */
@@ -55,10 +56,8 @@ export async function shake(host: CommandHost, invocation: Invocation): Promise<
   try {
     return await searchAndReport(host, invocation);
   } catch (error) {
-    if (error instanceof DiskError && error.code === 'notFound')
-      throw new UsageError(`${error.path} does not exist`, 2);
-    if (error instanceof UsageError || error instanceof UserFileError || error instanceof DiskError)
-      throw new UsageError(error.message, 2);
+    if (error instanceof DiskError) throw new UsageError(diskErrorText(error), 2);
+    if (error instanceof UsageError || error instanceof UserFileError) throw new UsageError(error.message, 2);
     throw error;
   }
 }

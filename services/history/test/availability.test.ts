@@ -139,6 +139,19 @@ t.test('the API is down until its endpoint reaches a ready apiserver', async (t)
   t.strictSame(states('api'), ['down 0', 'up 33']);
 });
 
+t.test('after a pause, the API is down until an apiserver responds to new connections', async (t) => {
+  const waits = [10, 11].map((until, index) =>
+    step(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: at(until) }),
+  );
+  const pauses = [...pause('apiserver-0'), ...pause('apiserver-1')];
+  t.strictSame(report(pauses).states('api'), ['down 0', 'up 8']);
+  const { states, noticed } = report([...pauses, ...waits]);
+  t.strictSame(states('api'), ['down 0', 'up 10']);
+  t.notMatch(noticed, 'slowest');
+  t.strictSame(report([...pause('apiserver-0'), ...waits]).states('api'), ['up 0']);
+  t.strictSame(reports(waits), [], 'clients that send incomplete handshakes cause no incident');
+});
+
 t.test('a dead, paused or full observer makes the impact unknown', async (t) => {
   const crash = [step(0, 'etcd-raft-0', 'component.ended')];
   for (const { noticed, states, remedies } of [

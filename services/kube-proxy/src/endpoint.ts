@@ -2,6 +2,7 @@ import { type ComponentConfig, FlagError, type RunningComponent } from '@kubelab
 import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
 import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
+import { HandshakeMeter } from './handshake-meter.js';
 import { TcpProxy } from './proxy/tcp-proxy.adapter.js';
 import type { DesiredListener } from './rules/rules.js';
 
@@ -40,7 +41,15 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
   const { telemetry, links, tls, names = {} } = config;
   const hops = new HopRecorder({ timers: world.timers, telemetry, role: 'endpoint' });
   const counter = new ConnectionCounter(world.timers, telemetry.journal);
-  const proxy = new TcpProxy({ world, telemetry, counter, hops, drainMs });
+  const handshakes = new HandshakeMeter(telemetry.tracer);
+  const proxy = new TcpProxy({
+    world,
+    telemetry,
+    counter,
+    hops,
+    drainMs,
+    awaitsResponse: ({ name }) => handshakes.begin(name),
+  });
   const server = await serveWire(
     { world, telemetry, links },
     { address: config.listen, tls, services: [config.debug] },

@@ -1,11 +1,11 @@
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { Changing, createLinks } from '@kubelab/wire';
 import { type Address, createSimulation } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { type Forward, startEndpoint } from '../src/endpoint.js';
 
 const host = '127.0.0.1';
@@ -16,20 +16,20 @@ async function serve(name: string): Promise<{ readonly address: Address; close()
   return { address: { host, port: listeningPort(server) }, close: () => void server.close() };
 }
 
-t.test('new connections go to the apiservers that are listed now', async (t) => {
-  const [first, second, front] = [await serve('first'), await serve('second'), await serve('')];
+async function start(t: Test, backend: Address) {
+  const front = await serve('');
   front.close();
-  t.teardown(first.close);
-  t.teardown(second.close);
   // The proxy uses real sockets. Only the debug service is in the simulated network.
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('endpoint-0');
-  const forwards = new Changing<readonly Forward[]>([{ from: front.address, to: [first.address] }]);
+  const forwards = new Changing<readonly Forward[]>([{ from: front.address, to: [backend] }]);
+  const telemetry = silentTelemetry(world, 'endpoint', 'endpoint-0');
   const starting = startEndpoint(world, {
     name: 'endpoint-0',
     listen: { host: 'endpoint-0', port: 1 },
     tls: { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'endpoint-0', organizations: [] } },
-    telemetry: silentTelemetry(world, 'endpoint', 'endpoint-0'),
+    telemetry,
+    names: { 'apiserver-0': backend },
     links: createLinks(),
     debug: {},
     forwards,
@@ -37,7 +37,47 @@ t.test('new connections go to the apiservers that are listed now', async (t) => 
   await simulation.run({ untilMs: 100 });
   const endpoint = await starting;
   t.teardown(() => void endpoint.stop());
+  return { front, forwards, simulation, tracer: telemetry.tracer };
+}
+
+t.test('new connections go to the apiservers that are listed now', async (t) => {
+  const [first, second] = [await serve('first'), await serve('second')];
+  t.teardown(first.close);
+  t.teardown(second.close);
+  const { front, forwards } = await start(t, first.address);
   t.equal(await text(connect(front.address)), 'first');
   forwards.set([{ from: front.address, to: [second.address] }]);
   t.equal(await text(connect(front.address)), 'second');
+});
+
+t.test('a wait for handshakes lasts until a client that is still connected gets a response', async (t) => {
+  const server = createServer({ allowHalfOpen: true }).listen(0, host);
+  await once(server, 'listening');
+  t.teardown(() => void server.close());
+  const { front, simulation, tracer } = await start(t, { host, port: listeningPort(server) });
+  const waits: [string, number][] = [];
+  tracer.step = (step) => {
+    if (step.kind === 'api.hung')
+      waits.push([step.subject, Math.round((step.untilMs ?? 0) - (step.timeMs ?? 0))]);
+  };
+  const open = async (): Promise<{ client: Socket; backend: Socket }> => {
+    const client = connect(front.address);
+    client.write('hello');
+    const [backend] = await once(server, 'connection');
+    await once(backend, 'data');
+    return { client, backend };
+  };
+  const [abandoned, waiting, next] = [await open(), await open(), await open()];
+  abandoned.client.end();
+  await once(abandoned.backend, 'end');
+  for (const [{ client, backend }, afterMs] of [
+    [abandoned, 2_000],
+    [waiting, 1_000],
+    [next, 100],
+  ] as const) {
+    simulation.schedule(afterMs, () => void backend.end('hello'));
+    await simulation.run({ untilMs: simulation.nowMs + afterMs });
+    await text(client);
+  }
+  t.strictSame(waits, [['api/apiserver-0/handshakes', 3_000]]);
 });

@@ -42,6 +42,11 @@ export interface TcpConnectionOptions {
   readonly settled: (outcome: CountedOutcome, openedMs: number) => void;
   /** A backend has accepted the connection. Returns a function to call when it sends its first byte. */
   readonly connected: (client: TcpStream, backend: Backend) => (() => void) | undefined;
+  /**
+   * For protocols in which the client sends first. Called at the client's first bytes. The returned function
+   * is called once: at the backend's first bytes, or when either side closes before them.
+   */
+  readonly awaitsResponse?: ((backend: Backend) => (hasResponse: boolean) => void) | undefined;
   readonly closed: (connection: TcpConnection) => void;
 }
 
@@ -66,6 +71,7 @@ export class TcpConnection implements MirroredConnection {
   #describe: (() => ProxiedConnection) | undefined;
   #link: Link | undefined;
   #directions: readonly Direction[] = [];
+  #onResponse: ((hasResponse: boolean) => void) | undefined;
   /** Directions that have not closed. */
   #open = 2;
 
@@ -159,6 +165,7 @@ export class TcpConnection implements MirroredConnection {
   }
 
   destroy(): void {
+    this.#endWait(false);
     this.trace?.end('reset', 'the proxy stopped serving this address');
     this.#timeout?.cancel();
     for (const direction of this.#directions) direction.close();
@@ -170,20 +177,32 @@ export class TcpConnection implements MirroredConnection {
 
   #relay(backend: TcpStream, target: Backend): void {
     const client = this.#client;
-    const first = this.#options.connected(client, target);
+    const onFirstByte = this.#options.connected(client, target);
+    const requested = (): void => {
+      this.#onResponse = this.#options.awaitsResponse?.(target);
+    };
+    const responded = (): void => {
+      onFirstByte?.();
+      this.#endWait(true);
+    };
     const isRetried = this.#refused.length > 0 || this.#options.avoidedFailure?.(client) === true;
     const success = isRetried ? 'retried' : 'succeeded';
     // Under such a fault, the connection is reset before it has carried a request and a response.
     const isDoomed = this.#link?.resets('toBackend') || this.#link?.resets('toClient');
     this.#options.settled(isDoomed ? 'failed' : success, this.#openedMs);
     this.#options.mirror?.add(this, backend);
-    const toClient = new Direction(this, { way: 'toClient', from: backend, to: client, first });
-    const toBackend = new Direction(this, { way: 'toBackend', from: client, to: backend, first: undefined });
+    const toClient = new Direction(this, { way: 'toClient', from: backend, to: client, first: responded });
+    const toBackend = new Direction(this, { way: 'toBackend', from: client, to: backend, first: requested });
     this.#directions = [toClient, toBackend];
     this.#afterSearch(() => {
       backend.start(toClient);
       client.start(toBackend);
     });
+  }
+
+  #endWait(hasResponse: boolean): void {
+    this.#onResponse?.(hasResponse);
+    this.#onResponse = undefined;
   }
 
   #afterSearch(then: () => void): void {
@@ -208,6 +227,7 @@ export class TcpConnection implements MirroredConnection {
   }
 
   ended(to: TcpStream): void {
+    this.#endWait(false);
     this.#open -= 1;
     if (this.#open === 0) this.trace?.end('ok');
     else if (to === this.#client && this.trace?.awaitsResponse)
@@ -229,7 +249,7 @@ interface DirectionOptions {
   readonly from: TcpStream;
   readonly to: TcpStream;
   /** Called once, when the first bytes arrive. */
-  readonly first: (() => void) | undefined;
+  readonly first: () => void;
 }
 
 /**

@@ -49,6 +49,7 @@ export interface TcpProxyOptions {
   readonly health?: BackendHealth;
   readonly hops?: HopRecorder;
   readonly counter?: Pick<ConnectionCounter, 'add'>;
+  readonly awaitsResponse?: TcpConnectionOptions['awaitsResponse'];
   /** Accepts and resets connections to an address without backends, so that they can be counted. */
   readonly listensAlways?: boolean;
   /** Called for a Service with a port at which this process may not listen. Default: it is logged. */
@@ -144,6 +145,7 @@ class ProxyListener {
       connect: connectStream,
       openLink: options.openLink,
       mirror: options.mirror,
+      awaitsResponse: options.awaitsResponse,
       waitsForBackend: (connection) =>
         options.world.isStrict === true && !options.mirror?.hasClientClosed(connection),
       avoidedFailure: (client) =>

@@ -101,11 +101,12 @@ function apiClaims(model: ClusterModel, blindSpots: readonly BlindSpot[]): Claim
     ...requestFaults,
   ];
   const noServer = ['apiserver', 'endpoint'].flatMap((kind) => withoutInstance(model, kind));
+  const unconnected = [...api.refused, ...sharedBy([api.writes, api.backlogs])];
   return [
     { state: 'up', method: 'etcd-requests', spans: without(metered, [...hidden, ...api.writes]) },
-    { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServer, ...api.refused]) },
+    { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServer, ...unconnected]) },
     { state: 'down', method: 'components', spans: sharedBy([api.writes, noServer]) },
-    { state: 'down', method: 'connections', spans: api.refused },
+    { state: 'down', method: 'connections', spans: unconnected },
   ];
 }
 

@@ -3,7 +3,7 @@ import type { Evidence } from './evidence.js';
 import { type Failure, outOfService } from './failures.js';
 import { membershipsOf, perMembership } from './membership.js';
 import { failedPeriod } from './samples.js';
-import { forever, joined, overlap, type Span, sharedBy, without } from './spans.js';
+import { covers, forever, joined, overlap, type Span, sharedBy, without } from './spans.js';
 import { sampleGapMs } from './tolerances.js';
 
 /** The first request that waited began at `fromMs`, and the last one before it succeeded at `earliestMs`. */
@@ -17,6 +17,8 @@ export interface ApiOutages {
   readonly reads: readonly Outage[];
   /** The API endpoint could pass no connection to an apiserver. */
   readonly refused: readonly Span[];
+  /** An apiserver was running again, but new connections still waited behind those from its pause. */
+  readonly backlogs: readonly Span[];
   /** An apiserver kept its connections, but completed no write. */
   readonly ofServers: readonly (Outage & { readonly server: string })[];
   /** Single writes and consistent lists that took long. */
@@ -53,10 +55,22 @@ export function apiOutagesIn(
       sampleGapMs,
     ),
   );
+  const waits = events
+    .filter((event) => is(event, 'api.hung'))
+    .map(({ name, timeMs, untilMs = timeMs }) => ({ meter: name, fromMs: timeMs, toMs: untilMs }));
+  // A handshake can also hang because of its client, so a wait only prolongs a known failure.
+  const backlogsOf = (name: string): Outage[] =>
+    absences(name, 'unresponsive').flatMap(({ toMs: resumedMs }) =>
+      waits
+        .filter((wait) => wait.meter === `${name}/handshakes` && covers(wait, resumedMs))
+        .map(({ toMs }) => exactly({ fromMs: resumedMs, toMs })),
+    );
   const outages = (requests: 'writes' | 'reads') =>
     merged([
       ...perMembership(memberships, (names) =>
-        commonTo(names.map((name) => [...stallsOf(events, name, requests), ...absences(name)])),
+        commonTo(
+          names.map((name) => [...stallsOf(events, name, requests), ...absences(name), ...backlogsOf(name)]),
+        ),
       ),
       ...[...noEndpoint, ...refused].map(exactly),
     ]);
@@ -64,19 +78,16 @@ export function apiOutagesIn(
     writes: outages('writes'),
     reads: outages('reads'),
     refused,
+    backlogs: servers.flatMap(backlogsOf),
     ofServers: servers.flatMap((server) =>
       merged([...stallsOf(events, server, 'writes'), ...absences(server, 'unresponsive')]).map((outage) => ({
         ...outage,
         server,
       })),
     ),
-    slow: events
-      .filter((event) => is(event, 'api.hung'))
-      .map(({ subject, timeMs, untilMs = timeMs }) => ({
-        fromMs: timeMs,
-        toMs: untilMs,
-        request: subject.endsWith('/writes') ? 'write' : 'list',
-      })),
+    slow: waits
+      .filter(({ meter }) => !meter.endsWith('/handshakes'))
+      .map(({ meter, ...span }) => ({ ...span, request: meter.endsWith('/writes') ? 'write' : 'list' })),
   };
 }
 

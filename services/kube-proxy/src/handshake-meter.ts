@@ -1,0 +1,41 @@
+import type { Tracer } from '@kubelab/telemetry';
+
+/** A shorter wait is ordinary latency. */
+const slowMs = 1_000;
+
+/**
+ * Records the periods in which new connections wait for an apiserver, and none gets a response. The kernel
+ * queues connections for a paused apiserver, which has to work through them before it serves a new client.
+ */
+export class HandshakeMeter {
+  readonly #tracer: Pick<Tracer, 'nowMs' | 'step'>;
+  /** Only apiservers with waiting connections have an entry. */
+  readonly #queues = new Map<string, { sinceMs: number; length: number }>();
+
+  constructor(tracer: Pick<Tracer, 'nowMs' | 'step'>) {
+    this.#tracer = tracer;
+  }
+
+  /** Call the returned function once: at the apiserver's first bytes, or when either side closes. */
+  begin(server: string): (hasResponse: boolean) => void {
+    const queue = this.#queues.get(server) ?? { sinceMs: this.#tracer.nowMs(), length: 0 };
+    this.#queues.set(server, queue);
+    queue.length += 1;
+    return (hasResponse) => {
+      queue.length -= 1;
+      if (queue.length === 0) this.#queues.delete(server);
+      else if (!hasResponse) return;
+      const untilMs = this.#tracer.nowMs();
+      if (untilMs - queue.sinceMs >= slowMs) {
+        this.#tracer.step({
+          kind: 'api.hung',
+          subject: `api/${server}/handshakes`,
+          text: `gets no response from ${server} on new connections`,
+          timeMs: queue.sinceMs,
+          untilMs,
+        });
+      }
+      queue.sinceMs = untilMs;
+    };
+  }
+}

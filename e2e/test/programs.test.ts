@@ -17,6 +17,7 @@ t.test('each program in dist prints its description, with the name that starts i
     'health.mjs',
     'library.mjs',
     'log-writer.mjs',
+    'prepare-images.mjs',
     'sleep.mjs',
   ];
   const programs = readdirSync(join(root, 'dist')).filter(

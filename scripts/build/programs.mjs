@@ -35,6 +35,7 @@ const programs = {
   kubelab: 'cli/dist/src/main.js',
   library: 'library/dist/src/index.js',
   'log-writer': 'services/kubelet/dist/src/log-writer-main.js',
+  'prepare-images': 'services/kubelet/dist/src/prepare-images-main.js',
   sleep: 'packages/component/dist/src/sleep-main.js',
 };
 

@@ -1,6 +1,6 @@
 import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { collectGarbage, shrinkHeap } from './garbage-collector.adapter.js';
+import { collectGarbage, shrinkHeap } from '@kubelab/world/garbage-collector';
 import { packRecords } from './packed-bytes.js';
 
 const checkEveryMs = 15_000;

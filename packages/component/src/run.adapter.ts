@@ -21,6 +21,7 @@ import {
   type KubernetesVersion,
   type World,
 } from '@kubelab/world';
+import { collectGarbage } from '@kubelab/world/garbage-collector';
 import { addressAttemptMs, messageOf } from '@kubelab/world/helpers';
 import { behaviourFlags, readBehaviour } from './behaviour-flags.js';
 import { briefLog } from './brief-log.js';
@@ -31,7 +32,6 @@ import { cpuTimes } from './cpu-times.adapter.js';
 import { debugService } from './debug-service.js';
 import { faultyWorld } from './faulty-world.js';
 import { FlagError, type FlagSpec, type Flags, helpText, parseFlags, updateFlags } from './flags.js';
-import { collectGarbage } from './garbage-collector.adapter.js';
 import { type HealthFiles, keepHealthFiles } from './health-files.adapter.js';
 import { collectWhenQuiet } from './idle-collection.adapter.js';
 import { recordCrash, withLifeSteps } from './life-steps.js';

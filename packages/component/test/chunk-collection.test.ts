@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm';
+import { collectGarbage } from '@kubelab/world/garbage-collector';
 import t from 'tap';
 import { chunkCollector } from '../src/chunk-collection.js';
-import { collectGarbage } from '../src/garbage-collector.adapter.js';
 
 t.test('each MiB of large received messages leads to a collection', async (t) => {
   let collections = 0;

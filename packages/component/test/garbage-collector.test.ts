@@ -1,7 +1,7 @@
 // Own process: it measures memory.
 import { cachedDataVersionTag, getHeapSpaceStatistics } from 'node:v8';
+import { collectGarbage, shrinkHeap } from '@kubelab/world/garbage-collector';
 import t from 'tap';
-import { collectGarbage, shrinkHeap } from '../src/garbage-collector.adapter.js';
 
 function gapBytes(): number {
   const old = getHeapSpaceStatistics().find((space) => space.space_name === 'old_space');

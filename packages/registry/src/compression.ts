@@ -6,8 +6,14 @@ import { ByteReader } from './byte-reader.js';
 import { TarError } from './tar.js';
 import { isZstd, zstdFrames } from './zstd-frames.js';
 
-const pieceBytes = 128 * 1024;
+/** zlib's thread decompresses the next piece while the reader processes one. */
+const gzipOptions = { chunkSize: 512 * 1024, highWaterMark: 1024 * 1024 };
+/** Small, because zstd:chunked has a frame for each file. */
+const zstdPieceBytes = 128 * 1024;
 const gzipMagic = Buffer.from([0x1f, 0x8b]);
+
+const isGzip = (start: Buffer): boolean => start.subarray(0, 2).equals(gzipMagic);
+export const isCompressed = (start: Buffer): boolean => isGzip(start) || isZstd(start.subarray(0, 4));
 
 /**
  * Returns the content of a stream that may be compressed with gzip or zstd. Looks at the first bytes, because
@@ -18,8 +24,7 @@ export async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGen
   const source = new ByteReader(chunks);
   try {
     const start = await source.peek(4);
-    if (start.subarray(0, 2).equals(gzipMagic))
-      yield* through(source.pieces(), zlib.createGunzip({ chunkSize: pieceBytes }));
+    if (isGzip(start)) yield* through(source.pieces(), zlib.createGunzip(gzipOptions));
     else if (isZstd(start)) for await (const frame of zstdFrames(source)) yield* unzstd(frame);
     else yield* source.pieces();
   } finally {
@@ -37,7 +42,7 @@ async function* through(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip): Asy
 /** Node.js has zstd from 22.15 on. Its decoder stops after one frame, so each frame gets a new one. */
 function unzstd(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const native = propertiesOf(zlib).createZstdDecompress;
-  if (typeof native === 'function') return through(frame, native({ chunkSize: pieceBytes }));
+  if (typeof native === 'function') return through(frame, native({ chunkSize: zstdPieceBytes }));
   return unzstdSlowly(frame);
 }
 

@@ -1,5 +1,5 @@
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { constants, createReadStream } from 'node:fs';
+import { copyFile, stat } from 'node:fs/promises';
 
 /** Read from `process.stdin`, because opening this path fails for sockets and on Windows. */
 export const standardInput = '/dev/stdin';
@@ -10,6 +10,11 @@ export const standardInput = '/dev/stdin';
  */
 export async function* readChunks(path: string): AsyncGenerator<Buffer> {
   yield* path === standardInput ? process.stdin : createReadStream(path, { highWaterMark: 1024 * 1024 });
+}
+
+/** Copies a file. The copy shares its blocks if the file system can do that. */
+export function cloneFile({ from, to }: Readonly<Record<'from' | 'to', string>>): Promise<void> {
+  return copyFile(from, to, constants.COPYFILE_FICLONE);
 }
 
 export async function isFolder(path: string): Promise<boolean> {

@@ -1,5 +1,14 @@
 export type { RegistryFolders } from './access.js';
-export { decompressed } from './compression.js';
+export { releaseBuffers } from './buffer-collection.js';
+export {
+  type CacheEntries,
+  type CacheSettings,
+  defaultCacheBytesMax,
+  type EntryKey,
+  type OpenCache,
+} from './cache/contract.js';
+export { cacheUsage, openCache } from './cache/maintenance.adapter.js';
+export { decompressed, isCompressed } from './compression.js';
 export * from './contract.js';
 export { machineArchitecture, standardInput } from './file.adapter.js';
 export { registryFolders } from './hosts.js';

@@ -7,12 +7,17 @@ import {
   type FolderLock,
   type World,
 } from '@kubelab/world';
-import { attemptsMax, type Descriptor, type Manifest, RegistryError, type StoredImage } from './contract.js';
-import { Download, hashOf, type OpenBlob } from './download.js';
-import { isBroken } from './failure.js';
+import { BlobWriter, hashOf } from './blob-writer.js';
+import type { CacheBinding, CacheEntries, EntryKey } from './cache/contract.js';
+import { cacheEntries } from './cache/entries.adapter.js';
+import { type Descriptor, type Manifest, RegistryError, type StoredImage } from './contract.js';
+import { type Download, download, type OpenBlob } from './download.js';
+import { cloneFile, readChunks } from './file.adapter.js';
 import { isDigest, parseReference } from './reference.js';
 
 const recordFormat = 1;
+/** Hashing a smaller blob again takes less time than recording its checksum. */
+const checksumBytesMin = 1024 * 1024;
 const lockWaitMs = 1_000;
 /**
  * A pull writes its progress this often. Without an update for three times as
@@ -43,6 +48,20 @@ export class ImageStore {
   constructor(world: World, directory: string) {
     this.#world = world;
     this.directory = directory;
+  }
+
+  /** Lets all processes of a temporary store use the cache. They also stop flushing blobs to disk. */
+  async bindCache(binding: CacheBinding): Promise<void> {
+    await this.#makeFolder('.');
+    await this.#world.disk.writeFileAtomic(
+      `${this.directory}/cache.json`,
+      encodeDocument(recordFormat, binding),
+    );
+  }
+
+  async cache(): Promise<CacheEntries | undefined> {
+    const binding = await this.#record<CacheBinding>(`${this.directory}/cache.json`);
+    return binding && cacheEntries(binding);
   }
 
   /** Returns all images, sorted by name. */
@@ -88,6 +107,14 @@ export class ImageStore {
     return this.#world.disk.exists(this.blobPath(digest));
   }
 
+  /**
+   * Returns the CRC-32 that a blob had when its digest was verified, which detects later damage in a fraction
+   * of the time. Undefined for small blobs, and for those that an earlier release stored.
+   */
+  async checksumOf(digest: string): Promise<number | undefined> {
+    return (await this.#record<{ crc32: number }>(this.#checksumPath(digest)).catch(ifDamaged))?.crc32;
+  }
+
   /** Reads a manifest, an index or a configuration. Rejects with RegistryError if it is absent or damaged. */
   async json<T extends object>(digest: string): Promise<T> {
     const path = this.blobPath(digest);
@@ -105,13 +132,21 @@ export class ImageStore {
    * Ensures that a blob is in the store. If another process fetches it, waits for that one. Rejects with
    * RegistryError if the data do not fit the descriptor.
    */
-  async add(descriptor: Descriptor, open: OpenBlob, signal?: AbortSignal): Promise<void> {
+  add(descriptor: Descriptor, open: OpenBlob, signal?: AbortSignal): Promise<void> {
+    return this.#unlessPresent(descriptor, () => this.#restoreOrFetch({ descriptor, open, signal }), signal);
+  }
+
+  async #unlessPresent(
+    descriptor: Descriptor,
+    add: () => Promise<void>,
+    signal?: AbortSignal,
+  ): Promise<void> {
     while (!(await this.has(descriptor.digest))) {
       signal?.throwIfAborted();
       const lock = await this.#tryLock(descriptor.digest.split(':')[1]?.slice(0, 2) ?? '');
       if (lock === undefined) continue;
       try {
-        if (!(await this.has(descriptor.digest))) await this.#fetch(descriptor, open, signal);
+        if (!(await this.has(descriptor.digest))) await add();
       } finally {
         await lock.release();
       }
@@ -123,65 +158,85 @@ export class ImageStore {
     async function* rest(offset: number) {
       yield bytes.subarray(offset);
     }
-    return this.add(descriptor, async (offset) => ({
+    const open: OpenBlob = async (offset) => ({
       start: offset,
       chunks: rest(offset),
       close: () => undefined,
-    }));
+    });
+    return this.#unlessPresent(descriptor, () => this.#fetch({ descriptor, open }));
   }
 
   /** Adds data of unknown length and digest, and returns both. */
-  async addContent(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Descriptor> {
-    const { disk, random } = this.#world;
-    await Promise.all([this.#makeFolder('partial'), this.#makeFolder('blobs/sha256')]);
-    const path = `${this.directory}/partial/content-${random.id(12)}`;
-    const file = await disk.open(path, { create: true });
-    const hash = createHash('sha256');
-    let size = 0;
+  async addContent(
+    chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+    algorithm = 'sha256',
+  ): Promise<Descriptor> {
+    const path = `${this.directory}/partial/content-${this.#world.random.id(12)}`;
     try {
-      for await (const chunk of chunks) {
-        await file.write(size, [chunk]);
-        hash.update(chunk);
-        size += chunk.length;
-      }
-      await file.sync();
+      return await this.#write({ path, algorithm }, (writer) => writer.append(chunks));
     } catch (error) {
-      await disk.remove(path);
+      await this.#world.disk.remove(path);
       throw error;
-    } finally {
-      await file.close();
     }
-    const digest = `sha256:${hash.digest('hex')}`;
+  }
+
+  async #restoreOrFetch(source: Download): Promise<void> {
+    const { digest, size } = source.descriptor;
+    const [algorithm, hex] = digest.split(':');
+    const key: EntryKey = `downloaded/${hex}`;
+    const cache = await this.cache();
+    const isRestored = await cache?.restore(key, async (entry) => {
+      const found = await this.addContent(readChunks(`${entry}/blob`), algorithm);
+      if (found.digest !== digest) throw new RegistryError('invalid', `blob ${digest} is damaged`);
+    });
+    if (isRestored) return;
+    await this.#fetch(source);
+    await cache?.save(key, size, (entry) => cloneFile({ from: this.blobPath(digest), to: `${entry}/blob` }));
+  }
+
+  async #fetch(source: Download): Promise<void> {
+    const { digest, size } = source.descriptor;
+    const path = this.#partialPath(digest);
+    const partialBytes = await this.#partialBytes(digest);
+    try {
+      await this.#write({ path, algorithm: digest.replace(/:.*/, '') }, async (writer) => {
+        await writer.resumeAt(partialBytes > size ? 0 : partialBytes);
+        await download(this.#world, writer, source);
+      });
+    } catch (error) {
+      if (error instanceof RegistryError && error.code === 'invalid') await this.#world.disk.remove(path);
+      throw error;
+    }
+  }
+
+  /** Lets `fill` complete the file at `path`, and moves it to the blobs. */
+  async #write(
+    { path, algorithm }: Readonly<Record<'path' | 'algorithm', string>>,
+    fill: (writer: BlobWriter) => Promise<void>,
+  ): Promise<Descriptor> {
+    const { disk } = this.#world;
+    await Promise.all([this.#makeFolder('partial'), this.#makeFolder(`blobs/${algorithm}`)]);
+    const isDurable = (await this.cache()) === undefined;
+    const writer = new BlobWriter(await disk.open(path, { create: true }), { algorithm, isDurable });
+    try {
+      await fill(writer);
+      await writer.flush();
+    } finally {
+      await writer.close();
+    }
+    const { digest, bytes: size, checksum: crc32 } = writer;
+    if (size >= checksumBytesMin) {
+      await this.#makeFolder('checksums');
+      await this.#writeUnflushed(this.#checksumPath(digest), { crc32 });
+    }
     await disk.rename(path, this.blobPath(digest));
     return { digest, size };
   }
 
-  async #fetch(descriptor: Descriptor, open: OpenBlob, signal: AbortSignal | undefined): Promise<void> {
-    const { disk, timers } = this.#world;
-    const { digest } = descriptor;
-    await Promise.all([this.#makeFolder('partial'), this.#makeFolder(`blobs/${digest.split(':')[0]}`)]);
-    const path = this.#partialPath(digest);
-    const download = await Download.open(this.#world, path, descriptor);
-    try {
-      for (let attempt = 1; !download.isComplete; attempt += 1) {
-        const before = download.bytes;
-        try {
-          await download.continueFrom(await open(download.bytes), signal);
-        } catch (error) {
-          if (signal?.aborted === true) throw signal.reason;
-          if (download.bytes > before) attempt = 0;
-          if (!isBroken(error) || attempt >= attemptsMax) throw error;
-          await timers.sleep(progressMs / 4, signal);
-        }
-      }
-      await download.verify();
-    } catch (error) {
-      await download.close();
-      if (error instanceof RegistryError && error.code === 'invalid') await disk.remove(path);
-      throw error;
-    }
-    await download.close();
-    await disk.rename(path, this.blobPath(digest));
+  async #writeUnflushed(path: string, record: object): Promise<void> {
+    const text = new TextEncoder().encode(encodeDocument(recordFormat, record));
+    const file = await this.#world.disk.open(path, { create: true, truncate: true });
+    await file.write(0, [text]).finally(() => file.close());
   }
 
   /**
@@ -211,9 +266,7 @@ export class ImageStore {
     let wanted: readonly Descriptor[] = [];
     const writeProgress = async () => {
       const record = { name, startedAtMs, updatedAtMs: clock.nowMs(), ...(await this.#progress(wanted)) };
-      const text = new TextEncoder().encode(encodeDocument(recordFormat, record));
-      const file = await disk.open(`${path}.tmp`, { create: true, truncate: true });
-      await file.write(0, [text]).finally(() => file.close());
+      await this.#writeUnflushed(`${path}.tmp`, record);
       await disk.rename(`${path}.tmp`, path);
     };
     let lastWrite: Promise<unknown> = writeProgress();
@@ -237,10 +290,7 @@ export class ImageStore {
   /** Returns the pulls in progress. */
   async pulls(): Promise<PullProgress[]> {
     const now = this.#world.clock.nowMs();
-    const records = await this.#records<PullProgress & { readonly updatedAtMs: number }>('pulls', (error) => {
-      // These records are not synced, so a power cut may leave them empty.
-      if (!(error instanceof DamagedDocumentError)) throw error;
-    });
+    const records = await this.#records<PullProgress & { readonly updatedAtMs: number }>('pulls', ifDamaged);
     const running = records.map(async ([path, pull]) => {
       const isFresh = Math.abs(now - pull.updatedAtMs) < staleMs;
       return isFresh || (await this.#isPulling(path)) ? [pull] : [];
@@ -294,6 +344,8 @@ export class ImageStore {
         for (const hex of await this.#names(`blobs/${algorithm}`))
           if (!needed.has(`${algorithm}:${hex}`))
             await disk.remove(`${this.directory}/blobs/${algorithm}/${hex}`);
+      for (const name of await this.#names('checksums'))
+        if (!needed.has(name.replace('-', ':'))) await disk.remove(`${this.directory}/checksums/${name}`);
       for (const name of await this.#names('pulls'))
         await disk.remove(`${this.directory}/locks/${pullLock(name)}`);
       for (const folder of ['partial', 'pulls'])
@@ -312,6 +364,10 @@ export class ImageStore {
       if (error instanceof RegistryError) return [];
       throw error;
     }
+  }
+
+  #checksumPath(digest: string): string {
+    return `${this.directory}/checksums/${checked(digest).replace(':', '-')}`;
   }
 
   #partialPath(digest: string): string {
@@ -386,6 +442,11 @@ export class ImageStore {
       if (lock !== undefined) return lock;
     }
   }
+}
+
+/** For records that are not flushed, which a power cut may leave empty. */
+function ifDamaged(error: unknown): undefined {
+  if (!(error instanceof DamagedDocumentError)) throw error;
 }
 
 function parsed(bytes: Uint8Array): unknown {

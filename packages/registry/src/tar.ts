@@ -224,6 +224,6 @@ function sizeOf(value: number): number {
 /** Checks the sum of the header's bytes, in which the checksum field itself counts as blanks. */
 function checkSum(header: Buffer): void {
   let sum = 0;
-  for (const [at, byte] of header.entries()) sum += at >= 148 && at < 156 ? 0x20 : byte;
+  for (let at = 0; at < blockBytes; at += 1) sum += at >= 148 && at < 156 ? 0x20 : (header[at] ?? 0);
   if (numberAt(header, 148, 8) !== sum) throw new TarError('this is not a tar archive, or it is damaged');
 }

@@ -15,6 +15,9 @@ export function hasSingleId(): boolean {
 export const userIdCount = (): number => countOf(readMap());
 export const groupIdCount = (): number => countOf(readMap('gid_map'));
 
+/** Returns the mappings of user and group IDs, as the kernel prints them. */
+export const idMaps = (): string[] => [readMap(), readMap('gid_map')];
+
 /** Whether this process is root only in a user namespace, as in the cluster of an ordinary user. */
 export const isInUserNamespace = (): boolean => userIdCount() < 2 ** 32 - 1;
 

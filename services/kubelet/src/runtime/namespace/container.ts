@@ -12,6 +12,7 @@ import type { Cgroups } from './cgroups/cgroup.adapter.js';
 import { hostDevices } from './host/host.adapter.js';
 import type { HostLayout } from './host/host-layout.js';
 import type { OciRuntime } from './host/oci-runtimes.js';
+import { protectCache } from './image/cache-protection.js';
 import type { NamespaceImages } from './image/images.js';
 import { assertMountPoints, folderWithin, resolvedWithin } from './image/within.adapter.js';
 import { type Bundle, type MonitorDependencies, runCommand, runtimeStateName } from './monitor.js';
@@ -87,13 +88,14 @@ export async function prepareContainer(
     throw new RuntimeError('hostUsers: false needs overlayfs, which this data directory does not allow');
   const allowsDevices = config.linux?.securityContext.privileged === true;
   const rootfs = rootfsOf({ directory, host, image: image.rootfs, allowsDevices, hasOwnUsers });
-  const mounts = await Promise.all(config.mounts.map((mount) => withImageFolder(node, mount, directory)));
+  const protection = await protectCache(world, await node.images.cachedFolders(), config.mounts);
+  const mounts = await Promise.all(protection.mounts.map((mount) => withImageFolder(node, mount, directory)));
   const volumes = await volumesOf({ ...target, config: { ...config, mounts } }, image);
   const bundle = await bundleOf(node, target, { image, volumes: volumes.mounts, layered: rootfs.layered });
   const { spec, runtime, cgroups } = bundle;
   const record: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
   const stage = {
-    steps: [...rootfs.steps, ...volumes.steps],
+    steps: [...rootfs.steps, ...protection.steps, ...volumes.steps],
     users: hasOwnUsers ? { namespace: userNamespacePath(pause.pid), firstId } : undefined,
   };
   const command = await runCommand(node, bundle, stage);

@@ -20,7 +20,8 @@ import { DiskError, type World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { type Image, ImageCatalogue } from '../../process/images.js';
 import { recordPull, withPullRecords } from '../../pull-records.js';
-import { type Layer, MissingIdsError } from './layer.adapter.js';
+import { MissingIdsError } from './layer.adapter.js';
+import type { Layer } from './layer-archive.adapter.js';
 import { type ImageFiles, layersOf, OciLayouts } from './oci.js';
 import { RegistryOutages } from './outages.js';
 import { UnpackedImages } from './unpacked.js';
@@ -227,6 +228,12 @@ export class NamespaceImages {
     await this.unpacked.rootOf(all, {
       arrival: ({ digest, sizeBytes }) => arrival({ digest, size: sizeBytes }),
     });
+  }
+
+  /** Returns the folders whose files later clusters use through the image cache. */
+  async cachedFolders(): Promise<string[]> {
+    const cache = await this.#store.cache();
+    return cache === undefined ? [] : [cache.root, this.#store.directory];
   }
 
   /** Returns the progress of an image's pull, even if another process is pulling it. */

@@ -1,14 +1,14 @@
 import { spawn } from 'node:child_process';
-import { createHash, type Hash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { chmod, lstat, mkdir, readdir, rm, rmdir } from 'node:fs/promises';
+import { createWriteStream } from 'node:fs';
+import { chmod, lstat, mkdir, open, readdir, rm, rmdir } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import { decompressed, readTar, shown, type TarEntry, TarError } from '@kubelab/registry';
+import { readTar, shown, type TarEntry, TarError } from '@kubelab/registry';
 import { codeOf, propertiesOf } from '@kubelab/world/helpers';
 import { hasSingleId, userIdCount } from '../../../machine/user-ids.adapter.js';
 import { RuntimeError } from '../../cri.js';
 import { toolCommand, toolsMountPoint } from '../host/tools.js';
 import { scriptPath, systemPath } from '../shell.js';
+import { type Layer, verifiedArchive } from './layer-archive.adapter.js';
 import { pathWithin } from './within.adapter.js';
 
 /** The limits that remain for an image. Each layer reduces them. */
@@ -17,22 +17,11 @@ export interface UnpackBudget {
   bytes: number;
 }
 
-export interface Layer {
-  readonly blobPath: string;
-  /**
-   * The digest of the stored blob. `diffId` is the digest of the archive in it, undefined if the image's
-   * configuration does not contain it.
-   */
-  readonly digest: string;
-  readonly diffId: string | undefined;
-  /** The size of the stored blob. */
-  readonly sizeBytes: number;
-}
-
 /** The image is valid, but its files belong to user ids that are not mapped on this machine. */
 export class MissingIdsError extends RuntimeError {}
 
-const pieceBytes = 128 * 1024;
+/** Smaller parts of an archive are joined before they are written. Larger ones are not copied. */
+const writeBytesMin = 32 * 1024;
 const errorBytesMax = 4_096;
 const headerBytes = 512;
 const whiteout = '.wh.';
@@ -46,6 +35,7 @@ const extractCommand = [
   // Create absolute links unchanged and immediately, because later entries may be located behind them.
   '--extract',
   '--file=-',
+  '--blocking-factor=256',
   '--directory=/',
   '--absolute-names',
   '--numeric-owner',
@@ -70,19 +60,11 @@ export async function applyLayer(
   options: { readonly toolsDirectory: string; readonly budget: UnpackBudget },
 ): Promise<void> {
   try {
-    const checked = new CheckedLayer(layer, options.budget);
-    if ((await readdir(root)).length === 0) {
-      await chmod(root, 0o755); // The default, unless the layer has an entry for its root.
-      // There are no lower files to remove, so one pass is enough.
-      await extract(root, { ...layer, entries: checked.entries() }, options.toolsDirectory);
-      checked.verify();
-      return;
-    }
-    const lower = new LowerLayers(root);
-    for await (const entry of checked.entries())
-      if (!Buffer.isBuffer(entry)) await lower.removeReplaced(entry);
-    checked.verify();
-    await extract(root, { ...layer, entries: readTar(archive(layer.blobPath)) }, options.toolsDirectory);
+    const target = { root, digest: layer.digest, toolsDirectory: options.toolsDirectory };
+    const entries = checkedEntries(layer, options.budget);
+    if ((await readdir(root)).length > 0) return await extractOverLowerLayers(target, entries);
+    await chmod(root, 0o755); // The default, unless the layer has an entry for its root.
+    await extract(target, toExtract(entries));
   } catch (error) {
     if (error instanceof TarError) throw new RuntimeError(`layer ${layer.digest}: ${error.message}`);
     const { code } = propertiesOf(error);
@@ -92,58 +74,42 @@ export async function applyLayer(
   }
 }
 
+type Entries = AsyncIterable<TarEntry | Buffer>;
+type Target = Readonly<Record<'root' | 'digest' | 'toolsDirectory', string>>;
+
 /** Reads a whole layer once, and checks names, sizes and digests. */
-class CheckedLayer {
-  readonly #layer: Layer;
-  readonly #budget: UnpackBudget;
-  readonly #stored: Hash;
-  readonly #unpacked: Hash;
-
-  constructor(layer: Layer, budget: UnpackBudget) {
-    this.#layer = layer;
-    this.#budget = budget;
-    this.#stored = createHash(algorithmOf(layer.digest));
-    this.#unpacked = createHash(algorithmOf(layer.diffId ?? layer.digest));
-  }
-
-  async *entries(): AsyncGenerator<TarEntry | Buffer> {
-    const budget = this.#budget;
-    for await (const entry of readTar(
-      hashed(archive(this.#layer.blobPath, [this.#stored]), [this.#unpacked]),
-    )) {
-      if (!Buffer.isBuffer(entry)) {
-        budget.entries -= 1;
-        budget.bytes -= entry.sizeBytes + entry.header.length - headerBytes;
-        if (budget.entries < 0) throw new TarError('the image has too many files');
-        if (budget.bytes < 0) throw new TarError('the image is too large when unpacked');
-        if (entry.path.split('/')[0] === reserved) throw new TarError(`${toolsMountPoint} is reserved`);
-      }
-      yield entry;
+async function* checkedEntries(layer: Layer, budget: UnpackBudget): Entries {
+  for await (const entry of readTar(verifiedArchive(layer))) {
+    if (!Buffer.isBuffer(entry)) {
+      budget.entries -= 1;
+      budget.bytes -= entry.sizeBytes + entry.header.length - headerBytes;
+      if (budget.entries < 0) throw new TarError('the image has too many files');
+      if (budget.bytes < 0) throw new TarError('the image is too large when unpacked');
+      if (entry.path.split('/')[0] === reserved) throw new TarError(`${toolsMountPoint} is reserved`);
     }
-  }
-
-  /** To be called once, after all entries were read. Throws TarError. */
-  verify(): void {
-    const { digest, diffId } = this.#layer;
-    if (!digest.endsWith(`:${this.#stored.digest('hex')}`)) throw new TarError('its blob is damaged');
-    if (diffId?.endsWith(`:${this.#unpacked.digest('hex')}`) === false)
-      throw new TarError(`its content does not match the image configuration (${diffId})`);
+    yield entry;
   }
 }
 
-export const algorithmOf = (digest: string) => (digest.startsWith('sha512:') ? 'sha512' : 'sha256');
-
-/** Returns the archive in a blob, which may be compressed. */
-const archive = (blobPath: string, hashes: readonly Hash[] = []): AsyncGenerator<Buffer> =>
-  decompressed(hashed(createReadStream(blobPath, { highWaterMark: pieceBytes }), hashes));
-
-async function* hashed(
-  chunks: AsyncIterable<Buffer>,
-  hashes: readonly Hash[],
-): AsyncGenerator<Buffer, undefined> {
-  for await (const chunk of chunks) {
-    for (const hash of hashes) hash.update(chunk);
-    yield chunk;
+/**
+ * `tar` must not create links while paths are resolved for removal. The checked archive waits in a file
+ * meanwhile, which is much faster than decompressing it again.
+ */
+async function extractOverLowerLayers(target: Target, entries: Entries): Promise<void> {
+  const lower = new LowerLayers(target.root);
+  async function* removingReplaced(): Entries {
+    for await (const entry of entries) {
+      if (!Buffer.isBuffer(entry)) await lower.removeReplaced(entry);
+      yield entry;
+    }
+  }
+  const path = `${target.root}.layer`;
+  try {
+    await pipeline(toExtract(removingReplaced()), createWriteStream(path, { highWaterMark: 1024 * 1024 }));
+    const file = await open(path);
+    await extract(target, file.fd).finally(() => file.close());
+  } finally {
+    await rm(path, { force: true });
   }
 }
 
@@ -152,6 +118,8 @@ class LowerLayers {
   readonly #root: string;
   /** Caches the last folder, because entries of one folder follow each other. */
   #folder: { readonly path: string; readonly at: Buffer | undefined } | undefined;
+  /** The last folder that the lower layers lack, with a final slash. Its entries replace nothing. */
+  #newFolder: string | undefined;
 
   constructor(root: string) {
     this.#root = root;
@@ -165,6 +133,7 @@ class LowerLayers {
     const name = path.slice(path.lastIndexOf('/') + 1);
     const folder = path.slice(0, Math.max(0, path.length - name.length - 1));
     if (name === '') return; // The root itself.
+    if (this.#newFolder && path.startsWith(this.#newFolder) && !name.startsWith(whiteout)) return;
     const at = await this.#find(folder);
     if (at === undefined) throw new TarError(`${shown(folder)} is behind a cycle of symbolic links`);
     if (name === opaque) {
@@ -177,7 +146,10 @@ class LowerLayers {
       throw new TarError(`${shown(path)} is a whiteout without a name`);
     const bytes = Buffer.from(target, 'latin1');
     const found = await lstat(join(at, bytes)).catch(ignoreMissing);
-    if (!('isDirectory' in found)) return;
+    if (!('isDirectory' in found)) {
+      if (type === 'directory' && target === name) this.#newFolder = `${path}/`;
+      return;
+    }
     const stays = target === name && (type === 'device' || (type === 'directory' && found.isDirectory()));
     if (!stays) await this.#remove(at, bytes);
   }
@@ -191,6 +163,7 @@ class LowerLayers {
   async #remove(folder: Buffer, name: Buffer): Promise<void> {
     await rm(join(folder, name), { recursive: true, force: true }).catch(ignoreMissing);
     this.#folder = undefined;
+    this.#newFolder = undefined;
   }
 }
 
@@ -204,7 +177,7 @@ function ignoreMissing(error: unknown): [] {
 /**
  * Leaves out whiteouts, and device nodes with all their names: containers get their devices from the runtime.
  */
-async function* toExtract(entries: AsyncIterable<TarEntry | Buffer>): AsyncGenerator<Buffer> {
+async function* toExtract(entries: Entries): AsyncGenerator<Buffer> {
   const devices = new Set<string>();
   const isWanted = ({ path, type, target }: TarEntry) => {
     if (type === 'device' || (type === 'link' && devices.has(target))) devices.add(path);
@@ -218,19 +191,21 @@ async function* toExtract(entries: AsyncIterable<TarEntry | Buffer>): AsyncGener
     if (!Buffer.isBuffer(item)) wanted = isWanted(item);
     if (!wanted) continue;
     const part = Buffer.isBuffer(item) ? item : item.header;
-    parts.push(part);
+    const isLarge = part.length >= writeBytesMin;
+    if (!isLarge) parts.push(part);
     bytes += part.length;
-    if (bytes < pieceBytes) continue;
-    yield Buffer.concat(parts);
+    if (bytes < writeBytesMin) continue;
+    if (parts.length > 0) yield Buffer.concat(parts);
+    if (isLarge) yield part;
     [parts, bytes] = [[], 0];
   }
   yield Buffer.concat([...parts, Buffer.alloc(1024)]);
 }
 
+/** `archive` is a stream or a file descriptor. */
 async function extract(
-  root: string,
-  { digest, entries }: { readonly digest: string; readonly entries: AsyncIterable<TarEntry | Buffer> },
-  toolsDirectory: string,
+  { root, digest, toolsDirectory }: Target,
+  archive: AsyncIterable<Buffer> | number,
 ): Promise<void> {
   const owners = hasSingleId() ? ['--no-same-owner'] : [];
   const script = [scriptPath('extract-layer.sh'), root, toolsDirectory, toolsMountPoint];
@@ -239,17 +214,18 @@ async function extract(
   const child = spawn('unshare', ['--mount', '--', '/bin/sh', ...script, ...extractCommand, ...owners], {
     cwd: '/',
     env: { PATH: systemPath, LC_ALL: 'C' },
-    stdio: ['pipe', 'ignore', 'pipe'],
+    stdio: [typeof archive === 'number' ? archive : 'pipe', 'ignore', 'pipe'],
   });
   let errors = '';
-  child.stderr.on('data', (chunk: Buffer) => {
+  child.stderr?.on('data', (chunk: Buffer) => {
     errors = `${errors}${chunk.toString('utf8')}`.slice(0, errorBytesMax);
   });
   const exited = new Promise<number | string | null>((resolve, reject) => {
     child.once('error', reject);
     child.once('close', (code, signal) => resolve(code ?? signal));
   });
-  const [fed, exit] = await Promise.allSettled([pipeline(toExtract(entries), child.stdin), exited]);
+  const feeding = typeof archive === 'number' ? undefined : child.stdin && pipeline(archive, child.stdin);
+  const [fed, exit] = await Promise.allSettled([feeding, exited]);
   await rmdir(`${root}${toolsMountPoint}`);
   if (exit.status === 'rejected') throw exit.reason;
   // If `tar` exits early, report its message. If the input failed first, report that: `tar` only sees a

@@ -6,7 +6,7 @@ import { runScriptFile } from '../shell.js';
 
 const what = 'linking lower layers';
 /** A timeout that is long enough for the largest image on a slow disk. */
-const timeoutMs = 1_800_000;
+export const treeTimeoutMs = 1_800_000;
 /** Synchronous calls are several times as fast. After this many, the loop yields to the event loop. */
 const entriesPerTurn = 128;
 
@@ -30,7 +30,7 @@ export async function linkTree(
     throw new RuntimeError(`${what}: ${error.message}`, { cause: error });
   }
   // Use a script, because Node.js cannot copy extended attributes.
-  await runScriptFile(world, 'copy-folder-attributes.sh', [from, to, `${to}.tar`], what, timeoutMs);
+  await runScriptFile(world, 'copy-folder-attributes.sh', [from, to, `${to}.tar`], what, treeTimeoutMs);
 }
 
 /** Yields after each entry. Paths are bytes, because file names in an image need not be UTF-8. */

@@ -11,7 +11,7 @@ import type { World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { readJson, readText } from '../../process/files.js';
 import { imageName } from '../../process/images.js';
-import { algorithmOf, type Layer } from './layer.adapter.js';
+import { algorithmOf, type Layer } from './layer-archive.adapter.js';
 
 /** An image whose blobs are on this machine. */
 export interface ImageFiles {

@@ -3,7 +3,9 @@ import type { ImageStore } from '@kubelab/registry';
 import type { World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { readRecord, readText, writeRecord, writeScratch } from '../../process/files.js';
-import { applyLayer, type Layer, type UnpackBudget } from './layer.adapter.js';
+import { restoreTree, saveTree, treeKey } from './cached-trees.js';
+import { applyLayer, type UnpackBudget } from './layer.adapter.js';
+import type { Layer } from './layer-archive.adapter.js';
 import { linkTree } from './link-tree.adapter.js';
 
 /**
@@ -18,6 +20,8 @@ export const imageBytesMax = 64 * 1024 ** 3;
  * again.
  */
 const sharedBytesMin = 1024 * 1024;
+/** The cache gets an image's tree, and the one below it, which the image's next build probably shares. */
+const cachedTreesPerImage = 2;
 
 /** The content of `unpacked/ID/image.json`. */
 interface UnpackedFile extends UnpackBudget {
@@ -91,57 +95,81 @@ export class UnpackedImages {
    * RuntimeError if it is damaged or not supported.
    */
   async rootOf(layers: readonly Layer[], options: UnpackOptions = {}): Promise<string> {
-    const chain = chainOf(layers);
-    const last = `${this.#directory}/${chain.at(-1) ?? 'empty'}`;
-    if (await this.#world.disk.exists(last)) return `${last}/rootfs`;
-    let below: string | undefined;
-    let from = 0;
-    for (const at of layers.length === 0 ? [-1] : retainedOf(layers)) {
-      const folder = `${this.#directory}/${chain[at] ?? 'empty'}`;
-      const parts = { below, layers: layers.slice(from, at + 1), ...options };
-      if (!(await this.#world.disk.exists(folder)))
-        await this.#store.exclusively(lockOf(folder), () => this.#unpack(folder, parts));
-      below = folder;
-      from = at + 1;
+    const trees = retainedOf(layers).map((at) => layers.slice(0, at + 1));
+    return `${await this.#provide(trees.reverse(), 0, options)}/rootfs`;
+  }
+
+  /** Returns the folder of `trees[depth]`. Each tree is a list of layers, and builds on the next tree. */
+  async #provide(
+    trees: readonly (readonly Layer[])[],
+    depth: number,
+    options: UnpackOptions,
+  ): Promise<string> {
+    const world = this.#world;
+    const [layers = [], lower] = trees.slice(depth);
+    const folder = `${this.#directory}/${chainOf(layers).at(-1) ?? 'empty'}`;
+    if (await world.disk.exists(folder)) return folder;
+    // The blobs of a layout are verified only when they are unpacked.
+    const cache = options.layout === undefined ? await this.#store.cache() : undefined;
+    if (lower !== undefined) await cache?.touch(treeKey(lower));
+    if (cache !== undefined && (await cache.touch(treeKey(layers)))) {
+      await this.#create(folder, (partial) => restoreTree(world, { cache, layers, folder: partial }));
+      if (await world.disk.exists(folder)) return folder;
     }
-    return `${last}/rootfs`;
+    const below = lower && (await this.#provide(trees, depth + 1, options));
+    await this.#create(folder, async (partial) => {
+      const record = await this.#unpack(partial, { below, layers: layers.slice(lower?.length), ...options });
+      if (cache !== undefined && depth < cachedTreesPerImage)
+        await saveTree(world, { cache, layers, folder: partial }, record);
+      return record;
+    });
+    return folder;
+  }
+
+  /** Creates the folder of a tree, unless another node is faster or `fill` returns undefined. */
+  #create(folder: string, fill: (partial: string) => Promise<UnpackedFile | undefined>): Promise<void> {
+    const { disk } = this.#world;
+    const partial = `${folder}.new`;
+    return this.#store.exclusively(lockOf(folder), async () => {
+      if (await disk.exists(folder)) return;
+      await disk.remove(partial); // Left over if a kubelet exited while it unpacked the image.
+      // Keep the folder private: images may contain setuid programs, which run as root for any user of the
+      // machine.
+      await disk.makeDirectory(this.#directory, { private: true });
+      await disk.makeDirectory(`${partial}/rootfs`);
+      await disk.makeDirectory(`${partial}/users`);
+      try {
+        const record = await fill(partial);
+        if (record === undefined) return;
+        await writeRecord(this.#world, `${partial}/image.json`, record);
+        await disk.rename(partial, folder);
+      } finally {
+        await disk.remove(partial);
+      }
+    });
   }
 
   async #unpack(
-    folder: string,
-    parts: UnpackOptions & { readonly below: string | undefined; readonly layers: readonly Layer[] },
-  ): Promise<void> {
-    const { disk } = this.#world;
-    if (await disk.exists(folder)) return; // Another node was faster.
-    const { below, layers, layout, arrival } = parts;
-    const partial = `${folder}.new`;
-    await disk.remove(partial); // Left over if a kubelet exited while it unpacked the image.
-    // Keep the folder private: images may contain setuid programs, which run as root for any user of the
-    // machine.
-    await disk.makeDirectory(this.#directory, { private: true });
-    await disk.makeDirectory(`${partial}/rootfs`);
-    await disk.makeDirectory(`${partial}/users`);
+    partial: string,
+    source: UnpackOptions & { readonly below: string | undefined; readonly layers: readonly Layer[] },
+  ): Promise<UnpackedFile> {
+    const { below, layers, layout, arrival } = source;
+    const root = `${partial}/rootfs`;
     const used =
       below === undefined ? undefined : await readRecord<UnpackedFile>(this.#world, `${below}/image.json`);
     const { entries = 0, bytes = 0 } = used ?? {};
     const budget = { entries: imageEntriesMax - entries, bytes: imageBytesMax - bytes };
-    try {
-      if (below !== undefined)
-        await linkTree(this.#world, { from: `${below}/rootfs`, to: `${partial}/rootfs` });
-      for (const layer of layers) {
-        await arrival?.(layer);
-        await applyLayer(`${partial}/rootfs`, layer, { toolsDirectory: this.#toolsDirectory, budget });
-      }
-    } catch (error) {
-      await disk.remove(partial);
-      throw error;
+    if (below !== undefined) await linkTree(this.#world, { from: `${below}/rootfs`, to: root });
+    for (const layer of layers) {
+      await arrival?.(layer);
+      const checksum = layout === undefined ? await this.#store.checksumOf(layer.digest) : undefined;
+      await applyLayer(root, { checksum, ...layer }, { toolsDirectory: this.#toolsDirectory, budget });
     }
-    await writeRecord(this.#world, `${partial}/image.json`, {
+    return {
       entries: imageEntriesMax - budget.entries,
       bytes: imageBytesMax - budget.bytes,
       ...(layout === undefined ? {} : { layout }),
-    });
-    await disk.rename(partial, folder);
+    };
   }
 
   /**

@@ -1,0 +1,93 @@
+import { createHash, type Hash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import type { DiskFile } from '@kubelab/world';
+import { releaseBuffers } from './buffer-collection.js';
+
+const batchBytes = 1024 * 1024;
+/** A single flush at the end would take long, and would delay the flushes of etcd on the same disk. */
+const flushEveryBytes = 16 * 1024 * 1024;
+
+export const hashOf = (digest: string): Hash =>
+  createHash(digest.startsWith('sha512:') ? 'sha512' : 'sha256');
+
+/** Appends to a file, and computes its digest and its CRC-32 while the disk works. */
+export class BlobWriter {
+  bytes = 0;
+  checksum = 0;
+  readonly #file: DiskFile;
+  readonly #algorithm: string;
+  readonly #isDurable: boolean;
+  #hash: Hash;
+  #flushedBytes = 0;
+  #flushing: Promise<void> = Promise.resolve();
+
+  constructor(file: DiskFile, { algorithm, isDurable }: { algorithm: string; isDurable: boolean }) {
+    this.#file = file;
+    this.#algorithm = algorithm;
+    this.#isDurable = isDurable;
+    this.#hash = createHash(algorithm);
+  }
+
+  get digest(): string {
+    return `${this.#algorithm}:${this.#hash.copy().digest('hex')}`;
+  }
+
+  /** Keeps the first `bytes` of the file, and continues after them. */
+  async resumeAt(bytes: number): Promise<void> {
+    if ((await this.#file.size()) > bytes) await this.#file.truncate(bytes);
+    this.#hash = createHash(this.#algorithm);
+    this.checksum = 0;
+    this.bytes = 0;
+    while (this.bytes < bytes) {
+      const piece = await this.#file.read(this.bytes, batchBytes);
+      if (piece.length === 0) break;
+      this.#count(piece);
+    }
+  }
+
+  /** If `chunks` fails, the data that it has yielded is still written. */
+  async append(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
+    const batch: Uint8Array[] = [];
+    let waitingBytes = 0;
+    try {
+      for await (const chunk of chunks) {
+        // zlib resets the checksum if it gets an empty buffer.
+        if (chunk.length > 0) batch.push(chunk);
+        waitingBytes += chunk.length;
+        if (waitingBytes < batchBytes) continue;
+        waitingBytes = 0;
+        await this.#write(batch.splice(0));
+      }
+    } finally {
+      if (batch.length > 0) await this.#write(batch);
+    }
+  }
+
+  async flush(): Promise<void> {
+    await this.#flushing;
+    if (this.#isDurable) await this.#file.sync();
+  }
+
+  async close(): Promise<void> {
+    await Promise.allSettled([this.#flushing]);
+    await this.#file.close();
+  }
+
+  async #write(batch: readonly Uint8Array[]): Promise<void> {
+    const written = this.#file.write(this.bytes, batch);
+    for (const chunk of batch) this.#count(chunk);
+    await written;
+    if (this.bytes - this.#flushedBytes < flushEveryBytes) return;
+    this.#flushedBytes = this.bytes;
+    await this.#flushing;
+    this.#flushing = this.flush();
+    this.#flushing.catch(() => undefined); // The next flush reports the error.
+  }
+
+  #count(chunk: Uint8Array): void {
+    this.#hash.update(chunk);
+    this.checksum = crc32(chunk, this.checksum);
+    this.bytes += chunk.length;
+    releaseBuffers(chunk.length);
+  }
+}

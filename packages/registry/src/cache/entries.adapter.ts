@@ -1,0 +1,56 @@
+import { randomUUID } from 'node:crypto';
+import { mkdtemp, rename, utimes, writeFile } from 'node:fs/promises';
+import { codeOf, messageOf } from '@kubelab/world/helpers';
+import type { CacheBinding, CacheEntries, EntryKey } from './contract.js';
+
+/** In each entry: its size in bytes. */
+export const sizeFile = 'size';
+/** In the scratch folder: the last failure. */
+export const warningFile = 'warning';
+
+export function cacheEntries(binding: CacheBinding): CacheEntries {
+  const { root, scratch, bytesMax } = binding;
+  // If even this write fails, the cache's disk is full or gone, which must not stop a pod.
+  const warn = (text: string) => writeFile(`${scratch}/${warningFile}`, text).catch(() => undefined);
+  const touch = (key: EntryKey): Promise<boolean> =>
+    utimes(`${root}/${key}`, new Date(), new Date()).then(
+      () => true,
+      () => false,
+    );
+  return {
+    root,
+    touch,
+    restore: async (key, read) => {
+      if (!(await touch(key))) return false;
+      try {
+        await read(`${root}/${key}`);
+        return true;
+      } catch (error) {
+        await warn(`a cached layer was discarded: ${messageOf(error)}`);
+        await discard(binding, key).catch((failure) => warn(messageOf(failure)));
+        return false;
+      }
+    },
+    save: async (key, sizeBytes, write) => {
+      if (sizeBytes > bytesMax || (await touch(key))) return;
+      try {
+        const folder = await mkdtemp(`${scratch}/new-`);
+        await write(folder);
+        await writeFile(`${folder}/${sizeFile}`, String(sizeBytes));
+        await rename(folder, `${root}/${key}`);
+      } catch (error) {
+        // Another run may have saved the same entry meanwhile.
+        if (!(await touch(key))) await warn(`a layer was not cached: ${messageOf(error)}`);
+      }
+    },
+  };
+}
+
+/** Moves a folder of the cache to the scratch folder, unless another run was faster. */
+export async function discard({ root, scratch }: CacheBinding, path: string): Promise<void> {
+  await rename(`${root}/${path}`, `${scratch}/old-${randomUUID()}`).catch(ifMissing);
+}
+
+export function ifMissing(error: unknown): undefined {
+  if (!['ENOENT', 'ENOTDIR'].includes(codeOf(error))) throw error;
+}

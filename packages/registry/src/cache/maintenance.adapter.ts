@@ -1,0 +1,125 @@
+import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, realpath } from 'node:fs/promises';
+import { type Disk, DiskError, type FolderLock } from '@kubelab/world';
+import {
+  type CacheBinding,
+  type CacheSettings,
+  type CacheUsage,
+  type EntryKey,
+  type EntryKind,
+  entryKinds,
+  type OpenCache,
+  type RemoveFolder,
+} from './contract.js';
+import { discard, ifMissing, sizeFile, warningFile } from './entries.adapter.js';
+
+/** The number is the version of the format. */
+const rootName = 'layers-1';
+const holder = 'a user of the image cache';
+const lockWaitMs = 10_000;
+
+interface Entry {
+  readonly key: EntryKey;
+  /** Undefined if the entry is damaged. */
+  readonly sizeBytes: number | undefined;
+  readonly usedAtMs: number;
+}
+
+/** Creates the cache if it is missing. Rejects if it is not writable, or belongs to another user. */
+export async function openCache(
+  disk: Disk,
+  { directory, bytesMax }: CacheSettings,
+  remove: RemoveFolder,
+): Promise<OpenCache> {
+  await disk.makeDirectory(directory);
+  const root = `${await realpath(directory)}/${rootName}`;
+  await makePrivate(root, remove);
+  for (const name of [...entryKinds, 'runs']) await disk.makeDirectory(`${root}/${name}`);
+  const { binding, lock } = await beginRun(disk, { root, bytesMax });
+  const { scratch } = binding;
+  const trim = async (): Promise<void> => {
+    await evict(binding);
+    for (const entry of await readdir(scratch, { withFileTypes: true }))
+      if (entry.isDirectory()) await remove(`${scratch}/${entry.name}`);
+  };
+  await trim().catch(async (error) => {
+    await lock.release();
+    throw error;
+  });
+  const close = async (): Promise<string | undefined> => {
+    try {
+      await trim();
+      return await readFile(`${scratch}/${warningFile}`, 'utf8').catch(ifMissing);
+    } finally {
+      await lock.release();
+      await disk.remove(scratch);
+    }
+  };
+  return { binding, close };
+}
+
+export async function cacheUsage(directory: string): Promise<CacheUsage> {
+  const entries = await entriesOf(`${directory}/${rootName}`);
+  const bytesOf = (kind: EntryKind): number =>
+    entries.reduce((sum, { key, sizeBytes = 0 }) => sum + (key.startsWith(kind) ? sizeBytes : 0), 0);
+  return { downloadedBytes: bytesOf('downloaded'), unpackedBytes: bytesOf('unpacked') };
+}
+
+async function makePrivate(root: string, remove: RemoveFolder): Promise<void> {
+  await mkdir(root, { recursive: true, mode: 0o700 });
+  const found = await lstat(root);
+  if (!found.isDirectory() || found.uid !== (process.getuid?.() ?? found.uid))
+    throw new DiskError('permission', root, `${root} is a link, or belongs to another user`);
+  await chmod(root, 0o700);
+  // Another user could have written a tree with a matching checksum. The digest of a blob cannot be forged.
+  if ((found.mode & 0o022) !== 0) await remove(`${root}/unpacked`);
+}
+
+/** Creates and locks a scratch folder, and moves those of killed runs into it. */
+async function beginRun(
+  disk: Disk,
+  { root, bytesMax }: Omit<CacheBinding, 'scratch'>,
+): Promise<{ binding: CacheBinding; lock: FolderLock }> {
+  // Without this lock, a scratch folder that is not locked yet would look abandoned.
+  const registration = await disk.lock(root, { holder, waitMs: lockWaitMs });
+  try {
+    const others = await readdir(`${root}/runs`);
+    const binding = { root, bytesMax, scratch: await mkdtemp(`${root}/runs/run-`) };
+    for (const name of others)
+      if (await isAbandoned(disk, `${root}/runs/${name}`)) await discard(binding, `runs/${name}`);
+    return { binding, lock: await disk.lock(binding.scratch, { holder, waitMs: 0 }) };
+  } finally {
+    await registration.release();
+  }
+}
+
+async function isAbandoned(disk: Disk, scratch: string): Promise<boolean> {
+  try {
+    await (await disk.lock(scratch, { holder, waitMs: 0 })).release();
+    return true;
+  } catch (error) {
+    if (error instanceof DiskError) return error.code !== 'inUse';
+    throw error;
+  }
+}
+
+async function evict(binding: CacheBinding): Promise<void> {
+  const entries = await entriesOf(binding.root);
+  let freeBytes = binding.bytesMax;
+  for (const { key, sizeBytes } of entries.sort((a, b) => b.usedAtMs - a.usedAtMs)) {
+    if (sizeBytes === undefined || sizeBytes > freeBytes) await discard(binding, key);
+    else freeBytes -= sizeBytes;
+  }
+}
+
+async function entriesOf(root: string): Promise<Entry[]> {
+  const entries: Entry[] = [];
+  for (const kind of entryKinds) {
+    for (const name of (await readdir(`${root}/${kind}`).catch(ifMissing)) ?? []) {
+      const key: EntryKey = `${kind}/${name}`;
+      const size = Number(await readFile(`${root}/${key}/${sizeFile}`, 'utf8').catch(ifMissing));
+      const found = await lstat(`${root}/${key}`).catch(ifMissing);
+      if (found) entries.push({ key, sizeBytes: size > 0 ? size : undefined, usedAtMs: found.mtimeMs });
+    }
+  }
+  return entries;
+}

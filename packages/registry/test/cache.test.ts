@@ -1,0 +1,119 @@
+import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import t, { type Test } from 'tap';
+import { cacheEntries } from '../src/cache/entries.adapter.js';
+import { cacheUsage, ImageStore, openCache } from '../src/index.js';
+import { digestOf } from './mock-registry.js';
+import { setUp, world } from './pull-support.js';
+
+async function setUpCache(t: Test) {
+  const { directory: folder, registry, pull } = await setUp(t);
+  const directory = join(folder, 'cache');
+  const open = (bytesMax = 10_000) => openCache(world.disk, { directory, bytesMax }, world.disk.remove);
+  /** Pulls the image into a new store, as a test with a temporary cluster does. */
+  const run = async () => {
+    const cache = await open();
+    const store = new ImageStore(world, join(folder, world.random.id(8)));
+    await store.bindCache(cache.binding);
+    const image = await pull(`${registry.host}/app`, { store }).catch(async (error) => {
+      await cache.close();
+      throw error;
+    });
+    return { store, image, warning: await cache.close() };
+  };
+  const layer = randomBytes(1_000);
+  registry.addImage('app', 'latest', [layer]);
+  const downloads = () => registry.count(new RegExp(`GET .*${digestOf(layer)}`));
+  return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open, run, downloads };
+}
+
+t.test('a rerun downloads no layer again, but follows a moved tag and a revoked login', async (t) => {
+  const { registry, layer, run, downloads } = await setUpCache(t);
+  await run();
+  const { digest } = registry.addImage('app', 'latest', [layer, randomBytes(10)]);
+  const { image, store, warning } = await run();
+  t.strictSame([image.digest, downloads(), warning], [digest, 1, undefined]);
+  t.ok(readFileSync(store.blobPath(digestOf(layer))).equals(layer));
+  registry.instead = (_, response) => response.writeHead(403).end() !== undefined;
+  await t.rejects(run(), { code: 'denied' });
+});
+
+t.test('a damaged blob is reported and replaced', async (t) => {
+  const { root, layer, run, downloads } = await setUpCache(t);
+  await run();
+  writeFileSync(`${root}/downloaded/${digestOf(layer).slice(7)}/blob`, randomBytes(layer.length));
+  const { store, warning } = await run();
+  t.match(warning, /discarded: blob .* is damaged/);
+  t.ok(readFileSync(store.blobPath(digestOf(layer))).equals(layer));
+  t.strictSame([(await run()).warning, downloads()], [undefined, 2]);
+});
+
+t.test('concurrent runs share entries, and emptying the cache takes nothing from them', async (t) => {
+  const { directory, root, layer, run, open } = await setUpCache(t);
+  const runs = await Promise.all([run(), run(), run()]);
+  t.strictSame(await cacheUsage(directory), { downloadedBytes: 1_002, unpackedBytes: 0 });
+  writeFileSync(`${directory}/notes`, '');
+  await (await open(0)).close();
+  t.strictSame([readdirSync(`${root}/downloaded`), readdirSync(`${root}/runs`)], [[], []]);
+  t.ok(existsSync(`${directory}/notes`), 'other files stay');
+  for (const { store, warning } of runs)
+    t.strictSame([await store.has(digestOf(layer)), warning], [true, undefined]);
+});
+
+t.test('the least recently used entries are evicted, and a failed save is a warning', async (t) => {
+  const { root, open } = await setUpCache(t);
+  const cache = await open(250);
+  const entries = cacheEntries(cache.binding);
+  for (const [seconds, name] of ['a', 'b', 'c'].entries()) {
+    await entries.save(`unpacked/${name}`, 100, async () => {});
+    utimesSync(`${root}/unpacked/${name}`, seconds, seconds);
+  }
+  await entries.restore('unpacked/a', async () => {});
+  await entries.save('unpacked/d', 251, async () => void t.fail('larger than the cache'));
+  await entries.save('unpacked/e', 1, () => Promise.reject(new Error('no space')));
+  mkdirSync(`${root}/unpacked/without-size`);
+  t.equal(await cache.close(), 'a layer was not cached: no space');
+  t.strictSame(readdirSync(`${root}/unpacked`), ['a', 'c']);
+});
+
+t.test('the next run removes the files of a killed run, but not those of a running one', async (t) => {
+  const { directory, root, open } = await setUpCache(t);
+  const script = `
+    const { disk } = (await import('@kubelab/world')).createRealWorld({ host: 'test' });
+    const { openCache } = await import('../src/cache/maintenance.adapter.js');
+    const { cacheEntries } = await import('../src/cache/entries.adapter.js');
+    const { binding } = await openCache(disk, { directory: process.argv[1], bytesMax: 9 }, disk.remove);
+    await cacheEntries(binding).save('unpacked/a', 1, () => process.kill(process.pid, 'SIGKILL'));`;
+  const args = ['--input-type=module', '--eval', script, directory];
+  t.equal(spawnSync(process.execPath, args, { cwd: import.meta.dirname }).signal, 'SIGKILL');
+  t.strictSame([readdirSync(`${root}/unpacked`), readdirSync(`${root}/runs`).length], [[], 1]);
+  const running = await open();
+  await (await open()).close();
+  t.strictSame(readdirSync(`${root}/runs`), running.binding.scratch.split('/').slice(-1));
+  await running.close();
+});
+
+t.test('the cache is private, and does not trust trees that other users could write', async (t) => {
+  const { folder, root, open } = await setUpCache(t);
+  const cache = await open();
+  await cacheEntries(cache.binding).save('unpacked/a', 1, async () => {});
+  await cache.close();
+  chmodSync(root, 0o777);
+  await (await open()).close();
+  t.strictSame([statSync(root).mode & 0o777, readdirSync(`${root}/unpacked`)], [0o700, []]);
+  await world.disk.remove(root);
+  symlinkSync(folder, root);
+  await t.rejects(open(), /is a link, or belongs to another user/);
+});

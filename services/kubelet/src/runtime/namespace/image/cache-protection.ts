@@ -1,0 +1,28 @@
+import type { StageStep } from '@kubelab/launcher';
+import type { World } from '@kubelab/world';
+import { isWithin } from '../../../machine/mount-table.adapter.js';
+import type { Mount } from '../../cri.js';
+import { resolvedWithin } from './within.adapter.js';
+
+/**
+ * Makes the folders of the image cache read-only for a container. The steps cover volumes that contain such a
+ * folder. Volumes within one are marked read-only, because an OCI runtime would remount them as writable.
+ */
+export async function protectCache(
+  { disk }: World,
+  cachedFolders: readonly string[],
+  mounts: readonly Mount[],
+): Promise<{ readonly mounts: readonly Mount[]; readonly steps: readonly StageStep[] }> {
+  const steps: StageStep[] = [];
+  const protectedMounts = [...mounts];
+  for (const folder of cachedFolders) {
+    if (!(await disk.exists(folder))) continue;
+    const at = await resolvedWithin('', folder);
+    steps.push({ type: 'bind', at, source: at }, { type: 'readOnly', at });
+    for (const [index, mount] of mounts.entries()) {
+      if (isWithin(await resolvedWithin('', mount.hostPath), at))
+        protectedMounts[index] = { ...mount, readonly: true };
+    }
+  }
+  return { mounts: protectedMounts, steps };
+}

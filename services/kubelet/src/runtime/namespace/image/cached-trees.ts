@@ -1,0 +1,73 @@
+/** Exchanges unpacked images with the user's image cache (packages/registry/src/cache/contract.ts). */
+import { createHash } from 'node:crypto';
+import type { CacheEntries, EntryKey } from '@kubelab/registry';
+import type { World } from '@kubelab/world';
+import { idMaps } from '../../../machine/user-ids.adapter.js';
+import { RuntimeError } from '../../cri.js';
+import { readRecord, writeRecord } from '../../process/files.js';
+import { runScriptFile } from '../shell.js';
+import type { UnpackBudget } from './layer.adapter.js';
+import type { Layer } from './layer-archive.adapter.js';
+import { linkTree, treeTimeoutMs } from './link-tree.adapter.js';
+
+/** An upper estimate of the disk space that a file needs in addition to its content. */
+const entryOverheadBytes = 4096;
+
+interface Tree {
+  readonly cache: CacheEntries;
+  /** All layers of the tree, lowest first. */
+  readonly layers: readonly Layer[];
+  /** The folder in the image store that has, or gets, `rootfs`. */
+  readonly folder: string;
+}
+
+/**
+ * A ChainID is not enough, because an image can claim the diff IDs of layers that it does not contain. The ID
+ * maps determine the owners of the files on disk.
+ */
+export function treeKey(layers: readonly Layer[]): EntryKey {
+  const identity = JSON.stringify([idMaps(), layers.map(({ digest, diffId }) => [digest, diffId])]);
+  return `unpacked/${createHash('sha256').update(identity).digest('hex')}`;
+}
+
+/** Returns the size of the tree. Undefined: the cache has no intact tree, and `folder` may have leftovers. */
+export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudget | undefined> {
+  let size: UnpackBudget | undefined;
+  await tree.cache.restore(treeKey(tree.layers), async (entry) => {
+    const saved = await readRecord<{ size: UnpackBudget; checksum: string }>(world, `${entry}/tree.json`);
+    await linkOrCopy(world, { from: `${entry}/rootfs`, to: `${tree.folder}/rootfs` });
+    if (saved === undefined || saved.checksum !== (await checksumOf(world, tree)))
+      throw new RuntimeError('its files, owners or attributes have changed');
+    size = saved.size;
+  });
+  return size;
+}
+
+/** Call it before a container can reach the files. */
+export function saveTree(world: World, tree: Tree, size: UnpackBudget): Promise<void> {
+  const sizeBytes = size.bytes + size.entries * entryOverheadBytes;
+  return tree.cache.save(treeKey(tree.layers), sizeBytes, async (entry) => {
+    await writeRecord(world, `${entry}/tree.json`, { size, checksum: await checksumOf(world, tree) });
+    await linkOrCopy(world, { from: `${tree.folder}/rootfs`, to: `${entry}/rootfs` });
+  });
+}
+
+function checksumOf(world: World, { folder }: Tree): Promise<string> {
+  return runScriptFile(world, 'tree-checksum.sh', [`${folder}/rootfs`], 'reading its files', treeTimeoutMs);
+}
+
+async function linkOrCopy(
+  world: World,
+  { from, to }: Readonly<Record<'from' | 'to', string>>,
+): Promise<void> {
+  await world.disk.makeDirectory(to);
+  try {
+    await linkTree(world, { from, to });
+  } catch (error) {
+    // Hard links do not cross mounts.
+    if (!(error instanceof RuntimeError)) throw error;
+    await world.disk.remove(to);
+    await world.disk.makeDirectory(to);
+    await runScriptFile(world, 'copy-tree.sh', [from, to], 'copying its files', treeTimeoutMs);
+  }
+}

@@ -1,0 +1,57 @@
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { crc32 } from 'node:zlib';
+import { decompressed, isCompressed, releaseBuffers, TarError } from '@kubelab/registry';
+
+export interface Layer {
+  readonly blobPath: string;
+  /**
+   * The digest of the stored blob. `diffId` is the digest of the archive in it, undefined if the image's
+   * configuration does not contain it.
+   */
+  readonly digest: string;
+  readonly diffId: string | undefined;
+  /** The size of the stored blob. */
+  readonly sizeBytes: number;
+  /** See ImageStore.checksumOf(). Undefined: the blob's digest has to be computed. */
+  readonly checksum?: number | undefined;
+}
+
+const readBytes = 512 * 1024;
+/** Fits in the pipe to `tar`, which writes one piece while the next one is hashed. */
+const pieceBytes = 128 * 1024;
+
+export const algorithmOf = (digest: string) => (digest.startsWith('sha512:') ? 'sha512' : 'sha256');
+
+/**
+ * Yields the archive in a layer's blob. Rejects with TarError at the end unless it matches both digests.
+ * Hashing is the most expensive part of unpacking, so no digest is computed twice.
+ */
+export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
+  const { digest, diffId, checksum } = layer;
+  const blobHash = checksum === undefined ? createHash(algorithmOf(digest)) : undefined;
+  let archiveHash = diffId === undefined ? undefined : createHash(algorithmOf(diffId));
+  let actualChecksum = 0;
+  async function* blob(): AsyncGenerator<Buffer> {
+    let isFirst = true;
+    for await (const chunk of createReadStream(layer.blobPath, { highWaterMark: readBytes })) {
+      if (isFirst && diffId === digest && !isCompressed(chunk)) archiveHash = undefined;
+      isFirst = false;
+      if (blobHash === undefined) actualChecksum = crc32(chunk, actualChecksum);
+      else blobHash.update(chunk);
+      yield chunk;
+    }
+  }
+  for await (const chunk of decompressed(blob())) {
+    for (let at = 0; at < chunk.length; at += pieceBytes) {
+      const piece = chunk.subarray(at, at + pieceBytes);
+      archiveHash?.update(piece);
+      yield piece;
+    }
+    releaseBuffers(chunk.length);
+  }
+  const isIntact = blobHash ? digest.endsWith(`:${blobHash.digest('hex')}`) : actualChecksum === checksum;
+  if (!isIntact) throw new TarError('its blob is damaged');
+  if (archiveHash !== undefined && !diffId?.endsWith(`:${archiveHash.digest('hex')}`))
+    throw new TarError(`its content does not match the image configuration (${diffId})`);
+}

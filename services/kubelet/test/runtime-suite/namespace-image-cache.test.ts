@@ -1,0 +1,169 @@
+import { execFileSync } from 'node:child_process';
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { ImageStore, loadImages, openCache } from '@kubelab/registry';
+import { digestOf } from '@kubelab/registry/mock';
+import t, { type Test } from 'tap';
+import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { copyTools } from '../../src/runtime/namespace/host/tools.js';
+import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
+import { Node, script, TestPod, world } from './harness.js';
+import { tarArchive } from './tar-archive.js';
+
+const missing = await missingForNamespaces(world);
+const base = tarArchive([
+  { name: 'large', text: 'x'.repeat(1_100_000) },
+  { name: 'data/owned', text: 'a', pax: { uid: '70', 'SCHILY.xattr.user.a': 'b' } },
+  { name: 'hard-link', type: '1', target: 'large' },
+  { name: 'data/link', type: '2', target: '/large' },
+  { name: 'deleted' },
+]);
+const top = (text: string): Buffer => tarArchive([{ name: 'app', text }, { name: '.wh.deleted' }]);
+
+async function setUp(t: Test, cacheParent: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-stores-'));
+  const directory = mkdtempSync(join(cacheParent, 'kubelab-cache-'));
+  t.teardown(() => Promise.all([folder, directory].map(world.disk.remove)));
+  const toolsDirectory = await copyTools(world, folder);
+  const path = join(folder, 'image.tar');
+  /** Every version of the archive has the same modification time. */
+  const build = (layers: readonly Buffer[], diffIds = layers.map(digestOf)): void => {
+    const files = layers.map((layer, index) => ({ name: `${index}.tar`, text: layer.toString('latin1') }));
+    const manifest = [{ Config: 'config.json', Layers: files.map(({ name }) => name) }];
+    const config = { name: 'config.json', text: JSON.stringify({ rootfs: { diff_ids: diffIds } }) };
+    writeFileSync(
+      path,
+      tarArchive([...files, config, { name: 'manifest.json', text: JSON.stringify(manifest) }]),
+    );
+    utimesSync(path, 1, 1);
+  };
+  const run = async (afterLoad?: (store: ImageStore) => void) => {
+    const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);
+    const imageStore = mkdtempSync(join(folder, 'store-'));
+    const store = new ImageStore(world, imageStore);
+    await store.bindCache(cache.binding);
+    const common = { world, architecture: 'amd64', nodePath: process.execPath, registries: undefined };
+    await loadImages({ ...common, store, path, name: 'app' });
+    afterLoad?.(store);
+    const image = new NamespaceImages({
+      ...common,
+      imageStore,
+      imageDirectory: folder,
+      toolsDirectory,
+    }).present('app');
+    await Promise.allSettled([image]);
+    return { warning: await cache.close(), root: (await image)?.rootfs ?? '' };
+  };
+  build([base, top('one')]);
+  return { build, run, trees: join(directory, 'layers-1/unpacked') };
+}
+
+function test(
+  name: string,
+  body: (t: Test, fixture: Awaited<ReturnType<typeof setUp>>) => Promise<void>,
+  cacheParent = tmpdir(),
+): void {
+  t.test(name, async (t) => {
+    if (missing.length > 0) t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
+    else await body(t, await setUp(t, cacheParent));
+  });
+}
+
+/** Makes it impossible to unpack the base layer. */
+const removeBase = (store: ImageStore): void => rmSync(store.blobPath(digestOf(base)));
+const factsOf = (root: string) => [
+  readFileSync(`${root}/app`, 'utf8'),
+  statSync(`${root}/data/owned`).uid,
+  existsSync(`${root}/deleted`),
+];
+
+for (const parent of [tmpdir(), '/dev/shm']) {
+  test(
+    `a cache in ${parent} spares unchanged layers, and never hides a changed one`,
+    async (t, { build, run, trees }) => {
+      await run();
+      const again = await run(removeBase);
+      build([base, top('two')]);
+      const changed = await run(removeBase);
+      t.strictSame([again.warning, changed.warning], [undefined, undefined]);
+      build([base, top('six')], [base, top('one')].map(digestOf));
+      await t.rejects(run(), /does not match the image configuration/);
+      rmSync(trees, { recursive: true });
+      t.strictSame(factsOf(again.root), ['one', 70, false], 'an eviction takes nothing from a store');
+      t.strictSame(factsOf(changed.root), ['two', 70, false]);
+    },
+    parent,
+  );
+}
+
+test('a tree that a process has modified, or that CI has restored badly, is replaced', async (t, {
+  run,
+  trees,
+}) => {
+  await run();
+  const changes = {
+    content: 'printf owe >app; touch -r large app',
+    owner: 'chown 0 data/owned',
+    mode: 'chmod u+s app',
+    whiteout: 'touch -r . ../time; touch deleted; touch -r ../time .',
+    attribute:
+      'touch -r data ../time; cp -p data/owned ../copy; mv ../copy data/owned; touch -r ../time data',
+    record: ': >../tree.json',
+  };
+  for (const [name, change] of Object.entries(changes)) {
+    const entry = readdirSync(trees).find((key) => existsSync(`${trees}/${key}/rootfs/app`));
+    execFileSync('sh', ['-ec', change], { cwd: `${trees}/${entry}/rootfs` });
+    const { root, warning } = await run();
+    t.match(warning, /discarded: its files, owners or attributes have changed/, name);
+    t.strictSame(factsOf(root), ['one', 70, false]);
+  }
+  t.equal((await run(removeBase)).warning, undefined);
+});
+
+test('stored blobs are verified, also those of earlier releases, which have no checksum', async (t, {
+  build,
+  run,
+}) => {
+  const damage = (store: ImageStore) =>
+    writeFileSync(store.blobPath(digestOf(base)), Buffer.from(base).fill('y', 600, 601));
+  const downgrade = (store: ImageStore) => rmSync(`${store.directory}/checksums`, { recursive: true });
+  await t.rejects(run(damage), /its blob is damaged/);
+  await t.rejects(
+    run((store) => {
+      downgrade(store);
+      damage(store);
+    }),
+    /its blob is damaged/,
+  );
+  t.strictSame(factsOf((await run(downgrade)).root), ['one', 70, false]);
+  build([gzipSync(base)]);
+  await t.rejects(run(), /does not match the image configuration/, 'the digest of gzip data is no diff ID');
+});
+
+test('a container cannot write to the cache or to its hard links, even through a hostPath volume', async (t) => {
+  const node = await Node.start('namespace');
+  const { directory } = node;
+  const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);
+  t.teardown(() => cache.close().finally(() => node.end()));
+  await new ImageStore(world, `${directory}/store`).bindCache(cache.binding);
+  const paths = Object.entries({ above: directory, within: `${cache.binding.root}/unpacked` });
+  const writes =
+    'for path in /above /above/layers-1 /above/store /within; do touch $path/new 2>/dev/null && echo $path; done; true';
+  const pod = TestPod.create(node, 'writer', {
+    restartPolicy: 'Never',
+    volumes: paths.map(([name, path]) => ({ name, hostPath: { path } })),
+    containers: [script(writes, { volumeMounts: paths.map(([name]) => ({ name, mountPath: `/${name}` })) })],
+  });
+  t.equal((await pod.output()).trim(), '/above');
+});

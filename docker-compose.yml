@@ -182,8 +182,13 @@ services:
     environment:
       KUBELAB_COMMAND: docker compose run --rm kubelab
       KUBELAB_PORT_PREFIX: ${KUBELAB_PORT_PREFIX:-}
+      KUBELAB_NODE_IMAGES: /images
       KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
-    volumes: [state:/state:ro, pki-admin:/state/pki:ro, "${KUBELAB_DATA:-./.kubelab}:/out"]
+    volumes:
+      - state:/state:ro
+      - pki-admin:/state/pki:ro
+      - images:/images
+      - ${KUBELAB_DATA:-./.kubelab}:/out
     networks: [cluster]
 
   # An idle container in which `./kubelab` runs everyday commands, which is faster than starting a container.
@@ -195,8 +200,14 @@ services:
     entrypoint: [sleep, infinity]
     environment:
       KUBELAB_PORT_PREFIX: ${KUBELAB_PORT_PREFIX:-}
+      KUBELAB_NODE_IMAGES: /images
       KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
-    volumes: [state:/state:ro, pki-admin:/state/pki:ro, "${KUBELAB_DATA:-./.kubelab}:/out", .:/work]
+    volumes:
+      - state:/state:ro
+      - pki-admin:/state/pki:ro
+      - images:/images
+      - ${KUBELAB_DATA:-./.kubelab}:/out
+      - .:/work
     networks: [cluster]
     depends_on: {set-up: *completed}
 
@@ -1059,6 +1070,7 @@ volumes:
   pki-dashboard-0:
   pki-prometheus:
   pki-admin:
+  images:
   etcd-raft-0:
   etcd-raft-1:
   etcd-raft-2:
@@ -1066,7 +1078,6 @@ volumes:
   history-0:
   disks:
   node-1:
-  images:
   node-2:
   prometheus:
   loki:

@@ -23,9 +23,14 @@ const write = (path: string, content: object | string) => {
   writeFileSync(join(directory, path), typeof content === 'string' ? content : JSON.stringify(content));
 };
 
+let variables: Record<string, string> = {};
+t.afterEach(() => {
+  variables = {};
+});
+
 /** Runs a command asynchronously, because the test's registry runs in this process. */
 function kubelab(...args: readonly string[]): Promise<{ code: number | null; text: string }> {
-  const env = { PATH: `${directory}/bin:${process.env.PATH}`, HOME: directory };
+  const env = { PATH: `${directory}/bin:${process.env.PATH}`, HOME: directory, ...variables };
   const child = spawn(process.execPath, [main, '--data', data, ...args], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -42,6 +47,25 @@ t.test('the images command needs a cluster whose pods are containers', async (t)
   });
   write('data/cluster.json', { port: 6443, nodes: 1 });
   t.match(await kubelab('images'), { code: 1, text: /host processes.*--runtime namespace/ });
+});
+
+t.test('show, move and empty the image cache', async (t) => {
+  const show = async () => JSON.parse((await kubelab('images', '--cache', '-o', 'json')).text);
+  t.match(await show(), {
+    directory: `${directory}/.cache/kubelab/images`,
+    sizeBytes: 0,
+    bytesMax: 10 * 2 ** 30,
+  });
+  variables = { KUBELAB_IMAGE_CACHE: `${directory}/ci`, KUBELAB_IMAGE_CACHE_SIZE: '1Gi' };
+  write('ci/layers-1/downloaded/ab/size', String(3 * 2 ** 20));
+  t.match((await kubelab('image', 'ls', '--cache')).text, /\/ci +3 MiB +0 MiB +3 MiB +1024 MiB\n$/);
+  t.match(await kubelab('image', 'rm'), { code: 2, text: /missing required argument/ });
+  t.match(await kubelab('image', 'rm', '--cache'), { code: 0, text: /Emptied/ });
+  t.strictSame(readdirSync(`${directory}/ci/layers-1/downloaded`), []);
+  variables = { KUBELAB_IMAGE_CACHE_SIZE: 'much' };
+  t.match(await kubelab('images', '--cache'), { code: 2, text: /must be a size/ });
+  variables = { HOME: `${directory}/missing` };
+  t.match(await kubelab('images', '--cache'), { code: 1, text: /cache is off/ });
 });
 
 t.test('load, list and remove an image', async (t) => {
@@ -158,6 +182,10 @@ t.test('the images of a cluster in containers are managed by a kubelet', async (
     code: 1,
     text: /layer\.tar\sis\snot\san\simage/,
   });
+  variables = { KUBELAB_NODE_IMAGES: join(directory, 'mounted') };
+  t.match(await command('image', 'load', archive), { code: 0 });
+  t.equal(readdirSync(join(directory, 'mounted/names')).length, 1, 'a mounted volume needs no upload');
+  variables = {};
   rmSync(`${folder}/layer.tar`);
   t.match(await command('image', 'load', folder), { code: 1, text: /large\slacks\slayer\.tar/ });
 });

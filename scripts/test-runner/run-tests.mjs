@@ -12,7 +12,8 @@ export function testEnvironment() {
   const { NODE_EXTRA_CA_CERTS, ...rest } = process.env;
   const forNpm = NODE_EXTRA_CA_CERTS === undefined ? {} : { KUBELAB_NPM_CA_CERTS: NODE_EXTRA_CA_CERTS };
   // With fewer garbage collections, kubectl, etcdctl and docker need less CPU time.
-  return { GOGC: '400', ...rest, ...forNpm };
+  // Tests must not fill the image cache of the user who runs them.
+  return { GOGC: '400', ...rest, ...forNpm, KUBELAB_IMAGE_CACHE: 'off' };
 }
 
 /**

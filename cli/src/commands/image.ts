@@ -1,3 +1,4 @@
+import type { Command } from 'commander';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { withImageList } from './images.js';
@@ -28,8 +29,12 @@ export const addImage: AddCommand = (program, host, data) => {
   image
     .command('rm')
     .description('remove images; running containers keep their files')
-    .argument('<name...>')
-    .action(async (names: string[]) => {
+    .argument('[name...]')
+    .option('--cache', 'empty the image cache of failover tests instead')
+    .action(async (names: string[], { cache }: { readonly cache?: true }, command: Command) => {
+      if (cache && names.length > 0) command.error('error: --cache empties the whole cache; omit the names');
+      if (cache) return (await import('../actions/images/image-cache.js')).emptyImageCache(host);
+      if (names.length === 0) command.error("error: missing required argument 'name'");
       const { removeImages } = await import('../actions/images/images.js');
       await removeImages(host, data(), names);
     });

@@ -6,7 +6,9 @@ import type { CommandHost } from '../host/command-host.js';
 export function withImageList(command: Command, host: CommandHost, data: () => string): void {
   command
     .addOption(outputOption('table'))
-    .action(async ({ output }: { readonly output: 'table' | 'json' }) => {
+    .option('--cache', 'show the directory and size of the image cache of failover tests')
+    .action(async ({ output, cache }: { readonly output: 'table' | 'json'; readonly cache?: true }) => {
+      if (cache) return (await import('../actions/images/image-cache.js')).showImageCache(host, output);
       const { listImages } = await import('../actions/images/images.js');
       await listImages(host, data(), output);
     });

@@ -4,7 +4,7 @@ export { enter } from './enter.adapter.js';
 export { availableIds, thisUser } from './ids.adapter.js';
 export { startInside } from './outside.js';
 export { publishedAddresses } from './published-services.js';
-export { removeWithAllOwners } from './remove.js';
+export { removeImageFiles, removeWithAllOwners } from './remove.js';
 export { scopeFor } from './scope.adapter.js';
 export { lastLine, startInNamespaces } from './start-in-namespaces.js';
 export { openWayOut } from './way-out.adapter.js';

@@ -1,7 +1,29 @@
 import { DiskError } from '@kubelab/world';
 import type { Placement } from '../cluster/placement.js';
 import type { SupervisorHost } from '../control/host.js';
+import { systemPath } from './contract.js';
 import { removeInside } from './enter.adapter.js';
+
+const removeTimeoutMs = 600_000;
+
+/** Like removeWithAllOwners(), for large folders. `rm` needs an eighth of the CPU time of Node.js. */
+export async function removeImageFiles(
+  host: SupervisorHost,
+  directory: string,
+  placement: Placement | undefined,
+): Promise<void> {
+  if (!(await host.world.disk.exists(directory))) return;
+  await host.world.processes.run({
+    command: 'rm',
+    args: ['-rf', '--', directory],
+    env: { PATH: systemPath },
+    workingDirectory: '/',
+    timeoutMs: removeTimeoutMs,
+    outputBytesMax: 1024,
+  });
+  // Deletes or reports whatever is left.
+  await removeWithAllOwners(host, directory, placement);
+}
 
 /**
  * Deletes a folder that containers have written to. In a user namespace they may have used other ids, whose

@@ -3,9 +3,11 @@ import { aborted } from '@kubelab/world';
 import { withOverrides } from '../../features/failover/cluster/config.js';
 import { exitCodes, type FailoverTest } from '../../features/failover/contract.js';
 import { readFailoverTest } from '../../features/failover/file/read.js';
+import { preparesImages } from '../../features/failover/install/image-preparation.adapter.js';
 import { createRenderer } from '../../features/failover/install/renderer.js';
 import { TemporaryCluster } from '../../features/failover/run/temporary-cluster.adapter.js';
 import { TestRun } from '../../features/failover/run/test-run.js';
+import { cacheSettings } from '../../features/images/image-cache.adapter.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { interruptible } from '../../host/signals.adapter.js';
 import { appArguments, sourcePath, writePlan } from './app.js';
@@ -52,6 +54,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
   ]);
   const configured = withOverrides(test, Object.fromEntries(overrides));
   const parent = host.resolvePath(flags.directory ?? (host.env.TMPDIR || defaultDirectory));
+  const cache = cacheSettings(host);
   const progress = progressOf(host);
   return interruptible(async (signal) => {
     const cluster = new TemporaryCluster(host);
@@ -62,12 +65,15 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
       progress,
       command,
       isTemporary: true,
+      hasLocalImages: preparesImages(test),
       triesFixes: flags.tryFixes,
     });
     signal.addEventListener('abort', () => progress('interrupted; the cleanup takes a few seconds'));
     try {
       progress('starting a temporary cluster');
-      const report = await run.run((warn) => cluster.start(configured, parent, warn));
+      const report = await run.run((warn) =>
+        cluster.start(configured, { parent, cache, signal, progress, warn }),
+      );
       const code = await publish(host, report, run, flags);
       if (flags.keep && code !== exitCodes.passed && !signal.aborted && cluster.dataDirectory !== undefined) {
         progress(

@@ -2,12 +2,13 @@ import {
   type ClusterOptions,
   clusterPaths,
   DamagedClusterFile,
+  imageStoreOf,
   placementOf,
   readCluster,
 } from '@kubelab/supervisor/cluster';
 import { onlyDockerEnds, onlyDockerWipes } from '@kubelab/supervisor/control';
 import { releaseRanges } from '@kubelab/supervisor/processes';
-import { removeLeftGroup, removeWithAllOwners } from '@kubelab/supervisor/rootless';
+import { removeImageFiles, removeLeftGroup, removeWithAllOwners } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
@@ -93,6 +94,7 @@ async function end(host: CommandHost, shutdown: Ending, options: { wipe: boolean
     if (composeRuns)
       terminal.progress("the Docker Compose cluster is still running; stop it with 'docker compose stop'");
     if (!options.wipe) return;
+    await removeImageFiles(host, imageStoreOf(dataDirectory), placement);
     for (const path of composeRuns ? await pathsWithoutCompose(host, dataDirectory) : [dataDirectory])
       await removeWithAllOwners(host, path, placement);
     terminal.print(`removed ${dataDirectory}${composeRuns ? ', except for the Docker Compose files' : ''}`);

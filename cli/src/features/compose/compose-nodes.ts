@@ -8,7 +8,10 @@ export const nodesVolume = `nodes:${nodesFolder}`;
 export const runtimeFileName = 'runtime';
 
 const scripts = 'deploy/compose';
-const imageStore = '/images';
+export const imageStore = '/images';
+export const imagesVolume = `images:${imageStore}`;
+/** Tells the CLI where its container has mounted that volume. */
+export const imageStoreVariable = 'KUBELAB_NODE_IMAGES';
 const registryConfig = '/certs.d';
 const registryConfigOfMachine = `\${KUBELAB_DATA:-./.kubelab}/certs.d`;
 const usersOfDisks = ['kubelet', 'cloud-controller-manager'];
@@ -92,7 +95,7 @@ export function fieldsOnMachine(node: number, { name, description }: Instance, v
       `${nodesFolder}/${runtimeFileName}`,
       ...admitted(name),
     ],
-    volumes: [...shared.volumes, `images:${imageStore}`, `${registryConfigOfMachine}:${registryConfig}:ro`],
+    volumes: [...shared.volumes, imagesVolume, `${registryConfigOfMachine}:${registryConfig}:ro`],
     environment: {
       '<<': '*environment',
       KUBELAB_RUNTIME: runtimeExpression,

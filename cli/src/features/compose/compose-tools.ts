@@ -15,7 +15,15 @@ import {
 import { instancesOf, localPort, programOf, type Topology } from '@kubelab/topology';
 import { mountPoint } from '../../host/shared-directory.js';
 import { tuningEnvironment } from '../settings/tuning.js';
-import { nodesFolder, nodesVolume, runtimeExpression, withMachineFiles } from './compose-nodes.js';
+import {
+  imageStore,
+  imageStoreVariable,
+  imagesVolume,
+  nodesFolder,
+  nodesVolume,
+  runtimeExpression,
+  withMachineFiles,
+} from './compose-nodes.js';
 import type { Service } from './yaml-text.js';
 
 /** The folder of the machine in which the kubeconfig appears. */
@@ -125,8 +133,12 @@ function supervisor(topology: Topology, variables: Variables): Service {
 
 function commandLines(variables: Variables): Service[] {
   const access = { cap_add: userFileCapabilities, security_opt: withMachineFiles };
-  const environment = { KUBELAB_PORT_PREFIX: `\${KUBELAB_PORT_PREFIX:-}`, ...variables };
-  const volumes = ['state:/state:ro', 'pki-admin:/state/pki:ro', `${outExpression}:/out`];
+  const environment = {
+    KUBELAB_PORT_PREFIX: `\${KUBELAB_PORT_PREFIX:-}`,
+    [imageStoreVariable]: imageStore,
+    ...variables,
+  };
+  const volumes = ['state:/state:ro', 'pki-admin:/state/pki:ro', imagesVolume, `${outExpression}:/out`];
   return [
     {
       name: 'kubelab',

@@ -15,6 +15,8 @@ export interface Session {
   readonly test: FailoverTest;
   readonly api: Client;
   readonly engine: WireClient;
+  /** Whether the archives and the local images were loaded while the cluster started. */
+  readonly hasLocalImages?: boolean;
   /** Aborted by Ctrl-C. Waits then reject. */
   readonly signal: AbortSignal;
   readonly progress: (text: string) => void;

@@ -18,6 +18,7 @@ import { DiskError, parseJsonText, parseUserFile, readUserBytes, type World } fr
 import { propertiesOf } from '@kubelab/world/helpers';
 import { chosenCluster, requireCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { imageStoreVariable } from '../compose/compose-nodes.js';
 import { withNodeImages } from '../compose/node-images.js';
 
 /** Works on the images that the nodes of the cluster share. Errors that the user can fix are UsageError. */
@@ -26,27 +27,44 @@ export async function withImages<T>(
   dataDirectory: string,
   work: (images: ImageManager) => Promise<T>,
 ): Promise<T> {
-  const { world, env } = host;
+  const { world } = host;
   const known = await chosenCluster(world, dataDirectory);
   const cluster = known?.cluster ?? (await optionsOf(world, dataDirectory));
   requireImages(cluster);
-  try {
-    if (known !== undefined && cluster.containers === true) return await withNodeImages(host, known, work);
-    return await work(
-      manageImages({
-        world,
-        store: new ImageStore(world, imageStoreOf(dataDirectory)),
-        architecture: machineArchitecture,
-        hostsFolders: registryFolders(env, [registryConfigOf(dataDirectory)]),
-        warn: (text) => host.terminal.progress(`warning: ${text}`),
-        proxies: proxySettings(env),
-      }),
-    );
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'permission')
-      throw new UsageError(`${error.message}; the cluster belongs to another user: sudo kubelab images ...`);
-    throw isImageProblem(error) ? new UsageError(error.message) : error;
-  }
+  if (known === undefined || cluster.containers !== true) return withLocalImages(host, dataDirectory, work);
+  // The CLI's containers mount the nodes' volume. Writing to it is much faster than uploading to a kubelet.
+  const volume = host.env[imageStoreVariable];
+  const direct = volume ? { load: managerOf(host, { dataDirectory, store: volume }).load } : {};
+  return withNodeImages(host, known, (images) => work({ ...images, ...direct })).catch(explain);
+}
+
+/** Like withImages(), for a cluster of processes, which need not exist yet. */
+export function withLocalImages<T>(
+  host: CommandHost,
+  dataDirectory: string,
+  work: (images: ImageManager) => Promise<T>,
+): Promise<T> {
+  return work(managerOf(host, { dataDirectory, store: imageStoreOf(dataDirectory) })).catch(explain);
+}
+
+function managerOf(
+  { world, env, terminal }: CommandHost,
+  { dataDirectory, store }: Readonly<Record<'dataDirectory' | 'store', string>>,
+): ImageManager {
+  return manageImages({
+    world,
+    store: new ImageStore(world, store),
+    architecture: machineArchitecture,
+    hostsFolders: registryFolders(env, [registryConfigOf(dataDirectory)]),
+    warn: (text) => terminal.progress(`warning: ${text}`),
+    proxies: proxySettings(env),
+  });
+}
+
+function explain(error: unknown): never {
+  if (error instanceof DiskError && error.code === 'permission')
+    throw new UsageError(`${error.message}; the cluster belongs to another user: sudo kubelab images ...`);
+  throw isImageProblem(error) ? new UsageError(error.message) : error;
 }
 
 /** Whether withImages() can work in this cluster. */

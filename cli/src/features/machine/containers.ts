@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { findOciRuntimes, installOciRuntime, missingFor, missingPrograms } from '@kubelab/kubelet';
 import { type ClusterOptions, type OciRuntimeName, placementOf } from '@kubelab/supervisor/cluster';
 import type { CommandHost } from '../../host/command-host.js';
@@ -49,6 +50,29 @@ function adviceFor(wanted: OciRuntimeName | undefined, installed: readonly OciRu
   return installed.length === 1 ? `${installOciRuntime}, or ${disk}` : `${disk}, or update crun and runc`;
 }
 
+/** A file with the outcomes of self-tests, and the directory for whose file system they hold. */
+export type SelfTestRecord = Readonly<Record<'path' | 'directory', string>>;
+
+export function selfTestRecordOf(dataDirectory: string): SelfTestRecord {
+  return { path: `${dataDirectory}/proof/outcomes.json`, directory: dataDirectory };
+}
+
+/**
+ * Copies the successes between two records for the same file system, unless the machine has changed. A new
+ * cluster then starts without a self-test.
+ */
+export async function copySelfTests(
+  host: CommandHost,
+  { from, to }: Readonly<Record<'from' | 'to', SelfTestRecord>>,
+): Promise<void> {
+  const { disk } = host.world;
+  const outcomes = await readOutcomes(disk, from.path, fingerprint(host, from.directory));
+  const successes = new Map([...outcomes].filter(([, failure]) => failure === ''));
+  if (successes.size === 0) return;
+  await disk.makeDirectory(dirname(to.path), { private: true });
+  await keepOutcomes(disk, to.path, fingerprint(host, to.directory), successes);
+}
+
 /**
  * Chooses how `kubelab up` runs containers, and calls `onUnavailable` with each feature that this choice
  * lacks. If containers work, the results of all attempts are cached in the data directory until the machine's
@@ -60,8 +84,7 @@ export async function chooseContainers(
   onUnavailable: (feature: string) => void,
 ): Promise<Containers> {
   const { disk } = host.world;
-  const folder = `${dataDirectory}/proof`;
-  const path = `${folder}/outcomes.json`;
+  const { path } = selfTestRecordOf(dataDirectory);
   const machine = fingerprint(host, dataDirectory);
   const outcomes = await readOutcomes(disk, path, machine);
   let isChanged = false;
@@ -71,7 +94,7 @@ export async function chooseContainers(
     if (cached === '') return undefined;
     // A cached failure is retried if the user asks for that runtime explicitly.
     if (cached !== undefined && requirements.ociRuntime === undefined) return cached;
-    const result = await selfTest(host, folder, attempt);
+    const result = await selfTest(host, dirname(path), attempt);
     const failure = 'failure' in result ? result.failure : undefined;
     // A timeout is not cached, because the machine may only have been busy.
     if ('timedOut' in result) return failure;

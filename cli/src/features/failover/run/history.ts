@@ -6,6 +6,7 @@ import type { StepKind } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
 import { type HistoryClient, withHistory } from '../../../cluster/history-client.js';
 import type { CaseResult } from '../contract.js';
+import { historyDelayMs } from '../evidence/archive.js';
 import type { Session } from '../session.js';
 
 const incidentsPerCaseMax = 5;
@@ -41,6 +42,22 @@ export async function withIncidents(
       ],
     };
   }
+}
+
+/** Calls `read` when history-0 has all records of a row, or earlier if the row's incidents are resolved. */
+export async function settledIncidents<T extends { readonly incidents: readonly Pick<Incident, 'state'>[] }>(
+  { host: { world }, signal }: Session,
+  row: { readonly toMs: number; readonly faults: readonly { readonly toMs: number }[] },
+  read: () => Promise<T>,
+): Promise<T> {
+  const delayAfter = (timeMs: number): number =>
+    Math.max(0, historyDelayMs - Math.max(0, world.clock.nowMs() - timeMs));
+  if (row.faults.length === 0 || delayAfter(row.toMs) === 0) return read();
+  await world.timers.sleep(delayAfter(Math.max(...row.faults.map(({ toMs }) => toMs))), signal);
+  const early = await read();
+  if (early.incidents.length > 0 && early.incidents.every(({ state }) => state === 'resolved')) return early;
+  await world.timers.sleep(delayAfter(row.toMs), signal);
+  return read();
 }
 
 async function incidentsOf(

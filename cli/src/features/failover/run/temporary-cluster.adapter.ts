@@ -1,8 +1,10 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { nodeLabels, readMachine } from '@kubelab/kubelet';
+import type { CacheSettings } from '@kubelab/registry';
 import { portSpan, subnetOf } from '@kubelab/supervisor/cluster';
+import { removeWithAllOwners } from '@kubelab/supervisor/rootless';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { messageOf } from '@kubelab/world/helpers';
@@ -14,6 +16,9 @@ import { startProcessTree } from '../../test-run/process-tree.adapter.js';
 import { strictConfig } from '../cluster/config.js';
 import { requireMachine } from '../cluster/requirements.js';
 import type { FailoverTest } from '../contract.js';
+import { ImagePreparation } from '../install/image-preparation.adapter.js';
+import type { Session } from '../session.js';
+import { ClusterCache } from './cluster-cache.js';
 
 /** One block of ports for each of the 31 subnets, below the NodePorts and the kernel's ephemeral ports. */
 const blocks = { first: 11_600, count: 31, size: portSpan + 1 };
@@ -22,11 +27,19 @@ const reservationOffset = 99;
 const stopGraceMs = 30_000;
 const errorTextMax = 65_536;
 
+interface StartOptions extends Pick<Session, 'signal' | 'progress' | 'warn'> {
+  /** The directory in which the cluster's folder is created. */
+  readonly parent: string;
+  readonly cache: CacheSettings | undefined;
+}
+
 /** A cluster of `kubelab up` in a new folder. It also stops if this process is killed. */
 export class TemporaryCluster {
   readonly #host: CommandHost;
   #folder: string | undefined;
   #reservation: Server | undefined;
+  #cache: ClusterCache | undefined;
+  #images: ImagePreparation | undefined;
   /** Set once the cluster runs. */
   dataDirectory: string | undefined;
 
@@ -38,7 +51,8 @@ export class TemporaryCluster {
    * Returns the data directory. Rejects with UsageError. Call remove() in any event. The start cannot be
    * interrupted, because components that get a signal while they start may leave processes behind.
    */
-  async start(test: FailoverTest, parent: string, warn: (text: string) => void): Promise<string> {
+  async start(test: FailoverTest, options: StartOptions): Promise<string> {
+    const { parent, cache, warn } = options;
     requireSystem(this.#host);
     await requireMachine(this.#host, test);
     const config = test.isStrict ? await this.#strictConfig(test, warn) : test.cluster;
@@ -51,12 +65,22 @@ export class TemporaryCluster {
     const file = join(this.#folder, 'config.json');
     const data = join(this.#folder, 'data');
     await writeFile(file, JSON.stringify({ ...config, port: config.port ?? (await this.#reservePorts()) }));
-    const failure = await this.#kubelab(
+    const session = { ...options, host: this.#host, test, dataDirectory: data };
+    await this.#host.world.disk.makeDirectory(data, { private: true });
+    this.#cache = new ClusterCache(session);
+    if (cache !== undefined) await this.#cache.open(cache);
+    const starting = this.#kubelab(
       ['up', '--detach', '--data', data, '--config', file, '--until-exit-of', String(this.#host.pid)],
       warn,
     );
+    this.#images = new ImagePreparation(session);
+    const loading = this.#images.start();
+    await Promise.allSettled([starting, loading]);
+    const failure = await starting;
     if (failure !== undefined) throw new UsageError(`the cluster did not start: ${failure}`);
     this.dataDirectory = data;
+    await loading;
+    await this.#cache.saveSelfTests();
     return data;
   }
 
@@ -64,12 +88,14 @@ export class TemporaryCluster {
   async remove(): Promise<string | undefined> {
     if (this.#folder === undefined) return undefined;
     const data = join(this.#folder, 'data');
+    await this.#images?.stop();
     const hasStarted = await this.#host.world.disk.exists(join(data, 'cluster.json'));
     const failure = hasStarted ? await this.#kubelab(['down', '--wipe', '--data', data]) : undefined;
     this.#reservation?.close();
+    await this.#cache?.close();
     if (failure !== undefined)
       return `${failure}; to try again, run: kubelab down --wipe --data ${shellQuote(data)}`;
-    return rm(this.#folder, { recursive: true, force: true }).then(() => undefined, messageOf);
+    return removeWithAllOwners(this.#host, this.#folder, undefined).then(() => undefined, messageOf);
   }
 
   /** Prefers the nftables mode, in which clients see the kernel's own refusals and timeouts. */

@@ -5,16 +5,16 @@ import { clusterOf, requireRunning } from '../../../cluster/running-cluster.js';
 import { withEngine } from '../../faults/engine.js';
 import { ClusterSetup } from '../cluster/setup.js';
 import type { CaseResult, Fixes, TestCase, TestReport } from '../contract.js';
-import { EvidenceArchive, historyDelayMs } from '../evidence/archive.js';
+import { EvidenceArchive } from '../evidence/archive.js';
 import { suggestFixes, tryFixes } from '../fixes/trial.js';
 import { checkProbe } from '../install/probe-check.js';
 import { requireKnownKinds } from '../install/unknown-kinds.js';
 import { isSetupError, type Session } from '../session.js';
-import { withIncidents } from './history.js';
+import { settledIncidents, withIncidents } from './history.js';
 import { Installation } from './installation.js';
 import { type RowContext, runRow, trialCluster } from './rows.js';
 
-interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress'> {
+interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress' | 'hasLocalImages'> {
   /** The command line that runs this test. */
   readonly command: string;
   /** Nothing has to be removed from a temporary cluster. */
@@ -90,10 +90,11 @@ export class TestRun {
           throw new UsageError(result.failures.join('; '));
         if (testCase === session.test.cases.at(-1) || !(await run.prepareNext(installation))) break;
       }
-      await session.host.world.timers.sleep(historyDelayMs, session.signal);
       this.#results = await Promise.all(
         this.#results.map((result) =>
-          result.verdict === 'failed' ? result : withIncidents(session, result, context),
+          result.verdict === 'failed'
+            ? result
+            : settledIncidents(session, result, () => withIncidents(session, result, context)),
         ),
       );
       if (triesFixes && isTemporary)

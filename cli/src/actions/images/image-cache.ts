@@ -1,0 +1,39 @@
+import { type CacheSettings, cacheUsage } from '@kubelab/registry';
+import { columns, UsageError } from '@kubelab/terminal';
+import { codeOf, messageOf } from '@kubelab/world/helpers';
+import { cacheSettings, openImageCache } from '../../features/images/image-cache.adapter.js';
+import type { CommandHost } from '../../host/command-host.js';
+
+const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`;
+
+export async function showImageCache(host: CommandHost, output: 'table' | 'json'): Promise<void> {
+  const { directory, bytesMax } = requireCache(host);
+  const usage = await cacheUsage(directory).catch(explain);
+  const sizeBytes = usage.downloadedBytes + usage.unpackedBytes;
+  if (output === 'json')
+    return host.terminal.print(JSON.stringify({ directory, sizeBytes, bytesMax, ...usage }, null, 2));
+  const sizes = [usage.downloadedBytes, usage.unpackedBytes, sizeBytes, bytesMax].map(mebibytes);
+  const head = ['DIRECTORY', 'DOWNLOADED', 'UNPACKED', 'TOTAL', 'LIMIT'];
+  for (const line of columns([head, [directory, ...sizes]])) host.terminal.print(line);
+}
+
+export async function emptyImageCache(host: CommandHost): Promise<void> {
+  const { directory } = requireCache(host);
+  if (await host.world.disk.exists(directory)) {
+    const cache = await openImageCache(host, { directory, bytesMax: 0 }).catch(explain);
+    await cache.close().catch(explain);
+  }
+  host.terminal.print(`Emptied the image cache in ${directory}`);
+}
+
+function requireCache(host: CommandHost): CacheSettings {
+  if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined)
+    throw new UsageError('Docker Compose keeps images in a volume, and has no image cache; omit --cache');
+  const settings = cacheSettings(host);
+  if (settings !== undefined) return settings;
+  throw new UsageError('the image cache is off; to turn it on, set KUBELAB_IMAGE_CACHE to a directory');
+}
+
+function explain(error: unknown): never {
+  throw codeOf(error) === '' ? error : new UsageError(`cannot use the image cache: ${messageOf(error)}`);
+}

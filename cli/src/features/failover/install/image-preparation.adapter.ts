@@ -1,0 +1,83 @@
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { prepareImagesProgram } from '@kubelab/kubelet';
+import { imageStoreOf } from '@kubelab/supervisor/cluster';
+import { availableIds, enter } from '@kubelab/supervisor/rootless';
+import { UsageError } from '@kubelab/terminal';
+import { valueAt } from '@kubelab/world/helpers';
+import { withLocalImages } from '../../images/image-access.js';
+import { imageName } from './image-names.js';
+import { type ImageSession, LocalImages } from './local-images.js';
+import { containersOf, isWorkload, podTemplateOf } from './objects.js';
+
+/** A cluster with an external container runtime has no image store. */
+export const preparesImages = ({ cluster }: ImageSession['test']): boolean =>
+  cluster.containerRuntimeEndpoint === undefined;
+
+/** Loads, pulls and unpacks a test's images while its temporary cluster starts. */
+export class ImagePreparation {
+  readonly #session: ImageSession;
+  #unpacker: ChildProcess | undefined;
+
+  constructor(session: ImageSession) {
+    this.#session = session;
+  }
+
+  /**
+   * Resolves when the store has the local images. Pulling and unpacking continue in the background, and
+   * kubelets wait for them through the locks of the store. Rejects with UsageError.
+   */
+  async start(): Promise<void> {
+    const { host, dataDirectory } = this.#session;
+    if (!preparesImages(this.#session.test)) return;
+    const local = new LocalImages(this.#session, {
+      exists: async () => true,
+      use: (work) => withLocalImages(host, dataDirectory, work),
+    });
+    await local.load();
+    const names = await this.#neededImages(local);
+    if (names.length > 0) await this.#startUnpacker(names);
+  }
+
+  async stop(): Promise<void> {
+    if (this.#unpacker?.kill('SIGKILL')) await once(this.#unpacker, 'exit');
+  }
+
+  /** Returns the images that the setup waits for. Loaded ones come first, as no network can delay them. */
+  async #neededImages(local: LocalImages): Promise<string[]> {
+    const { host, test } = this.#session;
+    const stored = await local.storedNames();
+    const awaited = test.objects.filter(
+      (object) => (isWorkload(object) || object.kind === 'Job') && valueAt(object, 'spec', 'replicas') !== 0,
+    );
+    const containers = [...awaited.map(podTemplateOf), test.client?.template ?? {}].flatMap(containersOf);
+    const names: string[] = [];
+    for (const { image = '', imagePullPolicy } of containers) {
+      const name = imageName(image);
+      if (name === undefined || names.includes(name)) continue;
+      if (stored.includes(name)) names.unshift(name);
+      else if (imagePullPolicy !== 'Never' && !(await host.world.disk.exists(local.builtInFolder(name))))
+        names.push(name);
+    }
+    return names;
+  }
+
+  /** If the unpacker fails, a kubelet repeats the work with the pod's pull secrets, and reports any error. */
+  async #startUnpacker(names: readonly string[]): Promise<void> {
+    const { host, dataDirectory } = this.#session;
+    const store = imageStoreOf(dataDirectory);
+    await host.world.disk.makeDirectory(store, { private: true });
+    try {
+      this.#unpacker = await enter({
+        ids: host.uid === 0 ? undefined : await availableIds(),
+        command: [host.node, prepareImagesProgram(), store, `${host.root}/images`, ...names],
+        env: host.childEnv,
+        workingDirectory: host.root,
+        outputPath: `${store}/prepare.log`,
+      });
+    } catch (error) {
+      // `kubelab up` explains why this machine allows no namespaces.
+      if (!(error instanceof UsageError)) throw error;
+    }
+  }
+}

@@ -1,0 +1,116 @@
+import { familiarName, type ImageManager, openImageFile } from '@kubelab/registry';
+import { UsageError } from '@kubelab/terminal';
+import { shadowsPulledImage } from '../../images/image-access.js';
+import type { Session } from '../session.js';
+import { imagesOf, repositoryOf } from './image-names.js';
+import { podTemplateOf } from './objects.js';
+import { streamTool, ToolError } from './user-tools.js';
+
+const progressMs = 10_000;
+
+/** The part of a session that exists before the cluster runs. */
+export type ImageSession = Omit<Session, 'api' | 'engine'>;
+
+export interface StoreAccess {
+  exists(): Promise<boolean>;
+  use<T>(work: (images: ImageManager) => Promise<T>): Promise<T>;
+}
+
+/** Loads the images of a test from its archives, and from the user's Docker or Podman. */
+export class LocalImages {
+  /** Kubelets never update these, so they would hide the next build from the next test. */
+  readonly pinned = new Set<string>();
+  readonly #session: ImageSession;
+  readonly #store: StoreAccess;
+
+  constructor(session: ImageSession, store: StoreAccess) {
+    this.#session = session;
+    this.#store = store;
+  }
+
+  /** Loads the archives and the local images. Rejects with UsageError. */
+  async load(): Promise<void> {
+    const { test, host, progress } = this.#session;
+    const wanted = imagesOf([...test.objects.map(podTemplateOf), test.client?.template ?? {}]);
+    for (const { path, name } of test.images) {
+      for (const loaded of await this.#loadArchive(path, name, wanted)) wanted.delete(loaded);
+    }
+    for (const name of wanted) {
+      if (await shadowsPulledImage(host.world, this.builtInFolder(name))) wanted.delete(name);
+    }
+    if (wanted.size > 0 && (await this.#store.exists())) {
+      const stored = await this.storedNames();
+      for (const name of wanted) {
+        if (stored.includes(name)) progress(`the cluster already has image ${name}`);
+        else await this.copy(name);
+      }
+    }
+  }
+
+  async #loadArchive(path: string, name: string | undefined, wanted: ReadonlySet<string>): Promise<string[]> {
+    const loaded = await this.withProgress(`loading ${path}`, () =>
+      this.#store.use(async (images) => images.load(await openImageFile(path), name)),
+    );
+    const names = loaded.map(familiarName);
+    this.#session.progress(`loaded image ${names.join(', ')}`);
+    // Podman saves shop:dev as localhost/shop:dev.
+    const short = [...wanted].find((image) => names.join() === `localhost/${image}`);
+    return short === undefined ? names : [...names, ...(await this.#loadArchive(path, short, wanted))];
+  }
+
+  /** Returns false if neither Docker nor Podman provides the image. */
+  async copy(name: string): Promise<boolean> {
+    const { host, signal, progress } = this.#session;
+    for (const engine of ['docker', 'podman'] as const) {
+      const output = streamTool(host, { tool: `${engine}-save`, parameters: [name], signal });
+      let hasImage = false;
+      try {
+        await this.withProgress(`copying image ${name} from ${engine}`, async () => {
+          const first = await output.next();
+          if (first.done) return;
+          hasImage = true;
+          const file = { path: name, isFolder: false, read: () => prepend(first.value, output) };
+          await this.#store.use((images) => images.load(file, name)).finally(() => output.return(undefined));
+        });
+      } catch (error) {
+        if (!(error instanceof ToolError)) throw error;
+        if (hasImage) throw new UsageError(error.message);
+        if (/permission denied/i.test(error.message))
+          this.#session.warn(`Local images are not used: ${engine} denies access.`);
+      }
+      if (!hasImage) continue;
+      progress(`copied image ${name} from ${engine}`);
+      this.pinned.add(name);
+      return true;
+    }
+    return false;
+  }
+
+  async withProgress<T>(activity: string, work: () => Promise<T>): Promise<T> {
+    const { host, signal, progress } = this.#session;
+    signal.throwIfAborted();
+    const timer = host.world.timers.setInterval(() => progress(`still ${activity}`), progressMs);
+    // The image store cannot be interrupted, so Ctrl-C abandons its work.
+    return new Promise<T>((resolve, reject) => {
+      const abandon = (): void => reject(signal.reason);
+      signal.addEventListener('abort', abandon);
+      work()
+        .then(resolve, reject)
+        .finally(() => signal.removeEventListener('abort', abandon));
+    }).finally(() => timer.cancel());
+  }
+
+  async storedNames(): Promise<string[]> {
+    const { images } = await this.#store.use((store) => store.list());
+    return images.map(({ name }) => familiarName(name));
+  }
+
+  builtInFolder(name: string): string {
+    return `${this.#session.host.root}/images/${repositoryOf(name)}`;
+  }
+}
+
+async function* prepend(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  yield first;
+  yield* rest;
+}

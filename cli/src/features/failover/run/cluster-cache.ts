@@ -1,0 +1,57 @@
+import { type CacheSettings, ImageStore, type OpenCache } from '@kubelab/registry';
+import { imageStoreOf } from '@kubelab/supervisor/cluster';
+import { messageOf } from '@kubelab/world/helpers';
+import { openImageCache } from '../../images/image-cache.adapter.js';
+import { copySelfTests, type SelfTestRecord, selfTestRecordOf } from '../../machine/containers.js';
+import type { Session } from '../session.js';
+
+interface Options extends Pick<Session, 'host' | 'dataDirectory' | 'progress'> {
+  /** The directory in which temporary clusters are created. */
+  readonly parent: string;
+}
+
+/** Passes image layers and self-test results from one temporary cluster to the next. It never rejects. */
+export class ClusterCache {
+  readonly #options: Options;
+  #cache: OpenCache | undefined;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** Call it before the cluster starts. */
+  async open(settings: CacheSettings): Promise<void> {
+    const { host, dataDirectory } = this.#options;
+    try {
+      this.#cache = await openImageCache(host, settings);
+      await new ImageStore(host.world, imageStoreOf(dataDirectory)).bindCache(this.#cache.binding);
+      await copySelfTests(host, {
+        from: this.#selfTestsIn(this.#cache),
+        to: selfTestRecordOf(dataDirectory),
+      });
+    } catch (error) {
+      this.#warn(`${messageOf(error)}; set KUBELAB_IMAGE_CACHE to another directory, or to 'off'`);
+    }
+  }
+
+  async saveSelfTests(): Promise<void> {
+    if (this.#cache === undefined) return;
+    const { host, dataDirectory } = this.#options;
+    const records = { from: selfTestRecordOf(dataDirectory), to: this.#selfTestsIn(this.#cache) };
+    await copySelfTests(host, records).catch((error) => this.#warn(messageOf(error)));
+  }
+
+  /** Call it after the cluster has stopped. */
+  async close(): Promise<void> {
+    const warning = await this.#cache?.close().catch(messageOf);
+    if (warning) this.#warn(warning);
+  }
+
+  #selfTestsIn({ binding }: OpenCache): SelfTestRecord {
+    return { path: `${binding.root}/self-tests.json`, directory: this.#options.parent };
+  }
+
+  #warn(text: string): void {
+    this.#options.progress(`warning: image cache: ${text}`);
+  }
+}

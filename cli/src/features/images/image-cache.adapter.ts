@@ -1,0 +1,38 @@
+import { statSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
+import { parseQuantity, quantityValue } from '@kubelab/api';
+import { type CacheSettings, defaultCacheBytesMax, type OpenCache, openCache } from '@kubelab/registry';
+import { removeImageFiles } from '@kubelab/supervisor/rootless';
+import { UsageError } from '@kubelab/terminal';
+import type { CommandHost } from '../../host/command-host.js';
+
+type Host = Pick<CommandHost, 'env' | 'uid' | 'resolvePath'>;
+
+/** Returns undefined if the cache is off, or the user has no home directory. Throws UsageError. */
+export function cacheSettings(host: Host): CacheSettings | undefined {
+  const { KUBELAB_IMAGE_CACHE: chosen, KUBELAB_IMAGE_CACHE_SIZE: size } = host.env;
+  if (chosen === 'off') return undefined;
+  if (size && (parseQuantity(size) === undefined || quantityValue(size) < 0))
+    throw new UsageError(`KUBELAB_IMAGE_CACHE_SIZE must be a size such as 500Mi or 20Gi, not '${size}'`, 2);
+  const directory = chosen ? host.resolvePath(chosen) : defaultDirectory(host);
+  if (directory === undefined) return undefined;
+  return { directory, bytesMax: size ? quantityValue(size) : defaultCacheBytesMax };
+}
+
+export function openImageCache(host: CommandHost, settings: CacheSettings): Promise<OpenCache> {
+  return openCache(host.world.disk, settings, (path) => removeImageFiles(host, path, undefined));
+}
+
+function defaultDirectory({ env: { XDG_CACHE_HOME = '', HOME = '' }, uid }: Host): string | undefined {
+  if (isAbsolute(XDG_CACHE_HOME)) return join(XDG_CACHE_HOME, 'kubelab/images');
+  // sudo may keep HOME. A cache of root in that folder would lock its user out.
+  return isAbsolute(HOME) && ownerOf(HOME) === uid ? join(HOME, '.cache/kubelab/images') : undefined;
+}
+
+function ownerOf(path: string): number | undefined {
+  try {
+    return statSync(path).uid;
+  } catch {
+    return undefined; // Missing or inaccessible.
+  }
+}

@@ -1,0 +1,67 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import type { IncidentState } from '@kubelab/history/incidents';
+import { ImageStore } from '@kubelab/registry';
+import t from 'tap';
+import { ImagePreparation } from '../src/features/failover/install/image-preparation.adapter.js';
+import { ClusterCache } from '../src/features/failover/run/cluster-cache.js';
+import { settledIncidents } from '../src/features/failover/run/history.js';
+import { selfTestRecordOf } from '../src/features/machine/containers.js';
+import { fingerprint } from '../src/features/machine/fingerprint.adapter.js';
+import { keepOutcomes, readOutcomes } from '../src/features/machine/self-test-cache.js';
+import { hostWith } from './failover-applications.js';
+import { inSession } from './failover-session.js';
+
+t.test('a new cluster inherits successful self-tests, and also starts without a cache', async (t) => {
+  const plain = hostWith(t, { 'supervisor/assets/a': '', 'services/kubelet/assets/a': '', file: '' });
+  const parent = plain.resolvePath('.');
+  const host = { ...plain, root: parent };
+  const warnings: string[] = [];
+  const run = async (directory = `${parent}/cache`) => {
+    const dataDirectory = `${parent}/${host.world.random.id(8)}`;
+    mkdirSync(`${dataDirectory}/proof`, { recursive: true });
+    const cache = new ClusterCache({ host, parent, dataDirectory, progress: (text) => warnings.push(text) });
+    await cache.open({ directory, bytesMax: 1 });
+    const record = [
+      host.world.disk,
+      selfTestRecordOf(dataDirectory).path,
+      fingerprint(host, dataDirectory),
+    ] as const;
+    const inherited = await readOutcomes(...record);
+    await keepOutcomes(...record, new Map(Object.entries({ crun: 'failed', runc: '' })));
+    await cache.saveSelfTests();
+    await cache.close();
+    return [...inherited.keys()];
+  };
+  t.strictSame([await run(), await run()], [[], ['runc']]);
+  writeFileSync(`${parent}/supervisor/assets/a`, 'an upgrade');
+  t.strictSame([await run(), warnings], [[], []]);
+  t.strictSame(await run(`${parent}/file/unwritable`), []);
+  t.match(warnings.join(), /^warning: image cache: .*set KUBELAB_IMAGE_CACHE/);
+});
+
+t.test('archives are loaded before the cluster exists', async (t) => {
+  const manifest = JSON.stringify([{ Config: 'config.json', Layers: [] }]);
+  const host = hostWith(t, { 'manifest.json': manifest, 'config.json': '{}' });
+  execFileSync('tar', ['cf', 'saved.tar', 'manifest.json', 'config.json'], { cwd: host.resolvePath('.') });
+  const session = await inSession({ objects: [] }, async (opened) => opened);
+  const images = [{ path: host.resolvePath('saved.tar'), name: 'shop:1' }];
+  const test = { ...session.test, client: undefined, images };
+  await new ImagePreparation({ ...session, host, test, dataDirectory: host.resolvePath('data') }).start();
+  t.ok(await new ImageStore(host.world, host.resolvePath('data/images')).find('docker.io/library/shop:1'));
+});
+
+t.test('the report waits for history-0 only while records may be missing', async (t) => {
+  const waitedMs = (faultAgeMs: number, ...states: IncidentState[]) =>
+    inSession({ objects: [] }, async (session) => {
+      const { clock } = session.host.world;
+      const toMs = clock.nowMs();
+      const read = async () => ({ incidents: states.map((state) => ({ state })), atMs: clock.nowMs() });
+      const { atMs } = await settledIncidents(session, { toMs, faults: [{ toMs: toMs - faultAgeMs }] }, read);
+      return Math.round((atMs - toMs) / 100) * 100;
+    });
+  t.equal(await waitedMs(5_000, 'resolved'), 0);
+  t.equal(await waitedMs(500, 'resolved'), 1_500);
+  t.equal(await waitedMs(5_000, 'resolved', 'recovered'), 2_000);
+  t.equal(await waitedMs(5_000), 2_000);
+});

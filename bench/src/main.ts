@@ -9,6 +9,7 @@ import { benchObservers } from './containers/observers.js';
 import { benchEnvtest } from './envtest.js';
 import { benchFairness } from './fairness/main.js';
 import { benchHistory } from './history/main.js';
+import { benchImages } from './images/main.js';
 import { benchKubernetes } from './kubernetes/main.js';
 import { benchLibrary } from './library/main.js';
 import { benchLoad } from './load/main.js';
@@ -49,6 +50,9 @@ Usage: npm run bench -- BENCHMARK [flags]
   memory      memory and CPU time of each component, idle and loaded (--only idle); memory after large
               CustomResourceDefinitions were created and deleted (--only definitions; --only embedded); memory, open
               files and disk under small work for --seconds (default 7200; --only steady) (Linux)
+  images      first use of an image, and setup and cleanup of a repeated failover test (Linux). --only takes a list of
+              first-use, rerun, docker, containerd, archive, registry. The image is --archive FILE, or a generated
+              one of --megabytes N (default 220)
   containers  docker compose: image size, build, start, idle CPU time (Linux, a Docker engine)
   observers   docker compose: trace, status, why, incidents and logs, healthy and after each fault (--only FAULT)
   load        false alarms on a busy machine: lost nodes, evictions, failed requests
@@ -66,7 +70,7 @@ Usage: npm run bench -- BENCHMARK [flags]
   --kube-apiserver FILE   api: measure Kubernetes' own apiserver, with the installed etcd;
                    kubernetes: take it, and the programs beside it, instead of conda-forge's
   --assets DIR     envtest: also measure the real etcd and kube-apiserver of this folder
-  --directory DIR  containers, observers: measure another checkout
+  --directory DIR  containers, observers: measure another checkout; images: compare with that built checkout
   --build-base     --against: build each side's base image instead of pulling one (root)
   --chart FILE     draw store's table as SVG
   --busy N         load: number of busy processes (default 20), for --seconds (default 60)
@@ -98,6 +102,8 @@ const { values, positionals } = parseArgs({
     chart: { type: 'string' },
     apiserver: { type: 'string' },
     'kube-apiserver': { type: 'string' },
+    archive: { type: 'string' },
+    megabytes: { type: 'string', default: '220' },
     assets: { type: 'string' },
     directory: { type: 'string' },
     nodes: { type: 'string' },
@@ -163,6 +169,9 @@ else if (!values.help && what === 'api') {
   if (only === undefined || only === 'definitions') await benchDefinitions({ root, json });
   if (only === 'steady') await benchSteadyWork({ root, seconds, json });
   if (only === 'embedded') await benchEmbeddedMemory({ root, json });
+} else if (!values.help && what === 'images') {
+  const { directory, only, archive } = values;
+  await benchImages({ root, directory, rounds, only, archive, megabytes: Number(values.megabytes), json });
 } else if (!values.help && what === 'containers') {
   await benchContainers({ root, directory: values.directory, json });
 } else if (!values.help && what === 'observers') {

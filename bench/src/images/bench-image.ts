@@ -1,0 +1,127 @@
+import { createHash } from 'node:crypto';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import { blobsOf, decompressed, ImageStore, loadImages, machineArchitecture } from '@kubelab/registry';
+import { MockRegistry } from '@kubelab/registry/mock';
+import { createRealWorld } from '@kubelab/world';
+import { run } from './commands.js';
+
+export const sources = ['archive', 'registry'] as const;
+export type Source = (typeof sources)[number];
+
+/** About the average in Debian's images. */
+const fileBytes = 40_000;
+const filesPerFolder = 25;
+
+export interface ImageOptions {
+  /** An image that has /bin/sleep. Undefined: an image of `megabytes` is generated. */
+  readonly archive: string | undefined;
+  readonly megabytes: number;
+  readonly sources: readonly Source[];
+}
+
+/** One image, as an uncompressed archive of `docker save`, and with gzip layers in a local registry. */
+export interface BenchImage {
+  /** A scratch folder on the disk that temporary clusters use. */
+  readonly folder: string;
+  readonly archive: string;
+  readonly sources: readonly Source[];
+  readonly names: Readonly<Record<Source, string>>;
+}
+
+export async function withBenchImage<T>(
+  options: ImageOptions,
+  use: (image: BenchImage) => Promise<T>,
+): Promise<T> {
+  const folder = await mkdtemp(join(process.env.TMPDIR || '/var/tmp', 'kubelab-bench-'));
+  const registry = await MockRegistry.start();
+  try {
+    return await use(await publish(folder, registry, options));
+  } finally {
+    await registry.close();
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+async function publish(folder: string, registry: MockRegistry, options: ImageOptions): Promise<BenchImage> {
+  const work = join(folder, 'work');
+  await mkdir(work);
+  const layers = await (options.archive === undefined
+    ? generateLayers(work, options.megabytes)
+    : extractLayers(work, options.archive));
+  const read = (layer: string) => createReadStream(join(work, layer), { highWaterMark: 2 ** 20 });
+  const diffIds = layers.map(async (layer) => {
+    const hash = createHash('sha256');
+    for await (const chunk of read(layer)) hash.update(chunk);
+    return `sha256:${hash.digest('hex')}`;
+  });
+  const rootfs = { type: 'layers', diff_ids: await Promise.all(diffIds) };
+  const config = {
+    architecture: machineArchitecture,
+    os: 'linux',
+    config: { Cmd: ['/bin/sleep', '3600'] },
+    rootfs,
+  };
+  const names = {
+    archive: 'docker.io/library/kubelab-bench:1',
+    registry: `${registry.host}/kubelab-bench:1`,
+  };
+  const manifest = [{ Config: 'config.json', RepoTags: [names.archive], Layers: layers }];
+  await writeFile(join(work, 'config.json'), JSON.stringify(config));
+  await writeFile(join(work, 'manifest.json'), JSON.stringify(manifest));
+  const archive = join(folder, 'image.tar');
+  await run('tar', ['-cf', archive, '-C', work, ...layers, 'config.json', 'manifest.json']);
+  if (options.sources.includes('registry')) {
+    const blobs = layers.map((layer) => buffer(read(layer).pipe(createGzip({ level: 3 }))));
+    registry.addImage('kubelab-bench', '1', await Promise.all(blobs), config);
+  }
+  await run('rm', ['-rf', work]);
+  await run('sync', [archive]);
+  return { folder, archive, names, sources: options.sources };
+}
+
+async function extractLayers(work: string, path: string): Promise<string[]> {
+  const world = createRealWorld({ host: 'bench' });
+  const store = new ImageStore(world, join(work, 'store'));
+  const [image] = await loadImages({ world, store, architecture: machineArchitecture, path, name: 'bench' });
+  if (image === undefined) throw new Error(`${path} contains no image`);
+  const [, ...layers] = await blobsOf(store, image.name, image.manifest);
+  const written = layers.map(async ({ digest }, index) => {
+    const name = `${index}.tar`;
+    await pipeline(
+      createReadStream(store.blobPath(digest)),
+      decompressed,
+      createWriteStream(join(work, name)),
+    );
+    return name;
+  });
+  return Promise.all(written);
+}
+
+/** The upper layer has pieces of the Node.js binary, which compress like the programs in real images. */
+async function generateLayers(work: string, megabytes: number): Promise<string[]> {
+  const libraries = (await run('ldd', ['/bin/sleep'])).match(/\/\S+/g) ?? [];
+  await run('tar', ['-chf', join(work, '0.tar'), '/bin/sleep', ...libraries]);
+  const content = await readFile(process.execPath);
+  for (let index = 0; index * fileBytes < megabytes * 1e6; index += 1) {
+    const folder = join(work, 'data', String(Math.floor(index / filesPerFolder)));
+    if (index % filesPerFolder === 0) await mkdir(folder, { recursive: true });
+    const start = (index * fileBytes) % (content.length - fileBytes);
+    await writeFile(join(folder, String(index)), content.subarray(start, start + fileBytes));
+  }
+  await run('tar', [
+    '-cf',
+    join(work, '1.tar'),
+    '--owner=0',
+    '--group=0',
+    '--remove-files',
+    '-C',
+    work,
+    'data',
+  ]);
+  return ['0.tar', '1.tar'];
+}

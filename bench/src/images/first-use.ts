@@ -1,0 +1,95 @@
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ApiError, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
+import type { Client } from '@kubelab/client';
+import { withApiClient } from '@kubelab/supervisor/api-client';
+import { knownCluster } from '@kubelab/supervisor/cluster';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import { createRealWorld } from '@kubelab/world';
+import type { BenchImage } from './bench-image.js';
+import { kubelab, type Metrics, run, secondsOf } from './commands.js';
+
+export const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
+const pollMs = 50;
+const startMsMax = 600_000;
+const statusAtExit = `import { readFileSync } from 'node:fs';
+process.on('exit', () => console.log(readFileSync('/proc/self/status', 'utf8')));`;
+const printStatus = `--import=data:text/javascript,${encodeURIComponent(statusAtExit)}`;
+
+const peakMiB = (status: string): number => Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]) / 1024;
+
+/** Times each source from an empty store to a running pod. Rejects unless the node stays Ready. */
+export async function measureFirstUse(checkout: string, image: BenchImage): Promise<Metrics> {
+  const data = join(image.folder, 'data');
+  const config = join(image.folder, 'config.json');
+  await writeFile(config, JSON.stringify({ ...lightCluster, nodes: 1, runtime: 'namespace', port: 26_443 }));
+  const command = (...args: string[]) => kubelab(checkout, ['--data', data, ...args]);
+  try {
+    await command('up', '--detach', '--config', config, '--until-exit-of', String(process.pid));
+    const world = createRealWorld({ host: 'bench' });
+    const known = await knownCluster(world, data);
+    if (known === undefined) throw new Error(`expected a cluster in ${data}`);
+    const context = { world, telemetry: silentTelemetry(world, 'bench', 'bench'), links: createLinks() };
+    return await withApiClient(context, known, (api) => measureSources(api, image, { checkout, data }));
+  } finally {
+    await command('down', '--wipe');
+  }
+}
+
+async function measureSources(
+  api: Client,
+  image: BenchImage,
+  { checkout, data }: Record<'checkout' | 'data', string>,
+): Promise<Metrics> {
+  // A node's first container also starts the log writer.
+  await runPod(api, { name: 'warm-up', image: 'kubelab/echo' });
+  const readySince = await readyTransition(api);
+  const metrics: Metrics = new Map([['peak of the kubelet before, MiB', await kubeletPeakMiB(data)]]);
+  for (const source of image.sources) {
+    const seconds = await secondsOf(async () => {
+      if (source === 'archive') {
+        const output = await kubelab(checkout, ['--data', data, 'image', 'load', image.archive], {
+          NODE_OPTIONS: printStatus,
+        });
+        metrics.set('peak of image load, MiB', peakMiB(output));
+      }
+      await runPod(api, { name: source, image: image.names[source] });
+    });
+    metrics.set(`${source} to running container, s`, seconds);
+    await rename(join(data, 'images'), join(data, `images-${source}`));
+  }
+  if ((await readyTransition(api)) !== readySince) throw new Error('the node did not stay Ready');
+  return metrics.set('peak of the kubelet after, MiB', await kubeletPeakMiB(data));
+}
+
+async function runPod(api: Client, container: Record<'name' | 'image', string>): Promise<void> {
+  const pods = api.for<Pod>(podKind);
+  const metadata = { namespace: 'default', name: container.name };
+  let pod = await pods.create({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [container] } });
+  const untilMs = performance.now() + startMsMax;
+  while (pod.status?.containerStatuses?.[0]?.state?.running === undefined) {
+    const status = JSON.stringify(pod.status);
+    if (/Err|BackOff/.test(status) || performance.now() > untilMs)
+      throw new Error(`the pod did not start: ${status}`);
+    await sleep(pollMs);
+    pod = await pods.get(metadata.namespace, metadata.name).catch((error) => {
+      // An overloaded machine may lose the connection.
+      if (error instanceof ApiError && error.code === 503) return pod;
+      throw error;
+    });
+  }
+}
+
+async function readyTransition(api: Client): Promise<string> {
+  const { status } = await api.for<Node>(nodeKind).get(undefined, 'node-1');
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  if (ready?.status !== 'True' || !ready.lastTransitionTime) throw new Error('the node is not Ready');
+  return ready.lastTransitionTime;
+}
+
+async function kubeletPeakMiB(data: string): Promise<number> {
+  const pid = await run('pgrep', ['--oldest', '--full', `kubelet.mjs .*${data}/node-1`]);
+  return peakMiB(await readFile(`/proc/${pid.trim()}/status`, 'utf8'));
+}

@@ -1,0 +1,99 @@
+import { resolve } from 'node:path';
+import { machine } from '../machine.js';
+import { median } from '../median.js';
+import { type BenchImage, type ImageOptions, sources, withBenchImage } from './bench-image.js';
+import { kubelab, type Metrics, run } from './commands.js';
+import { measureFirstUse } from './first-use.js';
+import { measureContainerd, measureDocker } from './peers.js';
+import { cacheEnvironment, measureRerun } from './rerun.js';
+
+const parts = ['first-use', 'docker', 'containerd', 'rerun'] as const;
+type Part = (typeof parts)[number];
+
+interface Options extends Omit<ImageOptions, 'sources'> {
+  readonly root: string;
+  /** Another checkout, which is already built. */
+  readonly directory: string | undefined;
+  readonly rounds: number;
+  /** Parts and sources, separated by commas. */
+  readonly only: string | undefined;
+  readonly json: boolean;
+}
+
+interface Side {
+  readonly name: string;
+  readonly measure: () => Promise<Metrics>;
+}
+
+interface Row {
+  readonly title: string;
+  readonly side: string;
+  readonly values: number[];
+}
+
+export async function benchImages(options: Options): Promise<void> {
+  const words = options.only?.split(',') ?? [];
+  const known: readonly string[] = [...parts, ...sources];
+  if (!words.every((word) => known.includes(word))) throw new Error(`--only takes ${known.join(', ')}`);
+  const chosen = <T extends string>(all: readonly T[], defaults = all): readonly T[] =>
+    all.some((word) => words.includes(word)) ? all.filter((word) => words.includes(word)) : defaults;
+  const rows = await withBenchImage({ ...options, sources: chosen(sources) }, async (image) => {
+    try {
+      const sides: Side[] = [];
+      for (const part of chosen(parts, ['first-use', 'rerun']))
+        sides.push(...(await sidesOf(part, image, options)));
+      return await alternate(sides, options.rounds);
+    } finally {
+      await kubelab(options.root, ['image', 'rm', '--cache'], cacheEnvironment(image));
+    }
+  });
+  const about = { ...machine(options.root), uid: process.getuid?.() };
+  const lines = [...table(rows), `${about.machine}, commit ${about.commit}, user ${about.uid}`];
+  process.stdout.write(`${options.json ? JSON.stringify({ ...about, rows }) : lines.join('\n')}\n`);
+}
+
+async function sidesOf(part: Part, image: BenchImage, { root, directory }: Options): Promise<Side[]> {
+  if (part === 'docker' || part === 'containerd') {
+    const args = part === 'docker' ? ['version', '--format={{.Server.Version}}'] : ['--version'];
+    const version = /\d+\.\d+\.\d+/.exec(await run(part, args));
+    const measure = part === 'docker' ? measureDocker : measureContainerd;
+    return [{ name: `${part} ${version}`, measure: () => measure(image) }];
+  }
+  const measure = part === 'rerun' ? measureRerun : measureFirstUse;
+  const checkouts = directory === undefined ? [root] : [root, resolve(directory)];
+  if (part === 'rerun') for (const checkout of checkouts) await measure(checkout, image);
+  return checkouts.map((checkout) => ({
+    name: checkout === root ? 'this checkout' : machine(checkout).commit || 'the other checkout',
+    measure: () => measure(checkout, image),
+  }));
+}
+
+async function alternate(sides: readonly Side[], rounds: number): Promise<Row[]> {
+  const rows = new Map<string, Row>();
+  for (let round = 0; round < rounds; round += 1) {
+    for (const { name: side, measure } of round % 2 === 0 ? sides : sides.toReversed()) {
+      for (const [title, value] of await measure()) {
+        const key = `${title} ${side}`;
+        rows.set(key, { title, side, values: [...(rows.get(key)?.values ?? []), value] });
+      }
+    }
+  }
+  return [...rows.values()].sort((a, b) => a.title.localeCompare(b.title));
+}
+
+function table(rows: readonly Row[]): string[] {
+  const lines = rows.map(({ title, side, values }) => {
+    const first = rows.find((row) => row.title === title)?.values ?? values;
+    const figures = [
+      median(values),
+      Math.min(...values),
+      Math.max(...values),
+      median(values) / median(first),
+    ];
+    return [title, side, ...figures.map((figure) => figure.toFixed(2))];
+  });
+  return [['', '', 'median', 'lowest', 'highest', 'ratio'], ...lines].map(
+    ([title = '', side = '', ...cells]) =>
+      title.padEnd(36) + side.padEnd(20) + cells.map((cell) => cell.padStart(9)).join(''),
+  );
+}

@@ -1,0 +1,54 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { BenchImage } from './bench-image.js';
+import { type Metrics, run, secondsOf } from './commands.js';
+
+const container = 'kubelab-bench';
+
+/** The engine must share this process's network, and must not have the image's layers yet. */
+export async function measureDocker({ archive, names, sources }: BenchImage): Promise<Metrics> {
+  const docker = (...args: string[]) => run('docker', args);
+  const metrics: Metrics = new Map();
+  for (const source of sources) {
+    const seconds = await secondsOf(async () => {
+      if (source === 'archive') await docker('load', '--input', archive);
+      await docker('run', '--detach', '--name', container, names[source]);
+    });
+    metrics.set(`${source} to running container, s`, seconds);
+    await docker('rm', '--force', container);
+    await docker('rmi', names[source]);
+  }
+  return metrics;
+}
+
+/** Starts a separate containerd, which needs root. Its containers get no network. */
+export async function measureContainerd({ folder, archive, names, sources }: BenchImage): Promise<Metrics> {
+  const home = await mkdtemp(join(folder, 'containerd-'));
+  const address = `--address=${home}/socket`;
+  const disabled = ['io.containerd.grpc.v1.cri', 'io.containerd.internal.v1.opt'];
+  await writeFile(`${home}/config.toml`, `version = 2\ndisabled_plugins = ${JSON.stringify(disabled)}\n`);
+  const flags = [address, `--config=${home}/config.toml`, `--root=${home}/root`, `--state=${home}/state`];
+  const daemon = spawn('containerd', flags, { stdio: 'ignore' });
+  await once(daemon, 'spawn');
+  const ctr = (...args: string[]) => run('ctr', [address, '--connect-timeout=60s', ...args]);
+  const metrics: Metrics = new Map();
+  try {
+    await ctr('version');
+    for (const source of sources) {
+      const fetch = source === 'archive' ? ['import', archive] : ['pull', '--plain-http', names.registry];
+      const seconds = await secondsOf(async () => {
+        await ctr('images', ...fetch);
+        await ctr('run', '--detach', '--null-io', names[source], container);
+      });
+      metrics.set(`${source} to running container, s`, seconds);
+      await ctr('tasks', 'rm', '--force', container);
+      await ctr('containers', 'rm', container);
+      await ctr('images', 'rm', '--sync', names[source]);
+    }
+    return metrics;
+  } finally {
+    if (daemon.kill()) await once(daemon, 'exit');
+  }
+}

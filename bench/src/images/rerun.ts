@@ -1,0 +1,49 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { BenchImage, Source } from './bench-image.js';
+import { kubelab, type Metrics } from './commands.js';
+import { lightCluster } from './first-use.js';
+
+export const cacheEnvironment = ({ folder }: BenchImage) => ({ KUBELAB_IMAGE_CACHE: join(folder, 'cache') });
+
+/** Times `kubelab test` before and after its only row. The first call for a checkout fills its cache. */
+export async function measureRerun(checkout: string, image: BenchImage): Promise<Metrics> {
+  const metrics: Metrics = new Map();
+  const report = join(image.folder, 'report');
+  for (const source of image.sources) {
+    const args = ['test', '--scenario', await writeScenario(image, source), '--report', report];
+    const startedMs = Date.now();
+    await kubelab(checkout, args, cacheEnvironment(image));
+    const exitedMs = Date.now();
+    const {
+      cases: [row],
+    }: { cases: [Record<'fromMs' | 'toMs', number>] } = JSON.parse(
+      await readFile(join(report, 'report.json'), 'utf8'),
+    );
+    const setup = (row.fromMs - startedMs) / 1_000;
+    const cleanup = (exitedMs - row.toMs) / 1_000;
+    metrics.set(`${source}: setup, s`, setup);
+    metrics.set(`${source}: cleanup, s`, cleanup);
+    metrics.set(`${source}: setup and cleanup, s`, setup + cleanup);
+  }
+  return metrics;
+}
+
+/** The cluster is that of a test with a client. A client would only make the row longer. */
+async function writeScenario({ folder, archive, names }: BenchImage, source: Source): Promise<string> {
+  const labels = { app: 'bench' };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: names[source] }] } };
+  const spec = { replicas: 2, selector: { matchLabels: labels }, template };
+  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'bench' }, spec };
+  const scenario = {
+    title: 'Rerun',
+    cluster: { ...lightCluster, nodes: 3 },
+    ...(source === 'archive' && { images: [{ file: archive }] }),
+    manifests: ['app.json'],
+    workload: 'deployment/bench',
+    steps: [{ fault: { kind: 'kill', target: 'scheduler-0' } }],
+  };
+  await writeFile(join(folder, 'app.json'), JSON.stringify(deployment));
+  await writeFile(join(folder, 'scenario.json'), JSON.stringify(scenario));
+  return join(folder, 'scenario.json');
+}

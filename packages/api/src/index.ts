@@ -10,6 +10,7 @@ export { base64Error, goKindOf, jsonTypeOf } from './go/decode-errors.js';
 export { jsonSyntaxError } from './go/json-syntax.js';
 export { jsonText, parseExact } from './json/exact-json.js';
 export { goJson } from './json/go-json.js';
+export { interned } from './json/interned.js';
 export * from './json/json.js';
 export { type JsonPath, jsonPathText, parseJsonPath, parseJsonPathTemplate } from './json/json-path.js';
 export { JsonPathError } from './json/json-path-syntax.js';

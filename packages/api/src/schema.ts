@@ -1,4 +1,5 @@
 import { schema as table } from './generated/schema.js';
+import { interned } from './json/interned.js';
 
 export type ScalarType =
   | 'string'
@@ -104,9 +105,9 @@ function parseField(line: string): Field {
   const [name = '', type = 'any', ...options] = line.split(' ');
   const option = (prefix: string) =>
     options.find((option) => option.startsWith(`${prefix}=`))?.slice(prefix.length + 1);
-  const mapKeys = option('map')?.split(',') ?? [];
+  const mapKeys = option('map')?.split(',').map(interned) ?? [];
   return {
-    name,
+    name: interned(name),
     type: parseType(type),
     required: options.includes('required'),
     listType:
@@ -128,11 +129,11 @@ function parseField(line: string): Field {
 function parseType(text: string): FieldType {
   if (text.startsWith('[]')) return { is: 'list', of: parseType(text.slice(2)) };
   if (text.startsWith('{}')) return { is: 'map', of: parseType(text.slice(2)) };
-  if (text.startsWith('@')) return { is: 'object', name: text.slice(1) };
-  return { is: 'scalar', scalar: isScalar(text) ? text : 'any' };
+  if (text.startsWith('@')) return { is: 'object', name: interned(text.slice(1)) };
+  return { is: 'scalar', scalar: scalars.find((scalar) => scalar === text) ?? 'any' };
 }
 
-const scalars: ReadonlySet<string> = new Set<ScalarType>([
+const scalars: readonly ScalarType[] = [
   'string',
   'boolean',
   'number',
@@ -144,8 +145,4 @@ const scalars: ReadonlySet<string> = new Set<ScalarType>([
   'quantity',
   'intOrString',
   'any',
-]);
-
-function isScalar(text: string): text is ScalarType {
-  return scalars.has(text);
-}
+];

@@ -87,7 +87,7 @@ function parseBodyText(text: string): unknown {
 export function isDeeperThan(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null) return false;
   if (levels <= 0) return true;
-  if (Array.isArray(value)) return value.some((item) => isDeeperThan(item, levels - 1));
+  if (Array.isArray(value)) for (const item of value) if (isDeeperThan(item, levels - 1)) return true;
   if (isObject(value)) for (const key in value) if (isDeeperThan(value[key], levels - 1)) return true;
   return false;
 }
@@ -153,8 +153,11 @@ function join(path: string, key: string): string {
 /** Compares JSON values regardless of the order of keys. Absent and undefined fields are equal. */
 export function deepEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;
-  if (Array.isArray(a) && Array.isArray(b))
-    return a.length === b.length && a.every((item, at) => deepEqual(item, b[at]));
+  if (Array.isArray(a) && Array.isArray(b)) {
+    if (a.length !== b.length) return false;
+    for (let at = 0; at < a.length; at += 1) if (!deepEqual(a[at], b[at])) return false;
+    return true;
+  }
   if (!isObject(a) || !isObject(b)) return false;
   for (const key in a) if (!deepEqual(a[key], b[key])) return false;
   for (const key in b) if (b[key] !== undefined && !Object.hasOwn(a, key)) return false;

@@ -20,8 +20,10 @@ export interface GoType {
 const types = new Map<string, GoType>();
 
 export function goType(typeName: string): GoType {
-  const known = types.get(typeName);
-  if (known !== undefined) return known;
+  return types.get(typeName) ?? addType(typeName);
+}
+
+function addType(typeName: string): GoType {
   const marked = new Set(goFields[typeName]?.split(' '));
   const fields = [...objectType(typeName).values()].map((field) => goField(field, marked));
   const type = {

@@ -119,14 +119,16 @@ interface Plan {
   readonly fields: { readonly name: string; readonly isMap: boolean; readonly plan: Plan }[];
 }
 
-const plans = new Map<string, Plan>();
+/** By version, and then by type. */
+const plans = new Map<string, Map<string, Plan>>();
 
 function planOf(cluster: Versioned, typeName: string): Plan {
-  const key = `${versionText(cluster.kubernetesVersion ?? oldestVersion)} ${typeName}`;
-  const known = plans.get(key);
+  const version = versionText(cluster.kubernetesVersion ?? oldestVersion);
+  const byType = plans.get(version) ?? new Map<string, Plan>();
+  const known = byType.get(typeName);
   if (known !== undefined) return known;
   const typePlan: Plan = { rules: rulesOfType(cluster, typeName), fields: [] };
-  plans.set(key, typePlan);
+  plans.set(version, byType.set(typeName, typePlan));
   for (const { name, type, inner } of goType(typeName).fields.values()) {
     const plan = inner === undefined ? undefined : planOf(cluster, inner);
     if (plan !== undefined && plan.rules.length + plan.fields.length > 0)
@@ -144,6 +146,7 @@ function matches(plan: Plan, value: unknown, found: Match[]): Match[] {
   for (const rule of plan.rules) if (rule.applies(value)) found.push([rule, value]);
   for (const field of plan.fields) {
     const inner = value[field.name];
+    if (inner === undefined) continue;
     matches(field.plan, field.isMap && isObject(inner) ? Object.values(inner) : inner, found);
   }
   return found;

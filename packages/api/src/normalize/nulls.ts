@@ -47,11 +47,17 @@ function planOf(typeName: string): Plan {
 
 function rewrite(plan: Plan, value: unknown, change: Rewrite): unknown {
   if (Array.isArray(value)) {
-    const items = value.map((item) => rewrite(plan, item, change));
-    return items.every((item, at) => item === value[at]) ? value : items;
+    let items: unknown[] = value;
+    for (let at = 0; at < value.length; at += 1) {
+      const item = rewrite(plan, value[at], change);
+      if (item === value[at]) continue;
+      if (items === value) items = [...value];
+      items[at] = item;
+    }
+    return items;
   }
   if (!isObject(value)) return value;
-  let result = change(value, plan.nullable);
+  let result = plan.nullable.length === 0 ? value : change(value, plan.nullable);
   for (const { name, plan: inner } of plan.below) {
     const before = result[name];
     const after = before === undefined ? before : rewrite(inner, before, change);

@@ -20,29 +20,49 @@ interface FineAmount {
  * template must be equal to its owner's.
  */
 export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObject): void {
-  if (!roundingGroups.includes(kind.group)) return;
+  if (kind.custom !== undefined || !roundingGroups.includes(kind.group)) return;
   const owners = object.metadata.ownerReferences ?? [];
   if (kind.kind === 'ReplicaSet' && owners.some((owner) => owner.kind === 'Deployment')) return;
-  const type: FieldType = { is: 'object', name: kind.schema };
-  const found = fineAmounts(type, object.spec === old?.spec ? { ...object, spec: undefined } : object, []);
+  const plan = planOf({ is: 'object', name: kind.schema });
+  if (plan === undefined) return;
+  const found = fineAmounts(plan, object.spec === old?.spec ? { ...object, spec: undefined } : object, []);
   if (found.length === 0) return;
-  const stored = new Set(fineAmounts(type, old, []).map(({ text }) => text));
+  const stored = new Set(fineAmounts(plan, old, []).map(({ text }) => text));
   for (const { list, name, text } of found) if (!stored.has(text)) setField(list, name, roundUp(text, '1m'));
 }
 
+/** A list of resources, or the fields that lead to such lists. */
+type Plan = 'resources' | readonly { readonly name: string; readonly plan: Plan }[];
+
+const plans = new Map<string, Plan | undefined>();
+
+/** Returns undefined if the type has no lists of resources. No type of `roundingGroups` contains itself. */
+function planOf(type: FieldType): Plan | undefined {
+  if (type.is === 'scalar') return undefined;
+  if (type.is === 'list') return planOf(type.of);
+  if (type.is === 'map')
+    return type.of.is === 'scalar' && type.of.scalar === 'quantity' ? 'resources' : undefined;
+  if (!plans.has(type.name)) {
+    const fields = [...objectType(type.name).values()].flatMap((field) => {
+      const plan = planOf(field.type);
+      return plan === undefined ? [] : [{ name: field.name, plan }];
+    });
+    plans.set(type.name, fields.length === 0 ? undefined : fields);
+  }
+  return plans.get(type.name);
+}
+
 /** Adds to `found`, and returns it. */
-function fineAmounts(type: FieldType | undefined, value: unknown, found: FineAmount[]): FineAmount[] {
-  if (type?.is === 'list' && Array.isArray(value))
-    for (const item of value) fineAmounts(type.of, item, found);
+function fineAmounts(plan: Plan, value: unknown, found: FineAmount[]): FineAmount[] {
+  if (Array.isArray(value)) for (const item of value) fineAmounts(plan, item, found);
   if (!isObject(value)) return found;
-  if (type?.is === 'object') {
-    const fields = objectType(type.name);
-    for (const name in value)
-      if (typeof value[name] === 'object' && name !== 'metadata')
-        fineAmounts(fields.get(name)?.type, value[name], found);
-  } else if (type?.is === 'map' && type.of.is === 'scalar' && type.of.scalar === 'quantity') {
-    for (const [name, text] of Object.entries(value))
-      if (typeof text === 'string' && roundUp(text, '1m') !== text) found.push({ list: value, name, text });
+  if (plan !== 'resources') {
+    for (const field of plan) fineAmounts(field.plan, value[field.name], found);
+    return found;
+  }
+  for (const name in value) {
+    const text = value[name];
+    if (typeof text === 'string' && roundUp(text, '1m') !== text) found.push({ list: value, name, text });
   }
   return found;
 }

@@ -26,10 +26,10 @@ export function compareObjects(typeName: string, before: JsonObject, after: Json
   const metadataOf = ({ metadata }: JsonObject) =>
     isObject(metadata) ? without(metadata, untrackedMetadata) : {};
   const found = new Comparison();
-  found.value('f:metadata', { is: 'object', name: metadataType }, undefined, [
-    metadataOf(before),
-    metadataOf(after),
-  ]);
+  found.value('f:metadata', { is: 'object', name: metadataType }, undefined, {
+    was: metadataOf(before),
+    is: metadataOf(after),
+  });
   found.fields({ is: 'object', name: typeName }, without(before, untracked), without(after, untracked));
   return found;
 }
@@ -37,8 +37,14 @@ export function compareObjects(typeName: string, before: JsonObject, after: Json
 /** Whether the value is null, `{}` or `[]`. */
 export function isEmptyContainer(value: unknown): boolean {
   if (typeof value !== 'object') return false;
+  if (Array.isArray(value)) return value.length === 0;
   for (const _member in value) return false;
   return true;
+}
+
+interface Versions {
+  readonly was: unknown;
+  readonly is: unknown;
 }
 
 /** The changes below one object, map or list. */
@@ -52,31 +58,27 @@ class Comparison implements Changes {
     const compare = (name: string, was: unknown, is: unknown) => {
       if (was === is) return;
       const known = fields?.get(name);
-      this.value(known?.element ?? `f:${name}`, known?.field.type ?? others, known?.field, [was, is]);
+      this.value(known?.element ?? `f:${name}`, known?.field.type ?? others, known?.field, { was, is });
     };
     for (const name in after) compare(name, getField(before, name), after[name]);
     for (const name in before) if (!Object.hasOwn(after, name)) compare(name, before[name], undefined);
   }
 
-  value(
-    element: string,
-    type: FieldType,
-    field: Field | undefined,
-    [was, is]: readonly [unknown, unknown],
-  ): void {
+  value(element: string, type: FieldType, field: Field | undefined, { was, is }: Versions): void {
     if (was === undefined || is === undefined) {
-      const [set, value] = was === undefined ? [this.changed, is] : [this.removed, was];
-      set[element] = valueSet(type, field, value, 'all') ?? emptySet;
+      const set = was === undefined ? this.changed : this.removed;
+      set[element] = valueSet(type, field, was === undefined ? is : was, 'all') ?? emptySet;
       return;
     }
     if (deepEqual(was, is)) return;
-    const [wasLeaf, becomesLeaf] = [isLeaf(type, field, was), isLeaf(type, field, is)];
+    const wasLeaf = isLeaf(type, field, was);
+    const becomesLeaf = isLeaf(type, field, is);
     if ((wasLeaf && becomesLeaf) || (isEmptyContainer(was) && isEmptyContainer(is))) {
       this.changed[element] = emptySet;
       return;
     }
     const inner = new Comparison();
-    if (type.is === 'list' && field !== undefined) inner.#items(type.of, field, [was, is]);
+    if (type.is === 'list' && field !== undefined) inner.#items(type.of, field, { was, is });
     else inner.fields(type, isObject(was) ? was : {}, isObject(is) ? is : {});
     // A value without a schema may change between a map and a scalar. Null counts as an empty container.
     if (wasLeaf !== becomesLeaf && was !== null && is !== null)
@@ -85,14 +87,16 @@ class Comparison implements Changes {
     if (!isEmpty(inner.removed)) this.removed[element] = inner.removed;
   }
 
-  #items(of: FieldType, field: Field, [before, after]: readonly [unknown, unknown]): void {
-    const [was, is] = [itemsByElement(field, before), itemsByElement(field, after)];
+  #items(of: FieldType, field: Field, lists: Versions): void {
+    const was = itemsByElement(field, lists.was);
+    const is = itemsByElement(field, lists.is);
     const type: FieldType = field.listType === 'set' ? { is: 'scalar', scalar: 'any' } : of;
     const whole = (items: readonly unknown[]) =>
       (items.length > 1 ? undefined : valueSet(type, undefined, items[0], 'all')) ?? emptySet;
     for (const [element, items] of is) {
       const old = was.get(element) ?? [];
-      if (items.length === 1 && old.length <= 1) this.value(element, type, undefined, [old[0], items[0]]);
+      if (items.length === 1 && old.length <= 1)
+        this.value(element, type, undefined, { was: old[0], is: items[0] });
       // Items with the same key are owned together, and replaced together.
       else if (!deepEqual(old, items)) {
         this.changed[element] = whole(items);

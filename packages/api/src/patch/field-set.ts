@@ -1,4 +1,5 @@
 import { jsonText, parseExact } from '../json/exact-json.js';
+import { interned } from '../json/interned.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
 import { deducedType, type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
@@ -65,7 +66,9 @@ export function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
   const fields = objectType(typeName);
   const known = elementsByType.get(fields);
   if (known !== undefined) return known;
-  const elements = new Map([...fields].map(([name, field]) => [name, { element: `f:${name}`, field }]));
+  const elements = new Map(
+    [...fields].map(([name, field]) => [name, { element: interned(`f:${name}`), field }]),
+  );
   elementsByType.set(fields, elements);
   return elements;
 }
@@ -104,13 +107,15 @@ export function valueSet(
 ): FieldSet | undefined {
   if (isLeaf(type, field, value)) return emptySet;
   const isMember = members === 'all' || field === undefined;
-  const set: Record<string, FieldSet> = isMember ? { [self]: emptySet } : {};
+  const set: Record<string, FieldSet> = {};
+  if (isMember) set[self] = emptySet;
   if (type.is === 'list' && field !== undefined && Array.isArray(value)) {
     const of = field.listType === 'set' ? untyped : type.of;
     for (const item of value) {
       const element = elementOf(field, item);
       // Items with the same key are owned together.
-      set[element] = element in set ? emptySet : (valueSet(of, undefined, item, members) ?? emptySet);
+      set[element] =
+        set[element] !== undefined ? emptySet : (valueSet(of, undefined, item, members) ?? emptySet);
     }
   } else if (type.is === 'map' && isObject(value)) {
     for (const key in value) set[`f:${key}`] = valueSet(type.of, undefined, value[key], members) ?? emptySet;
@@ -143,10 +148,11 @@ function keyDefault({ type }: Field, key: string): unknown {
 
 /** Returns the path element of an item: `k:{"containerPort":80,"protocol":"TCP"}`. */
 export function itemKey(field: Field, item: JsonObject): string {
-  const [only = '', second] = field.mapKeys;
-  const text = second === undefined ? item[only] : undefined;
+  const only = field.mapKeys.length === 1 ? field.mapKeys[0] : undefined;
+  const text = only === undefined ? undefined : item[only];
   // Fast path for the common case: a single string key, such as a name.
-  if (typeof text === 'string') return `k:{${JSON.stringify(only)}:${JSON.stringify(text)}}`;
+  if (typeof text === 'string')
+    return `k:{${only === 'name' ? '"name"' : JSON.stringify(only)}:${JSON.stringify(text)}}`;
   const entries = [...field.mapKeys].sort().flatMap((key): [string, unknown][] => {
     const value = item[key] ?? keyDefault(field, key);
     return value === undefined ? [] : [[key, value]];

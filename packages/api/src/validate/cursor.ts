@@ -108,7 +108,8 @@ export class Cursor<T> {
   }
 
   given<K extends keyof T & string>(name: K): Cursor<Present<T, K>> | undefined {
-    return this.value?.[name] === undefined ? undefined : this.at(name);
+    const value: T[K] | undefined = this.value?.[name];
+    return value === undefined ? undefined : new Cursor<Present<T, K>>(value ?? undefined, name, this);
   }
 
   /** Reports a field that is absent, an empty text or an empty list, and returns undefined for it. */

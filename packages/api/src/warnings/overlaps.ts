@@ -19,11 +19,11 @@ export function overlapWarnings({ name, configMap, secret, downwardAPI, projecte
   if (secret) return about(`Secret "${secret.secretName}"`, secret.items);
   if (downwardAPI) return about('DownwardAPI', downwardAPI.items);
   const sources = projected?.sources ?? [];
+  const files: VolumeFile[] = [];
+  for (const source of sources) for (const file of filesOf(source)) files.push(file);
+  const texts = about('Projected', files);
   const hasEmpty = sources.some((source) => Object.keys(source).length === 0);
-  return [
-    ...(hasEmpty ? [`volume "${name}" (Projected) has no sources provided`] : []),
-    ...about('Projected', sources.flatMap(filesOf)),
-  ];
+  return hasEmpty ? [`volume "${name}" (Projected) has no sources provided`, ...texts] : texts;
 }
 
 function filesOf({ configMap, secret, downwardAPI, serviceAccountToken }: VolumeProjection): VolumeFile[] {

@@ -24,8 +24,9 @@ const seccompText = 'non-functional in v1.27+; use the "seccompProfile" field in
 
 export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
   const [spec, annotations] = [pod.at('spec'), pod.at('metadata').at('annotations')];
-  yield* placementWarnings(spec);
-  for (const [key, text] of deadAnnotations)
+  const { nodeSelector, affinity, topologySpreadConstraints, hostAliases, imagePullSecrets } = spec.fields;
+  if (nodeSelector || affinity || topologySpreadConstraints) yield* placementWarnings(spec);
+  for (const [key, text] of annotations.value === undefined ? [] : deadAnnotations)
     if (annotations.given(key)) yield `${annotations.at(key).path}: non-functional in ${text} instead`;
   for (const volume of spec.each('volumes')) {
     yield* sourceWarnings(volume);
@@ -33,8 +34,8 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
       yield* claimWarnings(volume.at('ephemeral').at('volumeClaimTemplate').at('spec'));
   }
   for (const volume of spec.fields.volumes ?? []) yield* overlapWarnings(volume);
-  yield* repetitionWarnings(spec);
-  yield* fractionWarnings(spec.at('overhead'));
+  if (hostAliases || imagePullSecrets) yield* repetitionWarnings(spec);
+  if (spec.fields.overhead) yield* fractionWarnings(spec.at('overhead'));
   if (annotations.given(podSeccompKey) && !spec.fields.securityContext?.seccompProfile)
     yield `${annotations.at(podSeccompKey).path}: ${seccompText}`;
   const containers = allContainers(spec);
@@ -45,11 +46,11 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
     yield* variableWarnings(container);
   }
   const ports = containers.flatMap((container) => container.each('ports'));
-  yield* portWarnings(ports);
+  if (ports.length > 0) yield* portWarnings(ports);
   const grace = spec.at('terminationGracePeriodSeconds');
   if (grace.number < 0)
     yield `${grace.path}: must be >= 0; negative values are invalid and will be treated as 1`;
-  if (spec.fields.affinity) yield* podAffinityWarnings(spec.at('affinity'));
+  if (affinity) yield* podAffinityWarnings(spec.at('affinity'));
   for (const server of spec.at('dnsConfig').each('nameservers')) yield* ipWarnings(server);
   for (const alias of spec.each('hostAliases')) yield* ipWarnings(alias.at('ip'));
 }
@@ -107,8 +108,9 @@ function* variableWarnings(container: Cursor<Container>): Iterable<string> {
   const names = new Set();
   for (const variable of container.each('env')) {
     const { name, value = '' } = variable.fields;
+    if (!repeats(names, name)) continue;
     const extendsItself = value.includes(`$(${name})`) && value !== `$(${name})`;
-    if (repeats(names, name) && !extendsItself)
+    if (!extendsItself)
       yield `${variable.path}: hides previous definition of "${name}", which may be dropped when using apply`;
   }
 }

@@ -167,7 +167,7 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
     const [bundle, certificate] = [source.given('clusterTrustBundle'), source.given('podCertificate')];
     bundle?.check(checkBundleSource);
     certificate?.check(checkCertificateSource);
-    const files = certificateFiles.flatMap((name) => certificate?.given(name) ?? []);
+    const files = certificate ? certificateFiles.flatMap((name) => certificate.given(name) ?? []) : [];
     if (files.length === 0)
       certificate?.required(
         'specify at least one of credentialBundlePath, keyPath, and certificateChainPath',

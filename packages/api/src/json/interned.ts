@@ -1,0 +1,9 @@
+/**
+ * Returns the copy of a string that V8 uses as a property name. V8 compares such strings by their address. A
+ * name that was cut out of a table or concatenated is compared character by character in every look-up.
+ */
+export function interned(name: string): string {
+  const holder: Record<string, boolean> = Object.create(null);
+  holder[name] = true;
+  return Object.keys(holder)[0] ?? name;
+}

@@ -25,7 +25,7 @@ const unusedModules = [
   /wire\/src\/grpc\/.*\.adapter\.ts$/,
   /apiserver\/src\/(transport\/(https|gzip)|streaming\/[\w-]+)\.adapter\.ts$/,
   /(kube-proxy\/src\/proxy|dns\/src)\/.*\.adapter\.ts$/,
-  /apiserver\/src\/(protobuf\/(de|en)code|openapi\/gnostic)\.ts$/,
+  /apiserver\/src\/(protobuf\/(de|en|trans)code|openapi\/gnostic)\.ts$/,
   /kubelet\/src\/pod\/volumes\/(atomic-writer|host-path|sub-path|volume-text)\.adapter\.ts$/,
   /kube-proxy\/src\/nftables\/node-services\.ts$/,
   /history\/src\/logs\/export\/(encodings|records)\.ts$/,

@@ -36,6 +36,14 @@ export class ProtobufWriter {
     this.#buffer.set(value, at);
   }
 
+  /** Like bytes(), for a part of `source`. */
+  range(source: Uint8Array, start: number, end: number): void {
+    let at = this.#reserve(end - start);
+    const buffer = this.#buffer;
+    if (end - start > shortTextMax) buffer.set(source.subarray(start, end), at);
+    else for (let from = start; from < end; from += 1) buffer[at++] = source[from] ?? 0;
+  }
+
   text(value: string): void {
     if (value.length <= shortTextMax && this.#ascii(value)) return;
     const at = this.#reserve(Buffer.byteLength(value));
@@ -44,6 +52,12 @@ export class ProtobufWriter {
 
   /** A whole number between -2^53 and 2^53. Negative numbers take 10 bytes (64-bit two's complement). */
   varint(value: number): void {
+    // Most tags and lengths have one byte.
+    if (value >= 0 && value < 0x80 && this.#at > 0) {
+      this.#at -= 1;
+      this.#buffer[this.#at] = value;
+      return;
+    }
     if (value < 0) {
       this.bigVarint(BigInt.asUintN(64, BigInt(value)));
       return;

@@ -3,6 +3,7 @@ import type { World } from '@kubelab/world';
 import { partialMetadata } from '../printers/partial.js';
 import { tableFor } from '../printers/table.js';
 import { encodeMessage, encodeProtobuf, enveloped, watchFrame } from '../protobuf/encode.js';
+import { transcodeMessage } from '../protobuf/transcode.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { servedForm } from '../storage/stored-object.js';
 import { type AcceptedForm, protobufType } from './negotiate.js';
@@ -20,8 +21,11 @@ export function watchType({ type }: AcceptedForm): string {
 }
 
 /** The protobuf message of an object in lists and watches. It is encoded once and shared by all readers. */
-export function messageOfStored(stored: StoredObject): Uint8Array {
-  return stored.message(() => encodeMessage(stored.peek()));
+export function messageOfStored(kind: KindInfo, stored: StoredObject): Uint8Array {
+  return stored.message(() => {
+    const json = stored.writtenJson;
+    return (json && transcodeMessage(kind, json)) ?? encodeMessage(stored.peek());
+  });
 }
 
 /**
@@ -98,7 +102,8 @@ export class EventEncoder {
   }
 
   #frameOf(type: string, stored: StoredObject): Uint8Array {
-    return watchFrame(type, enveloped(groupVersionOf(this.#kind), this.#kind.kind, messageOfStored(stored)));
+    const message = messageOfStored(this.#kind, stored);
+    return watchFrame(type, enveloped(groupVersionOf(this.#kind), this.#kind.kind, message));
   }
 
   #line(type: string, object: object): Uint8Array {

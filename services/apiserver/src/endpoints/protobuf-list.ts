@@ -24,7 +24,7 @@ export async function protobufList(context: ListContext, page: readonly StoredOb
   for (const stored of page) {
     const message = partial
       ? encodeMessage(partialMetadata(stored.object, form.version))
-      : messageOfStored(stored);
+      : messageOfStored(kind, stored);
     const prefix = itemPrefix(list.apiVersion, message.byteLength);
     items.push(prefix, message);
     itemsBytes += prefix.byteLength + message.byteLength;

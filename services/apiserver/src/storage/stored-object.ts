@@ -129,6 +129,11 @@ export class StoredObject {
     return this.#json;
   }
 
+  /** The JSON that this server has written, unless the object has been decoded or packed since. */
+  get writtenJson(): Uint8Array | undefined {
+    return this.#object === undefined ? this.#json : undefined;
+  }
+
   /** Calls `work`, in which the object's JSON can be made from its value in the store. */
   withValue(value: Uint8Array, work: () => void): void {
     this.#value = value;

@@ -1,0 +1,251 @@
+import { interned, isObject, jsonText } from '@kubelab/api';
+import { ProtobufError, ProtobufWriter } from '@kubelab/wire/protobuf';
+import { goJsonText } from './go-json.js';
+import { type FieldSpec, lookUp, type MessageSpec } from './tables.js';
+
+const depthMax = 64;
+
+/**
+ * Encodes objects like Kubernetes' Go types (k8s.io/apimachinery pkg/runtime/serializer/protobuf), with
+ * the same tables as the decoder. Fields are sorted by number and maps by key. Fields that are not a
+ * pointer, list or map in Go are always written, with a zero value if JSON omits them. Throws
+ * ProtobufError if a value has the wrong type.
+ *
+ * Encoding is synchronous, so all calls can share one writer. It writes backwards: the last field first, and
+ * a value before its length and tag.
+ */
+export const writer = new ProtobufWriter();
+
+export function bytesWrittenBy(write: () => void): Uint8Array {
+  try {
+    write();
+  } catch (error) {
+    writer.take();
+    throw error;
+  }
+  return writer.take();
+}
+
+/* ---------------------------------------------------------------- messages */
+
+/** Writes a value without its tag. `undefined` stands for Go's zero value. */
+type WriteValue = (value: unknown, name: string, depth: number) => void;
+
+interface Encoding {
+  /** 0: varint; 1: eight bytes; 2: bytes with a length. */
+  readonly wireType: 0 | 1 | 2;
+  readonly write: WriteValue;
+}
+
+export interface FieldEncoding
+  extends Pick<FieldSpec, 'name' | 'number' | 'shape' | 'type' | 'embedded'>,
+    Encoding {
+  /** Go writes the field even if JSON omits it. */
+  readonly hasZeroValue: boolean;
+}
+
+/** The fields of a message in descending order, because the writer works backwards. */
+type Compiled = readonly FieldEncoding[];
+
+const compiledSpecs = new Map<MessageSpec, Compiled>();
+
+export function compiled(spec: MessageSpec): Compiled {
+  const known = compiledSpecs.get(spec);
+  if (known !== undefined) return known;
+  const fields = [...spec.fields.values()].sort((a, b) => b.number - a.number);
+  // A spread would give each field a hidden class of its own, and V8 would look up each property by name.
+  const made = fields.map(({ name, number, shape, type, embedded, pointer }) => {
+    const { wireType, write } = encodingOf(type, spec.scope);
+    const hasZeroValue = shape !== 'list' && shape !== 'map' && !pointer && type !== '[]byte';
+    return { name: interned(name), number, shape, type, embedded, hasZeroValue, wireType, write };
+  });
+  compiledSpecs.set(spec, made);
+  return made;
+}
+
+/** Returns the message of a type whose JSON is an object with the same fields. */
+export function plainMessage(type: string, scope: string): MessageSpec | undefined {
+  return type in scalars || type in unions ? undefined : lookUp(type, scope);
+}
+
+function encodingOf(type: string, scope: string): Encoding {
+  const special = scalars[type];
+  if (special !== undefined) return special;
+  const message = lookUp(type, scope);
+  if (message === undefined) throw new ProtobufError(`the type ${type} is not known`);
+  const union = unions[type];
+  const write: WriteValue = (value, name, depth) =>
+    writeMessage(
+      compiled(message),
+      union === undefined ? recordAt(value ?? {}, name) : union(value),
+      depth + 1,
+    );
+  return { wireType: 2, write };
+}
+
+export function writeMessage(
+  fields: Compiled,
+  object: Readonly<Record<string, unknown>>,
+  depth: number,
+): void {
+  if (depth > depthMax) throw new ProtobufError(`messages are nested deeper than ${depthMax}`);
+  for (const field of fields) {
+    if (field.embedded) {
+      writeField(field, object, depth);
+      continue;
+    }
+    const value = object[field.name] ?? undefined;
+    if (value !== undefined || field.hasZeroValue) writeMember(field, value, depth);
+  }
+}
+
+/** Writes a field of any shape. */
+export function writeMember(field: FieldEncoding, value: unknown, depth: number): void {
+  if (field.shape === 'list') writeList(field, value, depth);
+  else if (field.shape === 'map') writeMap(field, value, depth);
+  else writeField(field, value, depth);
+}
+
+export function writeField(field: FieldEncoding, value: unknown, depth: number, number = field.number): void {
+  const before = writer.size;
+  field.write(value, field.name, depth);
+  if (field.wireType === 2) writer.varint(writer.size - before);
+  writer.varint(number * 8 + field.wireType);
+}
+
+/** Writes each element separately. Kubernetes does not pack numbers either. */
+function writeList(field: FieldEncoding, value: unknown, depth: number): void {
+  if (!Array.isArray(value)) throw mismatch(field.name, 'a list');
+  for (let at = value.length - 1; at >= 0; at -= 1) writeField(field, value[at] ?? undefined, depth);
+}
+
+/** Writes messages { 1 key, 2 value }, sorted by key like in Go. */
+function writeMap(field: FieldEncoding, value: unknown, depth: number): void {
+  const entries = recordAt(value, field.name);
+  for (const key of Object.keys(entries).sort().reverse()) {
+    const entry = entries[key] ?? undefined;
+    const before = writer.size;
+    if (entry !== undefined || field.type !== '[]byte') writeField(field, entry, depth, 2);
+    writeText(1, key);
+    writer.prefix(field.number, writer.size - before);
+  }
+}
+
+export function writeText(number: number, text: string): void {
+  const before = writer.size;
+  writer.text(text);
+  writer.prefix(number, writer.size - before);
+}
+
+function writeNumber(number: number, value: number): void {
+  writer.varint(value);
+  writer.varint(number * 8);
+}
+
+/* ---------------------------------------------------------------- values */
+
+const integer: Encoding = {
+  wireType: 0,
+  write: (value = 0, name) => {
+    if (typeof value !== 'number' || !Number.isInteger(value)) throw mismatch(name, 'an integer');
+    writer.varint(value);
+  },
+};
+
+/** A message { 1 raw } that contains JSON. */
+const embeddedJson: Encoding = {
+  wireType: 2,
+  write: (value) => value === undefined || writeText(1, jsonText(value)),
+};
+
+const items: Encoding = {
+  wireType: 2,
+  write: (value = [], name) => {
+    if (!Array.isArray(value)) throw mismatch(name, 'a list');
+    for (let at = value.length - 1; at >= 0; at -= 1) writeText(1, textAt(value[at], name));
+  },
+};
+
+const scalars: Readonly<Record<string, Encoding>> = {
+  string: { wireType: 2, write: (value = '', name) => writer.text(textAt(value, name)) },
+  bool: {
+    wireType: 0,
+    write: (value = false, name) => {
+      if (typeof value !== 'boolean') throw mismatch(name, 'a boolean');
+      writer.byte(value ? 1 : 0);
+    },
+  },
+  int32: integer,
+  int64: integer,
+  float64: {
+    wireType: 1,
+    write: (value = 0, name) => {
+      if (typeof value !== 'number') throw mismatch(name, 'a number');
+      writer.double(value);
+    },
+  },
+  '[]byte': {
+    wireType: 2,
+    write: (value = '', name) => writer.bytes(Buffer.from(textAt(value, name), 'base64')),
+  },
+  Time: { wireType: 2, write: (value, name) => writeTime(value, name, 'seconds') },
+  MicroTime: { wireType: 2, write: (value, name) => writeTime(value, name, 'microseconds') },
+  // Go's zero value is "0". JSON may contain a number instead of a text.
+  Quantity: {
+    wireType: 2,
+    write: (value = '0', name) =>
+      writeText(1, typeof value === 'number' ? String(value) : textAt(value, name)),
+  },
+  IntOrString: {
+    wireType: 2,
+    write: (value = 0, name) => {
+      if (typeof value !== 'number' && typeof value !== 'string')
+        throw mismatch(name, 'a number or a string');
+      writeText(3, typeof value === 'string' ? value : '');
+      writeNumber(2, typeof value === 'number' ? value : 0);
+      writeNumber(1, typeof value === 'number' ? 0 : 1);
+    },
+  },
+  JSON: embeddedJson,
+  FieldsV1: embeddedJson,
+  RawExtension: { wireType: 2, write: (value) => value === undefined || writeText(1, goJsonText(value)) },
+  ExtraValue: items,
+  Verbs: items,
+};
+
+/** Messages that have several possible forms in JSON: parts of a custom resource's schema. */
+const unions: Readonly<Record<string, (value: unknown) => Readonly<Record<string, unknown>>>> = {
+  JSONSchemaPropsOrArray: (value) => (Array.isArray(value) ? { jSONSchemas: value } : { schema: value }),
+  JSONSchemaPropsOrBool: (value) =>
+    typeof value === 'boolean' ? { allows: value } : { allows: true, schema: value },
+  JSONSchemaPropsOrStringArray: (value) => (Array.isArray(value) ? { property: value } : { schema: value }),
+};
+
+/**
+ * Writes a Timestamp { 1 seconds, 2 nanos }. Go's zero time is an empty message. The type
+ * Time has no fractions of seconds.
+ */
+function writeTime(value: unknown, name: string, precision: 'seconds' | 'microseconds'): void {
+  // Go writes its zero time as an empty message.
+  if (value === undefined || value === '0001-01-01T00:00:00Z') return;
+  const text = textAt(value, name);
+  const ms = Date.parse(text);
+  if (Number.isNaN(ms)) throw mismatch(name, 'a time');
+  const fraction = /\.(\d{1,6})/.exec(text)?.[1] ?? '';
+  writeNumber(2, precision === 'seconds' ? 0 : Number(fraction.padEnd(6, '0')) * 1000);
+  writeNumber(1, Math.floor(ms / 1000));
+}
+
+function textAt(value: unknown, name: string): string {
+  if (typeof value === 'string') return value;
+  throw mismatch(name, 'a string');
+}
+
+export function recordAt(value: unknown, name: string): Readonly<Record<string, unknown>> {
+  if (isObject(value)) return value;
+  throw mismatch(name, 'an object');
+}
+
+function mismatch(name: string, wanted: string): ProtobufError {
+  return new ProtobufError(`the field ${name} is not ${wanted}`);
+}

@@ -1,0 +1,74 @@
+export const quote = 0x22;
+export const openBrace = 0x7b;
+export const openBracket = 0x5b;
+const closeBrace = 0x7d;
+const closeBracket = 0x5d;
+const backslash = 0x5c;
+const comma = 0x2c;
+const colon = 0x3a;
+
+/** A value or a key in a JSON text. */
+export interface Token {
+  /** The position of its first byte, which may be a quote or a bracket. */
+  readonly start: number;
+  /** The position after its last byte. */
+  end: number;
+  hasEscapes: boolean;
+  /** The last item of an array, or the last value of an object. */
+  last: Token | undefined;
+  /** The token before it in the same array or object. The token before an object's value is its key. */
+  readonly previous: Token | undefined;
+}
+
+/**
+ * Finds the value that begins at `start`, and all values in it, without decoding any. `json` must be the
+ * output of JSON.stringify without indentation: its syntax is not checked.
+ */
+export function tokenAt(json: Uint8Array, start: number, previous: Token | undefined): Token {
+  const token: Token = { start, end: start, hasEscapes: false, last: undefined, previous };
+  const first = json[start];
+  const { length } = json;
+  let at = start + 1;
+  if (first === quote) {
+    for (; at < length; at += 1) {
+      const code = json[at];
+      if (code === quote) break;
+      if (code !== backslash) continue;
+      token.hasEscapes = true;
+      at += 1;
+    }
+    token.end = at + 1;
+  } else if (first === openBrace || first === openBracket) {
+    while (at < length && json[at] !== closeBrace && json[at] !== closeBracket) {
+      token.last = tokenAt(json, json[at] === comma || json[at] === colon ? at + 1 : at, token.last);
+      at = token.last.end;
+    }
+    token.end = at + 1;
+  } else {
+    while (at < length && json[at] !== comma && json[at] !== closeBrace && json[at] !== closeBracket) at += 1;
+    token.end = at;
+  }
+  return token;
+}
+
+/** Whether a string token consists of these bytes. */
+export function hasText(json: Uint8Array, { start, end }: Token, text: Uint8Array): boolean {
+  if (end - start - 2 !== text.length) return false;
+  for (let at = 0; at < text.length; at += 1) if (json[start + 1 + at] !== text[at]) return false;
+  return true;
+}
+
+/** Longer integers may be inexact. */
+const digitsMax = 15;
+
+/** Decodes a token. Most numbers are small integers, which need no call of JSON.parse. */
+export function parseToken(json: Buffer, { start, end }: Token): unknown {
+  let integer = 0;
+  for (let at = start; at < end; at += 1) {
+    const digit = (json[at] ?? 0) - 0x30;
+    if (digit < 0 || digit > 9 || end - start > digitsMax)
+      return JSON.parse(json.toString('utf8', start, end));
+    integer = integer * 10 + digit;
+  }
+  return integer;
+}

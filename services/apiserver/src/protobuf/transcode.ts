@@ -1,0 +1,132 @@
+import { groupVersionOf, type KindInfo } from '@kubelab/api';
+import {
+  bytesWrittenBy,
+  compiled,
+  type FieldEncoding,
+  plainMessage,
+  writeField,
+  writeMember,
+  writer,
+} from './fields.js';
+import { hasText, openBrace, openBracket, parseToken, quote, type Token, tokenAt } from './json-tokens.js';
+import { type MessageSpec, messageOf } from './tables.js';
+
+/**
+ * Returns the same bytes as encodeMessage(), from the JSON that this server has written for an object.
+ * Strings and managed fields make up most of an object, and are copied without being decoded. All other
+ * values go through fields.ts. Returns undefined for kinds that must be decoded first.
+ */
+export function transcodeMessage(kind: KindInfo, json: Uint8Array): Uint8Array | undefined {
+  const layout = layoutOfKind(kind);
+  if (layout === undefined) return undefined;
+  const bytes = Buffer.from(json.buffer, json.byteOffset, json.byteLength);
+  return bytesWrittenBy(() => writeObject(layout, bytes, tokenAt(bytes, 0, undefined)));
+}
+
+interface Member {
+  readonly field: FieldEncoding;
+  readonly name: Uint8Array;
+  /** The position in `Layout.members`. */
+  readonly index: number;
+  /** Set if the field's values are messages. */
+  readonly inner: Layout | undefined;
+  readonly isString: boolean;
+  readonly isRawJson: boolean;
+  /** What Go writes if JSON omits the field. */
+  readonly zero: Uint8Array | undefined;
+}
+
+interface Layout {
+  /** In the order in which they are written. */
+  readonly members: readonly Member[];
+  /** By nameHash(). */
+  readonly byName: ReadonlyMap<number, readonly Member[]>;
+}
+
+const layouts = new WeakMap<MessageSpec | KindInfo, Layout | undefined>();
+
+function layoutOfKind(kind: KindInfo): Layout | undefined {
+  if (!layouts.has(kind)) {
+    // The schemas in a definition contain themselves, and integers that JSON.parse would round.
+    const isSupported = kind.custom === undefined && kind.kind !== 'CustomResourceDefinition';
+    const spec = isSupported ? messageOf(groupVersionOf(kind), kind.kind) : undefined;
+    layouts.set(kind, spec && layoutOf(spec));
+  }
+  return layouts.get(kind);
+}
+
+function layoutOf(spec: MessageSpec): Layout {
+  const known = layouts.get(spec);
+  if (known !== undefined) return known;
+  const members = compiled(spec).map((field, index): Member => {
+    const inner = plainMessage(field.type, spec.scope);
+    return {
+      field,
+      name: new TextEncoder().encode(field.name),
+      index,
+      inner: inner && layoutOf(inner),
+      isString: field.type === 'string',
+      isRawJson: field.type === 'FieldsV1',
+      zero: field.hasZeroValue ? bytesWrittenBy(() => writeField(field, undefined, 0)) : undefined,
+    };
+  });
+  const byName = new Map<number, Member[]>();
+  for (const member of members) {
+    const hash = nameHash(member.name, 0, member.name.length);
+    byName.set(hash, [...(byName.get(hash) ?? []), member]);
+  }
+  const layout = { members, byName };
+  layouts.set(spec, layout);
+  return layout;
+}
+
+const startOfNull = 0x6e;
+
+function writeObject(layout: Layout, json: Buffer, object: Token): void {
+  const values = new Array<Token | undefined>(layout.members.length);
+  for (let value = object.last; value?.previous !== undefined; value = value.previous.previous) {
+    const member = memberOf(layout, json, value.previous);
+    if (member !== undefined && json[value.start] !== startOfNull) values[member.index] = value;
+  }
+  for (const member of layout.members) {
+    const { field, zero } = member;
+    const value = field.embedded ? object : values[member.index];
+    if (value === undefined) {
+      if (zero !== undefined) writer.range(zero, 0, zero.length);
+    } else if (field.shape === 'one') {
+      writeValue(member, json, value);
+    } else if (field.shape === 'list' && json[value.start] === openBracket) {
+      for (let item = value.last; item !== undefined; item = item.previous) writeValue(member, json, item);
+    } else {
+      writeMember(field, parseToken(json, value), 0);
+    }
+  }
+}
+
+function nameHash(bytes: Uint8Array, start: number, end: number): number {
+  return ((end - start) << 8) | (bytes[start] ?? 0);
+}
+
+function memberOf({ byName }: Layout, json: Buffer, key: Token): Member | undefined {
+  const candidates = byName.get(nameHash(json, key.start + 1, key.end - 1));
+  if (candidates === undefined) return undefined;
+  for (const member of candidates) if (hasText(json, key, member.name)) return member;
+  return undefined;
+}
+
+function writeValue({ field, inner, isString, isRawJson }: Member, json: Buffer, value: Token): void {
+  const { start, end } = value;
+  const before = writer.size;
+  if (isString && json[start] === quote && !value.hasEscapes) {
+    writer.range(json, start + 1, end - 1);
+  } else if (inner !== undefined && json[start] === openBrace) {
+    writeObject(inner, json, value);
+  } else if (isRawJson) {
+    writer.range(json, start, end);
+    writer.prefix(1, end - start);
+  } else {
+    writeField(field, parseToken(json, value) ?? undefined, 0);
+    return;
+  }
+  writer.prefix(field.number, writer.size - before);
+}

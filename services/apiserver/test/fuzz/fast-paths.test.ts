@@ -1,0 +1,91 @@
+import {
+  type FieldType,
+  groupVersionOf,
+  isObject,
+  jsonText,
+  type KindInfo,
+  type KubeObject,
+  kinds,
+  objectType,
+  podKind,
+  roundResources,
+} from '@kubelab/api';
+import { ProtobufError } from '@kubelab/wire/protobuf';
+import fc from 'fast-check';
+import t from 'tap';
+import { encodeMessage } from '../../src/protobuf/encode.js';
+import { transcodeMessage } from '../../src/protobuf/transcode.js';
+import { servedForm } from '../../src/storage/stored-object.js';
+import { object } from './random-objects.js';
+
+function randomObjects(kind: KindInfo): KubeObject[] {
+  const text = fc.string({ unit: fc.constantFrom(...'a"\\,:{}[]\né😀'), size: 'medium' });
+  const metadata = fc.record({
+    name: text,
+    generation: fc.maxSafeInteger(),
+    labels: fc.dictionary(text, text, { maxKeys: 2 }),
+    managedFields: text.map((key) => [{ manager: 'm'.repeat(key.length), fieldsV1: { [key]: { '.': {} } } }]),
+  });
+  const samples = fc.sample(fc.tuple(fc.gen(), metadata), { seed: 1, numRuns: kind === podKind ? 150 : 10 });
+  return samples.map(([draw, metadata]) => ({
+    apiVersion: groupVersionOf(kind),
+    kind: kind.kind,
+    metadata,
+    ...object(draw, kind.schema, 0),
+  }));
+}
+
+const samples = kinds.flatMap((kind) => randomObjects(kind).map((value) => ({ kind, value })));
+
+function outcomeOf(encode: () => Uint8Array | undefined): string {
+  try {
+    return Buffer.from(encode() ?? []).toString('hex');
+  } catch (error) {
+    if (!(error instanceof ProtobufError)) throw error;
+    return `error: ${error.message}`;
+  }
+}
+
+t.test('transcoding JSON gives the same message or error as encoding the object', async (t) => {
+  const outcomes = samples
+    .filter(({ kind }) => kind.kind !== 'CustomResourceDefinition')
+    .map(({ kind, value }) => {
+      const json = jsonText(servedForm(kind, value));
+      const found = outcomeOf(() => transcodeMessage(kind, Buffer.from(json)));
+      return { json, found, wanted: outcomeOf(() => encodeMessage(value)) };
+    });
+  t.strictSame(
+    outcomes.find(({ found, wanted }) => found !== wanted),
+    undefined,
+  );
+  const errors = outcomes.filter(({ wanted }) => wanted.startsWith('error')).length;
+  t.ok(errors > 0 && errors < outcomes.length / 4, `${errors} of ${outcomes.length} objects are mistyped`);
+});
+
+/** Visits all fields, and returns the maps of quantities. */
+function resourceLists(type: FieldType, value: unknown): Record<string, unknown>[] {
+  if (type.is === 'list' && Array.isArray(value))
+    return value.flatMap((item) => resourceLists(type.of, item));
+  if (!isObject(value)) return [];
+  if (type.is === 'object')
+    return [...objectType(type.name).values()].flatMap((field) =>
+      resourceLists(field.type, value[field.name]),
+    );
+  if (type.is !== 'map') return [];
+  if (type.of.is === 'scalar') return type.of.scalar === 'quantity' ? [value] : [];
+  return Object.values(value).flatMap((item) => resourceLists(type.of, item));
+}
+
+t.test('rounding reaches every list of resources', async (t) => {
+  const amounts = samples
+    .filter(({ kind }) => ['', 'apps', 'batch'].includes(kind.group))
+    .flatMap(({ kind, value }) => {
+      const copy = structuredClone(value);
+      const lists = resourceLists({ is: 'object', name: kind.schema }, copy);
+      for (const list of lists) list.cpu = '100u';
+      roundResources(kind, copy);
+      return lists.map(({ cpu }) => cpu);
+    });
+  t.ok(amounts.length > 50, `${amounts.length} lists`);
+  t.strictSame([...new Set(amounts)], ['1m']);
+});

@@ -72,9 +72,15 @@ export class Counter implements Collected {
   }
 }
 
+interface Observations {
+  readonly counts: number[];
+  sum: number;
+  count: number;
+}
+
 export class Histogram implements Collected {
   readonly #buckets: readonly number[];
-  readonly #series: SeriesMap<{ counts: number[]; sum: number; count: number }>;
+  readonly #series: SeriesMap<Observations>;
   readonly #head: string;
 
   /** `buckets`: upper limits in ascending order, without infinity. */
@@ -86,11 +92,25 @@ export class Histogram implements Collected {
   }
 
   observe(labels: Labels, value: number): void {
-    const series = this.#series.of(labels);
+    this.#add(this.#series.of(labels), value);
+  }
+
+  /** Like observe(), for a caller that observes very often: the series is looked up only once. */
+  observer(labels: Labels): (value: number) => void {
+    let series: Observations | undefined;
+    return (value) => {
+      series ??= this.#series.of(labels);
+      this.#add(series, value);
+    };
+  }
+
+  #add(series: Observations, value: number): void {
     series.sum += value;
     series.count += 1;
-    const at = this.#buckets.findIndex((bound) => value <= bound);
-    if (at >= 0) series.counts[at] = (series.counts[at] ?? 0) + 1;
+    const buckets = this.#buckets;
+    let at = 0;
+    while (at < buckets.length && !(value <= (buckets[at] ?? 0))) at += 1;
+    if (at < buckets.length) series.counts[at] = (series.counts[at] ?? 0) + 1;
   }
 
   distribution(): Distribution {

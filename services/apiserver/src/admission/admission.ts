@@ -11,31 +11,33 @@ import type {
   ReviewedAttributes,
 } from './contract.js';
 import { mutatingWebhookKind } from './kinds.js';
+import { type Phase, phasesOf } from './phases.js';
 import { admissionPlugins } from './plugins/index.js';
+
+type Method = 'admit' | 'validate' | 'connect';
 
 /** Runs the admission plugins in the order of plugins/index.ts. */
 export class Admission {
   readonly #storage: Storage;
   readonly #observer: AdmissionObserver;
-  readonly #plugins: readonly AdmissionPlugin[];
-  readonly #forRequests: readonly AdmissionPlugin[];
-  readonly #forChanges: readonly AdmissionPlugin[];
+  readonly #phases: Readonly<Record<Method, (attributes: ReviewedAttributes) => Phase>>;
+  /** The plugins that add to a write's transaction. */
+  readonly #reserving: readonly AdmissionPlugin[];
   readonly #turns = new Turns();
 
   constructor(storage: Storage, options: AdmissionOptions, observer: AdmissionObserver) {
     this.#storage = storage;
     this.#observer = observer;
-    this.#plugins = admissionPlugins({ ...options, storage, observer });
-    this.#forRequests = this.#plugins.filter(({ seesRequests }) => seesRequests === true);
-    this.#forChanges = this.#plugins.filter(({ seesRequests }) => seesRequests !== true);
+    const plugins = admissionPlugins({ ...options, storage, observer });
+    this.#phases = {
+      admit: phasesOf('admit', plugins, observer),
+      validate: phasesOf('validate', plugins, observer),
+      connect: phasesOf('connect', plugins, observer),
+    };
+    this.#reserving = plugins.filter(({ turn, reserve }) => turn !== undefined || reserve !== undefined);
   }
 
-  #pluginsFor({ bodyKind, scope }: Attributes): readonly AdmissionPlugin[] {
-    if (bodyKind !== undefined) return this.#forRequests;
-    return scope.isReviewed === true ? this.#forChanges : this.#plugins;
-  }
-
-  #isIdle({ configuredBy }: AdmissionPlugin, kind: KindInfo): boolean {
+  #isIdle(configuredBy: KindInfo | undefined, kind: KindInfo): boolean {
     // The plugins for webhooks and policies also validate their configurations, so they must run even for the
     // first configuration, when the cache is still empty.
     if (configuredBy === undefined || kind.group === mutatingWebhookKind.group) return false;
@@ -46,8 +48,7 @@ export class Admission {
   async admit(attributes: Attributes): Promise<void> {
     const { tracer, trace } = attributes.scope;
     const span = tracer?.start('admission mutate', 'internal', trace);
-    const admit = (given: Attributes) =>
-      this.#run('admit', given, this.#pluginsFor(given), (plugin) => plugin.admit?.(given));
+    const admit = (given: Attributes) => this.#run('admit', given, (plugin) => plugin.admit?.(given));
     try {
       // Like in Kubernetes, all plugins run again after a policy or webhook has changed the object, to
       // default and check its additions.
@@ -63,9 +64,7 @@ export class Admission {
     const { tracer, trace } = attributes.scope;
     const span = tracer?.start('admission validate', 'internal', trace);
     try {
-      await this.#run('validate', attributes, this.#pluginsFor(attributes), (plugin) =>
-        plugin.validate?.(attributes),
-      );
+      await this.#run('validate', attributes, (plugin) => plugin.validate?.(attributes));
     } catch (error) {
       span?.end(errorOfSpan(attributes, error));
       throw error;
@@ -74,39 +73,44 @@ export class Admission {
   }
 
   async connect(attributes: ConnectAttributes): Promise<void> {
-    await this.#run('connect', attributes, this.#plugins, (plugin) => plugin.connect?.(attributes));
+    await this.#run('connect', attributes, (plugin) => plugin.connect?.(attributes));
   }
 
   /** Returns whether a plugin wants all of them to run again. */
   async #run(
-    method: 'admit' | 'validate' | 'connect',
-    { operation, kind }: ReviewedAttributes,
-    plugins: readonly AdmissionPlugin[],
-    step: (plugin: AdmissionPlugin) => Admitted | undefined | Promise<Admitted>,
+    method: Method,
+    attributes: ReviewedAttributes,
+    call: (plugin: AdmissionPlugin) => Admitted | undefined | Promise<Admitted>,
   ): Promise<boolean> {
-    const { clock, observe, phase } = this.#observer;
-    const type = method === 'admit' ? 'admit' : 'validate';
+    const { clock } = this.#observer;
+    const phase = this.#phases[method](attributes);
+    const { kind, bodyKind, scope } = attributes;
+    // A request to a subresource is reviewed first, and the changes that follow from it are admitted later.
+    const isRequest = bodyKind !== undefined;
+    const runsAll = method === 'connect' || (!isRequest && scope.isReviewed !== true);
     let again = false;
     const startedMs = clock.monotonicMs();
     let sinceMs = startedMs;
-    for (const plugin of plugins) {
-      if (plugin[method] === undefined) continue;
-      if (plugin.kinds?.includes(kind) === false || plugin.operations?.includes(operation) === false)
+    for (const step of phase.steps) {
+      if (!runsAll && step.seesRequests !== isRequest) continue;
+      if (this.#isIdle(step.configuredBy, kind)) {
+        step.accepted(0);
         continue;
-      let rejected = 'true';
+      }
       try {
-        const result = this.#isIdle(plugin, kind) ? undefined : step(plugin);
+        const result = call(step.plugin);
         // Await only real promises. Most plugins return immediately, and each await costs time.
         if ((result instanceof Promise ? await result : result) === 'again') again = true;
-        rejected = 'false';
-      } finally {
-        const nowMs = clock.monotonicMs();
-        observe({ name: plugin.name, type, operation, rejected }, (nowMs - sinceMs) / 1000);
-        sinceMs = nowMs;
-        if (rejected === 'true') phase({ type, operation, rejected }, (nowMs - startedMs) / 1000);
+      } catch (error) {
+        step.rejected((clock.monotonicMs() - sinceMs) / 1000);
+        phase.rejected((clock.monotonicMs() - startedMs) / 1000);
+        throw error;
       }
+      const nowMs = clock.monotonicMs();
+      step.accepted((nowMs - sinceMs) / 1000);
+      sinceMs = nowMs;
     }
-    phase({ type, operation, rejected: 'false' }, (sinceMs - startedMs) / 1000);
+    phase.accepted((sinceMs - startedMs) / 1000);
     return again;
   }
 
@@ -115,8 +119,8 @@ export class Admission {
    * usage. Writes with the same key from `turn` run one after the other.
    */
   async reserved<T>(attributes: Attributes, write: (companions: Companions) => Promise<T>): Promise<T> {
-    for (const plugin of this.#plugins) {
-      if (plugin.turn === undefined || this.#isIdle(plugin, attributes.kind)) continue;
+    for (const plugin of this.#reserving) {
+      if (plugin.turn === undefined || this.#isIdle(plugin.configuredBy, attributes.kind)) continue;
       const key = await plugin.turn(attributes);
       if (key !== undefined) return this.#turns.take(key, async () => write(await this.#reserve(attributes)));
     }
@@ -125,8 +129,8 @@ export class Admission {
 
   async #reserve(attributes: Attributes): Promise<Companions> {
     let all = noCompanions;
-    for (const plugin of this.#plugins) {
-      if (plugin.reserve === undefined || this.#isIdle(plugin, attributes.kind)) continue;
+    for (const plugin of this.#reserving) {
+      if (plugin.reserve === undefined || this.#isIdle(plugin.configuredBy, attributes.kind)) continue;
       const more = await plugin.reserve(attributes);
       if (more !== undefined) all = together(all, more);
     }

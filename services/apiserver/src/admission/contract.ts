@@ -106,12 +106,17 @@ export interface AdmissionOptions {
 type Observe<Label extends string> = (labels: Readonly<Record<Label, string>>, seconds: number) => void;
 
 /** Measures admission. */
+/** Returns a function that records durations with these labels. */
+type ObserverOf<Label extends string> = (
+  labels: Readonly<Record<Label, string>>,
+) => (seconds: number) => void;
+
 export interface AdmissionObserver {
   readonly clock: Pick<World['clock'], 'monotonicMs'>;
   /** One step of a plugin. */
-  readonly observe: Observe<'name' | 'type' | 'operation' | 'rejected'>;
+  readonly plugin: ObserverOf<'name' | 'type' | 'operation' | 'rejected'>;
   /** One step (`admit` or `validate`) of all plugins together. */
-  readonly phase: Observe<'type' | 'operation' | 'rejected'>;
+  readonly phase: ObserverOf<'type' | 'operation' | 'rejected'>;
   readonly webhook: Observe<'name' | 'type' | 'operation' | 'rejected'>;
   /** Counts the failed validations of policies. */
   readonly policy: Observe<'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'>;

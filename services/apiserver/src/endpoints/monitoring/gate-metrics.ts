@@ -75,8 +75,8 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
   );
   return {
     clock,
-    observe: (labels, seconds) => plugins.observe(labels, seconds),
-    phase: (labels, seconds) => phases.observe(labels, seconds),
+    plugin: (labels) => plugins.observer(labels),
+    phase: (labels) => phases.observer(labels),
     webhook: (labels, seconds) => webhooks.observe(labels, seconds),
     policy: (labels, seconds) => {
       checks.add(labels);

@@ -1,0 +1,55 @@
+import type { KindInfo } from '@kubelab/api';
+import type { AdmissionObserver, AdmissionPlugin, ReviewedAttributes } from './contract.js';
+
+type Operation = ReviewedAttributes['operation'];
+
+/** Records a duration in seconds, by outcome. */
+type Durations = Readonly<Record<'accepted' | 'rejected', (seconds: number) => void>>;
+
+/** The plugins that run for one kind and operation, in their order. */
+export interface Phase extends Durations {
+  readonly steps: readonly Step[];
+}
+
+interface Step extends Durations {
+  readonly plugin: AdmissionPlugin;
+  /** Copied from the plugin, because V8 reads fields faster from objects of one shape. */
+  readonly seesRequests: boolean;
+  readonly configuredBy: KindInfo | undefined;
+}
+
+/** Selects the plugins that have a method, and their metrics, once for each kind and operation. */
+export function phasesOf(
+  method: 'admit' | 'validate' | 'connect',
+  plugins: readonly AdmissionPlugin[],
+  observer: AdmissionObserver,
+): (attributes: ReviewedAttributes) => Phase {
+  const type = method === 'admit' ? 'admit' : 'validate';
+  const select = ({ kind, operation }: ReviewedAttributes): Phase => ({
+    accepted: observer.phase({ type, operation, rejected: 'false' }),
+    rejected: observer.phase({ type, operation, rejected: 'true' }),
+    steps: plugins
+      .filter((plugin) => plugin[method] !== undefined)
+      .filter(
+        ({ kinds, operations }) =>
+          kinds?.includes(kind) !== false && operations?.includes(operation) !== false,
+      )
+      .map((plugin) => ({
+        plugin,
+        seesRequests: plugin.seesRequests === true,
+        configuredBy: plugin.configuredBy,
+        accepted: observer.plugin({ name: plugin.name, type, operation, rejected: 'false' }),
+        rejected: observer.plugin({ name: plugin.name, type, operation, rejected: 'true' }),
+      })),
+  });
+  const byKind = new WeakMap<KindInfo, Map<Operation, Phase>>();
+  return (attributes) => {
+    const { kind, operation } = attributes;
+    const phases = byKind.get(kind) ?? new Map<Operation, Phase>();
+    const known = phases.get(operation);
+    if (known !== undefined) return known;
+    const phase = select(attributes);
+    byKind.set(kind, phases.set(operation, phase));
+    return phase;
+  };
+}

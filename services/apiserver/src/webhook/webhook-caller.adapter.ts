@@ -1,7 +1,7 @@
 import { request } from 'node:http';
 import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { connect, type TLSSocket } from 'node:tls';
+import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { isIP } from '@kubelab/api';
 import type { Address, Timers } from '@kubelab/world';
 import { Cohorts } from '../request/cohorts.js';
@@ -77,8 +77,9 @@ export class WebhookConnections {
     for (const pool of this.#pools)
       if (pool.untilMs < nowMs || this.#pools.size > poolsMax) this.#retire(pool);
       else if (pool.origin === origin && pool.target.caPem === target.caPem) return pool;
+    const secureContext = secureContextOf(target);
     const pool = {
-      agent: new DialingAgent(() => dial(this.#open, url, target)),
+      agent: new DialingAgent(() => dial(this.#open, url, target, secureContext)),
       target,
       origin,
       untilMs: nowMs + poolAgeMaxMs,
@@ -93,11 +94,21 @@ export class WebhookConnections {
   }
 }
 
+function secureContextOf({ caPem }: WebhookTarget): SecureContext {
+  return createSecureContext({
+    // As in Go, any certificate of the bundle is a trust anchor, even the webhook's own.
+    ...(caPem === undefined ? {} : { ca: caPem, allowPartialTrustChain: true }),
+    // The curves of Go's client. OpenSSL's default may begin with P-384, which is many times slower.
+    ecdhCurve: 'X25519:P-256:P-384:P-521',
+  });
+}
+
 /** The certificate must match the URL's host, even if `connectTo` is another one. */
 async function dial(
   open: OpenConnection,
   { hostname, port }: URL,
   { connectTo, caPem }: WebhookTarget,
+  secureContext: SecureContext,
 ): Promise<TLSSocket> {
   const name = hostname.replace(/^\[|\]$/g, '');
   const plain = await open(connectTo ?? { host: name, port: Number(port || 443) });
@@ -106,8 +117,7 @@ async function dial(
       socket: plain,
       host: name,
       ...(isIP(name) ? {} : { servername: name }),
-      // As in Go, any certificate of the bundle is a trust anchor, even the webhook's own.
-      ...(caPem === undefined ? {} : { ca: caPem, allowPartialTrustChain: true }),
+      secureContext,
       // The certificate is checked below, before anything is sent.
       rejectUnauthorized: false,
     });

@@ -18,7 +18,9 @@ export class RecentRecords<T> {
   readonly #countMax: number;
   readonly #bytesMax: number;
   /** A ring: `#count` records from `#first` on. */
-  readonly #ring: ({ readonly record: T; readonly bytes: number } | undefined)[] = [];
+  readonly #ring: (T | undefined)[] = [];
+  /** The size of each record in the ring. */
+  readonly #sizes: number[] = [];
   /** The records before those of the ring, oldest first. */
   readonly #packs: Pack<T>[] = [];
   #first = 0;
@@ -32,7 +34,9 @@ export class RecentRecords<T> {
 
   add(record: T, bytes: number): void {
     if (this.#count === this.#countMax) this.#dropOldest();
-    this.#ring[(this.#first + this.#count) % this.#countMax] = { record, bytes };
+    const at = (this.#first + this.#count) % this.#countMax;
+    this.#ring[at] = record;
+    this.#sizes[at] = bytes;
     this.#count += 1;
     this.#bytes += bytes;
     while (this.#bytes > this.#bytesMax && this.#count > 1) this.#dropOldest();
@@ -50,6 +54,7 @@ export class RecentRecords<T> {
     if (this.#count < packedCountMin) return;
     this.#packs.push({ unpack: packRecords(this.#inRing()), count: this.#count, bytes: this.#bytes });
     this.#ring.length = 0;
+    this.#sizes.length = 0;
     this.#first = 0;
     this.#count = 0;
     this.#bytes = 0;
@@ -73,14 +78,14 @@ export class RecentRecords<T> {
     const records: T[] = [];
     for (let at = 0; at < this.#count; at += 1) {
       const retained = this.#ring[(this.#first + at) % this.#countMax];
-      if (retained !== undefined) records.push(retained.record);
+      if (retained !== undefined) records.push(retained);
     }
     return records;
   }
 
   #dropOldest(): void {
     if (this.#packs.length > 0) this.#packs.length = 0;
-    this.#bytes -= this.#ring[this.#first]?.bytes ?? 0;
+    this.#bytes -= this.#sizes[this.#first] ?? 0;
     this.#ring[this.#first] = undefined;
     this.#first = (this.#first + 1) % this.#countMax;
     this.#count -= 1;

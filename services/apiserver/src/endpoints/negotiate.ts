@@ -143,7 +143,8 @@ export function includeObjectOf(call: ApiCall): string {
 
 /** The media type of a body, without parameters. */
 export function contentType(call: ApiCall): string {
-  return (call.headers['content-type'] ?? jsonType).split(';')[0]?.trim() ?? jsonType;
+  const header = call.headers['content-type'] ?? jsonType;
+  return header === jsonType ? jsonType : (header.split(';')[0]?.trim() ?? jsonType);
 }
 
 export interface ParsedBody {

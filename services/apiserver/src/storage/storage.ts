@@ -440,7 +440,10 @@ export class Storage {
 }
 
 function withRevision(object: KubeObject, revision: number): KubeObject {
-  return { ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } };
+  // A spread that adds a property would give each copy a hidden class of its own.
+  const metadata = Object.assign({}, object.metadata);
+  metadata.resourceVersion = String(revision);
+  return { ...object, metadata };
 }
 
 function unchanged(key: Uint8Array, revision: number): Compare {

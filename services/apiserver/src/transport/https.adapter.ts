@@ -19,6 +19,7 @@ import { serveUpgrade, type UpgradeRequest, upgradeProtocol } from '../streaming
 import { offeredProtocols } from '../streaming/websocket.adapter.js';
 import { hasMessages, messagesOverWebSocket } from '../streaming/websocket-messages.adapter.js';
 import { replyTo } from './call.adapter.js';
+import { abortOnDisconnect } from './disconnects.adapter.js';
 import { type HttpsOptions, keepAliveMs, packed, pump, splitTarget } from './exchange.adapter.js';
 import { chunkOf, frameByHand, lastChunk } from './framed.adapter.js';
 import { serveHttp2 } from './http2.adapter.js';
@@ -140,11 +141,9 @@ async function serve(
   { request, response, streams, cohorts }: Exchange,
   client?: UpgradeRequest,
 ): Promise<void> {
-  const gone = new AbortController();
-  // An upgraded connection outlives its response, so its socket is observed. After a complete response no
-  // abort is needed, and aborting is more expensive than this check.
-  if (client === undefined) response.on('close', () => response.writableFinished || gone.abort());
-  else client.socket.on('close', () => gone.abort());
+  const gone = client === undefined ? abortOnDisconnect(request.socket, response) : new AbortController();
+  // An upgraded connection outlives its response, so its socket is observed.
+  client?.socket.on('close', () => gone.abort());
   const target = splitTarget(request.url ?? '/');
   const reply = await replyTo(options, cohorts, {
     method: request.method ?? 'GET',

@@ -29,37 +29,23 @@ function makeTables(): Int32Array {
 export function crc32c(bytes: Uint8Array, seed = 0): number {
   const t = tables;
   const end = bytes.byteLength;
+  const words = new DataView(bytes.buffer, bytes.byteOffset, end);
   let crc = ~seed;
   let at = 0;
+  // The loop calls no helpers, because V8 would not inline them all.
   for (const last = end - 8; at <= last; at += 8) {
-    const low = crc ^ word(bytes, at);
+    const low = crc ^ words.getInt32(at, true);
+    const high = words.getInt32(at + 4, true);
     crc =
-      entry(t, 1792 + (low & 0xff)) ^
-      entry(t, 1536 + ((low >>> 8) & 0xff)) ^
-      entry(t, 1280 + ((low >>> 16) & 0xff)) ^
-      entry(t, 1024 + (low >>> 24)) ^
-      entry(t, 768 + byteAt(bytes, at + 4)) ^
-      entry(t, 512 + byteAt(bytes, at + 5)) ^
-      entry(t, 256 + byteAt(bytes, at + 6)) ^
-      entry(t, byteAt(bytes, at + 7));
+      (t[1792 + (low & 0xff)] ?? 0) ^
+      (t[1536 + ((low >>> 8) & 0xff)] ?? 0) ^
+      (t[1280 + ((low >>> 16) & 0xff)] ?? 0) ^
+      (t[1024 + (low >>> 24)] ?? 0) ^
+      (t[768 + (high & 0xff)] ?? 0) ^
+      (t[512 + ((high >>> 8) & 0xff)] ?? 0) ^
+      (t[256 + ((high >>> 16) & 0xff)] ?? 0) ^
+      (t[high >>> 24] ?? 0);
   }
-  for (; at < end; at += 1) crc = (crc >>> 8) ^ entry(t, (crc ^ byteAt(bytes, at)) & 0xff);
+  for (; at < end; at += 1) crc = (crc >>> 8) ^ (t[(crc ^ words.getUint8(at)) & 0xff] ?? 0);
   return ~crc >>> 0;
-}
-
-function word(bytes: Uint8Array, at: number): number {
-  return (
-    byteAt(bytes, at) |
-    (byteAt(bytes, at + 1) << 8) |
-    (byteAt(bytes, at + 2) << 16) |
-    (byteAt(bytes, at + 3) << 24)
-  );
-}
-
-function byteAt(bytes: Uint8Array, at: number): number {
-  return bytes[at] ?? 0;
-}
-
-function entry(table: Int32Array, at: number): number {
-  return table[at] ?? 0;
 }

@@ -1,4 +1,5 @@
 import { StoreError } from '@kubelab/store';
+import fc from 'fast-check';
 import t from 'tap';
 import { crc32c } from '../../src/mvcc/crc32c.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
@@ -51,4 +52,13 @@ t.test('hash() covers the metadata, too', async (t) => {
   other.store.meta.put('lease/1', bytes('x'));
   t.same(await first.store.hash(), other.store.hashNow());
   await Promise.all([first.end(), other.end()]);
+});
+
+t.test('CRC-32C of whole words equals that of single bytes, at any offset and length', async (t) => {
+  const samples = fc.sample(fc.uint8Array({ maxLength: 100, size: 'max' }), { seed: 1, numRuns: 100 });
+  const views = samples.map((sample, at) => sample.subarray(at % 8));
+  t.strictSame(
+    views.map((view) => crc32c(view)),
+    views.map((view) => view.reduce((crc, byte) => crc32c(Uint8Array.of(byte), crc), 0)),
+  );
 });

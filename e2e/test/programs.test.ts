@@ -67,24 +67,28 @@ t.test(
   },
 );
 
-t.test('a process that limits the growth of its heap saves and reuses the same compiled code', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kubelab-programs-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  cpSync(join(root, 'dist/load-program.cjs'), join(folder, 'load-program.cjs'));
-  writeFileSync(join(folder, 'part.cjs'), "console.log(require('node:v8').cachedDataVersionTag());");
-  const main = "require('./load-program.cjs'); setTimeout(() => require('./part.cjs'), +process.argv[2]);";
-  writeFileSync(join(folder, 'main.js'), main);
-  const start = (...args: readonly string[]) => ({
-    tag: spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' }).stdout,
-    cacheFile: statSync(join(folder, 'part.cjs.cache')).ino,
-  });
-  const limited = () => start('--heap-growing-percent=50', 'main.js', '2500');
-  const first = limited();
-  const withoutFlags = start('main.js', '0');
-  t.not(first.tag, withoutFlags.tag, 'the flag is in effect after the start');
-  t.equal(withoutFlags.cacheFile, first.cacheFile, 'a rejected cache would have been replaced');
-  t.equal(limited().cacheFile, first.cacheFile);
-});
+t.test(
+  'a process that limits heap growth and inlining saves and reuses the same compiled code',
+  async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'kubelab-programs-'));
+    t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+    cpSync(join(root, 'dist/load-program.cjs'), join(folder, 'load-program.cjs'));
+    writeFileSync(join(folder, 'part.cjs'), "console.log(require('node:v8').cachedDataVersionTag());");
+    const main =
+      "require('./load-program.cjs').limitInlining(); setTimeout(() => require('./part.cjs'), +process.argv[2]);";
+    writeFileSync(join(folder, 'main.js'), main);
+    const start = (...args: readonly string[]) => ({
+      tag: spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' }).stdout,
+      cacheFile: statSync(join(folder, 'part.cjs.cache')).ino,
+    });
+    const limited = () => start('--heap-growing-percent=50', 'main.js', '2500');
+    const first = limited();
+    const withoutFlags = start('main.js', '0');
+    t.not(first.tag, withoutFlags.tag, 'the flag is in effect after the start');
+    t.equal(withoutFlags.cacheFile, first.cacheFile, 'a rejected cache would have been replaced');
+    t.equal(limited().cacheFile, first.cacheFile);
+  },
+);
 
 t.test('a program is bundled again when one of its own modules changes', async (t) => {
   const { modules } = JSON.parse(readFileSync(join(root, 'dist/kubelet.modules'), 'utf8'));

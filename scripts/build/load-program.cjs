@@ -10,27 +10,42 @@ const givenFlag = (name) => process.execArgv.find((flag) => flag.startsWith(`--$
 const setFlag = (flag) => require('node:v8').setFlagsFromString(flag);
 if (givenFlag('max-semi-space-size') !== undefined) setFlag('--max-semi-space-size=0');
 
-// V8 reads this flag after each garbage collection. It is off until the start has loaded Node.js' modules.
+/** Flags that V8 reads while it runs. They are off until the start has loaded Node.js' modules. */
+const lateFlags = [];
+const lateFlagsAfterMs = 2_000;
+
+function setAfterStart(flag, defaultFlag) {
+  setTimeout(() => {
+    lateFlags.push({ flag, defaultFlag });
+    setFlag(flag);
+  }, lateFlagsAfterMs).unref();
+}
+
 const growthFlag = givenFlag('heap-growing-percent');
 const defaultGrowthFlag = '--heap-growing-percent=0';
-const limitGrowthAfterMs = 2_000;
-let limitsGrowth = false;
 if (growthFlag !== undefined) {
   setFlag(defaultGrowthFlag);
-  setTimeout(() => {
-    limitsGrowth = true;
-    setFlag(growthFlag);
-  }, limitGrowthAfterMs).unref();
+  setAfterStart(growthFlag, defaultGrowthFlag);
 }
+
+/**
+ * For programs whose requests pass through hundreds of functions. By default, V8's optimizing compiler copies
+ * each of them into several callers, and takes a fifth of the CPU time of the first 10,000 writes. These
+ * limits halve that. Without any inlining, the compiled code would be slower.
+ */
+exports.limitInlining = () =>
+  setAfterStart(
+    '--max-inlined-bytecode-size=120 --max-inlined-bytecode-size-cumulative=250 --no-turbo-loop-peeling',
+    '--max-inlined-bytecode-size=460 --max-inlined-bytecode-size-cumulative=920 --turbo-loop-peeling',
+  );
 
 /** Runs work that reads or writes compiled code. */
 function withDefaultFlags(work) {
-  if (!limitsGrowth) return work();
-  setFlag(defaultGrowthFlag);
+  for (const { defaultFlag } of lateFlags) setFlag(defaultFlag);
   try {
     return work();
   } finally {
-    setFlag(growthFlag);
+    for (const { flag } of lateFlags) setFlag(flag);
   }
 }
 

@@ -54,13 +54,16 @@ const programsIn = (bundle) => Object.keys(programs).filter((name) => bundleOf(n
  */
 const commonJsBundles = new Set([...componentKinds, 'kubelab']);
 
+/** See limitInlining() in load-program.cjs. */
+const withLimitedInlining = ['apiserver', 'etcd-raft'];
+
 /** The library does without the loader, which would change how its user's process loads modules. */
 function loadingModule({ name, fileName, exports }) {
   const load = `require('./${fileName}');`;
   const body =
     name === 'library'
       ? [`export const { ${exports.join(', ')} } = ${load}`]
-      : [`require('./${loader}');`, load];
+      : [`require('./${loader}')${withLimitedInlining.includes(name) ? '.limitInlining()' : ''};`, load];
   const head = [
     "import { createRequire } from 'node:module';",
     'const require = createRequire(import.meta.url);',

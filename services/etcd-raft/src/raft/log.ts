@@ -1,4 +1,5 @@
 import { sizeOf } from './entries.js';
+import { type Compress, dataBytesOf, type LogEntry, packEntries, unpackEntry } from './packed-entries.js';
 import type { Entry } from './types.js';
 
 /** The entry before the first one in the log. */
@@ -19,7 +20,8 @@ export function assertRaft(holds: boolean, what: string): asserts holds {
  */
 export class RaftLog {
   #snapshot: LogBase;
-  #entries: Entry[];
+  #entries: LogEntry[];
+  #packedIndex = 0;
   #bytes: number;
   /** The size of the log when it was last compacted. */
   #retainedBytes = 0;
@@ -82,15 +84,36 @@ export class RaftLog {
     let end = start;
     let bytes = 0;
     while (end < this.#entries.length && end - start < bounds.entriesMax) {
-      bytes += this.#entries[end]?.data.byteLength ?? 0;
+      bytes += dataBytesOf(this.#entries[end]);
       if (end > start && bytes > bounds.bytesMax) break;
       end += 1;
     }
-    return this.#entries.slice(start, end);
+    return this.#entries.slice(start, end).map(unpackEntry);
   }
 
   between(from: number, to: number): Entry[] {
-    return this.#entries.slice(from - this.firstIndex, to - this.firstIndex + 1);
+    return this.#entries.slice(from - this.firstIndex, to - this.firstIndex + 1).map(unpackEntry);
+  }
+
+  /** The entries up to this index are compressed or compacted. */
+  get packedIndex(): number {
+    return Math.max(this.#packedIndex, this.#snapshot.index);
+  }
+
+  /**
+   * Compresses the next applied entries up to the index `through` into a block of about `bytesMax`, unless
+   * they have less than `bytesMin`. The results of all other methods stay the same.
+   */
+  pack(bounds: Readonly<Record<'through' | 'bytesMin' | 'bytesMax', number>>, compress: Compress): void {
+    const start = this.packedIndex - this.#snapshot.index;
+    const endMax = Math.min(bounds.through, this.applied) - this.#snapshot.index;
+    let end = start;
+    let bytes = 0;
+    for (; end < endMax && bytes < bounds.bytesMax; end += 1) bytes += dataBytesOf(this.#entries[end]);
+    if (end === start || bytes < bounds.bytesMin) return;
+    const packed = packEntries(this.#entries.slice(start, end).map(unpackEntry), compress);
+    for (const [offset, entry] of packed.entries()) this.#entries[start + offset] = entry;
+    this.#packedIndex = this.#snapshot.index + end;
   }
 
   append(entries: readonly Entry[]): void {
@@ -99,11 +122,11 @@ export class RaftLog {
   }
 
   toJSON(): unknown {
-    const entries = this.#entries.map(({ term, type, data }) => [term, type, ...data]);
+    const entries = this.#entries.map(unpackEntry).map(({ term, type, data }) => [term, type, ...data]);
     return [this.#snapshot, entries, this.commit, this.applied, this.stable];
   }
 
-  /** Size of the data of all entries in the log. */
+  /** Uncompressed size of the data of all entries in the log. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -117,7 +140,7 @@ export class RaftLog {
   indexKeeping(bytes: number): number {
     let retained = 0;
     for (let at = this.#entries.length - 1; at >= 0; at -= 1) {
-      retained += this.#entries[at]?.data.byteLength ?? 0;
+      retained += dataBytesOf(this.#entries[at]);
       if (retained > bytes) return this.firstIndex + at;
     }
     return this.#snapshot.index;
@@ -142,7 +165,7 @@ export class RaftLog {
       index > this.commit,
       `entry ${index} is committed (up to ${this.commit}) and must not be replaced`,
     );
-    this.#bytes -= sizeOf(this.#entries.splice(index - this.firstIndex));
+    for (const entry of this.#entries.splice(index - this.firstIndex)) this.#bytes -= dataBytesOf(entry);
     this.stable = Math.min(this.stable, index - 1);
   }
 
@@ -163,7 +186,8 @@ export class RaftLog {
       term !== undefined && index <= this.applied,
       `only applied entries are compacted, not ${index}`,
     );
-    this.#bytes -= sizeOf(this.#entries.splice(0, index - this.#snapshot.index));
+    for (const entry of this.#entries.splice(0, index - this.#snapshot.index))
+      this.#bytes -= dataBytesOf(entry);
     this.#retainedBytes = this.#bytes;
     this.#snapshot = { index, term };
   }
@@ -176,6 +200,7 @@ export class RaftLog {
     const snapshot = { index, term };
     this.#snapshot = snapshot;
     this.#entries = [];
+    this.#packedIndex = 0;
     this.#bytes = 0;
     this.#retainedBytes = 0;
     this.commit = snapshot.index;

@@ -19,6 +19,7 @@ import type { RaftReceiver, RaftTransport, SnapshotSink, SnapshotTransfer } from
 import { CommitNews } from './commit-news.js';
 import { DiskAccess } from './disk-access.js';
 import { ElectionSteps } from './election-steps.js';
+import { LogPacker } from './log-packer.js';
 import { PendingReads } from './pending-reads.js';
 import { PendingTransfer } from './pending-transfer.js';
 import { Proposals } from './proposals.js';
@@ -117,6 +118,7 @@ class Node implements RaftNode, RaftReceiver {
   readonly #reads: PendingReads;
   readonly #transfer: PendingTransfer;
   readonly #snapshots: Snapshots;
+  readonly #packer: LogPacker;
   readonly #spans: RaftSpans;
   readonly #steps: ElectionSteps;
   /** Sends the core's messages to `#spares`. May delay messages that only report a commit index. */
@@ -153,6 +155,7 @@ class Node implements RaftNode, RaftReceiver {
     this.#clock = new RaftClock(world, this.#raft, this.#clockOptions(), () => this.#woke());
     this.#reads = new PendingReads(world, this.#raft);
     this.#transfer = new PendingTransfer(world, this.#raft);
+    this.#packer = new LogPacker(world.clock, this.#raft.log);
     this.#spans = new RaftSpans(options.telemetry.tracer, world);
     const { telemetry, nameOf = String } = options;
     const electionTimeoutMs = () => this.#timeouts.electionTimeoutMs;
@@ -327,6 +330,7 @@ class Node implements RaftNode, RaftReceiver {
       if (!this.#raft.hasReady(isFree)) break;
       this.#pass(this.#raft.takeReady(isFree));
     }
+    this.#packer.maybePack();
     this.#announceAndSleep();
   }
 

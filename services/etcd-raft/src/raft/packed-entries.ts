@@ -1,0 +1,41 @@
+import type { Entry } from './types.js';
+
+interface Block {
+  unpack(): Uint8Array;
+}
+
+/** Compresses the concatenation of `parts`. The block must not refer to their buffers. */
+export type Compress = (parts: readonly Uint8Array[]) => Block;
+
+/** An entry whose head and data are in a compressed block. */
+interface PackedEntry extends Omit<Entry, 'data'> {
+  readonly block: Block;
+  readonly dataStart: number;
+  readonly dataBytes: number;
+}
+
+export type LogEntry = Entry | PackedEntry;
+
+export function packEntries(entries: readonly Entry[], compress: Compress): LogEntry[] {
+  const withHead = ({ data, headBytes }: Entry) =>
+    new Uint8Array(data.buffer, data.byteOffset - headBytes, headBytes + data.byteLength);
+  const block = compress(entries.map(withHead));
+  let end = 0;
+  return entries.map(({ index, term, type, headBytes, data: { byteLength: dataBytes } }) => {
+    end += headBytes + dataBytes;
+    return { index, term, type, headBytes, block, dataStart: end - dataBytes, dataBytes };
+  });
+}
+
+export function unpackEntry(entry: LogEntry): Entry {
+  if ('data' in entry) return entry;
+  const { index, term, type, headBytes, block, dataStart, dataBytes } = entry;
+  const { buffer, byteOffset } = block.unpack();
+  return { index, term, type, data: new Uint8Array(buffer, byteOffset + dataStart, dataBytes), headBytes };
+}
+
+/** The uncompressed size of the entry's data. */
+export function dataBytesOf(entry: LogEntry | undefined): number {
+  if (entry === undefined) return 0;
+  return 'data' in entry ? entry.data.byteLength : entry.dataBytes;
+}

@@ -1,0 +1,46 @@
+import { PackedBytes } from '@kubelab/component';
+import type { Clock } from '@kubelab/world';
+import type { RaftLog } from '../../raft/log.js';
+
+const checkEveryMs = 250;
+/** If the log's size changed by more between two checks, a snapshot will soon replace its entries anyway. */
+const busyBytes = 256 * 1024;
+/** Smaller blocks compress badly. */
+const blockBytesMin = 128 * 1024;
+/** Limits the pause of the Raft loop to a few milliseconds. */
+const blockBytesMax = 512 * 1024;
+/** A larger log stays uncompressed, because compressed blocks count towards the limit of V8's heap. */
+const packedLogBytesMax = 64 * 2 ** 20;
+
+/**
+ * Compresses applied entries while the load is light. Only a follower that has fallen behind reads them again.
+ * This also releases the buffers that the entries are views of: network messages, and whole WAL segments.
+ */
+export class LogPacker {
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #log: RaftLog;
+  /** The last entry that was read from the WAL. */
+  readonly #recoveredIndex: number;
+  #previous: { readonly atMs: number; readonly bytes: number; readonly applied: number };
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, log: RaftLog) {
+    this.#clock = clock;
+    this.#log = log;
+    this.#recoveredIndex = log.lastIndex;
+    this.#previous = { atMs: clock.monotonicMs(), bytes: log.bytes, applied: log.applied };
+  }
+
+  /** Packs at most one block, of entries that were already applied at the previous check. */
+  maybePack(): void {
+    const log = this.#log;
+    const previous = this.#previous;
+    const atMs = this.#clock.monotonicMs();
+    if (atMs - previous.atMs < checkEveryMs) return;
+    this.#previous = { atMs, bytes: log.bytes, applied: log.applied };
+    if (Math.abs(log.bytes - previous.bytes) > busyBytes || log.bytes > packedLogBytesMax) return;
+    // A single recovered entry would keep its 16 MiB segment in memory.
+    const bytesMin = log.packedIndex < this.#recoveredIndex ? 0 : blockBytesMin;
+    const bounds = { through: previous.applied, bytesMin, bytesMax: blockBytesMax };
+    log.pack(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));
+  }
+}

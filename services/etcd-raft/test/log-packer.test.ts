@@ -1,0 +1,96 @@
+import { PackedBytes } from '@kubelab/component';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { encodedRuns, makeEntries } from '../src/raft/entries.js';
+import { RaftLog } from '../src/raft/log.js';
+import type { Entry } from '../src/raft/types.js';
+import { LogPacker } from '../src/server/replication/log-packer.js';
+import { bytes, EtcdCluster, put, text } from './server/etcd-cluster.js';
+
+const start = { index: 0, term: 0 };
+const kibEntries = (first: number, count: number) =>
+  makeEntries(first, 1, new Array<Uint8Array>(count).fill(Buffer.alloc(1024, 'entry')));
+
+function packedLog(recovered: readonly Entry[]) {
+  const log = new RaftLog(start, recovered, recovered.length, recovered.length);
+  let nowMs = 0;
+  const packer = new LogPacker({ monotonicMs: () => nowMs }, log);
+  /** Applies new entries, and returns the packed index after the next check. */
+  const check = (addedKib: number) => {
+    log.append(kibEntries(log.lastIndex + 1, addedKib));
+    log.commit = log.lastIndex;
+    log.applied = log.lastIndex;
+    nowMs += 250;
+    packer.maybePack();
+    return log.packedIndex;
+  };
+  return { log, check };
+}
+
+t.test('recovered entries are packed block by block, until none refers to the WAL segment', async (t) => {
+  const recovered = kibEntries(1, 1_030);
+  const { log, check } = packedLog(recovered);
+  t.strictSame([0, 0, 0, 0].map(check), [512, 1_024, 1_030, 1_030]);
+  const entries = log.between(1, log.lastIndex);
+  t.notOk(entries.some(({ data }) => data.buffer === recovered[0]?.data.buffer));
+  t.ok(Buffer.concat(encodedRuns(entries)).equals(Buffer.concat(encodedRuns(recovered))));
+});
+
+t.test('new entries are packed once they fill a block, but not under load', async (t) => {
+  const { check } = packedLog([]);
+  t.strictSame([100, 0, 100, 10].map(check), [0, 0, 0, 200]);
+  t.strictSame([300, 300, 0].map(check), [200, 200, 712]);
+});
+
+t.test('packing changes no result of the log', async (t) => {
+  const { random } = createSimulation({ seed: 1 }).world('a');
+  const [plain, packed] = [new RaftLog(start, [], 0), new RaftLog(start, [], 0)] as const;
+  const between = (low: number, high: number) => low + random.int(high - low + 1);
+  let packedSteps = 0;
+  for (let term = 1; term <= 200; term += 1) {
+    const data = Array.from({ length: 4 }, () => new Uint8Array(random.int(20)).fill(random.int(256)));
+    const first = between(plain.commit, plain.lastIndex) + 1;
+    const entries = makeEntries(first, term, data).map((entry) =>
+      random.int(4) === 0 ? { ...entry, headBytes: 0 } : entry,
+    );
+    const applied = between(plain.applied, first + 3);
+    const compacted = between(plain.snapshot.index, applied);
+    for (const log of [plain, packed]) {
+      log.merge(entries);
+      log.commit = applied;
+      log.applied = applied;
+      if (term % 5 === 0) log.compact(compacted);
+      if (term % 50 === 0) log.reset({ index: applied + 2, term });
+    }
+    const bytesMax = random.int(100);
+    const bounds = { through: plain.lastIndex, bytesMin: 10, bytesMax };
+    packed.pack(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));
+    if (packed.packedIndex >= packed.firstIndex) packedSteps += 1;
+    const resultsOf = (log: RaftLog) => {
+      const sent = Buffer.concat(encodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })));
+      return JSON.stringify([log, log.bytes, log.grownBytes, log.indexKeeping(bytesMax), sent]);
+    };
+    t.equal(resultsOf(packed), resultsOf(plain));
+  }
+  t.ok(packedSteps > 100);
+});
+
+t.test('a follower catches up from packed entries', async (t) => {
+  const cluster = new EtcdCluster(1);
+  const names = ['a', 'b', 'c'];
+  const unpackCalls = t.capture(PackedBytes.prototype, 'unpack', PackedBytes.prototype.unpack);
+  const value = 'value'.repeat(30_000);
+  await cluster.run(async () => {
+    await cluster.startAll(names);
+    const follower = names.find((name) => name !== cluster.leaderName()) ?? '';
+    cluster.crash(follower);
+    await cluster.client('client').txn({ compare: [], success: [put('key', value)], failure: [] });
+    await cluster.wait(1_000);
+    await cluster.start(follower, names);
+    for (const name of names) if (name !== follower) cluster.members.delete(name);
+    // This client only knows the follower.
+    const { kvs } = await cluster.client('reader').range({ key: bytes('key') });
+    t.ok(text(kvs[0]?.value) === value);
+    t.ok(unpackCalls().length > 0, 'the leader has packed the entry');
+  });
+});

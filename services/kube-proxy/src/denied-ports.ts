@@ -3,6 +3,9 @@ import type { EventInput } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import { lowPortsAdvice } from '@kubelab/world/helpers';
 
+/** Beyond this number of Services, the oldest is forgotten, and may get another event. */
+const reportedMax = 4_096;
+
 /**
  * Reports Services with ports below 1024, at which an ordinary user cannot listen: one log line in total, and
  * one event for each Service.
@@ -22,6 +25,8 @@ export class DeniedPorts {
     if (this.#reported.size === 0) log.warn({ service }, lowPortsAdvice);
     if (this.#reported.has(key)) return;
     this.#reported.add(key);
+    const [oldest = ''] = this.#reported;
+    if (this.#reported.size > reportedMax) this.#reported.delete(oldest);
     const object = find(key);
     if (object !== undefined)
       record(object, { type: 'Warning', reason: 'PortDenied', message: lowPortsAdvice });

@@ -76,3 +76,17 @@ t.test(
     t.match(events[0], /^web: .*net\.ipv4\.ip_unprivileged_port_start/);
   },
 );
+
+t.test('at most 4,096 Services with denied ports are remembered', async (t) => {
+  const { log } = silentTelemetry(createSimulation({ seed: 1 }).world('a'), 'kube-proxy', 'test');
+  const reported: string[] = [];
+  const ports = new DeniedPorts({
+    log,
+    record: ({ metadata }) => reported.push(metadata.name),
+    find: (name) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name } }),
+  });
+  for (let index = 0; index <= 4_096; index += 1) ports.report(`web-${index}`);
+  ports.report('web-1');
+  ports.report('web-0');
+  t.strictSame(reported.slice(4_096), ['web-4096', 'web-0']);
+});

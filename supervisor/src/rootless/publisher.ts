@@ -25,8 +25,8 @@ export class ServicePublisher {
   readonly #wanted = new Map<string, PublishedAddress>();
   /** For each requested address, a function that closes its socket. Undefined until the socket arrives. */
   readonly #requested = new Map<string, (() => void) | undefined>();
-  /** Refusals that an event has reported. */
-  readonly #reported = new Set<string>();
+  /** For each wanted address, the error code that an event has reported. */
+  readonly #reported = new Map<string, string>();
   #retry: Timer | undefined;
 
   constructor(options: PublisherOptions) {
@@ -66,6 +66,7 @@ export class ServicePublisher {
     const wanted = this.#services.list().flatMap(publishedAddresses);
     this.#wanted.clear();
     for (const address of wanted) this.#wanted.set(keyOf(address), address);
+    for (const key of this.#reported.keys()) if (!this.#wanted.has(key)) this.#reported.delete(key);
     for (const [key, close] of this.#requested) {
       if (this.#wanted.has(key) || close === undefined) continue;
       close();
@@ -79,11 +80,11 @@ export class ServicePublisher {
   }
 
   #report(address: PublishedAddress, code: string): void {
-    const at = `${keyOf(address)} ${code}`;
+    const key = keyOf(address);
     const service = this.#services.list().find((candidate) => objectKey(candidate) === address.service);
-    if (service === undefined || this.#reported.has(at)) return;
-    this.#reported.add(at);
-    const message = `this machine cannot listen on ${keyOf(address)}: ${reasonOf(address, code)}`;
+    if (service === undefined || this.#reported.get(key) === code) return;
+    this.#reported.set(key, code);
+    const message = `this machine cannot listen on ${key}: ${reasonOf(address, code)}`;
     this.#options.log.warn({ service: address.service, code }, message);
     this.#options.events.record(service, { type: 'Warning', reason: 'AddressNotPublished', message });
   }

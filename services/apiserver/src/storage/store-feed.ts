@@ -68,6 +68,7 @@ export class StoreFeed {
 
   unlisten(prefix: string, listener: FeedListener): void {
     this.#listeners.get(prefix)?.delete(listener);
+    if (this.#listeners.get(prefix)?.size === 0) this.#listeners.delete(prefix);
     this.waiting.delete(listener);
   }
 

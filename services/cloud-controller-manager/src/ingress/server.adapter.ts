@@ -12,9 +12,10 @@ import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { type Address, rejectUnreadableRequests } from '@kubelab/world';
 import { createProxyServer } from 'httpxy';
-import type { Backend, Route } from './backends.js';
+import type { Route } from './backends.js';
 import type { Certificate } from './certificates.js';
 import type { RequestReports } from './request-report.adapter.js';
+import { RoundRobin } from './round-robin.js';
 
 /** Limit of connections per port. Further ones are closed. */
 const connectionsMax = 4_096;
@@ -60,7 +61,7 @@ export class IngressServer {
   readonly #servers: readonly Server[];
   readonly #sockets = new Set<Socket>();
   readonly #contexts = new WeakMap<Certificate, SecureContext | Error>();
-  readonly #turns = new Map<string, number>();
+  readonly #roundRobin = new RoundRobin();
   /** The latest response of each connection. */
   readonly #latest = new WeakMap<Duplex, ServerResponse>();
   /** For each request, the listener for the status of its backend's response. */
@@ -147,7 +148,7 @@ export class IngressServer {
     }
     // Do not retry a request with a body, because the body can be streamed only once.
     const attempts = hasBody(request) || this.#options.isStrict ? 1 : attemptsMax;
-    for (const backend of this.#inTurn(route).slice(0, attempts)) {
+    for (const backend of this.#roundRobin.next(route.service, route.backends).slice(0, attempts)) {
       this.#onStatus.set(request, (status) => report.answered(backend, status));
       try {
         await this.#proxy.web(request, response, proxyOptionsFor(backend));
@@ -167,7 +168,7 @@ export class IngressServer {
   async #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const route = this.#route(request);
     const refusal = refusalOf(route);
-    const [target] = route === undefined ? [] : this.#inTurn(route);
+    const [target] = route === undefined ? [] : this.#roundRobin.next(route.service, route.backends);
     const report = this.#options.reports.start(request, route);
     socket.once('close', () => report.closed(true));
     if (refusal !== undefined || target === undefined) {
@@ -197,13 +198,6 @@ export class IngressServer {
     const host = (request.headers.host ?? '').toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');
     const [path = '/'] = (request.url ?? '/').split('?');
     return this.#options.route(host, path);
-  }
-
-  /** Returns the backends in round-robin order. */
-  #inTurn({ service, backends }: Route): Backend[] {
-    const turn = (this.#turns.get(service) ?? 0) % Math.max(1, backends.length);
-    this.#turns.set(service, turn + 1);
-    return [...backends.slice(turn), ...backends.slice(0, turn)];
   }
 
   #select(name: string, done: (error: Error | null, context?: SecureContext) => void): void {

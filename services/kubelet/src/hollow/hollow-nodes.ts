@@ -77,7 +77,9 @@ export class HollowNodes {
         if (this.#nodeNames.has(node.metadata.name) && !this.#isReadyOrNew(node) && !isUnresponsive(node))
           this.#call(() => this.#reportStatus(node.metadata.name));
       },
-      deleted: (node) => void this.#gone.add(node.metadata.name),
+      deleted: ({ metadata: { name } }) => {
+        if (this.#nodeNames.has(name)) this.#gone.add(name);
+      },
     });
   }
 

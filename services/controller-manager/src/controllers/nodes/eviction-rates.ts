@@ -46,7 +46,7 @@ export function zoneStates(nodes: readonly Node[]): Map<string, ZoneState> {
  */
 export class EvictionRates {
   readonly #world: World;
-  /** The time when the zone may lose its next node. */
+  /** The time when the zone may lose its next node. Past times are removed. */
   readonly #nextAtMs = new Map<string, number>();
 
   constructor(world: World) {
@@ -59,6 +59,7 @@ export class EvictionRates {
     const perSecond = evictionsPerSecond(zone, nodes);
     const nowMs = this.#world.clock.monotonicMs();
     if (perSecond === 0 || nowMs < (this.#nextAtMs.get(zone) ?? 0)) return false;
+    for (const [other, atMs] of this.#nextAtMs) if (atMs <= nowMs) this.#nextAtMs.delete(other);
     this.#nextAtMs.set(zone, nowMs + 1_000 / perSecond);
     return true;
   }
